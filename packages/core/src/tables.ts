@@ -7,7 +7,13 @@
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { type AsyncIndex, AsyncTable, type TableAccess } from "./row-api/async-table.ts";
-export { type BatchAccess, BatchTable, batchTableOf, keyIndexOf } from "./row-api/batch-table.ts";
+export {
+  type BatchAccess,
+  BatchTable,
+  batchOfFound,
+  batchTableOf,
+  keyIndexOf,
+} from "./row-api/batch-table.ts";
 export type { Selection } from "./row-api/range-reads.ts";
 export { exactRowOf, tableBy } from "./row-api/row-access.ts";
 export { type FoundRow, foundRowOf, upsertsOf } from "./row-api/row-changes.ts";

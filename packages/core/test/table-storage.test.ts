@@ -3,7 +3,6 @@ import { Field, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import type { CommitTimestamp, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "../src/index.ts";
 import { BEFORE_ANY, Khonsu, RowCodec } from "../src/index.ts";
-import { Rows } from "../src/table/rows.ts";
 import { chunksOf, type RowTable, type TableRecords, tableOf } from "../src/values.ts";
 
 interface Item {
@@ -112,7 +111,7 @@ test("another key column changes the row ids, so the storage gets the whole tabl
   await upsert(db, { id: 2, name: "b" });
   await db.transact((tx) => tx.upsert("t", rows(3), { keyColumn: "name" }));
   expect(storage.mutations[2]).toMatchObject({ kind: "rows", changes: undefined });
-  expect((storage.mutations[2] as RowsMutation).table).toBeInstanceOf(Rows);
+  expect((storage.mutations[2] as RowsMutation).table.keyColumn).toBe("name");
   expect(tableOf({ ...recordsOf(storage), rows: [] }, "t").numRows).toBe(3);
 });
 

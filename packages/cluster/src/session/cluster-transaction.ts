@@ -22,6 +22,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,
   BatchTable,
+  batchOfFound,
   declaredTable,
   describeTable,
   type ListOptions,
@@ -435,6 +436,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const rows = new ShardRows(state, key, policy);
     return new BatchTable(this, key, {
       defaultKey: rows.defaultKey,
+      isLocal: false,
       isWritten: () => state.writes.get(key) !== undefined,
       keepsInferredKeys: () => state.knowsTables(key),
       head: () =>
@@ -442,8 +444,12 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
           () => rows.head(),
           (head) => head,
         ),
-      find: (type, row) => state.operations.read(() => rows.find(type, row)),
-      select: (keyColumn, query) => rows.select(keyColumn, query),
+      find: async (type, keys) =>
+        batchOfFound(await Promise.all(keys.map((row) => state.operations.read(() => rows.find(type, row))))),
+      select: async (keyColumn, query) => {
+        const found = await rows.select(keyColumn, query);
+        return found?.table.rowsAt(found.places);
+      },
       readAll: () => this.#value(key),
       changesSince: (since) =>
         state.operations.read(async () => {

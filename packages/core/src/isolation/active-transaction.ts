@@ -1,5 +1,7 @@
 /** An open transaction's isolation state: its level, its snapshot and its read set. */
+
 import { ReadSet } from "./read-set.ts";
+import type { RowReads } from "./row-tracker.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { CommitTimestamp } from "./timestamp.ts";
 import type { VersionChain } from "./version-chain.ts";
@@ -15,6 +17,8 @@ export class ActiveTransaction<V> {
   readonly snapshot: Snapshot<V>;
   /** Undefined if the snapshot is safe, so that reads need no tracking. */
   readonly reads: ReadSet<V> | undefined;
+  /** The reads of rows of tables, newest first. Undefined if there are none, or if they are not tracked. */
+  rowReads: RowReads | undefined = undefined;
   /** Absent keys that the transaction has read. The store keeps their chains until it ends. */
   absentReads: VersionChain<V>[] | undefined = undefined;
   /** Only under read committed: the last commit at the moment at which each key was last read. */

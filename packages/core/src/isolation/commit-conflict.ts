@@ -4,7 +4,7 @@
  * error that captures a stack trace costs more than a transaction. `toError` makes the error for the caller.
  */
 import { type ConflictDetail, KhonsuError } from "../errors.ts";
-import { describeName, isName } from "./row-names.ts";
+import type { RowKey } from "./row-tracker.ts";
 
 export class CommitConflict {
   readonly code: "KHONSU_WRITE_CONFLICT" | "KHONSU_SERIALIZATION_FAILURE";
@@ -12,7 +12,7 @@ export class CommitConflict {
 
   constructor(code: CommitConflict["code"], detail: CommitConflict["detail"]) {
     this.code = code;
-    this.detail = isName(detail.key) ? { ...detail, ...describeName(detail.key) } : detail;
+    this.detail = detail;
   }
 
   toError(): KhonsuError {
@@ -25,4 +25,16 @@ export class CommitConflict {
         : `Cannot commit: given the read of ${key}, concurrent transactions would not be serializable`;
     return new KhonsuError(this.code, message, { retryable: true, conflicts: [this.detail] });
   }
+}
+
+export function writeConflict(key: string, row?: RowKey): CommitConflict {
+  return new CommitConflict("KHONSU_WRITE_CONFLICT", conflictOn("write-write", key, row));
+}
+
+export function conflictOn(
+  kind: ConflictDetail["kind"],
+  key: string,
+  row: RowKey | undefined,
+): CommitConflict["detail"] {
+  return row === undefined ? { kind, key } : { kind, key, row: String(row) };
 }

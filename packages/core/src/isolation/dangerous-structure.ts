@@ -17,13 +17,12 @@
  * installed the very next version counts as the one that has overwritten a read.
  */
 import type { ActiveTransaction } from "./active-transaction.ts";
+import { type CommitConflict, conflictOn } from "./commit-conflict.ts";
 import type { RangeTracker } from "./range-tracker.ts";
-import { isTouch, type WriteEntry } from "./write-set.ts";
+import type { OverwriterVisitor, RowTracker } from "./row-tracker.ts";
+import type { WriteEntry } from "./write-set.ts";
 
-export interface ReadConflict {
-  readonly kind: "read-write" | "phantom";
-  readonly key: string;
-}
+export type ReadConflict = CommitConflict["detail"];
 
 /**
  * Calls `visit` for each commit that has overwritten a read of `transaction`, until `visit` returns false.
@@ -31,7 +30,7 @@ export interface ReadConflict {
 export function eachOutConflict<V>(
   transaction: ActiveTransaction<V>,
   ranges: RangeTracker,
-  visit: (kind: ReadConflict["kind"], key: string, overwrittenAt: number, overwriterOut: number) => boolean,
+  visit: OverwriterVisitor,
 ): void {
   const reads = transaction.reads;
   if (reads === undefined) return;
@@ -42,6 +41,8 @@ export function eachOutConflict<V>(
     const kind = version.value === undefined ? "phantom" : "read-write";
     if (!visit(kind, version.key, version.overwrittenAt, version.overwriterOut)) return;
   }
+  for (let rows = transaction.rowReads; rows !== undefined; rows = rows.next)
+    if (!rows.eachOverwriter(visit)) return;
   if (reads.ranges === undefined) return;
   let goesOn = true;
   for (const range of reads.ranges) {
@@ -62,8 +63,8 @@ export function firstOutdatedRead<V>(
   ranges: RangeTracker,
 ): ReadConflict | undefined {
   let found: ReadConflict | undefined;
-  eachOutConflict(transaction, ranges, (kind, key) => {
-    found = { kind, key };
+  eachOutConflict(transaction, ranges, (kind, key, _overwrittenAt, _overwriterOut, row) => {
+    found = conflictOn(kind, key, row);
     return false;
   });
   return found;
@@ -76,9 +77,9 @@ export function dangerAsReader<V>(
 ): ReadConflict | undefined {
   const snapshot = transaction.snapshot.timestamp;
   let found: ReadConflict | undefined;
-  eachOutConflict(transaction, ranges, (kind, key, _overwrittenAt, overwriterOut) => {
+  eachOutConflict(transaction, ranges, (kind, key, _overwrittenAt, overwriterOut, row) => {
     if (overwriterOut === 0 || overwriterOut > snapshot) return true;
-    found = { kind, key };
+    found = conflictOn(kind, key, row);
     return false;
   });
   return found;
@@ -97,24 +98,25 @@ export function dangerAsWriter<V, P>(
   transaction: ActiveTransaction<V>,
   writes: readonly WriteEntry<V, P>[],
   ranges: RangeTracker,
+  rows: RowTracker,
 ): WriterVerdict {
   let earliestOut = 0;
   let danger: ReadConflict | undefined;
   let nearest: ReadConflict | undefined;
-  eachOutConflict(transaction, ranges, (kind, key, overwrittenAt, overwriterOut) => {
+  eachOutConflict(transaction, ranges, (kind, key, overwrittenAt, overwriterOut, row) => {
     if (overwriterOut !== 0) {
-      danger = { kind, key };
+      danger = conflictOn(kind, key, row);
       return false;
     }
     if (earliestOut === 0 || overwrittenAt < earliestOut) {
       earliestOut = overwrittenAt;
-      nearest = { kind, key };
+      nearest = conflictOn(kind, key, row);
     }
     return true;
   });
   if (danger !== undefined) return { earliestOut, danger };
   if (earliestOut === 0) return NO_OUT_CONFLICT;
-  return { earliestOut, danger: isPivot(writes, ranges, earliestOut) ? nearest : undefined };
+  return { earliestOut, danger: isPivot(writes, ranges, rows, earliestOut) ? nearest : undefined };
 }
 
 /**
@@ -123,14 +125,15 @@ export function dangerAsWriter<V, P>(
 function isPivot<V, P>(
   writes: readonly WriteEntry<V, P>[],
   ranges: RangeTracker,
+  rows: RowTracker,
   earliestOut: number,
 ): boolean {
   for (const entry of writes) {
-    if (entry.isDropped) continue;
     const overwritten = entry.replaced;
+    if (entry.rows !== undefined && rows.wasReadSince(overwritten!, entry.rows, earliestOut)) return true;
+    if (entry.isDropped || entry.rows !== undefined) continue;
     if (overwritten !== undefined && overwritten.readStamp >= earliestOut) return true;
-    const isInsert =
-      overwritten?.value === undefined && (entry.result !== undefined || isTouch(entry.operation));
+    const isInsert = overwritten?.value === undefined && entry.result !== undefined;
     if (isInsert && ranges.wasReadSince(entry.key, earliestOut)) return true;
   }
   return false;

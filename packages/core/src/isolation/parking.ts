@@ -6,7 +6,6 @@
  */
 import type { ActiveTransaction } from "./active-transaction.ts";
 import { type Interval, IntervalTree } from "./interval-tree.ts";
-import { describeName, type RowKey } from "./row-names.ts";
 import type { VersionChain } from "./version-chain.ts";
 
 export interface Parked {
@@ -17,11 +16,17 @@ export interface Parked {
 class ParkedTransaction<V> implements Parked {
   readonly chains: readonly VersionChain<V>[];
   readonly ranges: Interval<() => void>[] = [];
+  /** The functions that end the waits for rows. */
+  readonly rowWaits: (() => void)[] = [];
   readonly wake: () => void;
 
   constructor(transaction: ActiveTransaction<V>, wake: () => void) {
-    const reads = transaction.reads;
-    this.chains = [...new Set(reads?.versions.map((version) => version.chain))];
+    const chains = new Set(transaction.reads?.versions.map((version) => version.chain));
+    for (let rows = transaction.rowReads; rows !== undefined; rows = rows.next) {
+      chains.add(rows.version.chain as VersionChain<V>);
+      this.rowWaits.push(rows.park(wake));
+    }
+    this.chains = [...chains];
     this.wake = wake;
   }
 }
@@ -31,18 +36,8 @@ export class ParkingLot<V> {
   /** The ranges that parked transactions have read, each with the function that wakes its reader. */
   readonly #ranges = new IntervalTree<() => void>();
 
-  /**
-   * The function that wakes the readers of a row, by table and row. Building a name and following its chain
-   * would cost as much as a small commit.
-   */
-  readonly #rows = new Map<string, Map<string, () => void>>();
-
   get size(): number {
     return this.#parked.size;
-  }
-
-  get hasRanges(): boolean {
-    return !this.#ranges.isEmpty;
   }
 
   /** @param wake must be unique to this parked transaction */
@@ -55,7 +50,6 @@ export class ParkingLot<V> {
       chain.pins++;
       chain.waiters ??= new Set();
       chain.waiters.add(parked.wake);
-      this.#indexRow(chain);
     }
     return parked;
   }
@@ -63,32 +57,14 @@ export class ParkingLot<V> {
   /** Removes a parked transaction, and returns the chains that it had pinned. A second call returns none. */
   leave(parked: Parked): readonly VersionChain<V>[] {
     if (!(parked instanceof ParkedTransaction) || !this.#parked.delete(parked)) return [];
+    parked.rowWaits.forEach(call);
     for (const range of parked.ranges) this.#ranges.delete(range);
     for (const chain of parked.chains) {
       chain.pins--;
       chain.waiters?.delete(parked.wake);
       if (chain.waiters?.size === 0) chain.waiters = undefined;
-      this.#indexRow(chain);
     }
     return parked.chains;
-  }
-
-  /** Wakes the transactions that have read this row by its key. */
-  wakeRow(table: string, row: RowKey): void {
-    this.#rows.get(table)?.get(String(row))?.();
-  }
-
-  /** Called after a waiter was added or removed. The entry of a row with many waiters is left unchanged. */
-  #indexRow(chain: VersionChain<V>): void {
-    const { waiters } = chain;
-    if (!chain.isName || (waiters?.size ?? 0) > 2) return;
-    const { key } = describeName(chain.key);
-    const row = chain.key.slice(key.length + 1);
-    const rows = this.#rows.get(key) ?? new Map<string, () => void>();
-    if (waiters === undefined) rows.delete(row);
-    else rows.set(row, waiters.size === 1 ? [...waiters][0]! : () => waiters.forEach(call));
-    if (rows.size > 0) this.#rows.set(key, rows);
-    else this.#rows.delete(key);
   }
 
   /** Wakes the transactions that wait for `key`, which has just changed. */

@@ -1,19 +1,20 @@
 /**
- * Row names: the conflict keys of a table's rows. A name is certified like an ordinary key that is always
- * absent: only the timestamps of its writes matter. So transactions that change different rows of a table do
- * not conflict (RW-1 to RW-11 in docs/internals/spec/isolation.md).
+ * Row names: the conflict keys of a table's rows in a shard. A name is certified like an ordinary key that is
+ * always absent: only the timestamps of its writes matter. An embedded store needs none, because its tables
+ * find their own conflicts.
  *
  * Names contain a lone surrogate, which no key does. In key order, a table's names directly follow its key.
  */
+
 import type { KeyRange } from "./predicate.ts";
+import type { RowKey } from "./row-tracker.ts";
 
 const SEPARATOR = "\udc00";
 const BEHIND_NAMES = "\udc01";
 /** A row key encodes one byte per character, so it cannot start with this character. */
 const INDEX_MARK = "\u0100";
 
-/** The key of a row in the key column. Equal keys produce the same name. */
-export type RowKey = string | number | bigint | boolean;
+export type { RowKey };
 
 let lastTable = "";
 let lastAny = SEPARATOR;

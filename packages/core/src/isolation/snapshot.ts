@@ -46,7 +46,7 @@ export class Snapshots<V> {
   newest: Snapshot<V> | undefined = undefined;
   oldestCertified: Snapshot<V> | undefined = undefined;
   newestCertified: Snapshot<V> | undefined = undefined;
-  /** The number of overwritten versions that are kept, excluding those of row names. */
+  /** The number of overwritten versions that are kept. */
   supersededCount = 0;
   readonly #store: VersionStore<V>;
 
@@ -95,7 +95,7 @@ export class Snapshots<V> {
       return;
     }
     const newest = this.newest!;
-    if (!version.chain.isName) this.supersededCount++;
+    this.supersededCount++;
     newest.superseded ??= [];
     newest.superseded.push(version);
   }
@@ -152,7 +152,7 @@ export class Snapshots<V> {
         older.superseded.push(version);
       } else {
         const { chain } = version;
-        if (!chain.isName) this.supersededCount--;
+        this.supersededCount--;
         chain.unlink(version);
         if (chain.retireAfter === undefined) this.#forget(chain);
       }

@@ -16,13 +16,13 @@ import { dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-s
 import { OpenTransactions } from "./open-transactions.ts";
 import { type Parked, ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";
-import type { RowKey } from "./row-names.ts";
+import { RowTracker, type RowWrites } from "./row-tracker.ts";
 import { Snapshots } from "./snapshot.ts";
 import { type CommitTimestamp, next, TIMESTAMP_MAX } from "./timestamp.ts";
 import { TrackedReads } from "./tracked-reads.ts";
 import { type CommitMark, Version, type VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
-import { isTouch, type WriteEntry } from "./write-set.ts";
+import type { WriteEntry } from "./write-set.ts";
 import { type Resolver, WriteValidation } from "./write-validation.ts";
 
 export class TransactionManager<V, P> {
@@ -31,6 +31,7 @@ export class TransactionManager<V, P> {
   readonly transactions: OpenTransactions<V>;
   readonly reads: TrackedReads<V>;
   readonly ranges = new RangeTracker();
+  readonly rows: RowTracker;
   /** Called when a transaction starts to wait for a change. */
   onPark: (() => void) | undefined = undefined;
   readonly #parking = new ParkingLot<V>();
@@ -42,6 +43,7 @@ export class TransactionManager<V, P> {
     this.snapshots = new Snapshots<V>(store);
     this.transactions = new OpenTransactions<V>(this.snapshots, clock);
     this.reads = new TrackedReads<V>(store, this.transactions);
+    this.rows = new RowTracker(this.snapshots, this.transactions);
     this.#validation = new WriteValidation<V, P>(store, this.ranges);
   }
 
@@ -51,40 +53,6 @@ export class TransactionManager<V, P> {
 
   get parkedCount(): number {
     return this.#parking.size;
-  }
-
-  /**
-   * Whether nothing was committed since `transaction` began, and no other transaction is open or parked. Its
-   * commit then cannot conflict, and no other transaction needs the row names that it has read or written
-   * (RW-10).
-   */
-  isAlone(transaction: ActiveTransaction<V>): boolean {
-    return this.isOnlyOpen(transaction) && this.#parking.size === 0;
-  }
-
-  /** Like `isAlone`, but other transactions may be parked. */
-  isOnlyOpen({ snapshot }: ActiveTransaction<V>): boolean {
-    const isOnlyReader = this.snapshots.oldest === snapshot && snapshot.readers === 1;
-    return isOnlyReader && snapshot.timestamp === this.lastCommit;
-  }
-
-  get hasParkedRanges(): boolean {
-    return this.#parking.hasRanges;
-  }
-
-  /** Like `wake` for a row name, but does not wake range readers. */
-  wakeRow(table: string, row: RowKey): void {
-    this.#parking.wakeRow(table, row);
-  }
-
-  /** Wakes the parked readers of a name that a commit has touched without installing a version of it. */
-  wake(name: string): void {
-    this.#parking.wake(name, this.store.find(name)?.chain);
-  }
-
-  /** Whether an open or parked transaction needs to see the names that a commit touches. */
-  get isObserved(): boolean {
-    return this.snapshots.newestCertified !== undefined || this.#parking.size > 0;
   }
 
   /** Installs a value that the storage has loaded. Allowed only before the first transaction. */
@@ -144,7 +112,7 @@ export class TransactionManager<V, P> {
    * Certifies a transaction and installs its writes. `result` and `isDropped` of each entry report the
    * outcome of the write.
    *
-   * @param finish may replace the results of validated writes. It returns further names that they touch.
+   * @param finish may replace the results of validated writes.
    * @returns the commit timestamp, or undefined if no write was left to install.
    * @throws CommitConflict `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE`; KhonsuError
    * `KHONSU_VERSION_MISMATCH`, `KHONSU_TRANSACTION_BUSY` in a resolver; any error of a merge or a resolver.
@@ -152,21 +120,21 @@ export class TransactionManager<V, P> {
    */
   commit(
     transaction: ActiveTransaction<V>,
-    certified: readonly WriteEntry<V, P>[],
+    writes: readonly WriteEntry<V, P>[],
     resolve: Resolver<V, P>,
-    finish?: (validated: readonly WriteEntry<V, P>[]) => readonly WriteEntry<V, P>[],
+    finish?: (validated: readonly WriteEntry<V, P>[]) => void,
   ): CommitTimestamp | undefined {
-    let writes = certified;
     let mark: CommitMark | undefined;
     try {
       const hasInstalls = this.#validation.validate(transaction, writes, resolve);
-      if (!hasInstalls) {
+      // The deletion of an absent row changes nothing, but conflicts with the other open transactions (RW-3).
+      if (!hasInstalls && (this.transactions.count === 1 || !writes.some(hasRows))) {
         this.commitReadOnly(transaction);
         // This commit has no timestamp, and is ordered between the last commit and the next one.
         for (const entry of writes) this.#recordEnsure(entry, (this.lastCommit + 0.5) as CommitTimestamp);
         return undefined;
       }
-      if (finish !== undefined) writes = this.#withNames(writes, finish(writes));
+      finish?.(writes);
       mark = this.#certifyReads(transaction, writes);
     } catch (error) {
       throw this.#refuse(transaction, error);
@@ -187,13 +155,13 @@ export class TransactionManager<V, P> {
    */
   certify(
     transaction: ActiveTransaction<V>,
-    certified: readonly WriteEntry<V, P>[],
+    writes: readonly WriteEntry<V, P>[],
     resolve: Resolver<V, P>,
     finish?: (validated: readonly WriteEntry<V, P>[]) => void,
   ): void {
     try {
-      if (!this.#validation.validate(transaction, certified, resolve)) return;
-      finish?.(certified);
+      if (!this.#validation.validate(transaction, writes, resolve)) return;
+      finish?.(writes);
       const stale = transaction.level === "serializable" && firstOutdatedRead(transaction, this.ranges);
       if (stale) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", stale);
     } catch (error) {
@@ -202,31 +170,30 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * The second half: installs writes that some replica has certified, and the names that they touch.
+   * The second half: installs writes that some replica has certified.
    *
    * @param timestamp undefined if the writes only protect keys
    */
-  install(
-    writes: readonly WriteEntry<V, P>[],
-    names: readonly WriteEntry<V, P>[] | undefined,
-    timestamp: CommitTimestamp | undefined,
-  ): void {
+  install(writes: readonly WriteEntry<V, P>[], timestamp: CommitTimestamp | undefined): void {
     if (timestamp !== undefined) this.transactions.lastCommit = timestamp;
     const mark = { timestamp: timestamp ?? ((this.lastCommit + 0.5) as CommitTimestamp), earliestOut: 0 };
-    this.#installAll(names === undefined ? writes : this.#withNames(writes, names), mark);
+    this.#installAll(writes, mark);
   }
 
   #installAll(writes: readonly WriteEntry<V, P>[], mark: CommitMark): void {
-    for (const entry of writes) {
-      if (entry.isDropped) this.#recordEnsure(entry, mark.timestamp);
+    for (let i = 0; i < writes.length; i++) {
+      const entry = writes[i]!;
+      if (entry.rows !== undefined) this.#installRows(entry.replaced!, entry.rows, mark);
+      else if (entry.isDropped) this.#recordEnsure(entry, mark.timestamp);
       else this.#install(entry, mark);
     }
   }
 
   /** Rolls the transaction back, and returns the error for its caller. */
   #refuse(transaction: ActiveTransaction<V>, error: unknown): unknown {
-    // TB-6: a duplicate may come from stale reads, in which case a retry can succeed.
-    const isViolation = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED");
+    // TB-6: a write that does not fit may come from stale reads, in which case a retry can succeed.
+    const isViolation =
+      isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") || isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH");
     const outdated = isViolation ? firstOutdatedRead(transaction, this.ranges) : undefined;
     this.#finish(transaction);
     return outdated === undefined ? error : new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
@@ -237,18 +204,10 @@ export class TransactionManager<V, P> {
     return this.#validation.baseline(transaction, key);
   }
 
-  #withNames(
-    writes: readonly WriteEntry<V, P>[],
-    names: readonly WriteEntry<V, P>[],
-  ): readonly WriteEntry<V, P>[] {
-    for (const name of names) name.replaced = this.store.find(name.key);
-    return names.length === 0 ? writes : [...writes, ...names];
-  }
-
   #certifyReads(transaction: ActiveTransaction<V>, writes: readonly WriteEntry<V, P>[]): CommitMark {
     let earliestOut = 0;
     if (transaction.level === "serializable") {
-      const verdict = dangerAsWriter(transaction, writes, this.ranges);
+      const verdict = dangerAsWriter(transaction, writes, this.ranges, this.rows);
       if (verdict.danger !== undefined)
         throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", verdict.danger);
       earliestOut = verdict.earliestOut;
@@ -256,6 +215,13 @@ export class TransactionManager<V, P> {
     const timestamp = next(this.lastCommit);
     if (timestamp > TIMESTAMP_MAX) throw new Error("Invariant: commit timestamps stay below the hard limit");
     return { timestamp, earliestOut };
+  }
+
+  #installRows(version: Version<V>, rows: RowWrites, mark: CommitMark): void {
+    rows.apply(mark, this.snapshots.oldest === undefined ? undefined : this.rows);
+    version.rowCommits ??= { changedAt: version.timestamp, writtenAt: mark.timestamp };
+    version.rowCommits.writtenAt = mark.timestamp;
+    if (rows.hasEffect) version.rowCommits.changedAt = mark.timestamp;
   }
 
   #install(entry: WriteEntry<V, P>, mark: CommitMark): void {
@@ -267,7 +233,7 @@ export class TransactionManager<V, P> {
     if (old.timestamp >= mark.timestamp)
       throw new Error(`Invariant IS-1: versions of a key increase: ${entry.key}`);
     const isAbsent = entry.result === undefined;
-    const isInsert = old.value === undefined && (!isAbsent || isTouch(entry.operation));
+    const isInsert = old.value === undefined && !isAbsent;
     if (isInsert && this.snapshots.newestCertified !== undefined) {
       this.ranges.recordInsert(entry.key, mark);
     }
@@ -288,11 +254,12 @@ export class TransactionManager<V, P> {
   }
 
   /**
-   * Protects a key that the transaction relies on, without a new version. This includes a table from which it
-   * deleted only absent rows: a concurrent write of the whole table may have added them.
+   * Protects a key that the transaction relies on, without a new version. This includes a value that is not a
+   * table, from which it deleted only absent rows: a concurrent write may have added them.
    */
-  #recordEnsure({ key, operation }: WriteEntry<V, P>, timestamp: CommitTimestamp): void {
-    const isProtected = operation.kind === "ensure" || operation.kind === "rows";
+  #recordEnsure({ key, operation, rows, isIgnored }: WriteEntry<V, P>, timestamp: CommitTimestamp): void {
+    const isProtected =
+      operation.kind === "ensure" || (operation.kind === "rows" && rows === undefined && !isIgnored);
     if (!isProtected || this.snapshots.newestCertified === undefined) return;
     const chain = this.store.obtain(key);
     this.#validation.ensured(chain, timestamp, this.transactions.lastSequence);
@@ -311,6 +278,7 @@ export class TransactionManager<V, P> {
       const version = versions[i]!;
       if (version.readStamp < stamp) version.readStamp = stamp;
     }
+    if (transaction.rowReads !== undefined) this.rows.addReads(transaction.rowReads, stamp);
     for (const range of reads.ranges ?? []) this.ranges.recordRead(range, stamp);
   }
 
@@ -320,6 +288,7 @@ export class TransactionManager<V, P> {
     const isOldest = snapshots.oldestCertified === transaction.snapshot;
     this.transactions.end(transaction);
     if (isOldest && this.ranges.size > 0) this.ranges.prune(snapshots.oldestCertified?.timestamp);
+    if (!this.rows.isEmpty) this.rows.expire();
     if (transaction.absentReads !== undefined) this.#unpin(transaction.absentReads);
   }
 
@@ -328,4 +297,8 @@ export class TransactionManager<V, P> {
       if (--chain.pins === 0 && chain.newest.value === undefined) this.snapshots.retire(chain);
     }
   }
+}
+
+function hasRows<V, P>({ rows }: WriteEntry<V, P>): boolean {
+  return rows !== undefined;
 }

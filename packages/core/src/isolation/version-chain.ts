@@ -8,7 +8,6 @@
  * (the SIREAD locks of Cahill 2008), and `overwriterOut` the out-conflicts of the transaction that has
  * overwritten it.
  */
-import { isName } from "./row-names.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "./timestamp.ts";
 
 /** The information about a commit that other transactions need. */
@@ -20,6 +19,14 @@ export interface CommitMark {
    * reads later also commit later.
    */
   readonly earliestOut: number;
+}
+
+/** The commits that have written rows of a table, which changes in place under one version. */
+export interface RowCommits {
+  /** The last one that has changed a row. */
+  changedAt: CommitTimestamp;
+  /** The last one, even if it has only deleted absent rows. */
+  writtenAt: CommitTimestamp;
 }
 
 /** The fields that reads and commits use come first, so that most of them share one CPU cache line. */
@@ -44,6 +51,7 @@ export class Version<V> {
   readonly key: string;
   readonly chain: VersionChain<V>;
   overwriterOut = 0;
+  rowCommits: RowCommits | undefined = undefined;
   /** Invariant: `older.timestamp < timestamp`. */
   older: Version<V> | undefined;
   newer: Version<V> | undefined = undefined;
@@ -69,13 +77,12 @@ export class Version<V> {
     this.timestamp = timestamp;
     this.value = value;
     this.readStamp = 0;
+    this.rowCommits = undefined;
   }
 }
 
 export class VersionChain<V> {
   readonly key: string;
-  /** Whether the key is the name of a row. */
-  readonly isName: boolean;
   /** Set by `VersionStore.install`. */
   newest: Version<V>;
   /**
@@ -101,7 +108,6 @@ export class VersionChain<V> {
 
   constructor(key: string) {
     this.key = key;
-    this.isName = isName(key);
     this.newest = new Version<V>(this, BEFORE_ANY, undefined, undefined);
   }
 

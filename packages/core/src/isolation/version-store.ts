@@ -7,9 +7,9 @@ import { type KeyCursor, OrderedKeys } from "./ordered-keys.ts";
 import { type Version, VersionChain } from "./version-chain.ts";
 
 export interface VersionStore<V> {
-  /** The number of chains, including those of absent keys, but not those of names. */
+  /** The number of chains, including those of absent keys. */
   readonly size: number;
-  /** The number of chains of names (see `row-names.ts`). A store that does not distinguish them omits it. */
+  /** @deprecated Rows have no chains, so nothing reads it. */
   readonly names?: number;
   /**
    * The newest version of `key`, or undefined without a chain. Most reads need no other field of the chain.
@@ -51,14 +51,9 @@ export class MemoryVersionStore<V> implements VersionStore<V> {
   readonly #forgotten: VersionChain<V>[] = [];
   #forgottenNext = 0;
   #size = 0;
-  #names = 0;
 
   get size(): number {
     return this.#size;
-  }
-
-  get names(): number {
-    return this.#names;
   }
 
   find(key: string): Version<V> | undefined {
@@ -72,12 +67,8 @@ export class MemoryVersionStore<V> implements VersionStore<V> {
     if (known !== undefined) return known.chain;
     const chain = new VersionChain<V>(key);
     this.#newest.set(key, chain.newest);
-    if (chain.isName) {
-      this.#names++;
-    } else {
-      this.#ordered.insert(chain);
-      this.#size++;
-    }
+    this.#ordered.insert(chain);
+    this.#size++;
     return chain;
   }
 
@@ -87,12 +78,8 @@ export class MemoryVersionStore<V> implements VersionStore<V> {
   }
 
   remove(chain: VersionChain<V>): void {
-    if (chain.isName) {
-      this.#names--;
-    } else {
-      this.#ordered.remove(chain.key);
-      this.#size--;
-    }
+    this.#ordered.remove(chain.key);
+    this.#size--;
     const evicted = this.#forgotten[this.#forgottenNext];
     if (evicted !== undefined && this.#newest.get(evicted.key) === evicted.newest)
       this.#newest.delete(evicted.key);

@@ -1,40 +1,58 @@
 /**
  * The writes of a transaction, which its commit will install: one entry for each key. A second write of a key
- * replaces the entry and remembers the old one, so that a savepoint is a position in the list of replaced
- * entries. A small set is an array that is searched linearly.
+ * replaces the entry. A savepoint is a position in the list of steps that undo the writes. A small set is an
+ * array that is searched linearly.
  */
+
 import { appended, NONE } from "./growing-list.ts";
+import type { RowWrites } from "./row-tracker.ts";
 import type { CommitTimestamp } from "./timestamp.ts";
 import type { Version } from "./version-chain.ts";
+
+/** The outcome of a write. Validation sets `base`, and the operation the rest. */
+export interface Outcome<V> {
+  /** The newest committed value. */
+  readonly base: V | undefined;
+  result: V | undefined;
+  /** The changes that turn `base` into the result in place. Then `result` is `base`. */
+  rows: RowWrites | undefined;
+  isDropped: boolean;
+}
+
+/** What a write of rows is checked against. */
+export interface RowCheck<V> {
+  readonly base: V | undefined;
+  /** The last commit that has written or protected the whole key. */
+  readonly replacedAt: number;
+  readonly snapshot: CommitTimestamp;
+  /** Whether a row that was read back cannot be resolved. */
+  readonly isSerializable: boolean;
+  /** Whether all rows were read back. */
+  readonly isReadBack: boolean;
+}
 
 /** A change to a key's value. */
 export type Operation<V> =
   | { readonly kind: "put"; readonly value: V }
   | { readonly kind: "delete" }
   /** Computes the value from the value committed at that moment, so it applies on top of any other write. */
-  | { readonly kind: "merge"; readonly merge: (base: V | undefined) => V | undefined }
+  | { readonly kind: "merge"; applyTo(outcome: Outcome<V>): void }
   /** Protects the key: it conflicts as a write does, and changes nothing. */
   | { readonly kind: "ensure" }
-  /** Changes rows of a table. The names of the rows conflict, and not the key. */
-  | { readonly kind: "rows"; readonly merge: (base: V | undefined) => V | undefined }
-  /** Writes the name of a row. */
-  | { readonly kind: "touch"; readonly isDeletion: boolean }
-  /** Writes `any` of a table, if the entry that changes the whole table is installed (RW-5). */
-  | { readonly kind: "touch any"; readonly whole: { readonly isDropped: boolean } }
-  /** Conflicts with writes of the key, but is not itself a write (RW-4). */
-  | { readonly kind: "guard" };
-
-/** Whether the operation writes a name. A name never has a value, so ranges treat each write as an insert. */
-export function isTouch({ kind }: Pick<Operation<unknown>, "kind">): boolean {
-  return kind === "touch" || kind === "touch any";
-}
+  /** Like "merge", but each row conflicts by itself, and not the key (RW-3, RW-4). */
+  | {
+      readonly kind: "rows";
+      applyTo(outcome: Outcome<V>): void;
+      /** "replaced" if a row wins over another commit. @throws CommitConflict */
+      resolveConflicts(check: RowCheck<V>): "none" | "replaced" | "all ignored";
+    };
 
 /** The version that the key must have at the commit (compare-and-set). */
 export type Expectation =
   | { readonly kind: "version"; readonly timestamp: CommitTimestamp }
   | { readonly kind: "absent" };
 
-export class WriteEntry<V, P> {
+export class WriteEntry<V, P> implements Outcome<V> {
   readonly key: string;
   readonly operation: Operation<V>;
   readonly expected: Expectation | undefined;
@@ -54,6 +72,9 @@ export class WriteEntry<V, P> {
   base: V | undefined = undefined;
   result: V | undefined = undefined;
   replaced: Version<V> | undefined = undefined;
+  rows: RowWrites | undefined = undefined;
+  /** Set by validation: the operation that a resolution has put in the place of `operation`. */
+  resolution: Operation<V> | undefined = undefined;
   /** Set by validation: whether `result` was computed from `base`. */
   isDerived = false;
   /**
@@ -74,17 +95,15 @@ export class WriteEntry<V, P> {
 
 const SEARCHED_MAX = 8;
 
-interface Replaced<V, P> {
-  readonly index: number;
-  readonly entry: WriteEntry<V, P> | undefined;
-}
-
 export class WriteSet<V, P> {
   /** In the order of the first write of each key. */
   entries: readonly WriteEntry<V, P>[] = NONE;
   #indexByKey: Map<string, number> | undefined = undefined;
-  #replaced: Replaced<V, P>[] | undefined = undefined;
-  /** The number of open savepoints. Without one, replaced entries are not remembered. */
+  /** Functions that undo the writes since the first open savepoint. */
+  #undo: (() => void)[] | undefined = undefined;
+  /** Increases when an entry is set, and with each rollback. */
+  revision = 0;
+  /** The number of open savepoints. Without one, nothing is remembered for a rollback. */
   savepoints = 0;
 
   get(key: string): WriteEntry<V, P> | undefined {
@@ -94,12 +113,12 @@ export class WriteSet<V, P> {
 
   set(entry: WriteEntry<V, P>): void {
     const index = this.#indexOf(entry.key);
+    this.revision++;
+    if (this.savepoints > 0) this.#restoreLater(index);
     if (index >= 0) {
-      this.#replaced?.push({ index, entry: this.entries[index] });
       (this.entries as WriteEntry<V, P>[])[index] = entry;
       return;
     }
-    this.#replaced?.push({ index: this.entries.length, entry: undefined });
     this.#indexByKey?.set(entry.key, this.entries.length);
     this.entries = appended(this.entries, entry);
     if (this.#indexByKey === undefined && this.entries.length > SEARCHED_MAX) {
@@ -110,27 +129,37 @@ export class WriteSet<V, P> {
   /** Opens a savepoint, and returns its mark for `rollbackTo`. `release` closes the savepoint. */
   savepoint(): number {
     this.savepoints++;
-    this.#replaced ??= [];
-    return this.#replaced.length;
+    this.#undo ??= [];
+    return this.#undo.length;
+  }
+
+  /** Registers how to undo a write within an entry. A savepoint must be open. */
+  onRollback(undo: () => void): void {
+    this.#undo!.push(undo);
   }
 
   /** Undoes all writes since `mark`. The savepoint stays open. */
   rollbackTo(mark: number): void {
-    const entries = this.entries as WriteEntry<V, P>[];
-    const replaced = this.#replaced ?? [];
-    while (replaced.length > mark) {
-      const { index, entry } = replaced.pop()!;
-      if (entry !== undefined) {
-        entries[index] = entry;
-      } else {
-        const removed = entries.pop()!;
-        this.#indexByKey?.delete(removed.key);
-      }
-    }
+    this.revision++;
+    while (this.#undo !== undefined && this.#undo.length > mark) this.#undo.pop()!();
   }
 
   release(): void {
-    if (--this.savepoints === 0) this.#replaced = undefined;
+    if (--this.savepoints === 0) this.#undo = undefined;
+  }
+
+  /** @param index -1 for an entry that will be added */
+  #restoreLater(index: number): void {
+    const old = this.entries[index];
+    this.onRollback(() => {
+      const entries = this.entries as WriteEntry<V, P>[];
+      if (old === undefined) {
+        const { key } = entries.pop()!;
+        this.#indexByKey?.delete(key);
+      } else {
+        entries[index] = old;
+      }
+    });
   }
 
   #indexOf(key: string): number {

@@ -6,26 +6,21 @@
  */
 import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "./active-transaction.ts";
-import { CommitConflict } from "./commit-conflict.ts";
+import { CommitConflict, writeConflict } from "./commit-conflict.ts";
 import { firstOutdatedRead } from "./dangerous-structure.ts";
 import { contains } from "./predicate.ts";
 import type { RangeTracker } from "./range-tracker.ts";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
 import type { Version, VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
-import type { WriteEntry } from "./write-set.ts";
+import type { Operation, WriteEntry } from "./write-set.ts";
 
 /** The baseline of a write that replaces whatever is committed. */
 export const ANY_COMMIT = TIMESTAMP_MAX;
 
 /** What to do with a write that conflicts. */
 export type Resolution<V> =
-  | {
-      readonly kind: "write";
-      readonly value: V | undefined;
-      /** Whether `value` was computed from what is committed. */
-      readonly isDerived: boolean;
-    }
+  | { readonly kind: "write"; readonly operation: Operation<V> }
   | { readonly kind: "drop" }
   | { readonly kind: "abort" };
 
@@ -69,17 +64,19 @@ export class WriteValidation<V, P> {
       const newest = this.#newestOf(transaction, entry.key);
       entry.replaced = newest;
       entry.base = newest?.value;
-      const touchedAt = newest === undefined ? BEFORE_ANY : this.#touchedAt(transaction, newest);
+      entry.resolution = undefined;
+      const replacedAt = newest === undefined ? BEFORE_ANY : this.#replacedAt(transaction, newest);
+      const writtenAt = Math.max(replacedAt, newest?.rowCommits?.writtenAt ?? BEFORE_ANY);
       checkExpectation(entry, newest);
-      const isConflict =
-        entry.operation.kind !== "rows" &&
-        entry.operation.kind !== "touch any" &&
-        touchedAt > transaction.snapshot.timestamp &&
-        touchedAt > (entry.baseline ?? this.baseline(transaction, entry.key));
-      if (isConflict) {
-        if (this.#resolveConflict(transaction, entry, newest, resolve)) hasResolved = true;
-      } else {
-        applyOperation(entry);
+      const { operation } = entry;
+      if (writtenAt <= transaction.snapshot.timestamp) {
+        applyOperation(entry, operation);
+      } else if (operation.kind === "rows") {
+        if (resolveRows(transaction, entry, operation, replacedAt)) hasResolved = true;
+      } else if (writtenAt <= (entry.baseline ?? this.baseline(transaction, entry.key))) {
+        applyOperation(entry, operation);
+      } else if (this.#resolveConflict(transaction, entry, newest, resolve)) {
+        hasResolved = true;
       }
       if (!entry.isDropped) hasInstalls = true;
     }
@@ -124,10 +121,10 @@ export class WriteValidation<V, P> {
   }
 
   /**
-   * The last commit that has written the key of `newest`, or has protected it since the snapshot of
+   * The last commit that has written the whole key of `newest`, or has protected it since the snapshot of
    * `transaction`.
    */
-  #touchedAt(transaction: ActiveTransaction<V>, newest: Version<V>): number {
+  #replacedAt(transaction: ActiveTransaction<V>, newest: Version<V>): number {
     if (this.#lastEnsure <= transaction.snapshot.timestamp) return newest.timestamp;
     const { ensuredAt, ensuredAfter } = newest.chain;
     // A commit that only protects is not part of any snapshot, so the start order determines concurrency.
@@ -147,13 +144,10 @@ export class WriteValidation<V, P> {
     if (resolution.kind === "abort") throw writeConflict(entry.key);
     entry.isDropped = resolution.kind === "drop";
     entry.isIgnored = entry.isDropped;
+    entry.rows = undefined;
     if (resolution.kind === "drop") return false;
-    if (entry.operation.kind === "guard") {
-      entry.isDropped = true;
-      return true;
-    }
-    entry.result = resolution.value;
-    entry.isDerived = resolution.isDerived;
+    entry.resolution = resolution.operation;
+    applyOperation(entry, resolution.operation);
     return true;
   }
 
@@ -164,29 +158,46 @@ export class WriteValidation<V, P> {
   #ask(resolve: Resolver<V, P>, entry: WriteEntry<V, P>, newest: Version<V> | undefined): Resolution<V> {
     this.#isResolving = true;
     try {
-      return resolve(entry, newest?.value, newest?.timestamp ?? BEFORE_ANY);
+      return resolve(entry, newest?.value, newest === undefined ? BEFORE_ANY : changedAt(newest));
     } finally {
       this.#isResolving = false;
     }
   }
 }
 
-export function applyOperation<V, P>(entry: WriteEntry<V, P>): void {
-  const { operation } = entry;
-  entry.isDropped = operation.kind === "ensure" || operation.kind === "guard";
+/** Returns whether a row replaces what another transaction has committed. */
+function resolveRows<V, P>(
+  { snapshot, level }: ActiveTransaction<V>,
+  entry: WriteEntry<V, P>,
+  operation: Extract<Operation<V>, { kind: "rows" }>,
+  replacedAt: number,
+): boolean {
+  const { base, isReadBack } = entry;
+  const isSerializable = level === "serializable";
+  const outcome = operation.resolveConflicts({
+    base,
+    replacedAt,
+    snapshot: snapshot.timestamp,
+    isSerializable,
+    isReadBack,
+  });
+  entry.isIgnored = outcome === "all ignored";
+  applyOperation(entry, operation);
+  return outcome === "replaced";
+}
+
+/** Computes the outcome of an entry from its `base`. */
+export function applyOperation<V, P>(entry: WriteEntry<V, P>, operation: Operation<V>): void {
+  entry.isDropped = operation.kind === "ensure";
   entry.isDerived = operation.kind === "merge" || operation.kind === "rows";
-  entry.result = undefined;
-  if (operation.kind === "put") {
-    entry.result = operation.value;
-  } else if (operation.kind === "merge") {
-    entry.result = operation.merge(entry.base);
-  } else if (operation.kind === "rows") {
-    entry.result = operation.merge(entry.base);
-    // All rows were dropped, or the rows to delete do not exist.
-    entry.isDropped = entry.result === entry.base;
-  } else if (operation.kind === "touch any") {
-    entry.isDropped = operation.whole.isDropped;
-  }
+  entry.rows = undefined;
+  entry.result = operation.kind === "put" ? operation.value : undefined;
+  if (operation.kind === "merge" || operation.kind === "rows") operation.applyTo(entry);
+}
+
+/** The last commit that has changed the value of a version. */
+export function changedAt<V>(version: Version<V>): CommitTimestamp {
+  return version.rowCommits?.changedAt ?? version.timestamp;
 }
 
 function checkExpectation<V, P>(entry: WriteEntry<V, P>, newest: Version<V> | undefined): void {
@@ -195,18 +206,19 @@ function checkExpectation<V, P>(entry: WriteEntry<V, P>, newest: Version<V> | un
   const holds =
     expected.kind === "absent"
       ? newest?.value === undefined
-      : newest?.value !== undefined && newest.timestamp === expected.timestamp;
-  if (!holds)
-    throw versionMismatch(entry.key, expected.kind === "absent" ? undefined : expected.timestamp, newest);
+      : newest?.value !== undefined && changedAt(newest) === expected.timestamp;
+  if (holds) return;
+  const found = newest?.value === undefined ? undefined : changedAt(newest);
+  throw versionMismatch(entry.key, expected.kind === "absent" ? undefined : expected.timestamp, found);
 }
 
-export function versionMismatch<V>(
+/** Undefined stands for an absent key. */
+export function versionMismatch(
   key: string,
   expected: CommitTimestamp | undefined,
-  newest: Version<V> | undefined,
+  actual: CommitTimestamp | undefined,
 ): KhonsuError {
-  const wanted = expected === undefined ? "absent" : `at version ${expected}`;
-  const found = newest?.value === undefined ? "absent" : `at version ${newest.timestamp}`;
+  const [wanted, found] = [expected, actual].map((at) => (at === undefined ? "absent" : `at version ${at}`));
   return new KhonsuError(
     "KHONSU_VERSION_MISMATCH",
     `Cannot write ${JSON.stringify(key)}: expected it ${wanted}, found it ${found}`,
@@ -216,8 +228,4 @@ export function versionMismatch<V>(
 
 export function commitWithinResolver(): KhonsuError {
   return new KhonsuError("KHONSU_TRANSACTION_BUSY", "Cannot commit from within a conflict resolver");
-}
-
-function writeConflict(key: string): CommitConflict {
-  return new CommitConflict("KHONSU_WRITE_CONFLICT", { kind: "write-write", key });
 }

@@ -2,20 +2,33 @@
  * The effects of a commit: its writes after validation, in a form that every replica applies without a
  * conflict policy. An effect is a write entry whose operation alone determines its result.
  */
-import { anyRowOf, nameOfRow } from "../isolation/row-names.ts";
-import { WriteEntry } from "../isolation/write-set.ts";
+import type { ChangeRecord } from "../engine/change-record.ts";
+import type { Table } from "../engine/table.ts";
+import { TableWrite } from "../engine/table-write.ts";
+import type { Value } from "../engine/value.ts";
+import { type Outcome, WriteEntry } from "../isolation/write-set.ts";
 import { applyOperation } from "../isolation/write-validation.ts";
-import { keepDefinitionsAndTouch } from "../row-api/index-names.ts";
-import { RowsOperation } from "../row-api/rows-operation.ts";
 import { DEFAULT_POLICY } from "../store/options.ts";
-import { Rows } from "../table/rows.ts";
-import { toBatch } from "../table/stored-value.ts";
+import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { appendKeyColumn } from "../transaction/conflict-resolution.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { Manager } from "../transaction/transaction-state.ts";
 
-const TOUCH = { kind: "touch", isDeletion: false } as const;
+/** A change record from another replica. Its table has the same row ids on all replicas (TH-13). */
+export class LoggedChanges {
+  readonly kind = "merge";
+  readonly #record: ChangeRecord;
+
+  constructor(record: ChangeRecord) {
+    this.#record = record;
+  }
+
+  applyTo(outcome: Outcome<Value>): void {
+    outcome.result = outcome.base;
+    outcome.rows = new TableWrite(outcome.base as Table, this.#record);
+    outcome.isDropped = !this.#record.hasEffect;
+  }
+}
 
 export function effectOf(key: string, operation: Entry["operation"]): Entry {
   const effect: Entry = new WriteEntry(key, operation, undefined, DEFAULT_POLICY);
@@ -24,31 +37,28 @@ export function effectOf(key: string, operation: Entry["operation"]): Entry {
   return effect;
 }
 
-/** The effects of validated writes, with their results. */
-export function effectsOf(entries: readonly Entry[]): Entry[] {
-  const effects: Entry[] = [];
-  for (const entry of entries) {
-    const { key, operation, base, result, replaced, isDerived, isDropped, isIgnored } = entry;
-    if (isIgnored) continue;
-    if (operation instanceof RowsOperation && operation.effective().every((row) => row.isIgnored)) continue;
-    const effect = effectOf(key, resolvedOperation(entry));
-    effect.base = base;
-    effect.result = result;
-    effect.replaced = replaced;
-    effect.isDerived = isDerived;
-    effect.isDropped = isDropped;
-    effects.push(effect);
-  }
-  return effects;
+/** The effects of validated writes, with their results. One that changes a table in place is its own effect. */
+export function effectsOf(entries: readonly Entry[]): readonly Entry[] {
+  if (entries.every(changesInPlace)) return entries;
+  return entries.flatMap((entry) => {
+    if (changesInPlace(entry)) return [entry];
+    const operation = resolvedOperation(entry);
+    if (operation === undefined) return [];
+    const { base, result, replaced, isDerived, isDropped } = entry;
+    return [Object.assign(effectOf(entry.key, operation), { base, result, replaced, isDerived, isDropped })];
+  });
 }
 
-function resolvedOperation(entry: Entry): Entry["operation"] {
-  const { key, operation, base, result, isDerived } = entry;
-  if (operation.kind === "ensure") return operation;
+function changesInPlace({ rows }: Entry): boolean {
+  return rows !== undefined;
+}
+
+/** Undefined if the write has no effect. */
+function resolvedOperation(entry: Entry): Entry["operation"] | undefined {
+  const { key, result, isDerived, isDropped, isIgnored, resolution: operation = entry.operation } = entry;
+  if (isDropped) return isIgnored || operation.kind === "merge" ? undefined : { kind: "ensure" };
   if (!isDerived) return result === undefined ? { kind: "delete" } : { kind: "put", value: result };
-  if (operation.kind !== "put") return operation;
-  const keyColumn = appendKeyColumn(entry, base, operation.value);
-  return MergeOperation.ofSteps(key, [{ rows: toBatch(operation.value), keyColumn }]);
+  return operation instanceof BufferedRows ? new MergeOperation(key, operation.buffer) : operation;
 }
 
 /** Computes the results of effects from the newest versions. */
@@ -57,27 +67,7 @@ export function evaluate(effects: readonly Entry[], { store }: Manager): readonl
     const effect = effects[i]!;
     effect.replaced = store.find(effect.key);
     effect.base = effect.replaced?.value;
-    applyOperation(effect);
+    applyOperation(effect, effect.operation);
   }
   return effects;
-}
-
-/** The conflict keys that evaluated effects write or protect (RW-3, RW-5, TB-8). */
-export function namesTouchedBy(effects: readonly Entry[]): readonly Entry[] {
-  const names: Entry[] = [];
-  for (const effect of effects) {
-    const { key, operation, base } = effect;
-    if (operation instanceof RowsOperation) {
-      for (const row of operation.effective()) {
-        if (row.key !== null && !row.isIgnored) names.push(effectOf(nameOfRow(key, row.key), TOUCH));
-      }
-    } else if (base instanceof Rows) {
-      const isProtection = operation.kind === "ensure";
-      const any = effectOf(anyRowOf(key), isProtection ? operation : { kind: "touch any", whole: effect });
-      any.isDropped = isProtection;
-      names.push(any);
-    }
-  }
-  const hasIndexes = effects.some(({ base }) => base instanceof Rows && base.declaration !== undefined);
-  return hasIndexes ? names.concat(keepDefinitionsAndTouch([...effects, ...names])) : names;
 }

@@ -5,13 +5,12 @@
  */
 export { batchOfColumns } from "../arrow/batch-of-columns.ts";
 export { encodeStream } from "../ipc/ipc.ts";
-export { CommitConflict } from "../isolation/commit-conflict.ts";
-export { formatOf } from "../row-codec/row-format.ts";
+export { changedAt } from "../isolation/write-validation.ts";
 export { StorageFailure } from "../storage/commit-log.ts";
 export { checkTransactOptions } from "../store/options.ts";
 export { type LoadedStore, loadStore } from "../store/store-host.ts";
 export type { Entry } from "../transaction/conflict-policy.ts";
 export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
 export type { Manager, TransactionState } from "../transaction/transaction-state.ts";
-export { effectOf, effectsOf, evaluate } from "./effects.ts";
+export { effectOf, effectsOf, evaluate, LoggedChanges } from "./effects.ts";
 export { type KeyVersion, ReplicaHost } from "./replica-host.ts";

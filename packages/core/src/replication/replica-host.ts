@@ -3,26 +3,24 @@
  * appends its effects, and replays the effects of all replicas in log order. docs/internals/spec/threads.md
  * has the invariants.
  */
+
+import { definitionOf, type Value } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "../isolation/active-transaction.ts";
 import { type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import { commitWithinResolver } from "../isolation/write-validation.ts";
-import { keepDefinitions } from "../row-api/index-names.ts";
-import { certifiedEntries } from "../row-api/row-names.ts";
 import type { TransactionOptions } from "../store/options.ts";
 import { StoreHost } from "../store/store-host.ts";
-import { Rows } from "../table/rows.ts";
-import type { StoredValue } from "../table/stored-value.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
-import { resolveConflict } from "../transaction/conflict-resolution.ts";
+import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
-import { effectOf, evaluate, namesTouchedBy } from "./effects.ts";
+import { effectOf, evaluate } from "./effects.ts";
 
 /** The newest version of a key. */
 export interface KeyVersion {
   readonly key: string;
   readonly timestamp: CommitTimestamp;
-  readonly value: StoredValue;
+  readonly value: Value;
 }
 
 /** Each operation first replays the log, so that it reads the commits of all replicas. */
@@ -62,7 +60,7 @@ export abstract class ReplicaHost extends StoreHost {
   }
 
   protected override stateOf(
-    active: ActiveTransaction<StoredValue>,
+    active: ActiveTransaction<Value>,
     policy: ConflictPolicy,
     isManaged: boolean,
   ): TransactionState {
@@ -85,7 +83,7 @@ export abstract class ReplicaHost extends StoreHost {
   /** Runs all checks of a commit against the current state, and installs nothing. It may be repeated. */
   protected certify(state: TransactionState): void {
     const finish = this.hasDefinitions ? keepDefinitions : undefined;
-    this.manager.certify(state.active, certifiedEntries(state), resolveConflict, finish);
+    this.manager.certify(state.active, state.writes.entries, resolveConflict, finish);
   }
 
   /**
@@ -100,7 +98,7 @@ export abstract class ReplicaHost extends StoreHost {
     }
     const timestamp = next(this.manager.lastCommit);
     this.#install(effects, timestamp);
-    this.publish(timestamp, effects);
+    this.publication.committed(timestamp, effects);
     return timestamp;
   }
 
@@ -114,7 +112,6 @@ export abstract class ReplicaHost extends StoreHost {
     const install = (key: string, operation: Entry["operation"], timestamp: CommitTimestamp) => {
       const effects = evaluate([effectOf(key, operation)], manager);
       this.#install(effects, timestamp);
-      this.builds.committed(effects);
     };
     const changed = versions.filter(({ timestamp }) => timestamp > manager.lastCommit);
     for (const { key, timestamp, value } of changed.sort((a, b) => a.timestamp - b.timestamp)) {
@@ -132,14 +129,9 @@ export abstract class ReplicaHost extends StoreHost {
   }
 
   #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined): void {
-    const { manager } = this;
-    for (let i = 0; i < effects.length; i++) {
-      const { result } = effects[i]!;
-      if (!(result instanceof Rows)) continue;
-      this.hasTables = true;
-      if (result.declaration !== undefined) this.hasDefinitions = true;
-    }
-    manager.install(effects, manager.isObserved ? namesTouchedBy(effects) : undefined, timestamp);
+    for (let i = 0; i < effects.length; i++)
+      if (definitionOf(effects[i]!.result) !== undefined) this.hasDefinitions = true;
+    this.manager.install(effects, timestamp);
   }
 }
 

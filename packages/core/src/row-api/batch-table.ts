@@ -7,6 +7,7 @@ import { toRecordBatch } from "../arrow/batch-input.ts";
 import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
@@ -22,10 +23,8 @@ import { type SortValue, sortReader } from "../table-index/sort-value.ts";
 import type { TableVersion } from "../table-rules/table-difference.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
-import type { Selection } from "./range-reads.ts";
 import { tableBy } from "./row-access.ts";
 import { type FoundRow, upsertsOf } from "./row-changes.ts";
-import { ROWS_BY_NAME_MAX } from "./row-writes.ts";
 import { type TableHead, typeByKey } from "./table-head.ts";
 
 /**
@@ -35,13 +34,15 @@ import { type TableHead, typeByKey } from "./table-head.ts";
  */
 export interface BatchAccess {
   readonly defaultKey: string | undefined;
+  /** Whether the table is in this thread, so that a lookup costs no request and a deletion needs no plain key. */
+  readonly isLocal: boolean;
   isWritten(): boolean;
   /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
   keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
   head(): MaybePromise<TableHead | undefined>;
-  find(type: SomeRowType, key: KeyValue): MaybePromise<FoundRow | undefined>;
-  select(keyColumn: string, query: IndexQuery): MaybePromise<Selection | undefined>;
+  find(type: SomeRowType, keys: readonly KeyValue[]): MaybePromise<RecordBatch | undefined>;
+  select(keyColumn: string, query: IndexQuery): MaybePromise<RecordBatch | undefined>;
   readAll(): MaybePromise<StoredValue | undefined>;
   changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
   write(keyColumn: string, rows: RecordBatch, writes: readonly RowWrite[]): void;
@@ -134,7 +135,7 @@ export class BatchTable {
       isReverse: false,
       limit,
     });
-    return found?.table.rowsAt(found.places) ?? emptyBatchOf(head.schema);
+    return found ?? emptyBatchOf(head.schema);
   }
 
   /**
@@ -156,13 +157,13 @@ export class BatchTable {
     const kept = new Set(old.numRows === 0 ? [] : keys);
     let deletions = deletionsOf(old, keyColumn, name).filter(({ key }) => !kept.has(key));
     const type = typeByKey(head, keyColumn);
-    if (deletions.some(({ key, plainKey }) => !isKeyOf(type, plainKey, key))) {
+    if (!this.#access.isLocal && deletions.some(({ key, plainKey }) => !isKeyOf(type, plainKey, key))) {
       // A deletion is sent as a plain key, which cannot hold every timestamp exactly (TB-4).
       const table = tableBy((await this.#access.readAll())!, keyColumn, name);
       this.#tx.write(name, table.apply(deletions, name).toBatch());
       deletions = [];
     }
-    const isLarge = rows.numRows > ROWS_BY_NAME_MAX;
+    const isLarge = rows.numRows > ROW_WRITES_MAX;
     const replaced = new Set(keysIn(old, keyColumn, name));
     const puts = (isLarge ? [] : upsertsOf(rows, keyColumn, name)).map((write) =>
       replaced.has(write.key) ? write : { ...write, isInsert: true },
@@ -198,20 +199,18 @@ export class BatchTable {
     wanted: ReadonlyMap<KeyValue, number>,
   ): Promise<RecordBatch> {
     const [access, name] = [this.#access, this.#name];
-    if (wanted.size > LOOKUPS_MAX) {
+    if (wanted.size > LOOKUPS_MAX && !(access.isLocal && index.name === "")) {
       const value = await access.readAll();
       if (value === undefined) return emptyBatchOf(head.schema);
       return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
     }
     const type = typeByKey(head, head.keyColumn!) as SomeRowType;
-    const lookUp = async ([key, row]: readonly [KeyValue, number]) => {
-      if (index.name === "") return batchOfFound(await access.find(type, key));
+    if (index.name === "") return (await access.find(type, [...wanted.keys()])) ?? emptyBatchOf(head.schema);
+    const lookUp = (row: number) => {
       const bound = values.slice(row, row + 1);
       return this.between(head, index, bound, bound, Number.POSITIVE_INFINITY);
     };
-    const found = (await Promise.all([...wanted].map(lookUp))).flatMap((each) =>
-      each?.numRows ? [each] : [],
-    );
+    const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
     return found.length === 0 ? emptyBatchOf(head.schema) : concatWidening(found);
   }
 }
@@ -226,10 +225,15 @@ function isKeyOf(type: SomeRowType<Row>, plainKey: unknown, key: KeyValue | null
   }
 }
 
-function batchOfFound(found: FoundRow | undefined): RecordBatch | undefined {
-  if (found === undefined) return undefined;
-  const { schema } = found.binding;
-  return found.exact ?? batchOfColumns(schema, columnsOf(schema, [found.stored]));
+/** Undefined if no row was found. @internal */
+export function batchOfFound(rows: readonly (FoundRow | undefined)[]): RecordBatch | undefined {
+  const batches = rows
+    .filter((row) => row !== undefined)
+    .map(
+      ({ exact, binding: { schema }, stored }) =>
+        exact ?? batchOfColumns(schema, columnsOf(schema, [stored])),
+    );
+  return batches.length === 0 ? undefined : concatWidening(batches);
 }
 
 /** The values of those columns of the index that the batch has. */

@@ -1,46 +1,135 @@
 /** The reads and writes of `BatchTable` in an embedded store. */
+import type { RecordBatch } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { rowsOfBatch } from "../engine/batch-rows.ts";
+import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
+import { Table } from "../engine/table.ts";
+import { differenceAfter } from "../engine/table-difference.ts";
+import { cellsOf, type Found } from "../engine/table-reader.ts";
+import { batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { rowPolicy } from "../store/options.ts";
-import { differenceSince } from "../table-rules/table-difference.ts";
-import { definitionOf } from "../table-rules/table-writes.ts";
-import { readCommitted, readValue } from "../transaction/reads.ts";
+import { DELETED } from "../table/changed-row.ts";
+import { differenceSince, type TableVersion } from "../table-rules/table-difference.ts";
+import {
+  definingValue,
+  noteDefinitionRead,
+  readCommitted,
+  readContents,
+  timestampOf,
+} from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
+import { startOf, stepsOf } from "../transaction/writes.ts";
 import type { BatchAccess } from "./batch-table.ts";
-import { EmbeddedRanges } from "./range-access.ts";
-import { readExactRow } from "./row-access.ts";
-import { changeRows, definingValue } from "./row-writes.ts";
-import { headOf } from "./table-head.ts";
+import { OpenTable, workingKeyOf } from "./open-table.ts";
+import type { TableHead } from "./table-head.ts";
+
+/** The columns and the key that a value has for the transaction. It reads rows only if they decide these. */
+export function readHead(state: TransactionState, name: string): TableHead | undefined {
+  let value: Value | undefined = definingValue(state, name);
+  noteDefinitionRead(state, name);
+  const entry = state.entry(name);
+  const steps = stepsOf(entry);
+  const definition = definitionOf(value);
+  // Added rows can create a value, or give it a working key.
+  if (
+    definition === undefined &&
+    steps !== undefined &&
+    entry!.operation.kind !== "rows" &&
+    !steps.onlyRows
+  ) {
+    entry!.isReadBack = true;
+    value = steps.resultOver(startOf(entry) ?? readCommitted(state, name)?.value, state.snapshot);
+    return (
+      value && {
+        schema: value.schema,
+        definition,
+        keyColumn: value instanceof Table ? value.keyColumn : undefined,
+      }
+    );
+  }
+  if (value === undefined && entry?.operation.kind !== "delete") readCommitted(state, name);
+  const schema = value?.schema ?? steps?.onlyRows?.schema;
+  return schema && { schema, definition, keyColumn: workingKeyOf(state, name) };
+}
 
 export function embeddedBatches(state: TransactionState, scope: number, name: string): BatchAccess {
-  const readAll = () => readValue(state, scope, name);
+  const open = (keyColumn: string) => {
+    state.checkUsable(scope);
+    return new OpenTable(state, name, keyColumn, readHead(state, name)!.schema);
+  };
   return {
     defaultKey: state.policy.keyColumn,
+    isLocal: true,
     isWritten: () => state.entry(name) !== undefined,
     keepsInferredKeys: () => true,
-    head: () => {
-      const value = definingValue(state, name);
-      // Merged rows can give an undeclared value its working key.
-      const isMerged = definitionOf(value) === undefined && state.entry(name)?.operation.kind === "merge";
-      return headOf(value === undefined || isMerged ? readAll() : value);
-    },
-    find: (type, key) => {
-      state.checkUsable(scope);
-      return readExactRow(state, name, type, key);
+    head: () => readHead(state, name),
+    find: ({ keyColumn }, keys) => {
+      const reader = open(keyColumn);
+      return batchOfFound(
+        reader,
+        keys.map((key) => reader.find(key)).filter((found) => found !== undefined),
+      );
     },
     select: (keyColumn, query) => {
-      state.checkUsable(scope);
-      return new EmbeddedRanges(state, name, keyColumn).select(query);
+      const reader = open(keyColumn);
+      return batchOfFound(reader, reader.select(reader.table.indexNumber(query.index), query));
     },
-    readAll,
-    changesSince: (since) => {
-      const value = readAll();
-      if (value === undefined) return undefined;
-      const version = state.entry(name) === undefined ? readCommitted(state, name)!.timestamp : undefined;
-      const difference = differenceSince(state.host, name, value, version, since);
-      return { version, schema: value.schema, difference };
+    readAll: () => {
+      const contents = readContents(state, scope, name);
+      return contents && batchOfContents(contents);
     },
-    write: (keyColumn, { schema }, writes) => {
+    changesSince: (since) => changesSince(state, scope, name, since),
+    write: (keyColumn, batch, writes) => {
       state.checkWritable(scope);
-      changeRows(state, name, keyColumn, schema, writes, rowPolicy(state.policy, undefined));
+      const policy = rowPolicy(state.policy, undefined);
+      const onConflict = policy.onConflict as RowResolution;
+      const writer = new OpenTable(state, name, keyColumn, batch.schema);
+      const hasPuts = writes.some(({ row }) => row !== DELETED);
+      const { rows, source } = rowsOfBatch(
+        writer.table,
+        hasPuts ? batch : emptyBatchOf(batch.schema),
+        true,
+        onConflict,
+      );
+      for (const { key, row, isInsert } of writes) {
+        const pending = row === DELETED ? new PendingRow(key, undefined, -1, onConflict) : rows[row.row]!;
+        if (isInsert === true) pending.origin = "insert";
+        writer.write(pending, policy);
+      }
+      if (hasPuts && source !== undefined) writer.buffer!.addSource(source, state.writes);
     },
+  };
+}
+
+function batchOfFound({ table }: OpenTable, found: readonly Found[]): RecordBatch {
+  return table.rows.batchOfRows(found.map((row) => cellsOf(table, row)));
+}
+
+function changesSince(
+  state: TransactionState,
+  scope: number,
+  name: string,
+  since: number | undefined,
+): TableVersion | undefined {
+  state.checkUsable(scope);
+  if (state.entry(name) !== undefined) {
+    const own = readContents(state, scope, name);
+    return own && { version: undefined, schema: own.schema, difference: undefined };
+  }
+  const committed = readCommitted(state, name);
+  const value = committed?.value;
+  if (value === undefined) return undefined;
+  const version = timestampOf(state, committed)!;
+  if (!(value instanceof Table))
+    return {
+      version,
+      schema: value.schema,
+      difference: differenceSince(state.host, name, value, version, since),
+    };
+  const isSameTable = since !== undefined && since >= committed!.timestamp && since < version;
+  return {
+    version,
+    schema: value.schema,
+    difference: differenceAfter(value, isSameTable ? since : undefined, state.snapshot),
   };
 }

@@ -1,18 +1,23 @@
 /** Row access to one table, as returned by `tx.table` in an embedded store. All methods are synchronous. */
 
+import type { KeyValue } from "../arrow/key-value.ts";
+import { columnMismatch } from "../arrow/schema.ts";
+import { bindingOf, bindTable, type CellBinding } from "../engine/cell-binding.ts";
+import type { Cells } from "../engine/cells/cell.ts";
+import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
+import { Table } from "../engine/table.ts";
+import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
+import { batchesOfContents, definitionOf } from "../engine/value.ts";
 import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
-import type { RowWrite } from "../table/row-write.ts";
+import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
+import { describeKey } from "../table/key-column.ts";
 import { defineOf } from "../table-rules/table-change.ts";
-import { definitionOf } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import { definingValue, readContents } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { changeDefinition } from "./definition-writes.ts";
-import { EmbeddedRanges } from "./range-access.ts";
-import { RangeReads } from "./range-reads.ts";
-import { readExactRow, readRow, readRows } from "./row-access.ts";
-import { assignmentsOf, deletionOf, updateOf, upsertOf } from "./row-changes.ts";
-import { changeRow, definingValue, visibleValue } from "./row-writes.ts";
+import { OpenTable } from "./open-table.ts";
 import type {
   IndexContext,
   NewRow,
@@ -22,7 +27,7 @@ import type {
   RowChanges,
   RowTableContext,
 } from "./table-api.ts";
-import { headOf } from "./table-head.ts";
+import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 
 /** An index of a table in an embedded store. */
 export interface TableIndex<R extends object, V extends IndexValues = Unchecked> extends IndexContext<R, V> {
@@ -76,8 +81,9 @@ export class KeyedTable<
   readonly #state: TransactionState;
   readonly #scope: number;
   readonly #name: string;
-  readonly #type: SomeRowType<R>;
+  readonly #type: SomeRowType;
   readonly #policy: ConflictPolicy;
+  #open: OpenTable | undefined = undefined;
 
   /** @internal */
   constructor(
@@ -90,7 +96,7 @@ export class KeyedTable<
     this.#state = state;
     this.#scope = scope;
     this.#name = name;
-    this.#type = type;
+    this.#type = type as unknown as SomeRowType;
     this.#policy = policy;
   }
 
@@ -106,7 +112,10 @@ export class KeyedTable<
    */
   get(key: Key): R | undefined {
     this.#state.checkUsable(this.#scope);
-    return readRow(this.#state, this.#name, this.#type, this.#type.keyFrom(key));
+    const open = this.#opened();
+    const binding = this.#bind(open);
+    const found = open.find(binding.keyOf(key));
+    return found === undefined ? undefined : (binding.rowOf(open.table.rows, found) as R);
   }
 
   /**
@@ -118,7 +127,8 @@ export class KeyedTable<
    * ```
    */
   rows(): Iterable<R> {
-    return readRows(this.#state, this.#scope, this.#name, this.#type);
+    const contents = readContents(this.#state, this.#scope, this.#name);
+    return contents === undefined ? [] : (this.#type.each(batchesOfContents(contents)) as Iterable<R>);
   }
 
   /**
@@ -132,14 +142,21 @@ export class KeyedTable<
    * of `upsert`.
    */
   insert(row: R | NewRow<R>): void {
-    const state = this.#state;
-    state.checkWritable(this.#scope);
-    const write = upsertOf(this.#type, row);
-    this.#declare();
-    const ranges = this.#ranges();
-    if (readExactRow(state, this.#name, this.#type, write.key!) !== undefined) throw ranges.takenKey(write);
-    if (state.host.hasDefinitions) ranges.checkUnique(headOf(definingValue(state, this.#name)), write);
-    this.#write(this.#policy.onConflict === "fail" ? write : { ...write, isInsert: true });
+    this.#state.checkWritable(this.#scope);
+    const open = this.#openToAdd(row);
+    const { table } = open;
+    const binding = this.#bind(open);
+    const pending = this.#pendingOf(open, binding.cellsOfRow(row, this.#name));
+    if (open.find(pending.key!) !== undefined)
+      throw constraintViolated(
+        this.#name,
+        PRIMARY_KEY,
+        describeKey(table.schema, table.keyColumns, pending.key!),
+      );
+    if (binding.missingField !== undefined) throw columnMismatch(this.#name, binding.missingField, undefined);
+    checkUnique(open, pending.key!, pending.cells!, undefined);
+    pending.origin = "insert";
+    open.write(pending, this.#policy);
   }
 
   /**
@@ -155,9 +172,12 @@ export class KeyedTable<
    */
   upsert(row: R | NewRow<R>): void {
     this.#state.checkWritable(this.#scope);
-    const write = upsertOf(this.#type, row);
-    this.#declare();
-    this.#write(write);
+    const open = this.#openToAdd(row);
+    const binding = this.#bind(open);
+    const pending = this.#pendingOf(open, binding.cellsOfRow(row, this.#name));
+    if (binding.missingField !== undefined && open.find(pending.key!) === undefined)
+      throw columnMismatch(this.#name, binding.missingField, undefined);
+    open.write(pending, this.#policy);
   }
 
   /**
@@ -173,15 +193,20 @@ export class KeyedTable<
   update(key: Key, changes: RowChanges<R, K>): boolean {
     const state = this.#state;
     state.checkWritable(this.#scope);
-    const assigned = assignmentsOf(this.#type, key, changes);
-    const wanted = this.#type.keyFrom(key);
-    const found = readExactRow(state, this.#name, this.#type, wanted);
+    const open = this.#opened();
+    const binding = this.#bind(open);
+    const cells = binding.cellsOfChanges(changes, key, this.#name);
+    const wanted = binding.keyOf(key);
+    const found = open.find(wanted);
     if (found === undefined) return false;
-    const write = updateOf(this.#type, wanted, found, assigned, this.#name);
-    this.#declare();
-    if (state.host.hasDefinitions)
-      this.#ranges().checkUnique(headOf(definingValue(state, this.#name)), write, assigned);
-    this.#write(write);
+    if (this.#declare(open)) return this.update(key, changes);
+    checkUnique(open, wanted, cells, found);
+    const onConflict = this.#onConflict;
+    // A row that may replace the row of another transaction does so whole.
+    const mayReplace =
+      onConflict === "replace" || onConflict === "append" || state.active.level === "read-committed";
+    const written = mayReplace ? binding.completed(cells, cellsOf(open.table, found)) : cells;
+    open.write(new PendingRow(wanted, written, open.rowIdOf(found), onConflict), this.#policy);
     return true;
   }
 
@@ -195,7 +220,7 @@ export class KeyedTable<
    */
   delete(key: Key): void {
     this.#state.checkWritable(this.#scope);
-    this.#delete(deletionOf(this.#type, key));
+    this.#delete(this.#bind(this.#opened()).keyOf(key), undefined);
   }
 
   /**
@@ -208,7 +233,7 @@ export class KeyedTable<
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`; as `get`.
    */
   page(options: PageOptions<BoundOf<X["key"]>> = {}): Page<R> {
-    return this.#ranges().page("", options) as Page<R>;
+    return pageOf(this.#ranges(), this.#type, "", options) as Page<R>;
   }
 
   /**
@@ -220,7 +245,7 @@ export class KeyedTable<
    * ```
    */
   count(range: RangeOptions<BoundOf<X["key"]>> = {}): number {
-    return this.#ranges().count("", range) as number;
+    return countOf(this.#ranges(), this.#type, "", range);
   }
 
   /**
@@ -245,48 +270,81 @@ export class KeyedTable<
    */
   by<N extends I>(index: N): TableIndex<R, X["indexes"][N]> {
     return {
-      get: (value) => this.#ranges().get(index, value) as R | undefined,
-      page: (options = {}) => this.#ranges().page(index, options) as Page<R>,
-      count: (range = {}) => this.#ranges().count(index, range) as number,
+      get: (value) => firstOf(this.#ranges(), this.#type, index, value) as R | undefined,
+      page: (options = {}) => pageOf(this.#ranges(), this.#type, index, options) as Page<R>,
+      count: (range = {}) => countOf(this.#ranges(), this.#type, index, range),
       delete: (range) => this.#deleteRange(index, range),
     };
   }
 
-  #ranges(): RangeReads<R> {
-    this.#state.checkUsable(this.#scope);
-    return new RangeReads(
-      new EmbeddedRanges(this.#state, this.#name, this.#type.keyColumn),
-      this.#name,
-      this.#type,
-    );
+  get #onConflict(): RowResolution {
+    return this.#policy.onConflict as RowResolution;
+  }
+
+  #opened(): OpenTable {
+    if (this.#open?.isCurrent !== true)
+      this.#open = new OpenTable(this.#state, this.#name, this.#type.keyColumn, this.#type.schema);
+    return this.#open;
+  }
+
+  #openToAdd(row: object): OpenTable {
+    const open = this.#opened();
+    if (!this.#type.isDeclaring || open.table.definition !== undefined) return open;
+    // A row that is refused must not declare the table.
+    bindingOf(this.#type, this.#type.schema).cellsOfRow(row, this.#name);
+    return this.#declare(open) ? this.#opened() : open;
+  }
+
+  /** The indexes of a declared table serve a row type with another key too. */
+  #ranges(): OpenTable {
+    const state = this.#state;
+    state.checkUsable(this.#scope);
+    if (this.#open?.isCurrent === true && this.#open.table.definition !== undefined) return this.#open;
+    const value = state.host.hasDefinitions ? definingValue(state, this.#name) : undefined;
+    const isOtherKey =
+      value instanceof Table && value.definition !== undefined && value.keyColumn !== this.#type.keyColumn;
+    return isOtherKey ? new OpenTable(state, this.#name, value.keyColumn, value.schema) : this.#opened();
+  }
+
+  #bind(open: OpenTable): CellBinding {
+    if (open.table.binding?.type === this.#type) return open.table.binding;
+    try {
+      return bindTable(this.#type, open.table);
+    } catch (error) {
+      // The caller may wait for another definition.
+      open.noteRead();
+      throw error;
+    }
+  }
+
+  #pendingOf({ table }: OpenTable, cells: Cells): PendingRow {
+    return new PendingRow(table.primary.layout.keyOf(cells), cells, -1, this.#onConflict);
   }
 
   #deleteRange(index: string, range: RangeOptions): number {
     this.#state.checkWritable(this.#scope);
-    const deletions = this.#ranges().deletions(index, range) as RowWrite[];
-    for (const deletion of deletions) this.#delete(deletion);
-    return deletions.length;
+    const open = this.#ranges();
+    const rows = rowsIn(open, this.#type, index, range).map((found) => ({
+      key: keyOf(open.table, found),
+      found,
+    }));
+    const keyed = rows.filter(({ key }) => key !== null);
+    for (const { key, found } of keyed) this.#delete(key!, this.#opened() === open ? found : undefined);
+    return keyed.length;
   }
 
-  #delete(write: RowWrite): void {
-    const state = this.#state;
-    if (state.entry(this.#name) === undefined && visibleValue(state, this.#name) === undefined) {
-      // Record the table's absence in the read set.
-      readRow(state, this.#name, this.#type, write.key!);
-      return;
-    }
-    if (this.#type.isDeclaring && definingValue(state, this.#name) !== undefined) this.#declare();
-    this.#write(write);
+  #delete(key: KeyValue, found: Found | undefined): void {
+    const open = this.#opened();
+    if (!open.exists) open.noteRead();
+    else if (this.#declare(open)) this.#delete(key, undefined);
+    else open.write(new PendingRow(key, undefined, open.rowIdOf(found), this.#onConflict), this.#policy);
   }
 
   /** The first write through a row type with indexes or a composite key declares the table. */
-  #declare(): void {
-    if (!this.#type.isDeclaring || definitionOf(definingValue(this.#state, this.#name)) !== undefined) return;
+  #declare({ table }: OpenTable): boolean {
+    if (!this.#type.isDeclaring || table.definition !== undefined) return false;
+    if (definitionOf(definingValue(this.#state, this.#name)) !== undefined) return false;
     changeDefinition(this.#state, this.#name, defineOf(this.#type));
-  }
-
-  #write(write: RowWrite): void {
-    const { keyColumn, schema } = this.#type;
-    changeRow(this.#state, this.#name, keyColumn, schema, write, this.#policy);
+    return true;
   }
 }

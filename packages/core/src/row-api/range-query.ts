@@ -3,6 +3,7 @@ import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import { checkCount } from "../store/options.ts";
 import { entryColumns } from "../table-index/index-entries.ts";
 import {
   type Bound,
@@ -14,10 +15,24 @@ import {
 } from "../table-index/index-range.ts";
 import { plainSortReader, type SortValue } from "../table-index/sort-value.ts";
 import { unknownIndex } from "../table-index/table-indexes.ts";
-import type { PageOptions } from "./table-api.ts";
+import { refuseUnknownOptions } from "../unknown-options.ts";
+import type { PageOptions, RangeOptions } from "./table-api.ts";
 import type { TableHead } from "./table-head.ts";
 
 type AnyRowType = SomeRowType<object>;
+
+const RANGE_OPTIONS = ["prefix", "from", "to"];
+const PAGE_OPTIONS = [...RANGE_OPTIONS, "reverse", "limit", "after"];
+
+export function checkRangeOptions(method: string, range: RangeOptions): void {
+  refuseUnknownOptions(method, range, RANGE_OPTIONS);
+}
+
+export function checkPageOptions(options: PageOptions): void {
+  refuseUnknownOptions("page", options, PAGE_OPTIONS);
+  const { limit = Number.POSITIVE_INFINITY } = options;
+  if (limit !== Number.POSITIVE_INFINITY) checkCount("limit", limit);
+}
 
 /** Finding the columns and their conversions costs more than a lookup by hash, so the builders are kept. */
 const buildersOfType = new WeakMap<object, Map<string, QueryBuilder>>();
@@ -59,7 +74,8 @@ export class QueryBuilder {
     const on = index === "" ? key : head.definition?.indexes.find(({ name }) => name === index)?.on;
     if (on === undefined) throw unknownIndex(table, index, head.definition);
     checkSameColumns(index === "" ? type.keyColumns : type.indexes[index]?.on, on, index, table);
-    this.#head = head;
+    // The head may be a table, which the builder must not keep in memory.
+    this.#head = { schema: head.schema, definition: head.definition, keyColumn: undefined };
     this.#index = index;
     this.#on = on;
     this.#columns = entryColumns(key, on);

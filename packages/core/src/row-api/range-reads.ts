@@ -1,12 +1,10 @@
 /**
- * Pages, counts and uniqueness checks over the indexes of a table, for every kind of store. A store whose
- * reads are synchronous gets synchronous results.
+ * Pages, counts and uniqueness checks over the indexes of a table, for a store whose reads are asynchronous.
  */
 import type { RecordBatch } from "apache-arrow";
 import type { KhonsuError } from "../errors.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import { checkCount } from "../store/options.ts";
 import { DELETED } from "../table/changed-row.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
@@ -16,8 +14,13 @@ import { encodeCursor, type IndexQuery, type IndexRange } from "../table-index/i
 import { plainSortReader, type SortValue, sortReader } from "../table-index/sort-value.ts";
 import { duplicateIn } from "../table-index/table-indexes.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
-import { refuseUnknownOptions } from "../unknown-options.ts";
-import { firstWith, type QueryBuilder, queryBuilder } from "./range-query.ts";
+import {
+  checkPageOptions,
+  checkRangeOptions,
+  firstWith,
+  type QueryBuilder,
+  queryBuilder,
+} from "./range-query.ts";
 import type { Page, PageOptions, RangeOptions } from "./table-api.ts";
 import type { TableHead } from "./table-head.ts";
 
@@ -43,9 +46,6 @@ export interface RangeAccess {
   count(range: IndexRange): MaybePromise<number>;
 }
 
-const RANGE_OPTIONS = ["prefix", "from", "to"];
-const PAGE_OPTIONS = [...RANGE_OPTIONS, "reverse", "limit", "after"];
-
 /** @internal */
 export class RangeReads<R extends object> {
   readonly #access: RangeAccess;
@@ -60,9 +60,8 @@ export class RangeReads<R extends object> {
 
   /** @param index "" for the primary key */
   page(index: string, options: PageOptions): MaybePromise<Page<R>> {
-    refuseUnknownOptions("page", options, PAGE_OPTIONS);
+    checkPageOptions(options);
     const { limit = Number.POSITIVE_INFINITY, after } = options;
-    if (limit !== Number.POSITIVE_INFINITY) checkCount("limit", limit);
     return andThen(this.#select(index, options), (selection) => {
       if (selection === undefined) return { rows: [], cursor: undefined };
       const { table, places } = selection;
@@ -93,7 +92,7 @@ export class RangeReads<R extends object> {
   }
 
   count(index: string, range: RangeOptions): MaybePromise<number> {
-    refuseUnknownOptions("count", range, RANGE_OPTIONS);
+    checkRangeOptions("count", range);
     return andThen(this.#access.head(), (head) =>
       head === undefined ? 0 : this.#access.count(this.#builder(head, index).range(range)),
     );
@@ -101,7 +100,7 @@ export class RangeReads<R extends object> {
 
   /** The writes that delete the rows in a range. */
   deletions(index: string, range: RangeOptions): MaybePromise<RowWrite[]> {
-    refuseUnknownOptions("delete", range, RANGE_OPTIONS);
+    checkRangeOptions("delete", range);
     const type = this.#type;
     return andThen(this.#select(index, range), (selection) => {
       if (selection === undefined) return [];

@@ -84,7 +84,7 @@ function checkColumn(field: Field, theirs: Field | undefined): void {
   );
 }
 
-function nullIn(name: string): KhonsuError {
+export function nullIn(name: string): KhonsuError {
   return new KhonsuError(
     "KHONSU_SCHEMA_MISMATCH",
     `Cannot read the row: its column ${JSON.stringify(name)} is null. Mark the column optional() in the row type`,

@@ -55,30 +55,61 @@ let compiled = 0;
 
 /**
  * The same functions without loops; undefined where the platform forbids compiling source text, as under a
- * content security policy. The source contains only the positions of the columns. Their names are passed as
- * values.
+ * content security policy.
  */
 export function compiledMakers(
   names: readonly string[],
   codecs: readonly ColumnCodec[],
 ): RowMakers | undefined {
+  return compile(
+    names,
+    codecs,
+    (each) => `{
+      fill: (source) => new Row(${each(() => "source.value()")}),
+      keep: (row) => new Row(${each((i) => `part${i}.keep(row[name${i}])`)}),
+      read: (columns, index) => new Row(${each((i) => `part${i}.read(columns[${i}], index)`)}),
+      copy: (row) => new Row(${each((i) => `row[name${i}]`)}),
+    }`,
+  );
+}
+
+export type RowReader<C> = (columns: readonly C[], index: number) => Record<string, unknown>;
+
+/**
+ * Like `compiledMakers`, for columns of another kind.
+ *
+ * @param positions for each name, the position of its column; -1 for null
+ */
+export function compileRowReader<C>(
+  names: readonly string[],
+  positions: readonly number[],
+  readers: readonly ((column: C, index: number) => unknown)[],
+): RowReader<C> | undefined {
+  const valueAt = (i: number) => (positions[i]! < 0 ? "null" : `part${i}(columns[${positions[i]}], index)`);
+  return compile(names, readers, (each) => `(columns, index) => new Row(${each(valueAt)})`);
+}
+
+/**
+ * Evaluates an expression that has the constructor `Row`, and `name0`, `part0` and so on. The source contains
+ * only the positions of the columns. Their names are passed as values.
+ */
+function compile<T>(
+  names: readonly string[],
+  parts: readonly unknown[],
+  expression: (each: (part: (i: number) => string) => string) => string,
+): T | undefined {
   // An assignment to an inherited name, such as `__proto__`, may not create a property.
   const isInherited = names.some((name) => name in Object.prototype);
   if (!mayCompile || isInherited || names.length > COLUMNS_MAX) return undefined;
   const each = (part: (i: number) => string) => names.map((_, i) => part(i)).join(", ");
   // V8 shares type feedback between functions with identical source, so each source gets a unique number.
   const text = `"use strict"; // ${++compiled}
-    const ${each((i) => `name${i} = names[${i}], codec${i} = codecs[${i}]`)};
+    const ${each((i) => `name${i} = names[${i}], part${i} = parts[${i}]`)};
     function Row(${each((i) => `value${i}`)}) { ${each((i) => `this[name${i}] = value${i}`)}; }
     Row.prototype = Object.prototype;
-    return {
-      fill: (source) => new Row(${each(() => "source.value()")}),
-      keep: (row) => new Row(${each((i) => `codec${i}.keep(row[name${i}])`)}),
-      read: (columns, index) => new Row(${each((i) => `codec${i}.read(columns[${i}], index)`)}),
-      copy: (row) => new Row(${each((i) => `row[name${i}]`)}),
-    };`;
+    return ${expression(each)};`;
   try {
-    return new Function("names", "codecs", text)(names, codecs);
+    return new Function("names", "parts", text)(names, parts);
   } catch {
     mayCompile = false;
     return undefined;

@@ -132,9 +132,11 @@ export class RowType<
   declare readonly decimals: readonly Field[];
   /** @internal */
   readonly isFlat: boolean;
-  readonly #types: readonly (ColumnType | undefined)[];
+  /** The conversion of each column that has one. @internal */
+  readonly columnTypes: readonly (ColumnType | undefined)[];
+  /** Whether a caller gives the key as an array. @internal */
+  readonly isKeyArray: boolean;
   readonly #hasConversions: boolean;
-  readonly #isKeyArray: boolean;
   readonly #positions: readonly number[];
   readonly #keyReaders: readonly PlainKeyReader[];
   readonly #bindings = new WeakMap<Schema, RowBinding>();
@@ -155,14 +157,14 @@ export class RowType<
     if (new Set(names).size < names.length) throw invalidOption("The key lists a column twice");
     this.keyColumns = names as K[];
     this.keyColumn = (keyName ?? keyNameOf(names)) as K;
-    this.#isKeyArray = Array.isArray(key);
+    this.isKeyArray = Array.isArray(key);
     this.#keyReaders = this.#positions.map((position) => plainKeyReader(schema, position));
     this.indexes = Object.fromEntries(
       Object.entries(indexes).map(([name, index]) => [name, checkedIndex(schema, name, index)]),
     );
     this.isDeclaring = names.length > 1 || Object.keys(indexes).length > 0;
     this.isFlat = isFlat(schema);
-    this.#types = types;
+    this.columnTypes = types;
     this.#hasConversions = types.some((type) => type !== undefined);
     this.#lastBinding = new RowBinding(this.format, types, schema);
   }
@@ -240,7 +242,7 @@ export class RowType<
     if (this.#lastBinding.schema === schema) return this.#lastBinding;
     let binding = this.#bindings.get(schema);
     if (binding === undefined) {
-      binding = new RowBinding(this.format, this.#types, schema);
+      binding = new RowBinding(this.format, this.columnTypes, schema);
       this.#bindings.set(schema, binding);
     }
     this.#lastBinding = binding;
@@ -256,7 +258,8 @@ export class RowType<
     if (!this.#hasConversions) return row as KeptRow;
     const stored: Record<string, unknown> = { ...row };
     for (const [i, name] of this.format.names.entries()) {
-      if (this.#types[i] !== undefined && name in stored) stored[name] = this.storedValue(i, stored[name]);
+      if (this.columnTypes[i] !== undefined && name in stored)
+        stored[name] = this.storedValue(i, stored[name]);
     }
     return stored;
   }
@@ -267,7 +270,7 @@ export class RowType<
    */
   storedValue(position: number, value: unknown): unknown {
     try {
-      return toStored(this.#types[position], value);
+      return toStored(this.columnTypes[position], value);
     } catch (cause) {
       if (!(cause instanceof TypeError)) throw cause;
       const name = JSON.stringify(this.format.names[position]);
@@ -292,7 +295,7 @@ export class RowType<
    */
   storedKey(key: unknown): unknown {
     const positions = this.#positions;
-    if (!this.#isKeyArray) return this.#storedPart(positions[0]!, key);
+    if (!this.isKeyArray) return this.#storedPart(positions[0]!, key);
     if (!Array.isArray(key) || key.length !== positions.length) {
       const message = `Cannot use the key: it must be an array with the values of ${this.keyColumns.join(", ")}`;
       throw new KhonsuError("KHONSU_INVALID_BATCH", message);

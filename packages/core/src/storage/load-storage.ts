@@ -1,12 +1,17 @@
 /** Loads the values of a storage into a store, before the first transaction. */
 
+import { declaredTable } from "../engine/draft.ts";
+import { RowStore } from "../engine/rows/row-store.ts";
+import { Table } from "../engine/table.ts";
+import { TableView } from "../engine/table-view.ts";
+import { batchOfValue, NEWEST, type PlainValue, type Value } from "../engine/value.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import type { OpenOptions } from "../store/options.ts";
 import { decodeDefinition } from "../table/definition.ts";
-import { Rows } from "../table/rows.ts";
-import { fromChunks, type StoredValue } from "../table/stored-value.ts";
-import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
+import type { RowTable } from "../table/row-table.ts";
+import { fromChunks } from "../table/stored-value.ts";
+import type { StoredEntry } from "./storage.ts";
 
 /**
  * @returns the timestamp of the last commit.
@@ -15,22 +20,12 @@ import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
  */
 export async function loadStorage(
   { storage, onLoadProgress }: OpenOptions,
-  visit: (key: string, timestamp: CommitTimestamp, value: StoredValue) => void,
+  visit: (key: string, timestamp: CommitTimestamp, value: Value) => void,
 ): Promise<CommitTimestamp> {
   if (storage?.load === undefined) return BEFORE_ANY;
   try {
     return await storage.load(
-      (entry) => {
-        const { key, timestamp, table, definition = table?.definition } = entry;
-        const value = table instanceof Rows ? table : fromChunks(entry.chunks);
-        visit(
-          key,
-          timestamp,
-          definition === undefined
-            ? value
-            : declaredTable(value, definitionOf(value) ?? decodeDefinition(definition), key),
-        );
-      },
+      (entry) => visit(entry.key, entry.timestamp, loadedValue(entry)),
       onLoadProgress === undefined ? {} : { onProgress: onLoadProgress },
     );
   } catch (cause) {
@@ -39,4 +34,30 @@ export async function loadStorage(
       cause,
     });
   }
+}
+
+function loadedValue(entry: StoredEntry): Value {
+  const { key, table: stored, definition = stored?.definition } = entry;
+  if (stored === undefined && definition === undefined) return fromChunks(entry.chunks) as PlainValue;
+  const rows =
+    stored === undefined
+      ? RowStore.over(batchOfValue(fromChunks(entry.chunks) as PlainValue, NEWEST))
+      : rowsOf(stored);
+  const table =
+    definition === undefined
+      ? new Table(key, rows, stored!.keyColumn, undefined)
+      : declaredTable(rows, decodeDefinition(definition), key).verify();
+  if (stored !== undefined) table.storedChunkRows = stored.chunkPlaces;
+  return table;
+}
+
+/** The rows keep their ids, by which later mutations name them. */
+function rowsOf(table: RowTable): RowStore {
+  if (table instanceof TableView) return table.rows().copy();
+  const { places, chunkPlaces } = table;
+  const chunks = Array.from(
+    { length: Math.ceil(places / chunkPlaces) },
+    (_, number) => table.chunk(number) ?? [],
+  ).flat();
+  return RowStore.ofChunks(table.rowsAt([]), chunks, chunkPlaces, places);
 }

@@ -3,52 +3,91 @@
  * the mutation has just those rows.
  */
 
-import { declaredSchema, hasDictionaries } from "../arrow/index-types.ts";
-import { Rows } from "../table/rows.ts";
-import { chunksAddedTo, chunksOf, placesSince, type StoredValue, tableOver } from "../table/stored-value.ts";
-import { definitionOf } from "../table-rules/table-writes.ts";
+import { widestSchema } from "../arrow/index-types.ts";
+import { sameSchema } from "../arrow/same-schema.ts";
+import type { ChangeRecord } from "../engine/change-record.ts";
+import { Table } from "../engine/table.ts";
+import { TableCommit } from "../engine/table-history.ts";
+import { TableView } from "../engine/table-view.ts";
+import type { TableWrite } from "../engine/table-write.ts";
+import { definitionOf, type PlainValue, type Value } from "../engine/value.ts";
+import { encodeDefinition } from "../table/definition.ts";
+import { chunksAddedTo, chunksOf } from "../table/stored-value.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
+import type { CommittedValue } from "../watch/commit-history.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 
-/** @param takesRows whether the storage supports mutations of kind `rows` */
-export function mutationsOf(entries: readonly Entry[], takesRows: boolean): (Mutation | RowsMutation)[] {
+/**
+ * Called within the commit.
+ *
+ * @param values those of the entries that are not dropped
+ * @param takesRows whether the storage supports mutations of kind `rows`
+ */
+export function mutationsOf(
+  entries: readonly Entry[],
+  values: readonly (CommittedValue | undefined)[],
+  takesRows: boolean,
+): (Mutation | RowsMutation)[] {
   const mutations: (Mutation | RowsMutation)[] = [];
-  for (const { key, base, result, isDropped, isDerived } of entries) {
+  for (const { key, base, rows, isDropped, isDerived } of entries) {
     if (isDropped) continue;
-    if (result === undefined) mutations.push({ kind: "delete", key });
-    else mutations.push(mutationOf(key, isDerived ? base : undefined, result, takesRows));
+    const value = values[mutations.length];
+    if (value === undefined) mutations.push({ kind: "delete", key });
+    else if (!(value instanceof TableCommit))
+      mutations.push(plainMutation(key, isDerived ? base : undefined, value));
+    else if (takesRows)
+      mutations.push(new TableMutation(key, value, (rows as TableWrite | undefined)?.record));
+    else mutations.push(wholeMutation(key, base, value));
   }
   return mutations;
 }
 
-/** @param base the value from which `result` was computed */
-function mutationOf(
-  key: string,
-  base: StoredValue | undefined,
-  result: StoredValue,
-  takesRows: boolean,
-): Mutation | RowsMutation {
-  const stored = base !== undefined && keepsDictionaries(base, result, takesRows) ? base : undefined;
-  if (takesRows && result instanceof Rows) {
-    return { kind: "rows", key, changes: stored && placesSince(stored, result), table: result };
+/** A storage of this project logs `record` in place of the rows. */
+export class TableMutation implements RowsMutation {
+  readonly kind = "rows";
+  readonly key: string;
+  readonly table: TableView;
+  readonly changes: RowsMutation["changes"];
+  /** Undefined unless the commit has changed the table in place, and has kept its ordered dictionaries. */
+  readonly record: ChangeRecord | undefined;
+
+  constructor(key: string, commit: TableCommit, record: ChangeRecord | undefined) {
+    this.key = key;
+    this.table = new TableView(commit);
+    // All rows of a key share their ordered dictionaries (AV-24).
+    this.changes = commit.hasNewOrder ? undefined : this.table.changes();
+    this.record = commit.hasNewOrder ? undefined : record;
   }
-  const added =
-    stored && definitionOf(stored) === definitionOf(result) ? chunksAddedTo(stored, result) : undefined;
-  if (added === undefined) {
-    const chunks = chunksOf(result);
-    const definition = result instanceof Rows ? result.definition : undefined;
-    return definition === undefined ? { kind: "put", key, chunks } : { kind: "put", key, chunks, definition };
-  }
-  // Even if no row is new, the storage must record the commit that wrote the key.
-  const chunks = added.length > 0 ? added : [chunksOf(result)[0]!.slice(0, 0)];
-  return { kind: "append", key, chunks };
 }
 
-/** AV-24: all batches of a key have one schema, so a storage gets all rows when an index type changes. */
-function keepsDictionaries(base: StoredValue, result: StoredValue, takesRows: boolean): boolean {
-  if (!(result instanceof Rows) || !hasDictionaries(result.schema)) return true;
-  // A `put` has the index types of a read, which a widened table knows only after reading all rows.
-  if (!takesRows && declaredSchema(result.schema) !== result.schema) return false;
-  if (base instanceof Rows && base.column !== result.column) return false;
-  return result.hasDictionariesOf(tableOver(base, result.column));
+/** @param base the value from which `value` was computed */
+function plainMutation(key: string, base: Value | undefined, value: PlainValue): Mutation {
+  const added = base === undefined || base instanceof Table ? undefined : chunksAddedTo(base, value);
+  if (added === undefined) return { kind: "put", key, chunks: chunksOf(value) };
+  // Even if no row is new, the storage must record the commit that wrote the key.
+  return { kind: "append", key, chunks: added.length > 0 ? added : [chunksOf(value)[0]!.slice(0, 0)] };
+}
+
+/** For a storage that knows no row ids. */
+function wholeMutation(
+  key: string,
+  base: Value | undefined,
+  { table, oldRows, addedFrom, hasNewOrder }: TableCommit,
+): Mutation {
+  const { rows, definition } = table;
+  const isAppend =
+    addedFrom >= 0 && oldRows.length === 0 && !hasNewOrder && definitionOf(base) === definition;
+  if (isAppend && keepsIndexTypes(base!, table))
+    return { kind: "append", key, chunks: [rows.batchFrom(addedFrom)] };
+  const chunks = rows.batches();
+  return definition === undefined
+    ? { kind: "put", key, chunks }
+    : { kind: "put", key, chunks, definition: encodeDefinition(definition) };
+}
+
+/** All batches of a key have one schema, and new values may widen the index type of a dictionary (AV-24). */
+function keepsIndexTypes(base: Value, { rows, schema }: Table): boolean {
+  if (!rows.hasDictionaries) return true;
+  if (!sameSchema(base.schema, schema)) return false;
+  return sameSchema(widestSchema(schema), schema) || sameSchema(rows.toBatch().schema, schema);
 }

@@ -6,7 +6,6 @@
 import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { awaitChange, type LiveHost } from "../live/live-host.ts";
-import { lookUpReads } from "../row-api/row-names.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
 import type { Conflict } from "../transaction/transact.ts";
 import { Transaction } from "../transaction/transaction.ts";
@@ -90,9 +89,9 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
 
   watchReads(state: TransactionState, onChange: () => void): (() => void) | undefined {
     const { manager, ending } = this.#store;
-    lookUpReads(state);
     const { versions, ranges } = state.active.reads!;
-    if (versions.length === 0 && ranges === undefined) return undefined;
+    if (versions.length === 0 && ranges === undefined && state.active.rowReads === undefined)
+      return undefined;
     const parked = manager.park(state.active, onChange);
     if (parked === undefined) onChange();
     const forget = ending.listen(onChange);

@@ -9,6 +9,7 @@ import { CommitLog } from "../storage/commit-log.ts";
 import { mutationsOf } from "../storage/mutation.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
+import { type Committed, committedOf } from "../watch/commit-history.ts";
 import { WatchHub, type WatchOptions } from "../watch/watch.ts";
 import type { Watch } from "../watch/watcher.ts";
 
@@ -27,7 +28,7 @@ export class Publication {
   readonly #takesRows: boolean;
   readonly #hub: WatchHub;
   /** Commits that are visible to transactions but not yet durable, in commit order. */
-  #unpublished: { readonly timestamp: CommitTimestamp; readonly entries: readonly Entry[] }[] = [];
+  #unpublished: Committed[] = [];
 
   constructor({ storage, historyCommits, lastCommit, onFailure }: PublicationOptions) {
     this.#hub = new WatchHub(historyCommits, lastCommit);
@@ -58,11 +59,12 @@ export class Publication {
   /** Publishes a commit and its writes. Timestamps must increase with each call. */
   committed(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
     if (this.#log === undefined) {
-      this.#hub.publish(timestamp, entries);
+      this.#hub.publishWrites(timestamp, entries);
       return;
     }
-    this.#log.append({ timestamp, mutations: mutationsOf(entries, this.#takesRows) });
-    this.#unpublished.push({ timestamp, entries });
+    const committed = committedOf(timestamp, entries);
+    this.#log.append({ timestamp, mutations: mutationsOf(entries, committed.values, this.#takesRows) });
+    this.#unpublished.push(committed);
   }
 
   /** Continues after `lastCommit`, whose predecessors are unknown. All watches end with `error`. */
@@ -91,8 +93,7 @@ export class Publication {
     let due = 0;
     const unpublished = this.#unpublished;
     while (due < unpublished.length && unpublished[due]!.timestamp <= timestamp) {
-      const { timestamp: at, entries } = unpublished[due++]!;
-      this.#hub.publish(at, entries);
+      this.#hub.publish(unpublished[due++]!);
     }
     this.#unpublished = due === unpublished.length ? [] : unpublished.slice(due);
   }

@@ -13,11 +13,11 @@ export interface Stats {
   /** Open transactions whose reads are tracked. */
   readonly trackedTransactions: number;
   /**
-   * Range reads of committed transactions, and inserted keys, that the commits of open transactions are
+   * Range and row reads of committed transactions, and inserted keys, that the commits of open transactions are
    * checked against.
    */
   readonly trackedRanges: number;
-  /** Rows of tables whose changes the commits of open transactions are checked against. */
+  /** Changes of rows that are kept for open transactions: the records in the undo logs of all tables. */
   readonly trackedRows: number;
   /** Transactions that wait for a change after `retry`. */
   readonly parkedTransactions: number;

@@ -3,29 +3,24 @@
  * commit visible to other transactions. The commit is acknowledged once the storage has written it.
  */
 
+import { definitionOf, type Value } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction, IsolationLevel } from "../isolation/active-transaction.ts";
 import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
-import { MemoryVersionStore } from "../isolation/version-store.ts";
-import { keepDefinitions, keepDefinitionsAndTouch } from "../row-api/index-names.ts";
-import { certifiedEntries } from "../row-api/row-names.ts";
-import { RowsOperation } from "../row-api/rows-operation.ts";
-import { onlyWakesReaders, wakeReaders } from "../row-api/wake-readers.ts";
+import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
 import { loadStorage } from "../storage/load-storage.ts";
 import type { Storage } from "../storage/storage.ts";
-import { Rows } from "../table/rows.ts";
-import type { StoredValue } from "../table/stored-value.ts";
-import { definitionOf } from "../table-rules/table-writes.ts";
+import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
-import { resolveConflict } from "../transaction/conflict-resolution.ts";
+import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
 import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
 import type { WatchOptions } from "../watch/watch.ts";
 import type { Watch } from "../watch/watcher.ts";
 import { CommitCounters } from "./commit-counters.ts";
-import { type IndexBuild, IndexBuilds } from "./index-builds.ts";
+import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
 import {
   checkCount,
   checkIsolation,
@@ -42,7 +37,6 @@ import type { Stats } from "./stats.ts";
 /** The versions that a store starts with. */
 export interface LoadedStore {
   readonly manager: Manager;
-  readonly hasTables: boolean;
   readonly hasDefinitions: boolean;
 }
 
@@ -52,17 +46,16 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
   checkTransactOptions(options);
   mergePolicy(DEFAULT_POLICY, options);
   checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
-  const store = options.versionStore ?? new MemoryVersionStore<StoredValue>();
+  const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
   const clock = (options.runtime ?? systemRuntime).now;
   const manager: Manager = new TransactionManager(store, clock);
-  let [hasTables, hasDefinitions] = [false, false];
-  const place = (key: string, timestamp: CommitTimestamp, value: StoredValue) => {
-    hasTables ||= value instanceof Rows;
+  let hasDefinitions = false;
+  const place = (key: string, timestamp: CommitTimestamp, value: Value) => {
     hasDefinitions ||= definitionOf(value) !== undefined;
     manager.load(key, timestamp, value);
   };
   manager.startAfter(await loadStorage(options, place));
-  return { manager, hasTables, hasDefinitions };
+  return { manager, hasDefinitions };
 }
 
 export class StoreHost implements TransactionHost {
@@ -75,16 +68,13 @@ export class StoreHost implements TransactionHost {
   readonly #policy: ConflictPolicy;
   readonly #storage: Storage | undefined;
   protected readonly publication: Publication;
-  hasTables: boolean;
   hasDefinitions: boolean;
   readonly takesDefinitions: boolean;
-  protected readonly builds: IndexBuilds;
   #closing: Promise<void> | undefined = undefined;
 
-  constructor(options: OpenOptions, { manager, hasTables, hasDefinitions }: LoadedStore) {
+  constructor(options: OpenOptions, { manager, hasDefinitions }: LoadedStore) {
     const { isolation = "serializable", watchHistoryCommits = 1024 } = options;
     this.manager = manager;
-    this.hasTables = hasTables;
     this.hasDefinitions = hasDefinitions;
     this.runtime = options.runtime ?? systemRuntime;
     this.name = Math.floor(this.runtime.random() * 2 ** 48).toString(36);
@@ -92,7 +82,6 @@ export class StoreHost implements TransactionHost {
     this.#policy = mergePolicy(DEFAULT_POLICY, options);
     this.#storage = options.storage;
     this.takesDefinitions = options.storage === undefined || options.storage.takesDefinitions === true;
-    this.builds = new IndexBuilds(manager, this.runtime);
     this.publication = new Publication({
       storage: options.storage,
       historyCommits: watchHistoryCommits,
@@ -128,7 +117,7 @@ export class StoreHost implements TransactionHost {
   }
 
   protected stateOf(
-    active: ActiveTransaction<StoredValue>,
+    active: ActiveTransaction<Value>,
     policy: ConflictPolicy,
     isManaged: boolean,
   ): TransactionState {
@@ -160,7 +149,7 @@ export class StoreHost implements TransactionHost {
 
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
     state.checkUsable(0);
-    const building = this.hasDefinitions ? this.builds.start(state) : undefined;
+    const building = this.hasDefinitions ? indexBuildOf(state, this.runtime) : undefined;
     return building === undefined ? this.#commitNow(state) : this.#commitAfter(building, state);
   }
 
@@ -168,17 +157,14 @@ export class StoreHost implements TransactionHost {
   async #commitAfter(building: IndexBuild, state: TransactionState): Promise<CommitTimestamp> {
     state.status = "committing";
     try {
-      await building.run(() => this.stopped === undefined);
+      await building(() => this.stopped === undefined);
       state.status = "open";
       state.checkUsable(0);
-      building.handOver();
       return this.#commitNow(state);
     } catch (error) {
       if (state.status === "committing" && state.commitTimestamp === undefined) state.status = "open";
       state.rollback(undefined);
       throw error;
-    } finally {
-      building.end();
     }
   }
 
@@ -208,8 +194,8 @@ export class StoreHost implements TransactionHost {
       versions: manager.store.size + manager.snapshots.supersededCount,
       openTransactions: manager.transactions.count,
       trackedTransactions: manager.transactions.trackedCount,
-      trackedRanges: manager.ranges.size,
-      trackedRows: manager.store.names ?? 0,
+      trackedRanges: manager.ranges.size + manager.rows.readSets,
+      trackedRows: manager.rows.undoRecords,
       parkedTransactions: manager.parkedCount,
       oldestSnapshotAge: oldest === undefined ? 0 : this.runtime.now() - oldest.openedAt,
       lastCommit: manager.lastCommit,
@@ -235,8 +221,7 @@ export class StoreHost implements TransactionHost {
     const { manager } = this;
     const { active, writes } = state;
     const { entries } = writes;
-    // Under read committed the transaction may have read commits that are newer than its snapshot.
-    const observed = active.level === "read-committed" ? manager.lastCommit : active.snapshot.timestamp;
+    const observed = state.snapshot;
     let written: CommitTimestamp | undefined;
     // This status prevents a conflict resolver, which is user code, from changing the transaction.
     state.status = "committing";
@@ -260,42 +245,28 @@ export class StoreHost implements TransactionHost {
   }
 
   protected commitReads(state: TransactionState): void {
-    certifiedEntries(state);
     this.manager.commitReadOnly(state.active);
   }
 
   /** The commit point. Returns undefined if no write was left to install. */
   protected commitWrites(state: TransactionState): CommitTimestamp | undefined {
     const { active, writes } = state;
-    const { manager } = this;
-    const onlyWakes = onlyWakesReaders(state);
-    const written = onlyWakes
-      ? manager.commit(active, writes.entries, resolveConflict)
-      : manager.commit(active, certifiedEntries(state), resolveConflict, this.#finisher(state));
-    if (written === undefined) return undefined;
-    if (onlyWakes) wakeReaders(manager, writes.entries);
-    if (!this.hasTables && writes.entries.some(isNewTable)) this.hasTables = true;
-    this.publish(written, writes.entries);
+    const written = this.manager.commit(
+      active,
+      writes.entries,
+      resolveConflict,
+      this.hasDefinitions ? keepDefinitions : undefined,
+    );
+    if (written !== undefined) this.publication.committed(written, writes.entries);
     return written;
-  }
-
-  protected publish(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
-    if (this.hasDefinitions) this.builds.committed(entries);
-    this.publication.committed(timestamp, entries);
-  }
-
-  /** Names of index entries matter only to other transactions (RW-10). */
-  #finisher({ active }: TransactionState): typeof keepDefinitions | undefined {
-    if (!this.hasDefinitions) return undefined;
-    return this.manager.isAlone(active) ? keepDefinitions : keepDefinitionsAndTouch;
   }
 
   /** Rejects a commit that adds data while the storage accepts none. */
   #requireRoom({ writes }: TransactionState): void {
     if (this.#storage?.refusal === undefined) return;
     const addsData = ({ operation }: Entry) =>
-      operation instanceof RowsOperation
-        ? operation.addsRows
+      operation instanceof BufferedRows
+        ? operation.buffer.rows.some(({ cells }) => cells !== undefined)
         : operation.kind === "put" || operation.kind === "merge";
     if (!writes.entries.some(addsData)) return;
     const refusal = this.#storage.refusal();
@@ -307,11 +278,6 @@ export class StoreHost implements TransactionHost {
     this.ending.end(error);
     if (error.code !== "KHONSU_STORE_CLOSED") this.publication.end(error);
   }
-}
-
-/** A put of a table has set `hasTables` already, and most writes are puts of batches. */
-function isNewTable({ isDerived, result }: Entry): boolean {
-  return isDerived && result instanceof Rows;
 }
 
 function committed(state: TransactionState, timestamp: CommitTimestamp): CommitTimestamp {

@@ -4,8 +4,15 @@
  * Rows are sorted by abbreviated keys, which are numbers in a typed array. Rows with equal keys are then
  * sorted by the next piece of the same value, or by the next column.
  */
-import type { IndexEntries } from "./index-entries.ts";
 import type { SortValue } from "./sort-value.ts";
+
+/** The rows to sort. Their ids are below `places`. */
+interface IndexEntries {
+  readonly numRows: number;
+  readonly places: number;
+  has(rowId: number): boolean;
+  valueAt(rowId: number, part: number): SortValue;
+}
 
 const SLICE_ROWS = 1 << 14;
 const RUN_ROWS = 8;

@@ -1,5 +1,5 @@
 /** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
-import { Field, Schema } from "apache-arrow";
+import { Field, type RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { KhonsuError } from "../errors.ts";
@@ -9,7 +9,7 @@ import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/
 import { type IndexDefinition, isNames, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { Rows } from "../table/rows.ts";
-import { type StoredValue, tableOver } from "../table/stored-value.ts";
+import { chunksOf, type StoredValue, tableOver } from "../table/stored-value.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { withOwnDictionaryIds } from "./dictionary-ids.ts";
 import { columnWithNull, withNullability } from "./nullability.ts";
@@ -116,24 +116,66 @@ export function alterOf(options: AlterOptions): Alter {
  * @internal
  */
 export function applyTableChange(base: StoredValue | undefined, change: TableChange, key: string): Rows {
+  const facts = base && {
+    schema: base.schema,
+    definition: definitionOf(base),
+    hasRows: () => base.numRows > 0,
+    batches: () => chunksOf(base),
+  };
+  const plan = planTableChange(facts, change, key);
+  if (plan === undefined) return base as Rows;
+  const value = base ?? emptyBatchOf(plan.schema);
+  const keyColumns = (facts?.definition ?? plan.definition).key;
+  const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
+  return plan.sources === undefined
+    ? table.declared(plan.definition)
+    : table.reshaped(plan.schema, plan.sources, plan.definition);
+}
+
+/** What a change of the definition depends on. */
+export interface TableFacts {
+  readonly schema: Schema;
+  readonly definition: TableDefinition | undefined;
+  hasRows(): boolean;
+  batches(): readonly RecordBatch[];
+}
+
+/** The table after a change of its definition. */
+export interface TablePlan {
+  readonly schema: Schema;
+  /** For each column, its former position, or -1 if it is new. Undefined if the columns stay as they are. */
+  readonly sources: readonly number[] | undefined;
+  readonly definition: TableDefinition;
+}
+
+/**
+ * @param base undefined if there is no such table
+ * @returns undefined if the table is already as the change asks
+ * @throws KhonsuError as `applyTableChange`
+ */
+export function planTableChange(
+  base: TableFacts | undefined,
+  change: TableChange,
+  key: string,
+): TablePlan | undefined {
   return change.kind === "define" ? define(base, change, key) : alter(base, change, key);
 }
 
-function define(base: StoredValue | undefined, change: Define, name: string): Rows {
-  const old = definitionOf(base);
+function define(base: TableFacts | undefined, change: Define, name: string): TablePlan | undefined {
+  const old = base?.definition;
   const { retiredColumns = [], retiredIndexes = [] } = old ?? {};
   const isRetired = (names: readonly string[], each: string) =>
     change.reusesNames !== true && names.includes(each);
   if (new Set(change.key).size < change.key.length) throw invalid("the key lists a column twice");
   if (old !== undefined && keyNameOf(old.key) !== keyNameOf(change.key))
     throw keyMismatch(name, old.key, change.key);
-  const value = base ?? emptyBatch(change.schema, name);
-  const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(change.key), name));
+  const table = base ?? emptyTable(change.schema, name);
+  keyColumnIndex(table.schema, keyNameOf(change.key), name);
   const added = addedFields(table, change.schema, name).filter(
     (field) => !isRetired(retiredColumns, field.name),
   );
   for (const field of added) {
-    if (field.nullable || table.numRows === 0) continue;
+    if (field.nullable || !table.hasRows()) continue;
     throw refusal(
       name,
       `the new column ${JSON.stringify(field.name)} must be optional, since the table has rows`,
@@ -153,7 +195,7 @@ function define(base: StoredValue | undefined, change: Define, name: string): Ro
     return false;
   });
   for (const index of indexes) checkedIndex(schema, index.name, { on: index.on, unique: index.unique });
-  if (old !== undefined && schema === table.schema && indexes.length === 0) return table;
+  if (old !== undefined && schema === table.schema && indexes.length === 0) return undefined;
   const withNull = columnWithNull(table.schema, existing, () => table.batches());
   if (withNull !== undefined) {
     const advice = "Replace its nulls first, or keep it optional()";
@@ -168,9 +210,9 @@ function define(base: StoredValue | undefined, change: Define, name: string): Ro
     retiredColumns: retiredColumns.filter((each) => !added.some((field) => field.name === each)),
     retiredIndexes: retiredIndexes.filter((each) => !indexes.some((index) => index.name === each)),
   };
-  if (schema === table.schema) return table.declared(definition);
+  if (schema === table.schema) return { schema, sources: undefined, definition };
   const sources = fields.map((_, i) => (i < table.schema.fields.length ? i : -1));
-  return table.reshaped(schema, sources, definition);
+  return { schema, sources, definition };
 }
 
 /** Whether the change alters the nullability of a column of a table with this schema. @internal */
@@ -200,12 +242,12 @@ function refuseSkippedUnique(
   throw refusal(table, `the unique index ${JSON.stringify(index.name)} ${cause}. ${advice}`);
 }
 
-function emptyBatch(schema: Schema, name: string): StoredValue {
+function emptyTable(schema: Schema, name: string): TableFacts {
   if (schema.fields.length === 0) throw refusal(name, "there is no such table, and no columns were given");
-  return emptyBatchOf(schema);
+  return { schema, definition: undefined, hasRows: () => false, batches: () => [] };
 }
 
-function addedFields(table: Rows, schema: Schema, name: string): Field[] {
+function addedFields(table: TableFacts, schema: Schema, name: string): Field[] {
   return schema.fields.filter((field) => {
     const present = table.schema.fields.find((each) => each.name === field.name);
     if (present !== undefined && !haveSameValues(present.type, field.type))
@@ -228,16 +270,20 @@ function isNewIndex(old: TableDefinition | undefined, index: IndexDefinition, ta
   );
 }
 
-function alter(base: StoredValue | undefined, { rename, drop, dropIndexes }: Alter, name: string): Rows {
-  const old = definitionOf(base);
+function alter(
+  base: TableFacts | undefined,
+  { rename, drop, dropIndexes }: Alter,
+  name: string,
+): TablePlan | undefined {
+  const old = base?.definition;
   if (old === undefined) {
     throw refusal(
       name,
       base === undefined ? "there is no such table" : "it is not declared. Call defineTable first",
     );
   }
-  const table = base as Rows;
-  const { fields } = table.schema;
+  const { schema } = base!;
+  const { fields } = schema;
   for (const index of dropIndexes) {
     if (!old.indexes.some((each) => each.name === index))
       throw refusal(name, `it has no index ${JSON.stringify(index)}`);
@@ -270,8 +316,8 @@ function alter(base: StoredValue | undefined, { rename, drop, dropIndexes }: Alt
     retiredIndexes: [...new Set([...old.retiredIndexes, ...dropIndexes])],
   };
   if (drop.length + renamed.size > 0)
-    return table.reshaped(new Schema(kept, table.schema.metadata), sources, definition);
-  return dropIndexes.length === 0 ? table : table.declared(definition);
+    return { schema: new Schema(kept, schema.metadata), sources, definition };
+  return dropIndexes.length === 0 ? undefined : { schema, sources: undefined, definition };
 }
 
 function refusal(table: string, why: string): KhonsuError {

@@ -26,6 +26,10 @@ export interface TableVersion {
 const ROWS_ALWAYS = 64;
 const CHANGED_SHARE = 0.25;
 
+export function isWorthSending(changedRows: number, tableRows: number): boolean {
+  return changedRows <= ROWS_ALWAYS + tableRows * CHANGED_SHARE;
+}
+
 const storeNumbers = new WeakMap<object, number>();
 let stores = 0;
 
@@ -58,7 +62,7 @@ function differenceOf(value: StoredValue, last: Step, label: string): TableDiffe
     for (const place of first.changed) changed.add(place);
   if (first === undefined) return undefined;
   const end = first.places;
-  if (changed.size + last.places - end > ROWS_ALWAYS + value.numRows * CHANGED_SHARE) return undefined;
+  if (!isWorthSending(changed.size + last.places - end, value.numRows)) return undefined;
   if (!(value instanceof Rows)) return { updated: [], deleted: [], rows: rowsFrom(value, end) };
   const places = [...changed].filter((place) => place < end).sort((a, b) => a - b);
   const [updated, deleted, present]: [number[], number[], number[]] = [[], [], []];

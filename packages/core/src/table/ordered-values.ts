@@ -11,12 +11,12 @@ import { someType } from "../arrow/layout.ts";
 export class OrderedValues {
   readonly dictionaries: OrderedDictionaries;
   /** A batch without rows that has the dictionaries. */
-  readonly #carrier: RecordBatch;
+  readonly carrier: RecordBatch;
 
   private constructor(schema: Schema, batches: readonly RecordBatch[]) {
-    this.#carrier = gatherRows({ schema, metadata: new Map() }, batches, [], "used");
+    this.carrier = gatherRows({ schema, metadata: new Map() }, batches, [], "used");
     const dictionaries = new Map<number, Vector>();
-    for (const column of this.#carrier.data.children) collect(column, dictionaries);
+    for (const column of this.carrier.data.children) collect(column, dictionaries);
     this.dictionaries = dictionaries;
   }
 
@@ -26,9 +26,14 @@ export class OrderedValues {
     return new OrderedValues(schema, batches.filter(hasRows));
   }
 
+  /** The inverse of `carrier`. */
+  static ofCarrier(carrier: RecordBatch): OrderedValues {
+    return new OrderedValues(carrier.schema, [carrier]);
+  }
+
   /** These values and the new ones of the batches; the same object if there are none. */
   with(batches: readonly RecordBatch[]): OrderedValues {
-    const next = new OrderedValues(this.#carrier.schema, [this.#carrier, ...batches.filter(hasRows)]);
+    const next = new OrderedValues(this.carrier.schema, [this.carrier, ...batches.filter(hasRows)]);
     const isSame = [...next.dictionaries].every(
       ([id, { length }]) => length === this.dictionaries.get(id)!.length,
     );

@@ -1,6 +1,7 @@
 /** How the conflicts of a write are resolved. */
+
+import type { Value } from "../engine/value.ts";
 import type { WriteEntry } from "../isolation/write-set.ts";
-import type { StoredValue } from "../table/stored-value.ts";
 import type { ConflictResolver } from "./resolver.ts";
 
 export type ConflictResolution = "fail" | "ignore" | "replace" | "append" | ConflictResolver;
@@ -14,4 +15,4 @@ export interface ConflictPolicy {
   readonly isKeyColumnRequired: boolean;
 }
 
-export type Entry = WriteEntry<StoredValue, ConflictPolicy>;
+export type Entry = WriteEntry<Value, ConflictPolicy>;

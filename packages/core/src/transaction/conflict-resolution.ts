@@ -6,102 +6,122 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { sameSchema } from "../arrow/same-schema.ts";
+import { replaceRows } from "../engine/draft.ts";
+import type { Table } from "../engine/table.ts";
+import { cellsOf } from "../engine/table-reader.ts";
+import { batchOfValue, definitionOf, isTableBy, NEWEST, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { Operation } from "../isolation/write-set.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
-import { resolveByRow } from "../row-api/first-changes.ts";
-import { keyColumnOf } from "../table/rows-by-key.ts";
-import { type StoredValue, toBatch } from "../table/stored-value.ts";
-import { definitionOf, mergeRows } from "../table-rules/table-writes.ts";
-import type { ConflictPolicy, ConflictResolution, Entry } from "./conflict-policy.ts";
+import { resolveRow } from "./buffered-rows.ts";
+import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
 
 export function resolveConflict(
   entry: Entry,
-  committed: StoredValue | undefined,
+  committed: Value | undefined,
   committedAt: CommitTimestamp,
-): Resolution<StoredValue> {
-  const { onConflict } = entry.policy;
-  if (entry.operation instanceof MergeOperation && entry.operation.onlyChanges !== undefined) {
-    const resolution = resolveByRow(entry.key, entry.operation.onlyChanges, entry.operation.seen, committed);
-    if (resolution !== undefined) return resolution;
-  }
+): Resolution<Value> {
+  const { key, operation, policy } = entry;
+  const { onConflict } = policy;
+  const isByRow =
+    operation instanceof MergeOperation &&
+    operation.onlyRows?.rows.some((row) => row.onConflict === "ignore");
+  if (isByRow && operation.seen !== undefined) return resolveByRow(operation, committed);
   if (onConflict === "fail") return { kind: "abort" };
   // Dropping the write or passing its rows to a resolver would lose the change of the definition.
-  const isDefining = entry.ownsDefinition && entry.operation.kind === "merge";
+  const isDefining = entry.ownsDefinition && operation.kind === "merge";
   if (isDefining && (onConflict === "ignore" || typeof onConflict === "function")) return { kind: "abort" };
   if (onConflict === "ignore") return { kind: "drop" };
-  if (entry.operation.kind === "touch" || entry.operation.kind === "guard") {
-    return resolveRow(entry.operation, onConflict);
-  }
   if (typeof onConflict === "function") return askResolver(onConflict, entry, committed, committedAt);
-  const { operation } = entry;
-  if (operation.kind === "merge") return write(operation.merge(committed), true);
-  if (onConflict === "replace") return write(operation.kind === "put" ? operation.value : undefined, false);
+  if (operation.kind === "merge" || onConflict === "replace") return write(operation);
   // A delete has no rows that could be merged.
   if (operation.kind !== "put") return { kind: "abort" };
-  return write(appendTo(entry, committed, operation.value), true);
+  const rows = batchOfValue(operation.value, NEWEST);
+  const keyColumn =
+    definitionOf(committed) === undefined
+      ? keyColumnFor(policy, committed, rows)
+      : (committed as Table).keyColumn;
+  return write(MergeOperation.adding(key, undefined, rows, keyColumn, false));
 }
 
-/** The changed row wins over the committed one. Like a deleted key, a deleted row cannot be appended. */
-function resolveRow(operation: Entry["operation"], onConflict: ConflictResolution): Resolution<StoredValue> {
-  const isDeletion = operation.kind === "touch" && operation.isDeletion;
-  return isDeletion && onConflict === "append" ? { kind: "abort" } : write(undefined, false);
+/** Gives values that were written whole the definition that their key has at the commit (TB-2). */
+export function keepDefinitions(entries: readonly Entry[]): void {
+  for (let i = 0; i < entries.length; i++) {
+    const entry = entries[i]!;
+    const { key, base, result, isDerived, isDropped, ownsDefinition } = entry;
+    if (isDropped || isDerived || ownsDefinition || result === undefined) continue;
+    if (definitionOf(base) !== undefined) entry.result = replaceRows(base, result, key);
+    else if (definitionOf(result) !== undefined) entry.result = batchOfValue(result, NEWEST);
+  }
 }
 
-function appendTo(entry: Entry, committed: StoredValue | undefined, value: StoredValue): StoredValue {
-  return mergeRows(committed, toBatch(value), appendKeyColumn(entry, committed, value), entry.key);
+/**
+ * The transaction has changed rows of a value that was not a table yet, so it wrote the whole key (RW-9). The
+ * policy still applies to each row: those that conflict differ from the ones that the transaction saw.
+ */
+function resolveByRow(operation: MergeOperation, committed: Value | undefined): Resolution<Value> {
+  const buffer = operation.onlyRows!;
+  const { table, snapshot } = operation.seen!;
+  // A value that was written whole has replaced every row, as in RW-4.
+  const isByKey = isTableBy(committed, buffer.keyColumn);
+  for (const row of buffer.rows) {
+    if (isByKey && (row.key === null || isSameRow(row.key, table, snapshot, committed))) continue;
+    if (!resolveRow(buffer, row)) return { kind: "abort" };
+  }
+  return buffer.rows.every(({ isIgnored }) => isIgnored) ? { kind: "drop" } : write(operation);
 }
 
-/** The column by which the resolution `append` merges a written value into the committed one. */
-export function appendKeyColumn(
-  { policy }: Entry,
-  committed: StoredValue | undefined,
-  value: StoredValue,
-): string | undefined {
-  return definitionOf(committed) === undefined
-    ? keyColumnFor(policy, committed, value)
-    : keyColumnOf(committed!);
+function isSameRow(key: KeyValue, seen: Table, snapshot: number, committed: Table): boolean {
+  const [before, after] = [seen.rowAt(key, snapshot), committed.rowAt(key, NEWEST)];
+  if (before === undefined || after === undefined) return before === after;
+  const cells = cellsOf(committed, after);
+  return (
+    sameSchema(seen.schema, committed.schema) &&
+    cellsOf(seen, before).every((cell, i) => Object.is(cell, cells[i]))
+  );
 }
 
 /** The key column; undefined if it is only the default and one side lacks the column. */
 function keyColumnFor(
   policy: ConflictPolicy,
-  committed: StoredValue | undefined,
-  value: StoredValue,
+  committed: Value | undefined,
+  value: Value,
 ): string | undefined {
   const { keyColumn, isKeyColumnRequired } = policy;
   if (keyColumn === undefined || isKeyColumnRequired) return keyColumn;
-  const has = (side: StoredValue) => side.schema.fields.some((field) => field.name === keyColumn);
+  const has = (side: Value) => side.schema.fields.some((field) => field.name === keyColumn);
   return has(value) && (committed === undefined || has(committed)) ? keyColumn : undefined;
 }
 
 function askResolver(
   resolver: ConflictResolver,
   entry: Entry,
-  committed: StoredValue | undefined,
+  committed: Value | undefined,
   committedAt: CommitTimestamp,
-): Resolution<StoredValue> {
+): Resolution<Value> {
   const response = callResolver(resolver, {
     key: entry.key,
-    committed: committed === undefined ? undefined : toBatch(committed),
+    committed: committed === undefined ? undefined : batchOfValue(committed, NEWEST),
     committedAt,
     mine: ownRows(entry),
     operation: operationName(entry),
   });
   if (response === "drop" || response === "abort") return { kind: response };
-  return write(response, false);
+  return write({ kind: "put", value: response });
 }
 
-function write(value: StoredValue | undefined, isDerived: boolean): Resolution<StoredValue> {
-  return { kind: "write", value, isDerived };
+function write(operation: Operation<Value>): Resolution<Value> {
+  return { kind: "write", operation };
 }
 
-function ownRows(entry: Entry): RecordBatch | undefined {
-  const { operation } = entry;
-  if (operation.kind === "put") return toBatch(operation.value);
-  const rows = operation.kind === "merge" ? operation.merge(undefined) : undefined;
-  return rows && toBatch(rows);
+function ownRows({ operation }: Entry): RecordBatch | undefined {
+  if (operation.kind === "put") return batchOfValue(operation.value, NEWEST);
+  const rows = operation instanceof MergeOperation ? operation.resultOver(undefined, NEWEST) : undefined;
+  return rows && batchOfValue(rows, NEWEST);
 }
 
 function operationName(entry: Entry): WriteConflict["operation"] {

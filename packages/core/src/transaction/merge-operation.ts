@@ -1,206 +1,224 @@
 /**
- * Appends, upserts and other changes of rows that write a key as a whole. They are applied to the key's value
- * at commit time, so that the transaction need not read the key. Consecutive calls of one kind are combined
- * immediately, so that many small ones cost no more than their rows.
+ * Writes of a whole key that apply to its value at commit time, so that the transaction need not read it:
+ * appends, large upserts, changes of the definition, and changes of rows that follow one of these. They form
+ * a list of steps, which savepoints share.
  */
 
-import type { RecordBatch, Schema } from "apache-arrow";
-import { type RowChange, RowsOperation } from "../row-api/rows-operation.ts";
-import type { ChangedPlaces } from "../table/row-table.ts";
-import { Rows } from "../table/rows.ts";
-import { appendRows, chunksOf, noteSteps, type StoredValue, toBatch } from "../table/stored-value.ts";
+import type { RecordBatch } from "apache-arrow";
+import { addsDuplicate, isBulk } from "../engine/batch-rows.ts";
+import { bufferOf, Draft } from "../engine/draft.ts";
+import { RowBuffer } from "../engine/row-buffer.ts";
+import { Table } from "../engine/table.ts";
+import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
+import { NEWEST, type PlainValue, type Value } from "../engine/value.ts";
+import type { Outcome } from "../isolation/write-set.ts";
+import { isInferredKey } from "../row-codec/composite-key.ts";
+import { appendRows, toBatch } from "../table/stored-value.ts";
 import { isOwnStep } from "../table-rules/conform.ts";
-import { applyTableChange, type TableChange } from "../table-rules/table-change.ts";
-import { definitionOf, mergeRows } from "../table-rules/table-writes.ts";
+import type { TableChange } from "../table-rules/table-change.ts";
 
-interface AddedRows {
-  readonly rows: StoredValue;
+export interface AddedRows {
+  readonly rows: PlainValue;
   /** Undefined for an append. */
   readonly keyColumn: string | undefined;
 }
 
-/** A change of the definition. */
-interface DefinitionStep {
-  readonly change: TableChange;
+export type MergeStep = AddedRows | RowBuffer | { readonly change: TableChange };
+
+/** The value after a step, and what it was computed from. */
+interface Result {
+  readonly base: Value | undefined;
+  /** The last change of the rows of `base`. */
+  readonly changedAt: number;
+  /** Of the step, if it is a buffer. */
+  readonly revision: number;
+  readonly value: Value | undefined;
 }
 
-export type MergeStep = AddedRows | RowsOperation | DefinitionStep;
-
-/**
- * A table whose indexes were built before the commit, and the ids of the rows that commits have changed
- * since.
- */
-export interface Prebuilt {
-  readonly table: Rows;
-  readonly changes: ChangedPlaces;
+/** Indexes that were built before the commit, on a copy of the table (TB-13). */
+export interface PrebuiltIndexes {
+  /** The committed table that was copied. */
+  readonly base: Table;
+  readonly copy: Table;
+  /** An open snapshot from before the copy. */
+  readonly snapshot: number;
 }
 
 export class MergeOperation {
   readonly kind = "merge";
+  readonly step: MergeStep;
+  readonly previous: MergeOperation | undefined;
+  /** For a first step that changes rows: the table that the transaction saw, and its snapshot. */
+  seen: { readonly table: Table; readonly snapshot: number } | undefined = undefined;
+  prebuilt: PrebuiltIndexes | undefined = undefined;
+  /** Whether all steps change the definition. */
+  readonly isDefinitionOnly: boolean;
   readonly #key: string;
-  readonly #steps: readonly MergeStep[];
-  /** The steps before `lastChanges`; undefined if there are none. */
-  readonly #beforeChanges: MergeOperation | undefined;
-  /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
-  #last: { readonly base: StoredValue | undefined; readonly result: StoredValue } | undefined = undefined;
+  /** The steps up to the last change of the definition. */
+  readonly #lastDefinition: MergeOperation | undefined;
+  readonly #hadInserts: boolean;
+  #result: Result | undefined = undefined;
 
-  /**
-   * For operations with only single-row changes: the value that the transaction saw when it made the first
-   * one.
-   */
-  seen: StoredValue | undefined = undefined;
-
-  /** The steps up to the last change of the definition; undefined if there is none. */
-  #throughDefinition: MergeOperation | undefined;
-  /** Whether a step has an `insert` under a policy that would resolve its conflicts. */
-  readonly hasInserts: boolean;
-  /** For `merge` at the commit, if the steps only change the definition (TB-13). */
-  prebuilt: Prebuilt | undefined = undefined;
-
-  /** @param former the operation that this one continues */
-  private constructor(
-    key: string,
-    steps: readonly MergeStep[],
-    former?: MergeOperation,
-    beforeChanges?: MergeOperation,
-    changes: readonly RowChange[] = [],
-  ) {
-    this.#throughDefinition = former === undefined ? undefined : former.#throughDefinition;
-    this.hasInserts = former?.hasInserts === true || changes.some(({ isInsert }) => isInsert);
-    this.#beforeChanges = beforeChanges;
+  constructor(key: string, step: MergeStep, previous?: MergeOperation) {
     this.#key = key;
-    this.#steps = steps;
+    this.step = step;
+    this.previous = previous;
+    this.isDefinitionOnly = "change" in step && (previous?.isDefinitionOnly ?? true);
+    this.#lastDefinition =
+      "change" in step ? this : previous === undefined ? undefined : previous.#lastDefinition;
+    this.#hadInserts = previous?.hasInserts === true;
   }
 
   /**
-   * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE` if the rows do not fit the
-   * key column.
-   */
-  static of(key: string, rows: RecordBatch, keyColumn: string | undefined): MergeOperation {
-    return new MergeOperation(key, [{ rows: appendRows(undefined, rows, keyColumn, key), keyColumn }]);
-  }
-
-  /** The operation with the `steps` of another one, for a replica that replays a commit. */
-  static ofSteps(key: string, steps: readonly MergeStep[]): MergeOperation {
-    const operation = new MergeOperation(key, steps);
-    if (steps.some((step) => "change" in step)) operation.#throughDefinition = operation;
-    return operation;
-  }
-
-  get steps(): readonly MergeStep[] {
-    return this.#steps;
-  }
-
-  /** The same changes of rows, as a write of the whole table. */
-  static ofChanges(key: string, changes: RowsOperation, seen?: StoredValue): MergeOperation {
-    const operation = new MergeOperation(key, [changes], undefined, undefined, changes.effective());
-    operation.seen = seen;
-    return operation;
-  }
-
-  /** The steps of `former`, if there is one, and then a change of the definition. */
-  static withDefinition(
-    key: string,
-    former: MergeOperation | undefined,
-    change: TableChange,
-  ): MergeOperation {
-    const operation = new MergeOperation(
-      key,
-      [...(former === undefined ? [] : former.#steps), { change }],
-      former,
-    );
-    operation.#throughDefinition = operation;
-    return operation;
-  }
-
-  /**
+   * The steps of `previous`, and then added rows. Consecutive appends are combined, so that many small ones
+   * cost no more than their rows.
+   *
    * @param isDeclared whether the table is declared, so that rows may lack columns
-   * @throws KhonsuError also `KHONSU_SCHEMA_MISMATCH`, if the rows do not fit the earlier ones.
+   * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE` if the rows do not fit the
+   * key column; `KHONSU_SCHEMA_MISMATCH` if they do not fit the earlier ones
    */
-  followedBy(rows: RecordBatch, keyColumn: string | undefined, isDeclared = false): MergeOperation {
-    const last = this.#steps[this.#steps.length - 1]!;
-    const isSameKind = "rows" in last && last.keyColumn === keyColumn;
-    if (!isSameKind || isOwnStep(last.rows.schema, rows.schema, isDeclared)) {
-      const step = { rows: appendRows(undefined, rows, keyColumn, this.#key), keyColumn };
-      return new MergeOperation(this.#key, [...this.#steps, step], this);
-    }
-    const step = { rows: appendRows(last.rows, rows, keyColumn, this.#key), keyColumn };
-    return new MergeOperation(this.#key, [...this.#steps.slice(0, -1), step], this);
+  static adding(
+    key: string,
+    previous: MergeOperation | undefined,
+    rows: RecordBatch,
+    keyColumn: string | undefined,
+    isDeclared: boolean,
+  ): MergeOperation {
+    const last = previous?.step;
+    const areAppends =
+      last !== undefined &&
+      "keyColumn" in last &&
+      !(last instanceof RowBuffer) &&
+      (last.keyColumn ?? keyColumn) === undefined;
+    const earlier =
+      areAppends && !isOwnStep(last.rows.schema, rows.schema, isDeclared) ? last.rows : undefined;
+    const step = { rows: appendRows(earlier, rows, keyColumn, key) as PlainValue, keyColumn };
+    return new MergeOperation(key, step, earlier === undefined ? previous : previous!.previous);
   }
 
-  followedByChanges(keyColumn: string, schema: Schema, changes: RowChange[]): MergeOperation {
-    const last = this.#steps[this.#steps.length - 1]!;
-    if (last instanceof RowsOperation && last.continuesWith(keyColumn, schema)) {
-      const steps = [...this.#steps.slice(0, -1), last.with(changes, schema, keyColumn)];
-      const next = new MergeOperation(this.#key, steps, this, this.#beforeChanges, changes);
-      next.seen = this.seen;
-      return next;
-    }
-    const step = new RowsOperation(this.#key, keyColumn, schema, changes);
-    return new MergeOperation(this.#key, [...this.#steps, step], this, this, changes);
-  }
-
-  /** The last step, if it changes single rows. */
-  get lastChanges(): RowsOperation | undefined {
-    const last = this.#steps[this.#steps.length - 1];
-    return last instanceof RowsOperation ? last : undefined;
+  /** From first to last. */
+  get steps(): MergeStep[] {
+    const steps = [];
+    for (let each: MergeOperation | undefined = this; each !== undefined; each = each.previous)
+      steps.push(each.step);
+    return steps.reverse();
   }
 
   /** The changes of single rows, if the operation consists of nothing else. */
-  get onlyChanges(): RowsOperation | undefined {
-    return this.#steps.length === 1 ? this.lastChanges : undefined;
+  get onlyRows(): RowBuffer | undefined {
+    return this.previous === undefined && this.step instanceof RowBuffer ? this.step : undefined;
   }
 
-  /** Like `merge`, up to the last change of the definition. New indexes are not built. */
-  mergeThroughDefinition(base: StoredValue | undefined): StoredValue | undefined {
-    return this.#throughDefinition === undefined ? base : this.#throughDefinition.#unverified(base);
+  /** Whether a step has an `insert`, to which no resolution applies. */
+  get hasInserts(): boolean {
+    return this.#hadInserts || (this.step instanceof RowBuffer && this.step.inserts > 0);
   }
 
-  /** Whether all steps change the definition. */
-  get isDefinitionOnly(): boolean {
-    return this.#steps.every((step) => "change" in step);
-  }
-
-  /** Like `merge` without `lastChanges`. The result is cached while more rows are changed. */
-  mergeBeforeChanges(base: StoredValue | undefined): StoredValue | undefined {
-    return this.#beforeChanges === undefined ? base : this.#beforeChanges.merge(base);
+  /** Whether the transaction has used the result. */
+  get isEvaluated(): boolean {
+    return this.#result !== undefined;
   }
 
   /**
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`.
+   * The value after all steps. The result is kept, so that reads between writes cost no more than the writes.
+   *
+   * @throws KhonsuError as `Draft`
    */
-  merge(base: StoredValue | undefined): StoredValue | undefined {
-    const result = this.#unverified(base);
-    if (this.#throughDefinition === undefined || !(result instanceof Rows)) return result;
-    const { prebuilt } = this;
-    if (prebuilt !== undefined && prebuilt.table !== result)
-      result.inheritIndexes(prebuilt.table, prebuilt.changes, this.#key);
-    return result.verify(this.#key);
+  resultOver(base: Value | undefined, snapshot: number): Value | undefined {
+    const changedAt = base instanceof Table ? base.timestampAt(snapshot) : 0;
+    const pending: MergeStep[] = [];
+    let known: MergeOperation | undefined = this;
+    for (; known !== undefined && !known.#hasResultFor(base, changedAt); known = known.previous)
+      pending.push(known.step);
+    if (known === this) return this.#result!.value;
+    const draft = new Draft(this.#key, base, snapshot, known === undefined ? base : known.#result!.value);
+    for (const step of pending.reverse()) {
+      if (step instanceof RowBuffer) draft.change(step);
+      else if ("change" in step) draft.define(step.change);
+      else draft.add(step.rows, step.keyColumn);
+    }
+    this.#result = { base, changedAt, revision: this.#revision, value: draft.value };
+    return draft.value;
   }
 
-  #unverified(base: StoredValue | undefined): StoredValue | undefined {
-    if (this.#last !== undefined && this.#last.base === base) return this.#last.result;
-    let value = base;
-    const passed: StoredValue[] = [];
-    for (const step of this.#steps) {
-      value = this.#apply(step, value, passed);
-      if (value !== undefined && passed[passed.length - 1] !== value) passed.push(value);
-    }
-    noteSteps(base, passed);
-    if (value !== undefined) this.#last = { base, result: value };
-    return value;
+  /** Like `resultOver`, up to the last change of the definition. New indexes are not built. */
+  definedOver(base: Value | undefined, snapshot: number): Value | undefined {
+    return this.#lastDefinition === undefined ? base : this.#lastDefinition.resultOver(base, snapshot);
   }
 
-  /** @param passed receives the intermediate values */
-  #apply(step: MergeStep, base: StoredValue | undefined, passed: StoredValue[]): StoredValue | undefined {
-    if (step instanceof RowsOperation) return step.merge(base);
-    if ("change" in step) return applyTableChange(base, step.change, this.#key);
-    if (base === undefined) return step.rows;
-    let value = base;
-    for (const chunk of definitionOf(base) === undefined ? chunksOf(step.rows) : [toBatch(step.rows)]) {
-      value = mergeRows(value, chunk, step.keyColumn, this.#key);
-      passed.push(value);
+  applyTo(outcome: Outcome<Value>): void {
+    const { base } = outcome;
+    const buffer = base instanceof Table ? this.asRowsOf(base, NEWEST) : undefined;
+    if (buffer !== undefined) {
+      writeInPlace(outcome, base as Table, buffer);
+      return;
     }
-    return value;
+    const result = this.resultOver(base, NEWEST);
+    outcome.result = result;
+    if (!(result instanceof Table)) return;
+    outcome.isDropped = result === base;
+    if (this.prebuilt !== undefined && this.prebuilt.base === base) adoptIndexes(result, this.prebuilt);
+    result.verify();
   }
+
+  /** The operation as changes of single rows, if it has one step, which is small beside the table. */
+  asRowsOf(table: Table, snapshot: number): RowBuffer | undefined {
+    const { step } = this;
+    if (this.previous !== undefined || "change" in step) return undefined;
+    if (step instanceof RowBuffer)
+      return canChangeInPlace(table, step.keyColumn, step.rows.length) ? step : undefined;
+    const { numRows } = step.rows;
+    if (
+      isBulk(numRows, table.numRows) ||
+      !canChangeInPlace(table, step.keyColumn ?? table.keyColumn, numRows)
+    )
+      return undefined;
+    const batch = toBatch(step.rows);
+    if (
+      step.keyColumn === undefined &&
+      isInferredKey(table.keyColumn) &&
+      addsDuplicate(table, batch, snapshot)
+    )
+      return undefined;
+    return bufferOf(table, batch, step.keyColumn);
+  }
+
+  get #revision(): number {
+    const { step } = this;
+    return step instanceof RowBuffer ? step.revision : 0;
+  }
+
+  #hasResultFor(base: Value | undefined, changedAt: number): boolean {
+    const result = this.#result;
+    return (
+      result !== undefined &&
+      result.base === base &&
+      result.changedAt === changedAt &&
+      result.revision === this.#revision
+    );
+  }
+}
+
+/** A value that the transaction has written, and further steps on top of it. */
+export class OwnValue {
+  readonly kind = "put";
+  readonly start: Value;
+  readonly steps: MergeOperation;
+
+  constructor(start: Value, steps: MergeOperation) {
+    this.start = start;
+    this.steps = steps;
+  }
+
+  /** @throws KhonsuError as `Draft` */
+  get value(): Value {
+    const value = this.steps.resultOver(this.start, NEWEST)!;
+    return value instanceof Table ? value.verify() : value;
+  }
+}
+
+function adoptIndexes(table: Table, { base, copy, snapshot }: PrebuiltIndexes): void {
+  const changed = new Set(base.log.recordsAfter(snapshot).flatMap(({ rowId }) => (rowId < 0 ? [] : [rowId])));
+  for (const [i, index] of table.indexes.entries())
+    if (!index.isBuilt) index.copyFrom(copy.indexes[i]!, changed);
 }

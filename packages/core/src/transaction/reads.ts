@@ -3,42 +3,115 @@
  * visible at its isolation level.
  */
 
+import { Table } from "../engine/table.ts";
+import { TableReads } from "../engine/table-reads.ts";
+import { type Contents, contentsOf, type Value } from "../engine/value.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { checkKey } from "../key.ts";
-import { readAllNames } from "../row-api/row-names.ts";
-import { Rows } from "../table/rows.ts";
-import type { StoredValue } from "../table/stored-value.ts";
+import { BufferedRows } from "./buffered-rows.ts";
 import type { Entry } from "./conflict-policy.ts";
+import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
-/** The value of `key` for the handle of `scope`; undefined if the key is absent. */
-export function readValue(state: TransactionState, scope: number, key: string): StoredValue | undefined {
+/** A transaction that reads more tables by turns gets several read sets for each. */
+const SEARCHED_READ_SETS_MAX = 16;
+
+/** The rows of `key` for the handle of `scope`; undefined if the key is absent. */
+export function readContents(state: TransactionState, scope: number, key: string): Contents | undefined {
   state.checkUsable(scope);
   const entry = state.writes.entries.length === 0 ? undefined : state.entry(key);
   if (entry !== undefined && entry.operation.kind !== "ensure") return readOwn(state, entry);
-  return readCommitted(state, key)?.value;
+  const value = readCommitted(state, key)?.value;
+  return value && contentsOf(value, state.snapshot);
 }
 
-/** The committed version that the transaction sees. It counts as read. */
-export function readCommitted(state: TransactionState, key: string): Version<StoredValue> | undefined {
+/** The committed version that the transaction sees. It counts as read, with all rows (RW-6). */
+export function readCommitted(state: TransactionState, key: string): Version<Value> | undefined {
+  const version = readVersion(state, key);
+  if (version?.value instanceof Table) noteAllRows(state, version);
+  return version;
+}
+
+/** Like `readCommitted`, but changes of a table's rows do not overwrite this read. */
+export function readVersion(state: TransactionState, key: string): Version<Value> | undefined {
   const { manager } = state.host;
   const newest = manager.store.find(key);
-  if (newest !== undefined) {
-    const version = manager.reads.read(state.active, newest);
-    const isAtOnce = state.active.level === "read-committed" && version.value instanceof Rows;
-    if (isAtOnce) readAllNames(state, key);
-    return version;
-  }
+  if (newest !== undefined) return manager.reads.read(state.active, newest);
   checkKey(key);
   manager.reads.readAbsent(state.active, key);
   return undefined;
 }
 
-/** The value of a key after the transaction's own write. Added rows follow those of the committed version. */
-export function readOwn(state: TransactionState, entry: Entry): StoredValue | undefined {
+/** @param version points to a table */
+export function noteAllRows(state: TransactionState, version: Version<Value>): void {
+  const reads = tableReadsOf(state, version);
+  if (reads !== undefined) reads.hasAllRows = true;
+}
+
+/**
+ * Where the transaction records what it reads of a table now. The call itself records a read of the definition
+ * (RW-2). Undefined if reads are not tracked.
+ *
+ * @param version points to the table
+ */
+export function tableReadsOf(state: TransactionState, version: Version<Value>): TableReads | undefined {
+  const { active, snapshot } = state;
+  if (active.reads === undefined) return undefined;
+  let reads = active.rowReads as TableReads | undefined;
+  for (let i = 0; reads?.asOf === snapshot && i < SEARCHED_READ_SETS_MAX; i++) {
+    if (reads.version === version) return reads;
+    reads = reads.next as TableReads | undefined;
+  }
+  reads = new TableReads(version.value as Table, version, snapshot, active.rowReads);
+  active.rowReads = reads;
+  return reads;
+}
+
+/** The committed version that the transaction sees. It does not count as read. */
+export function visibleVersion({ active, host }: TransactionState, key: string): Version<Value> | undefined {
+  const newest = host.manager.store.find(key);
+  return newest && host.manager.reads.visible(active, newest);
+}
+
+/** The last commit that the transaction sees of a version; undefined if the key is absent. */
+export function timestampOf(
+  state: TransactionState,
+  version: Version<Value> | undefined,
+): CommitTimestamp | undefined {
+  if (version?.value === undefined) return undefined;
+  const changedAt = version.value instanceof Table ? version.value.timestampAt(state.snapshot) : 0;
+  return Math.max(version.timestamp, changedAt) as CommitTimestamp;
+}
+
+/** The rows of a key after the transaction's own write. Added rows follow those of the committed version. */
+export function readOwn(state: TransactionState, entry: Entry): Contents | undefined {
   entry.isReadBack = true;
   const { operation } = entry;
-  if (operation.kind === "put") return operation.value;
-  if (operation.kind !== "merge" && operation.kind !== "rows") return undefined;
-  return operation.merge(readCommitted(state, entry.key)?.value);
+  if (operation.kind === "put") return contentsOf(operation.value, state.snapshot);
+  if (operation.kind === "delete") return undefined;
+  const base = readCommitted(state, entry.key)?.value;
+  if (operation instanceof BufferedRows) return operation.contentsOver(base, state.snapshot);
+  const value = (operation as MergeOperation).resultOver(base, state.snapshot);
+  return value && contentsOf(value, state.snapshot);
+}
+
+/**
+ * A value with the columns and the definition that the key has for the transaction. Its rows may lack the
+ * transaction's own changes, and it does not count as read.
+ */
+export function definingValue(state: TransactionState, key: string): Value | undefined {
+  const operation = state.entry(key)?.operation;
+  if (operation instanceof OwnValue) return operation.steps.definedOver(operation.start, state.snapshot);
+  if (operation?.kind === "put") return operation.value;
+  if (operation?.kind === "delete") return undefined;
+  const visible = visibleVersion(state, key)?.value;
+  return operation instanceof MergeOperation ? operation.definedOver(visible, state.snapshot) : visible;
+}
+
+/** Records a read of the columns and the definition. Those of a plain value are read only with its rows. */
+export function noteDefinitionRead(state: TransactionState, key: string): void {
+  const kind = state.entry(key)?.operation.kind;
+  const version = kind === "put" || kind === "delete" ? undefined : visibleVersion(state, key);
+  if (version?.value instanceof Table) tableReadsOf(state, version);
 }

@@ -2,14 +2,14 @@
  * Scans a range: merges the committed keys that the transaction sees with the keys that it has written, in
  * order. Only the part scanned so far counts as read, so a scan that stops early conflicts with fewer writes.
  */
-import type { RecordBatch } from "apache-arrow";
+
+import { Table } from "../engine/table.ts";
+import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { RangeRead } from "../isolation/range-tracker.ts";
 import type { VersionChain } from "../isolation/version-chain.ts";
-import { readAllNames } from "../row-api/row-names.ts";
 import type { ScanPlan } from "../store/options.ts";
-import { Rows } from "../table/rows.ts";
-import { type StoredValue, toBatch } from "../table/stored-value.ts";
+import { noteAllRows } from "./reads.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
 /**
@@ -17,12 +17,13 @@ import type { TransactionState } from "./transaction-state.ts";
  * the key.
  * @param check throws if the transaction has ended since the last key.
  */
-export function* scanRange(
+export function* scanRange<T>(
   state: TransactionState,
   { range, isReverse, limit }: ScanPlan,
-  readOwn: (key: string) => StoredValue | undefined,
+  readOwn: (key: string) => Contents | undefined,
   check: () => void,
-): Generator<readonly [string, RecordBatch], void, undefined> {
+  present: (contents: Contents) => T,
+): Generator<readonly [string, T], void, undefined> {
   const { reads } = state.host.manager;
   const own = ownKeys(state, range, isReverse);
   const committed = committedKeys(state, range, isReverse);
@@ -40,15 +41,15 @@ export function* scanRange(
     const key = isOwn || isBoth ? ownKey! : chain!.key;
     if (isOwn || isBoth) nextOwn++;
     const entry = state.entry(key);
-    let value: StoredValue | undefined;
+    let value: Contents | undefined;
     if (entry !== undefined && entry.operation.kind !== "ensure") {
       value = readOwn(key);
       hidden.push(key);
     } else if (chain !== undefined && !isOwn) {
       const version = reads.visible(state.active, chain.newest);
-      value = version.value;
+      value = version.value && contentsOf(version.value, state.snapshot);
       if (value !== undefined) reads.track(state.active, version);
-      if (state.active.level === "read-committed" && value instanceof Rows) readAllNames(state, key);
+      if (version.value instanceof Table) noteAllRows(state, version);
     }
     if (value === undefined) {
       if (!isOwn) nextCommitted = committed.next();
@@ -58,7 +59,7 @@ export function* scanRange(
     const reached = isReverse ? { ...range, low: key } : { low: range.low, high: key, isHighIncluded: true };
     if (seen === undefined) seen = reads.trackRange(state.active, reached, hidden);
     else Object.assign(seen, reached);
-    yield [key, toBatch(value)];
+    yield [key, present(value)];
     check();
     // The next key is looked up only now, because keys may be added or removed while the consumer handles
     // this one.
@@ -90,7 +91,7 @@ function committedKeys(state: TransactionState, range: KeyRange, isReverse: bool
   // unit.
   const above = range.isHighIncluded ? `${range.high}\0` : range.high;
   const cursor = isReverse ? store.descend(above) : store.ascend(range.low);
-  const next = (): VersionChain<StoredValue> | undefined => {
+  const next = (): VersionChain<Value> | undefined => {
     const chain = cursor.next();
     return chain !== undefined && contains(range, chain.key) ? chain : undefined;
   };

@@ -3,24 +3,20 @@
  * store.
  */
 
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { Value } from "../engine/value.ts";
 import type { ActiveTransaction } from "../isolation/active-transaction.ts";
-import { NONE } from "../isolation/growing-list.ts";
-import type { KeyRange } from "../isolation/predicate.ts";
-import type { RowKey } from "../isolation/row-names.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
 import { WriteSet } from "../isolation/write-set.ts";
-import type { StoredValue } from "../table/stored-value.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { type ScopedHost, ScopedState } from "./scoped-state.ts";
 
-export type Manager = TransactionManager<StoredValue, ConflictPolicy>;
+export type Manager = TransactionManager<Value, ConflictPolicy>;
 
 /** The interface that a transaction needs from its store. */
 export interface TransactionHost extends ScopedHost {
   readonly manager: Manager;
-  /** Whether there is, or may be, a table whose rows have names. */
-  hasTables: boolean;
   /** Whether there is, or may be, a declared table. */
   hasDefinitions: boolean;
   /** Whether the storage, if there is one, stores table definitions. */
@@ -35,27 +31,28 @@ export interface TransactionHost extends ScopedHost {
   rolledBack(state: TransactionState): void;
 }
 
-/** A read of a single row, whether or not it exists. */
-export interface RowRead {
-  readonly table: string;
-  /** Undefined for a read of the definition. */
-  readonly row: RowKey | undefined;
-  /** Makes the names of a range of an index, which most transactions never need. */
-  readonly range: (() => KeyRange) | undefined;
+/** Under read committed: the last commit at the moments at which rows of one table were read (RW-11). */
+export class RowReadTimes {
+  readonly byKey = new Map<KeyValue, number>();
+  first: number | undefined = undefined;
+  last: number | undefined = undefined;
+
+  note(timestamp: number): void {
+    this.first ??= timestamp;
+    this.last = timestamp;
+  }
 }
 
 export class TransactionState extends ScopedState<TransactionHost> {
-  readonly active: ActiveTransaction<StoredValue>;
+  readonly active: ActiveTransaction<Value>;
   readonly policy: ConflictPolicy;
-  readonly writes = new WriteSet<StoredValue, ConflictPolicy>();
-  /** The rows that were read and whose names are not looked up yet. */
-  rowReads: readonly RowRead[] = NONE;
-  /** Only under read committed: for each table, the last commit when its first row was read by key. */
-  firstRowReads: Map<string, CommitTimestamp> | undefined = undefined;
+  readonly writes = new WriteSet<Value, ConflictPolicy>();
+  /** By table. */
+  rowReadTimes: Map<string, RowReadTimes> | undefined = undefined;
 
   constructor(
     host: TransactionHost,
-    active: ActiveTransaction<StoredValue>,
+    active: ActiveTransaction<Value>,
     policy: ConflictPolicy,
     isManaged: boolean,
   ) {
@@ -66,6 +63,13 @@ export class TransactionState extends ScopedState<TransactionHost> {
 
   get isReadOnly(): boolean {
     return this.active.isReadOnly;
+  }
+
+  /** The last commit that a read sees now. */
+  get snapshot(): CommitTimestamp {
+    return this.active.level === "read-committed"
+      ? this.host.manager.lastCommit
+      : this.active.snapshot.timestamp;
   }
 
   entry(key: string): Entry | undefined {

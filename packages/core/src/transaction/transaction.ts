@@ -5,22 +5,31 @@
 
 import type { RecordBatch, Table } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
+import { declaredTable } from "../engine/draft.ts";
+import { RowStore } from "../engine/rows/row-store.ts";
+import {
+  arrowTableOf,
+  batchesOfContents,
+  batchOfContents,
+  type Contents,
+  definitionOf,
+} from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
+import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
-import { embeddedBatches } from "../row-api/embedded-batches.ts";
+import { embeddedBatches, readHead } from "../row-api/embedded-batches.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
-import { definingValue } from "../row-api/row-writes.ts";
-import { RowsOperation } from "../row-api/rows-operation.ts";
+import { OpenTable } from "../row-api/open-table.ts";
 import type { TableDescription } from "../row-api/table-api.ts";
-import { describeTable, headOf, rowTypeOf } from "../row-api/table-head.ts";
+import { describeTable, rowTypeOf } from "../row-api/table-head.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { chunksOf, toBatch, toTable } from "../table/stored-value.ts";
+import { FIRST, LAST } from "../table-index/index-range.ts";
 import {
   type AlterOptions,
   alterOf,
@@ -29,10 +38,8 @@ import {
   type TableOptions,
 } from "../table-rules/table-change.ts";
 import { type ListOptions, selectionOf, type TableSummary } from "../table-rules/table-transfer.ts";
-import { declaredTable, definitionOf } from "../table-rules/table-writes.ts";
 import type { Entry } from "./conflict-policy.ts";
-import { MergeOperation } from "./merge-operation.ts";
-import { readCommitted, readOwn, readValue } from "./reads.ts";
+import { definingValue, readCommitted, readContents, readOwn, readVersion, timestampOf } from "./reads.ts";
 import { scanRange } from "./scan.ts";
 import type {
   BatchInput,
@@ -43,9 +50,7 @@ import type {
 } from "./transaction-context.ts";
 import { TransactionHandle } from "./transaction-handle.ts";
 import type { TransactionState } from "./transaction-state.ts";
-import { addRows, ensure, put } from "./writes.ts";
-
-const DELETE = { kind: "delete" } as const;
+import { ensure, put, stepsOf } from "./writes.ts";
 
 export class Transaction extends TransactionHandle implements OpenTransaction {
   readonly #state: TransactionState;
@@ -78,10 +83,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   get ignoredKeys(): readonly string[] {
     const { status, writes } = this.#state;
     if (status !== "committed" && status !== "committing") return [];
-    const isIgnored = ({ isIgnored, operation }: Entry) => {
-      const rows = operation instanceof MergeOperation ? operation.onlyChanges : operation;
-      return isIgnored || (rows instanceof RowsOperation && rows.hasIgnored);
-    };
+    const isIgnored = (entry: Entry) => entry.isIgnored || stepsOf(entry)?.onlyRows?.hasIgnored === true;
     return writes.entries.filter(isIgnored).map((entry) => entry.key);
   }
 
@@ -98,8 +100,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    *   `KHONSU_STORAGE_FAILED`.
    */
   read(key: string): RecordBatch | undefined {
-    const value = readValue(this.#state, this.#scope, key);
-    return value === undefined ? undefined : toBatch(value);
+    const value = readContents(this.#state, this.#scope, key);
+    return value === undefined ? undefined : batchOfContents(value);
   }
 
   /**
@@ -111,8 +113,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * ```
    */
   readTable(key: string): Table | undefined {
-    const value = readValue(this.#state, this.#scope, key);
-    return value === undefined ? undefined : toTable(value);
+    const value = readContents(this.#state, this.#scope, key);
+    return value === undefined ? undefined : arrowTableOf(value);
   }
 
   /**
@@ -124,7 +126,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * ```
    */
   has(key: string): boolean {
-    return readValue(this.#state, this.#scope, key) !== undefined;
+    const state = this.#state;
+    state.checkUsable(this.#scope);
+    if (state.entry(key) !== undefined) return readContents(state, this.#scope, key) !== undefined;
+    return readVersion(state, key)?.value !== undefined;
   }
 
   /**
@@ -139,8 +144,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    */
   version(key: string): CommitTimestamp | undefined {
     this.#state.checkUsable(this.#scope);
-    const version = readCommitted(this.#state, key);
-    return version?.value === undefined ? undefined : version.timestamp;
+    return timestampOf(this.#state, readCommitted(this.#state, key));
   }
 
   /**
@@ -154,14 +158,14 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
   scan(options: ScanOptions = {}): IterableIterator<readonly [string, RecordBatch]> {
-    this.#state.checkUsable(this.#scope);
-    const check = () => this.#state.checkUsable(this.#scope);
-    return scanRange(
-      this.#state,
-      scanPlan(options),
-      (key) => readOwn(this.#state, this.#state.entry(key)!),
-      check,
-    );
+    return this.#scan(options, batchOfContents);
+  }
+
+  #scan<T>(options: ScanOptions, present: (contents: Contents) => T): IterableIterator<readonly [string, T]> {
+    const state = this.#state;
+    const check = () => state.checkUsable(this.#scope);
+    check();
+    return scanRange(state, scanPlan(options), (key) => readOwn(state, state.entry(key)!), check, present);
   }
 
   /**
@@ -178,8 +182,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   write(key: string, batch: BatchInput, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    const value = toRecordBatch(batch);
-    put(this.#state, key, { kind: "put", value }, options);
+    put(this.#state, key, toRecordBatch(batch), options);
   }
 
   /**
@@ -193,7 +196,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   delete(key: string, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    put(this.#state, key, DELETE, options);
+    put(this.#state, key, undefined, options);
   }
 
   /**
@@ -207,7 +210,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     const policy = mergePolicy(this.#state.policy, options);
     this.#state.checkWritable(this.#scope);
-    addRows(this.#state, key, rows, policy, undefined);
+    checkKey(key);
+    append(this.#state, key, toRecordBatch(rows), policy);
   }
 
   /**
@@ -223,7 +227,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     const policy = upsertPolicy(this.#state.policy, options);
     this.#state.checkWritable(this.#scope);
-    addRows(this.#state, key, rows, policy, policy.keyColumn);
+    checkKey(key);
+    upsert(this.#state, key, toRecordBatch(rows), policy);
   }
 
   /**
@@ -271,13 +276,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const state = this.#state;
     state.checkUsable(this.#scope);
     checkKey(key);
-    const used =
-      type ??
-      rowTypeOf(
-        key,
-        headOf(definingValue(state, key) ?? readValue(state, this.#scope, key)),
-        state.policy.keyColumn,
-      );
+    const used = type ?? rowTypeOf(key, readHead(state, key), state.policy.keyColumn);
     return new KeyedTable(state, this.#scope, key, used, rowPolicy(state.policy, options));
   }
 
@@ -319,8 +318,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * Returns the columns, key, indexes and row count, or undefined if the key is absent. It reads the whole
-   * table.
+   * Returns the columns, key, indexes and row count, or undefined if the key is absent. For a table
+   * with a key, changes that keep the number of rows do not conflict with it.
    *
    * @example
    * ```ts
@@ -328,8 +327,13 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * ```
    */
   override describeTable(key: string): TableDescription | undefined {
-    const value = readValue(this.#state, this.#scope, key);
-    return value && describeTable(headOf(value)!, value.numRows);
+    const state = this.#state;
+    state.checkUsable(this.#scope);
+    const head = readHead(state, key);
+    if (head?.keyColumn === undefined)
+      return head && describeTable(head, readContents(state, this.#scope, key)!.numRows);
+    const open = new OpenTable(state, key, head.keyColumn, head.schema);
+    return describeTable(head, open.count(0, { index: "", low: FIRST, high: LAST }));
   }
 
   /** @internal */
@@ -349,24 +353,29 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const state = this.#state;
     if (definition !== undefined) requireDefinitions(state, key);
     const batch = toRecordBatch(rows);
-    const value = definition === undefined ? batch : declaredTable(batch, definition, key);
+    const value =
+      definition === undefined ? batch : declaredTable(RowStore.over(batch), definition, key).verify();
     this.delete(key, options);
-    if (definition !== undefined) state.host.hasTables = state.host.hasDefinitions = true;
-    put(state, key, { kind: "put", value }, options);
+    if (definition !== undefined) state.host.hasDefinitions = true;
+    put(state, key, value, options);
   }
 
   /** @internal */
   listTables(options: ListOptions = {}): TableSummary[] {
     const { bytesMin = 0 } = options;
     const tables: TableSummary[] = [];
-    // A scan combines the chunks of each value, which is too slow for each append to a table.
     const keys =
-      options.key === undefined ? Array.from(this.scan(selectionOf(options)), ([key]) => key) : [options.key];
+      options.key === undefined
+        ? Array.from(
+            this.#scan(selectionOf(options), () => {}),
+            ([key]) => key,
+          )
+        : [options.key];
     for (const key of keys) {
-      const value = readValue(this.#state, this.#scope, key);
+      const value = readContents(this.#state, this.#scope, key);
       if (value === undefined) continue;
-      const definition = definitionOf(value);
-      const bytes = chunksOf(value).reduce((sum, { data }) => sum + data.byteLength, 0);
+      const definition = definitionOf(definingValue(this.#state, key));
+      const bytes = batchesOfContents(value).reduce((sum, { data }) => sum + data.byteLength, 0);
       if (definition !== undefined || bytes >= bytesMin)
         tables.push({ key, rows: value.numRows, bytes, schema: value.schema, definition });
     }

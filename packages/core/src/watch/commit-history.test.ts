@@ -12,7 +12,7 @@ function deleted(...keys: readonly string[]): Entry[] {
 
 function recordAll(history: CommitHistory, ...commits: readonly (readonly string[])[]): void {
   commits.forEach((keys, index) => {
-    history.record((index + 1) as CommitTimestamp, deleted(...keys));
+    for (const key of keys) history.add((index + 1) as CommitTimestamp, key, undefined);
   });
 }
 
@@ -30,7 +30,7 @@ test("the latest commits are listed oldest first, each with its own keys, even i
 test("while the ring has room, it holds all commits since the store was opened", () => {
   const history = new CommitHistory(10, 7 as CommitTimestamp);
   expect([history.forgottenUpTo, ...history]).toEqual([7]);
-  history.record(8 as CommitTimestamp, deleted("a"));
+  history.add(8 as CommitTimestamp, "a", undefined);
   expect(history.forgottenUpTo).toBe(7);
 });
 
@@ -53,8 +53,5 @@ test("with a capacity of 0, each commit is dropped immediately", () => {
 test("writes that were dropped are not part of the commit", () => {
   const [kept, dropped] = deleted("a", "b");
   dropped!.isDropped = true;
-  const history = new CommitHistory(1, 0 as CommitTimestamp);
-  history.record(1 as CommitTimestamp, [dropped!, kept!]);
-  expect([...history].map(({ keys }) => keys)).toEqual([["a"]]);
   expect(committedOf(1 as CommitTimestamp, [dropped!, kept!]).keys).toEqual(["a"]);
 });

@@ -6,10 +6,15 @@
  * Invariant: timestamps increase along the ring, and all commits after `forgottenUpTo` are in it.
  */
 
+import { Table } from "../engine/table.ts";
+import { TableCommit } from "../engine/table-history.ts";
+import type { TableWrite } from "../engine/table-write.ts";
+import type { PlainValue } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import { Rows } from "../table/rows.ts";
-import { changesSince, type StoredValue } from "../table/stored-value.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
+
+/** A value as of its commit. */
+export type CommittedValue = PlainValue | TableCommit;
 
 /**
  * The keys that a commit wrote, and their values in the same order. The value of a deleted key is undefined.
@@ -17,26 +22,23 @@ import type { Entry } from "../transaction/conflict-policy.ts";
 export interface Committed {
   readonly timestamp: CommitTimestamp;
   readonly keys: readonly string[];
-  readonly values: readonly (StoredValue | undefined)[];
-  /** Whether the commit changed only single rows of the value, in which case the table records which ones. */
-  readonly changedRows: readonly boolean[];
+  readonly values: readonly (CommittedValue | undefined)[];
 }
 
-/** The writes of a commit, excluding dropped ones. */
+/** The writes of a commit, excluding dropped ones. Called once, within the commit. */
 export function committedOf(timestamp: CommitTimestamp, entries: readonly Entry[]): Committed {
   const kept = entries.filter(({ isDropped }) => !isDropped);
   return {
     timestamp,
     keys: kept.map(({ key }) => key),
-    values: kept.map(({ result }) => result),
-    changedRows: kept.map(hasChangedRows),
+    values: kept.map(committedValueOf),
   };
 }
 
-function hasChangedRows({ base, result, isDerived }: Entry): boolean {
-  return (
-    isDerived && base !== undefined && result instanceof Rows && changesSince(base, result) !== undefined
-  );
+/** Called once for each write, within its commit. */
+export function committedValueOf({ result, rows, isDerived }: Entry): CommittedValue | undefined {
+  if (rows !== undefined) return (rows as TableWrite).commit;
+  return result instanceof Table ? result.history.installed(isDerived) : result;
 }
 
 const CAPACITY_MIN = 64;
@@ -44,15 +46,15 @@ const CAPACITY_MIN = 64;
 export class CommitHistory {
   readonly #commitsMax: number;
   #commits = 0;
+  #newest = 0;
   #forgottenUpTo: CommitTimestamp;
   /** The ring buffer: its capacity (a power of two), the first used slot, and the number of used slots. */
   #capacity = CAPACITY_MIN;
   #first = 0;
   #size = 0;
   #keys: string[] = new Array(CAPACITY_MIN).fill("");
-  #values: (StoredValue | undefined)[] = new Array(CAPACITY_MIN).fill(undefined);
+  #values: (CommittedValue | undefined)[] = new Array(CAPACITY_MIN).fill(undefined);
   #timestamps = new Float64Array(CAPACITY_MIN);
-  #changedRows = new Uint8Array(CAPACITY_MIN);
 
   /** @param commitsMax how many commits are kept; may be 0. */
   constructor(commitsMax: number, lastCommit: CommitTimestamp) {
@@ -65,18 +67,24 @@ export class CommitHistory {
     return this.#forgottenUpTo;
   }
 
-  record(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
+  /** Adds one write of a commit. */
+  add(timestamp: CommitTimestamp, key: string, value: CommittedValue | undefined): void {
     if (this.#commitsMax === 0) {
       this.#forgottenUpTo = timestamp;
+      if (value instanceof TableCommit) value.release();
       return;
     }
-    if (this.#commits === this.#commitsMax) this.#forgetOldest();
-    const before = this.#size;
-    for (let i = 0; i < entries.length; i++) {
-      const entry = entries[i]!;
-      if (!entry.isDropped) this.#push(timestamp, entry);
+    if (timestamp !== this.#newest) {
+      if (this.#commits === this.#commitsMax) this.#forgetOldest();
+      this.#commits++;
+      this.#newest = timestamp;
     }
-    if (this.#size > before) this.#commits++;
+    if (this.#size === this.#capacity) this.#grow();
+    const at = (this.#first + this.#size++) & (this.#capacity - 1);
+    // A write to an old array costs more than the comparison.
+    if (this.#keys[at] !== key) this.#keys[at] = key;
+    this.#values[at] = value;
+    this.#timestamps[at] = timestamp;
   }
 
   /** Oldest first. */
@@ -85,32 +93,22 @@ export class CommitHistory {
     for (let i = 0; i < this.#size; ) {
       const timestamp = this.#timestamps[(this.#first + i) & mask]! as CommitTimestamp;
       const keys: string[] = [];
-      const values: (StoredValue | undefined)[] = [];
-      const changedRows: boolean[] = [];
+      const values: (CommittedValue | undefined)[] = [];
       for (; i < this.#size && this.#timestamps[(this.#first + i) & mask] === timestamp; i++) {
         const at = (this.#first + i) & mask;
         keys.push(this.#keys[at]!);
         values.push(this.#values[at]);
-        changedRows.push(this.#changedRows[at] === 1);
       }
-      yield { timestamp, keys, values, changedRows };
+      yield { timestamp, keys, values };
     }
-  }
-
-  #push(timestamp: CommitTimestamp, entry: Entry): void {
-    if (this.#size === this.#capacity) this.#grow();
-    const at = (this.#first + this.#size++) & (this.#capacity - 1);
-    // A write to an old array costs more than the comparison.
-    if (this.#keys[at] !== entry.key) this.#keys[at] = entry.key;
-    this.#values[at] = entry.result;
-    this.#timestamps[at] = timestamp;
-    this.#changedRows[at] = hasChangedRows(entry) ? 1 : 0;
   }
 
   #forgetOldest(): void {
     const mask = this.#capacity - 1;
     const timestamp = this.#timestamps[this.#first]!;
     while (this.#size > 0 && this.#timestamps[this.#first] === timestamp) {
+      const value = this.#values[this.#first];
+      if (value instanceof TableCommit) value.release();
       this.#values[this.#first] = undefined;
       this.#first = (this.#first + 1) & mask;
       this.#size--;
@@ -123,16 +121,13 @@ export class CommitHistory {
     const order = Array.from({ length: this.#size }, (_, i) => (this.#first + i) & (this.#capacity - 1));
     const capacity = 2 * this.#capacity;
     const timestamps = new Float64Array(capacity);
-    const changedRows = new Uint8Array(capacity);
     for (const [to, from] of order.entries()) {
       timestamps[to] = this.#timestamps[from]!;
-      changedRows[to] = this.#changedRows[from]!;
     }
     const spare = capacity - order.length;
     this.#keys = [...order.map((at) => this.#keys[at]!), ...new Array<string>(spare).fill("")];
     this.#values = [...order.map((at) => this.#values[at]), ...new Array<undefined>(spare).fill(undefined)];
     this.#timestamps = timestamps;
-    this.#changedRows = changedRows;
     this.#capacity = capacity;
     this.#first = 0;
   }

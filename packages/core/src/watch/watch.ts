@@ -7,7 +7,7 @@ import { KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, toRange } from "../key.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { CommitHistory, committedOf } from "./commit-history.ts";
+import { CommitHistory, type Committed, committedOf, committedValueOf } from "./commit-history.ts";
 import { type Watch, Watcher } from "./watcher.ts";
 
 export type WatchOptions = KeySelection & {
@@ -40,11 +40,22 @@ export class WatchHub {
   }
 
   /** Delivers a durable commit to all watches. Timestamps must increase with each call. */
-  publish(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
-    this.#history.record(timestamp, entries);
-    if (this.#watchers.size === 0) return;
-    const committed = committedOf(timestamp, entries);
+  publish(committed: Committed): void {
     for (const watcher of this.#watchers) watcher.offer(committed);
+    const { timestamp, keys, values } = committed;
+    for (let i = 0; i < keys.length; i++) this.#history.add(timestamp, keys[i]!, values[i]);
+  }
+
+  /** Like `publish`, within the commit. Without a watch it allocates nothing. */
+  publishWrites(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
+    if (this.#watchers.size > 0) {
+      this.publish(committedOf(timestamp, entries));
+      return;
+    }
+    for (let i = 0; i < entries.length; i++) {
+      const entry = entries[i]!;
+      if (!entry.isDropped) this.#history.add(timestamp, entry.key, committedValueOf(entry));
+    }
   }
 
   /**

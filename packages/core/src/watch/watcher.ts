@@ -5,13 +5,14 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
-import { narrowed } from "../arrow/concat.ts";
+import { TableCommit } from "../engine/table-history.ts";
+import { TableView } from "../engine/table-view.ts";
+import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { Rows } from "../table/rows.ts";
-import { type StoredValue, toBatch } from "../table/stored-value.ts";
-import type { Committed } from "./commit-history.ts";
+import { toBatch } from "../table/stored-value.ts";
+import type { Committed, CommittedValue } from "./commit-history.ts";
 
 /** A commit's change to one key. */
 export interface Change {
@@ -71,14 +72,13 @@ export interface Watch extends AsyncDisposable {
 
 class KeyChange implements Change {
   readonly key: string;
-  readonly #value: StoredValue | undefined;
-  readonly #hasChangedRows: boolean;
+  readonly #value: PlainValue | TableView | undefined;
+  #batch: RecordBatch | undefined = undefined;
   #rows: ChangedRows | undefined = undefined;
 
-  constructor(key: string, value: StoredValue | undefined, hasChangedRows: boolean) {
+  constructor(key: string, value: CommittedValue | undefined) {
     this.key = key;
-    this.#value = value;
-    this.#hasChangedRows = hasChangedRows;
+    this.#value = value instanceof TableCommit ? new TableView(value) : value;
   }
 
   get kind(): "put" | "delete" {
@@ -86,32 +86,23 @@ class KeyChange implements Change {
   }
 
   get batch(): RecordBatch | undefined {
-    return this.#value === undefined ? undefined : toBatch(this.#value);
+    const value = this.#value;
+    this.#batch ??= value instanceof TableView ? value.rows().toBatch() : value && toBatch(value);
+    return this.#batch;
   }
 
   get rows(): ChangedRows | undefined {
-    if (!this.#hasChangedRows) return undefined;
-    const table = this.#value as Rows;
-    const { changed, addedFrom, deletedKeys } = table.lastChanges!;
-    this.#rows ??= {
-      put: narrowed(
-        table.rowsAt([...changed.filter((place) => table.has(place)), ...placesFrom(addedFrom, table)]),
-      ),
-      deletedKeys,
-    };
+    const view = this.#value;
+    if (!(view instanceof TableView) || view.isNew) return undefined;
+    this.#rows ??= { put: view.putRows(), deletedKeys: view.deletedKeys() };
     return this.#rows;
   }
-}
-
-function placesFrom(first: number, { places }: Rows): number[] {
-  return Array.from({ length: places - first }, (_, index) => first + index);
 }
 
 function eventFor(committed: Committed, range: KeyRange): CommitEvent | undefined {
   const changes: Change[] = [];
   committed.keys.forEach((key, index) => {
-    if (contains(range, key))
-      changes.push(new KeyChange(key, committed.values[index], committed.changedRows[index]!));
+    if (contains(range, key)) changes.push(new KeyChange(key, committed.values[index]));
   });
   return changes.length === 0 ? undefined : { timestamp: committed.timestamp, changes };
 }

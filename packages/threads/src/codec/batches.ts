@@ -9,7 +9,8 @@ import { type Data, type Field, type RecordBatch, Schema } from "apache-arrow";
 import { Reader, Writer } from "./bytes.ts";
 
 const SHARED_BYTES_MIN = 16_384;
-const INLINE = -1;
+/** An attachment has a number from 1. */
+const INLINE = 0;
 
 /** The buffers that columns of this thread were copied to. */
 const copies = new WeakMap<Data, SharedArrayBuffer>();
@@ -45,7 +46,7 @@ export function sharedBatch(batch: RecordBatch): RecordBatch {
 function writeColumn(writer: Writer, field: Field, column: Data): void {
   const known = copies.get(column) ?? sharedBufferOf(column);
   if (known !== undefined) {
-    writer.integer(writer.buffers.push(known) - 1);
+    writer.varint(writer.buffers.push(known));
     return;
   }
   const buffer = writeStream(writer, batchOfColumns(new Schema([field]), [column]));
@@ -65,17 +66,17 @@ function writeStream(writer: Writer, batch: RecordBatch): SharedArrayBuffer | un
     size < SHARED_BYTES_MIN ? new Uint8Array(size) : writer.allocate(size),
   );
   if (stream.buffer instanceof SharedArrayBuffer) {
-    writer.integer(writer.buffers.push(stream.buffer) - 1);
+    writer.varint(writer.buffers.push(stream.buffer));
     return stream.buffer;
   }
-  writer.integer(INLINE);
+  writer.varint(INLINE);
   writer.blob(stream);
   return undefined;
 }
 
 function readStream(reader: Reader): Uint8Array {
-  const index = reader.integer();
-  return index === INLINE ? reader.blob() : new Uint8Array(reader.buffers[index]!);
+  const index = reader.varint();
+  return index === INLINE ? reader.blob() : new Uint8Array(reader.buffers[index - 1]!);
 }
 
 /** The shared buffer that holds exactly this column. */

@@ -1,6 +1,6 @@
 /** Writes and reads the contents of a replica, for a member that joins or was evicted. */
 import type { CommitTimestamp } from "@khonsu/core";
-import type { KeyVersion, Manager } from "@khonsu/core/replication";
+import { changedAt, type KeyVersion, type Manager } from "@khonsu/core/replication";
 import type { Payload } from "../log/mailbox.ts";
 import { type Reader, Writer } from "./bytes.ts";
 import { readValue, writeValue } from "./values.ts";
@@ -12,14 +12,14 @@ export interface Contents {
 
 export function writeCheckpoint({ store, lastCommit }: Manager): Payload {
   const writer = new Writer();
-  writer.number(lastCommit);
+  writer.float(lastCommit);
   const cursor = store.ascend("");
   for (let chain = cursor.next(); chain !== undefined; chain = cursor.next()) {
-    const { key, timestamp, value } = chain.newest;
+    const { key, value } = chain.newest;
     if (value === undefined) continue;
     writer.byte(1);
     writer.text(key);
-    writer.number(timestamp);
+    writer.float(changedAt(chain.newest));
     writeValue(writer, value);
   }
   writer.byte(0);
@@ -27,11 +27,11 @@ export function writeCheckpoint({ store, lastCommit }: Manager): Payload {
 }
 
 export function readCheckpoint(reader: Reader): Contents {
-  const lastCommit = reader.number() as CommitTimestamp;
+  const lastCommit = reader.float() as CommitTimestamp;
   const versions: KeyVersion[] = [];
   while (reader.byte() === 1) {
     const key = reader.text();
-    versions.push({ key, timestamp: reader.number() as CommitTimestamp, value: readValue(reader, key) });
+    versions.push({ key, timestamp: reader.float() as CommitTimestamp, value: readValue(reader, key) });
   }
   return { lastCommit, versions };
 }

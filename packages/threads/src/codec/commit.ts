@@ -1,43 +1,36 @@
 /**
- * Writes and reads the body of a commit: its effects after conflicts were resolved. An effect is a put, a
- * delete, a protection, or the steps of a merge. A merged table is never written (TH-3).
+ * Writes and reads the body of a commit: its effects after conflicts were resolved. An effect is a change
+ * record, a put, a delete, a protection, or the steps of a merge. A merged table is never written (TH-3).
  */
-import { type Entry, effectOf, type Manager, MergeOperation, type MergeStep } from "@khonsu/core/replication";
+import { type PlainValue, RowBuffer, type Table, type TableWrite } from "@khonsu/core/engine";
+import {
+  type Entry,
+  effectOf,
+  LoggedChanges,
+  type Manager,
+  MergeOperation,
+  type MergeStep,
+} from "@khonsu/core/replication";
 import { decodeTableChange, encodeTableChange } from "@khonsu/core/tables";
-import { RowsOperation } from "@khonsu/core/transactions";
-import type { Rows } from "@khonsu/core/values";
 import type { Reader, Writer } from "./bytes.ts";
-import { arePlainRows, keptChanges, readPlainRows, readRows, writePlainRows, writeRows } from "./rows.ts";
+import { readBuffer, readRecord, writeBuffer, writeRecord } from "./rows.ts";
 import { readValue, writeValue } from "./values.ts";
 
-const Kind = { plainRows: 1, rows: 2, put: 3, delete: 4, ensure: 5, merge: 6, added: 7, change: 8 } as const;
+const Kind = { record: 1, rows: 2, put: 3, delete: 4, ensure: 5, merge: 6, added: 7, change: 8 } as const;
 
-/** Like `writeCommit`, for effects that are known to be plain rows. */
-export function writeRowCommit(writer: Writer, effects: readonly Entry[]): void {
-  writer.integer(effects.length);
-  for (let i = 0; i < effects.length; i++) {
-    const { key, operation, base } = effects[i]!;
-    writer.text(key);
-    writer.byte(Kind.plainRows);
-    writePlainRows(writer, (operation as RowsOperation).effective(), base as Rows);
-  }
-}
-
-/** @param effects each has its `base` */
 export function writeCommit(writer: Writer, effects: readonly Entry[]): void {
-  writer.integer(effects.length);
+  writer.varint(effects.length);
   for (let i = 0; i < effects.length; i++) {
-    const { key, operation, base } = effects[i]!;
+    const { key, operation, rows } = effects[i]!;
     writer.text(key);
-    if (operation instanceof RowsOperation && base !== undefined && arePlainRows(operation, base as Rows)) {
-      writer.byte(Kind.plainRows);
-      writePlainRows(writer, keptChanges(operation), base as Rows);
-    } else if (operation instanceof RowsOperation) {
-      writeStep(writer, operation);
+    if (rows !== undefined) {
+      writer.byte(Kind.record);
+      writeRecord(writer, rows as TableWrite);
     } else if (operation instanceof MergeOperation) {
+      const { steps } = operation;
       writer.byte(Kind.merge);
-      writer.integer(operation.steps.length);
-      for (const step of operation.steps) writeStep(writer, step);
+      writer.varint(steps.length);
+      for (const step of steps) writeStep(writer, step);
     } else if (operation.kind === "put") {
       writer.byte(Kind.put);
       writeValue(writer, operation.value);
@@ -47,11 +40,9 @@ export function writeCommit(writer: Writer, effects: readonly Entry[]): void {
   }
 }
 
-/**
- * @param manager the manager of a replica whose tables have the schemas that they had just before this commit
- */
+/** @param manager the manager of a replica that has replayed all earlier commits */
 export function readCommit(reader: Reader, manager: Manager): Entry[] {
-  const effects = new Array<Entry>(reader.integer());
+  const effects = new Array<Entry>(reader.varint());
   for (let i = 0; i < effects.length; i++) {
     const key = reader.key();
     effects[i] = effectOf(key, readOperation(reader, key, manager));
@@ -61,20 +52,20 @@ export function readCommit(reader: Reader, manager: Manager): Entry[] {
 
 function readOperation(reader: Reader, key: string, manager: Manager): Entry["operation"] {
   const kind = reader.byte();
-  if (kind === Kind.plainRows) return readPlainRows(reader, key, manager.store.find(key)!.value as Rows);
-  if (kind === Kind.rows) return readRows(reader, key);
+  if (kind === Kind.record)
+    return new LoggedChanges(readRecord(reader, manager.store.find(key)!.value as Table));
   if (kind === Kind.put) return { kind: "put", value: readValue(reader, key) };
   if (kind !== Kind.merge) return { kind: kind === Kind.delete ? "delete" : "ensure" };
-  return MergeOperation.ofSteps(
-    key,
-    Array.from({ length: reader.integer() }, () => readStep(reader, key)),
-  );
+  let steps: MergeOperation | undefined;
+  for (let left = reader.varint(); left > 0; left--)
+    steps = new MergeOperation(key, readStep(reader, key), steps);
+  return steps!;
 }
 
 function writeStep(writer: Writer, step: MergeStep): void {
-  if (step instanceof RowsOperation) {
+  if (step instanceof RowBuffer) {
     writer.byte(Kind.rows);
-    writeRows(writer, step);
+    writeBuffer(writer, step);
   } else if ("change" in step) {
     const { change, rows } = encodeTableChange(step.change);
     writer.byte(Kind.change);
@@ -83,14 +74,14 @@ function writeStep(writer: Writer, step: MergeStep): void {
   } else {
     writer.byte(Kind.added);
     writeValue(writer, step.rows);
-    writer.value(step.keyColumn ?? null);
+    writer.optionalText(step.keyColumn);
   }
 }
 
 function readStep(reader: Reader, key: string): MergeStep {
   const kind = reader.byte();
-  if (kind === Kind.rows) return readRows(reader, key);
+  if (kind === Kind.rows) return readBuffer(reader, key);
   if (kind === Kind.change)
     return { change: decodeTableChange({ change: reader.text(), rows: reader.blob() }) };
-  return { rows: readValue(reader, key), keyColumn: (reader.value() as string | null) ?? undefined };
+  return { rows: readValue(reader, key) as PlainValue, keyColumn: reader.optionalText() };
 }

@@ -1,87 +1,70 @@
 /** Writes and reads changes of single rows. */
-import { formatOf } from "@khonsu/core/replication";
-import { batchOfWrites, emptyBatchOf } from "@khonsu/core/tables";
-import { ChangedRow, DEFAULT_POLICY, DELETED, RowChange, RowsOperation } from "@khonsu/core/transactions";
-import type { KeyValue, Rows } from "@khonsu/core/values";
+import {
+  ChangeRecord,
+  decodeCells,
+  decodeChanges,
+  encodeCells,
+  encodeChanges,
+  NO_SAVEPOINTS,
+  OrderedValues,
+  PendingRow,
+  RowBuffer,
+  RowStore,
+  Table,
+  type TableWrite,
+} from "@khonsu/core/engine";
+import { emptyBatchOf } from "@khonsu/core/tables";
+import type { KeyValue } from "@khonsu/core/values";
 import { readBatch, writeBatch } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
-const Change = { delete: 0, put: 1, putNew: 2 } as const;
+const Flag = { keyColumn: 1, ordered: 2 } as const;
+const Pending = { delete: 0, put: 1, append: 2 } as const;
 
-/** Whether the changes are plain objects with the columns of the table, so that they need no schema. */
-export function arePlainRows(operation: RowsOperation, table: Rows): boolean {
-  if (table.keyColumn !== operation.keyColumn || !table.fits(operation.schema)) return false;
-  const changes = operation.effective();
-  for (let i = 0; i < changes.length; i++) if (changes[i]!.row.row >= 0) return false;
-  return true;
+export function writeRecord(writer: Writer, { table, record }: TableWrite): void {
+  const { keyColumn, ordered, changes } = record;
+  const hasNewKeyName = keyColumn !== table.keyColumn;
+  writer.byte((hasNewKeyName ? Flag.keyColumn : 0) | (ordered === undefined ? 0 : Flag.ordered));
+  if (hasNewKeyName) writer.text(keyColumn);
+  if (ordered !== undefined) writeBatch(writer, ordered.carrier);
+  encodeChanges(writer, changes);
 }
 
-export function writePlainRows(writer: Writer, changes: readonly RowChange[], table: Rows): void {
-  const { fields } = table.schema;
-  writer.integer(changes.length);
-  for (let i = 0; i < changes.length; i++) {
-    const change = changes[i]!;
-    if (!writeHead(writer, change)) continue;
-    const row = change.row.source as Readonly<Record<string, unknown>>;
-    for (let column = 0; column < fields.length; column++) writer.value(row[fields[column]!.name]);
-  }
+/** @param table in the state that the writer's table had */
+export function readRecord(reader: Reader, table: Table): ChangeRecord {
+  const flags = reader.byte();
+  const keyColumn = (flags & Flag.keyColumn) === 0 ? table.keyColumn : reader.text();
+  const ordered = (flags & Flag.ordered) === 0 ? undefined : OrderedValues.ofCarrier(readBatch(reader));
+  return new ChangeRecord(decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
 }
 
-/** @param table a version with the schema that the writer's table had */
-export function readPlainRows(reader: Reader, name: string, table: Rows): RowsOperation {
-  const format = formatOf(table.schema);
-  const changes = new Array<RowChange>(reader.integer());
-  for (let i = 0; i < changes.length; i++) {
-    const kind = reader.byte();
-    const key = reader.value() as KeyValue | null;
-    changes[i] =
-      kind === Change.delete
-        ? changeOf(key, DELETED, reader.value())
-        : changeOf(key, new ChangedRow(key, format.fill(reader), -1), undefined);
-  }
-  return new RowsOperation(name, table.keyColumn, table.schema, changes);
-}
-
-/** Any changes of rows, with the new rows as a batch. */
-export function writeRows(writer: Writer, operation: RowsOperation): void {
-  const { keyColumn, schema } = operation;
-  const changes = keptChanges(operation);
-  const puts = changes.filter(({ row }) => row !== DELETED);
+/** Rows by key, for a table that the commit itself creates or copies, so that they have no ids yet. */
+export function writeBuffer(writer: Writer, { keyColumn, schema, sources, rows }: RowBuffer): void {
+  const kept = rows.filter(({ isIgnored }) => !isIgnored);
   writer.text(keyColumn);
-  writeBatch(writer, puts.length === 0 ? emptyBatchOf(schema) : batchOfWrites(schema, puts));
-  writer.integer(changes.length);
-  for (const change of changes) writeHead(writer, change);
+  writeBatch(writer, emptyBatchOf(schema));
+  writer.varint(sources.length);
+  for (const source of sources) writeBatch(writer, source);
+  writer.varint(kept.length);
+  for (const { key, cells, origin } of kept) {
+    writer.byte(cells === undefined ? Pending.delete : origin === "append" ? Pending.append : Pending.put);
+    writer.cell(key);
+    if (cells !== undefined) encodeCells(writer, cells);
+  }
 }
 
-export function readRows(reader: Reader, name: string): RowsOperation {
+export function readBuffer(reader: Reader, name: string): RowBuffer {
   const keyColumn = reader.text();
-  const batch = readBatch(reader);
-  let next = 0;
-  const changes = Array.from({ length: reader.integer() }, () => {
+  const table = new Table(name, new RowStore(readBatch(reader)), keyColumn, undefined);
+  const buffer = new RowBuffer(table, keyColumn);
+  for (let left = reader.varint(); left > 0; left--) buffer.addSource(readBatch(reader), NO_SAVEPOINTS);
+  for (let left = reader.varint(); left > 0; left--) {
     const kind = reader.byte();
-    const key = reader.value() as KeyValue | null;
-    if (kind === Change.delete) return changeOf(key, DELETED, reader.value());
-    const change = changeOf(key, new ChangedRow(key, batch, next++), undefined);
-    change.isNew = kind === Change.putNew;
-    return change;
-  });
-  return new RowsOperation(name, keyColumn, batch.schema, changes);
-}
-
-/** The changes that no conflict resolution has dropped. */
-export function keptChanges(operation: RowsOperation): readonly RowChange[] {
-  const changes = operation.effective();
-  return operation.hasIgnored ? changes.filter(({ isIgnored }) => !isIgnored) : changes;
-}
-
-/** Returns whether the change has a row. */
-function writeHead(writer: Writer, { key, row, plainKey, isNew }: RowChange): boolean {
-  writer.byte(row === DELETED ? Change.delete : isNew ? Change.putNew : Change.put);
-  writer.value(key);
-  if (row === DELETED) writer.value(plainKey);
-  return row !== DELETED;
-}
-
-function changeOf(key: KeyValue | null, row: ChangedRow, plainKey: unknown): RowChange {
-  return new RowChange({ key, row, plainKey }, DEFAULT_POLICY, undefined);
+    const key = reader.cell() as KeyValue | null;
+    const cells = kind === Pending.delete ? undefined : decodeCells(reader, table.schema.fields.length);
+    const row = new PendingRow(key, cells, -1, "fail");
+    if (kind === Pending.append) row.origin = "append";
+    buffer.write(row, NO_SAVEPOINTS);
+  }
+  return buffer;
 }

@@ -1,26 +1,41 @@
-/** Writes and reads the whole value of a key. A table keeps its key and its definition. */
-import { decodeDefinition, tableBy, withDefinition } from "@khonsu/core/tables";
-import { chunksOf, fromChunks, keyColumnOf, type Rows, type StoredValue, toBatch } from "@khonsu/core/values";
+/** Writes and reads the whole value of a key. A table keeps its key, its definition and its row ids (TH-13). */
+import { declaredTable, type PlainValue, RowStore, Table, type Value } from "@khonsu/core/engine";
+import { decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
+import { chunksOf, fromChunks } from "@khonsu/core/values";
 import { readBatch, writeBatch } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
-export function writeValue(writer: Writer, value: StoredValue): void {
-  const keyColumn = keyColumnOf(value);
-  // The chunks of a table are slices. Its whole batch still has the shared columns that no commit changed.
-  const chunks = keyColumn === undefined ? chunksOf(value) : [toBatch(value)];
-  writer.integer(chunks.length);
-  for (const chunk of chunks) writeBatch(writer, chunk);
-  writer.value(keyColumn ?? null);
-  if (keyColumn !== undefined) writer.value((value as Rows).definition ?? null);
+export function writeValue(writer: Writer, value: Value): void {
+  if (!(value instanceof Table)) {
+    const chunks = chunksOf(value);
+    writer.varint(chunks.length);
+    for (const chunk of chunks) writeBatch(writer, chunk);
+    return;
+  }
+  const { rows, keyColumn, definition } = value;
+  writer.varint(0);
+  // The whole batch still has the shared columns that no commit has changed.
+  writeBatch(writer, rows.toBatch());
+  writer.varint(rows.nextRowId);
+  if (rows.nextRowId > rows.numRows) writer.blob(new Uint8Array(rows.rowIds().buffer));
+  writer.text(keyColumn);
+  writer.optionalText(definition && encodeDefinition(definition));
 }
 
 /** The indexes of a table are built when they are first used. */
-export function readValue(reader: Reader, key: string): StoredValue {
-  const rows = fromChunks(Array.from({ length: reader.integer() }, () => readBatch(reader)));
-  const keyColumn = reader.value() as string | null;
-  if (keyColumn === null) return rows;
-  const definition = reader.value() as string | null;
-  return definition === null
-    ? tableBy(rows, keyColumn, key)
-    : withDefinition(rows, decodeDefinition(definition), key);
+export function readValue(reader: Reader, key: string): Value {
+  const chunks = reader.varint();
+  if (chunks > 0) return fromChunks(Array.from({ length: chunks }, () => readBatch(reader))) as PlainValue;
+  const batch = readBatch(reader);
+  const nextRowId = reader.varint();
+  const rows = RowStore.over(
+    batch,
+    nextRowId > batch.numRows ? new Int32Array(reader.blob().buffer) : undefined,
+  );
+  rows.nextRowId = nextRowId;
+  const keyColumn = reader.text();
+  const definition = reader.optionalText();
+  return definition === undefined
+    ? new Table(key, rows, keyColumn, undefined)
+    : declaredTable(rows, decodeDefinition(definition), key);
 }

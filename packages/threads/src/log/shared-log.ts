@@ -87,11 +87,6 @@ export class SharedLog {
     return this.#writer;
   }
 
-  /** Whether the composed commit fits into the ring without attachments. */
-  isInline(): boolean {
-    return this.#writer.buffers.length === 0 && this.#writer.length <= this.#ring.entry.byteLength;
-  }
-
   /**
    * Prepares the composed commit for `claim`.
    *

@@ -5,7 +5,6 @@
 import { isMainThread } from "node:worker_threads";
 import type { CommitTimestamp, KhonsuError, OpenOptions, Stats, Watch, WatchOptions } from "@khonsu/core";
 import {
-  type CommitConflict,
   type Entry,
   effectsOf,
   evaluate,
@@ -15,21 +14,13 @@ import {
 } from "@khonsu/core/replication";
 import type { Reader } from "../codec/bytes.ts";
 import { readCheckpoint, writeCheckpoint } from "../codec/checkpoint.ts";
-import { readCommit, writeCommit, writeRowCommit } from "../codec/commit.ts";
+import { readCommit, writeCommit } from "../codec/commit.ts";
 import { replicaBehind, storeClosed, ThreadsError } from "../errors.ts";
 import type { Membership } from "../log/membership.ts";
 import { Priority } from "../log/priority.ts";
 import { SharedLog } from "../log/shared-log.ts";
 import { Control, OPENER } from "../log/shared-memory.ts";
 import { Wakeups } from "../log/wakeups.ts";
-import {
-  areOtherRows,
-  checkRoom,
-  conflictWith,
-  failsOnConflict,
-  isRowCommit,
-  PASSED_COMMITS_MAX,
-} from "./row-commit.ts";
 import { failureIn, publishFailure, RemoteStorage } from "./storages.ts";
 
 const LOSSES_BEFORE_PRIORITY = 3;
@@ -125,10 +116,6 @@ export class ThreadReplica extends ReplicaHost {
     if (this.#isBusy) return this.refuseNestedCommit();
     try {
       this.#priority.giveWay();
-      const isCertifiable = state.active.sequence > this.#reloadedAfter && this.#reloading === undefined;
-      if (isCertifiable && isRowCommit(state, this.manager) && this.#appendRows(state)) {
-        return this.#install(state, state.writes.entries, true);
-      }
       return this.#certifyAndAppend(state);
     } finally {
       this.#isBusy = false;
@@ -152,92 +139,21 @@ export class ThreadReplica extends ReplicaHost {
       }
       writeCommit(log.compose(), effects);
       log.stage();
-      if (log.claim()) return this.#install(state, effects, false);
+      if (log.claim()) return this.#install(state, effects);
       this.#isBusy = false;
       if (start !== undefined) this.#priority.take(performance.now() - start);
       this.#priority.giveWay();
     }
   }
 
-  /**
-   * The fast path (TH-13): appends the commit without certification, skipping commits of other rows that won
-   * a slot first. The skipped commits are replayed before it returns.
-   *
-   * @returns whether the commit is in the log; if not, it needs ordinary certification
-   */
-  #appendRows(state: TransactionState): boolean {
-    const log = this.#log;
-    writeRowCommit(log.compose(), state.writes.entries);
-    if (!log.isInline()) return false;
-    log.stage();
-    if (log.claim()) return true;
-    const passed: Entry[][] = [];
-    let isAppended = false;
-    let isFarBehind = false;
-    try {
-      while (!isAppended && !isFarBehind) {
-        const next = log.next();
-        if (typeof next !== "string") {
-          const effects = readCommit(next, this.manager);
-          passed.push(effects);
-          if (next.buffers.length > 0 || !areOtherRows(effects, state, this.manager)) break;
-          isFarBehind = passed.length >= PASSED_COMMITS_MAX;
-          if (isFarBehind && !failsOnConflict(state)) break;
-        } else if (next !== "end") break;
-        isAppended = log.claim();
-        // Without an open transaction the replay needs no conflict keys.
-        if (isAppended || isFarBehind) this.manager.rollback(state.active);
-      }
-      for (const effects of passed) this.replay(evaluate(effects, this.manager));
-    } catch (cause) {
-      throw this.#fail(cause);
-    }
-    if (isAppended || !state.active.isFinished) return isAppended;
-    this.#appendRowsFromFarBehind(state);
-    return true;
-  }
-
-  /**
-   * With conflict keys the replay may be slower than the other writers. So the transaction has given up its
-   * snapshot, and each commit is compared with its rows directly.
-   */
-  #appendRowsFromFarBehind(state: TransactionState): void {
-    const log = this.#log;
-    for (;;) {
-      const next = log.next();
-      if (next === "end") {
-        checkRoom(state, this.manager);
-        if (log.claim()) return;
-        continue;
-      }
-      if (typeof next === "string") {
-        this.#replayLog();
-        throw this.stopped ?? replicaBehind();
-      }
-      let conflict: CommitConflict | undefined;
-      try {
-        const effects = readCommit(next, this.manager);
-        conflict = conflictWith(effects, state);
-        this.replay(evaluate(effects, this.manager));
-      } catch (cause) {
-        throw this.#fail(cause);
-      }
-      if (conflict !== undefined) throw conflict;
-    }
-  }
-
   /** Installs this thread's own commit, which is in the log. */
-  #install(
-    state: TransactionState,
-    effects: readonly Entry[],
-    isMerging: boolean,
-  ): CommitTimestamp | undefined {
+  #install(state: TransactionState, effects: readonly Entry[]): CommitTimestamp | undefined {
     this.manager.rollback(state.active);
     try {
       // With attachments, this replica too must use the shared buffers and not the caller's.
       const attached = this.#log.ownAttached();
       if (attached !== undefined) return this.#replayCommit(attached);
-      return this.replay(isMerging ? evaluate(effects, this.manager) : effects);
+      return this.replay(effects);
     } catch (cause) {
       throw this.#fail(cause);
     }

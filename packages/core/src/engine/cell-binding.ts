@@ -1,0 +1,198 @@
+/** Converts between the rows of a row type and the cells of a table. Columns match by name (TB-3). */
+
+import { DataType, type Field, type Schema, TimeUnit } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { columnMismatch } from "../arrow/schema.ts";
+import { checkKeyUnchanged } from "../row-api/row-changes.ts";
+import { joinKey } from "../row-codec/composite-key.ts";
+import { checkDigits } from "../row-codec/decimal-digits.ts";
+import { compileRowReader, type RowReader } from "../row-codec/row-makers.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { Cell, CellRow, Cells } from "./cells/cell.ts";
+import { cellTypeOf } from "./cells/cell-types.ts";
+import { type CellConverter, converterOf } from "./cells/plain-values.ts";
+import { CHUNK_BITS, OFFSET_MASK } from "./rows/chunk.ts";
+import type { Column } from "./rows/columns.ts";
+import type { RowStore } from "./rows/row-store.ts";
+import type { Table } from "./table.ts";
+
+type Row = Record<string, unknown>;
+
+/** Compiling costs as much as a few hundred rows, so it is skipped for bindings that read fewer. */
+const COMPILED_FROM_ROWS = 256;
+
+const bindings = new WeakMap<SomeRowType, WeakMap<Schema, CellBinding>>();
+
+/** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of the schema cannot be read as the row type */
+export function bindingOf(type: SomeRowType, schema: Schema): CellBinding {
+  const known = bindings.get(type) ?? new WeakMap<Schema, CellBinding>();
+  let binding = known.get(schema);
+  if (binding === undefined) {
+    binding = new CellBinding(type, schema);
+    bindings.set(type, known.set(schema, binding));
+  }
+  return binding;
+}
+
+/** Like `bindingOf`. Most tables are used with one row type. */
+export function bindTable(type: SomeRowType, table: Table): CellBinding {
+  if (table.binding?.type !== type) table.binding = bindingOf(type, table.schema);
+  return table.binding;
+}
+
+export class CellBinding {
+  readonly type: SomeRowType;
+  /** A column of the table that the row type lacks and that cannot be null, so that no new row fits. */
+  readonly missingField: Field | undefined;
+  readonly #names: readonly string[];
+  readonly #numberOfName: ReadonlyMap<string, number>;
+  /** For each column of the row type, its position in the table; -1 if the table lacks it. */
+  readonly #positions: readonly number[];
+  readonly #converters: readonly CellConverter[];
+  /** The columns of the row type that form the key. */
+  readonly #keyNumbers: readonly number[];
+  readonly #isKey: readonly boolean[];
+  readonly #toKeyPart: readonly (((cell: Cell) => KeyValue) | undefined)[];
+  /** For each column of the row type, its field if it has a decimal. */
+  readonly #decimals: readonly (Field | undefined)[];
+  readonly #noCells: Cells;
+  readonly #blank: Row;
+  #reader: RowReader<Column> | undefined = undefined;
+  #rowsUntilCompiled = COMPILED_FROM_ROWS;
+
+  constructor(type: SomeRowType, schema: Schema) {
+    type.bind(schema);
+    const { names } = type.format;
+    const { fields } = schema;
+    this.type = type;
+    this.missingField = fields.find(({ name, nullable }) => !nullable && !names.includes(name));
+    this.#names = names;
+    this.#numberOfName = new Map(names.map((name, i) => [name, i]));
+    this.#positions = names.map((name) => fields.findIndex((field) => field.name === name));
+    this.#converters = this.#positions.map((position, i) => converterOf(type, i, fields[position]));
+    this.#keyNumbers = type.keyColumns.map((name) => names.indexOf(name));
+    this.#isKey = names.map((_, i) => this.#keyNumbers.includes(i));
+    this.#toKeyPart = this.#keyNumbers.map((i) => cellTypeOf(type.schema.fields[i]!.type).toKey);
+    this.#decimals = names.map((name) => type.decimals.find((field) => field.name === name));
+    this.#noCells = fields.map(() => undefined);
+    this.#blank = Object.fromEntries(names.map((name) => [name, null]));
+  }
+
+  /** The key as the table compares it. @throws KhonsuError `KHONSU_INVALID_BATCH` */
+  keyOf(key: unknown): KeyValue {
+    const { length } = this.#keyNumbers;
+    if (!this.type.isKeyArray) return this.#keyPart(0, key);
+    if (length === 1 || !Array.isArray(key) || key.length !== length) return this.type.keyFrom(key);
+    const parts = new Array<KeyValue>(length);
+    for (let part = 0; part < length; part++) parts[part] = this.#keyPart(part, key[part]);
+    return joinKey(parts)!;
+  }
+
+  /**
+   * The cells of all columns of the row type.
+   *
+   * @param table its key, for messages
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` for an unknown column or a value that does not fit;
+   * `KHONSU_SCHEMA_MISMATCH` for one that only the table refuses
+   */
+  cellsOfRow(row: object, table: string): Cells {
+    const names = this.#names;
+    const cells = this.#noCells.slice();
+    let next = 0;
+    // A loop over the properties reads them without a lookup by name.
+    for (const name in row) {
+      if (name !== names[next]) {
+        this.type.checkNames(row);
+        break;
+      }
+      this.#convert(cells, next++, (row as Row)[name], table);
+    }
+    for (; next < names.length; next++) this.#convert(cells, next, (row as Row)[names[next]!], table);
+    return cells;
+  }
+
+  /** The cells that an `update` assigns. @throws KhonsuError as `cellsOfRow`, and for another key */
+  cellsOfChanges(changes: object, key: unknown, table: string): Cells {
+    const cells = this.#noCells.slice();
+    for (const name in changes) {
+      const number = this.#numberOfName.get(name);
+      const value = (changes as Row)[name];
+      if (number === undefined) this.type.checkNames(changes);
+      else if (value === undefined) continue;
+      else if (!this.#isKey[number]) this.#convert(cells, number, value, table);
+      // A changed copy of a row has its key too, which is no change.
+      else if (!this.#isPartOfKey(key, number, value)) checkKeyUnchanged(name, changes);
+    }
+    return cells;
+  }
+
+  /** `cells`, with the other columns of the row type taken from a row. */
+  completed(cells: Cells, row: CellRow): Cells {
+    const complete = cells.slice();
+    for (const position of this.#positions)
+      if (position >= 0 && cells[position] === undefined) complete[position] = row[position];
+    return complete;
+  }
+
+  /**
+   * A new object for the caller.
+   *
+   * @param found the id of an existing row, or its cells
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` for a null in a column that is not optional
+   */
+  rowOf(rows: RowStore, found: number | CellRow): Row {
+    if (typeof found === "number" && this.#reader !== undefined) {
+      const chunk = rows.chunks[found >>> CHUNK_BITS]!;
+      return this.#reader(chunk.columns, chunk.slotOf(found & OFFSET_MASK));
+    }
+    if (this.#rowsUntilCompiled > 0 && --this.#rowsUntilCompiled === 0) {
+      const readers = this.#converters.map(({ read }) => read);
+      this.#reader = compileRowReader(this.#names, this.#positions, readers);
+    }
+    const row = { ...this.#blank };
+    for (let i = 0; i < this.#names.length; i++) {
+      const position = this.#positions[i]!;
+      if (position < 0) continue;
+      const cell = typeof found === "number" ? rows.cell(found, position) : found[position]!;
+      row[this.#names[i]!] = this.#converters[i]!.toValue(cell);
+    }
+    return row;
+  }
+
+  /** Whether milliseconds certainly hold the row's key exactly (RW-15). */
+  hasExactKey(rows: RowStore, found: number | CellRow): boolean {
+    return this.#keyNumbers.every((number) => {
+      const { type } = this.type.schema.fields[number]!;
+      if (!DataType.isTimestamp(type)) return true;
+      const position = this.#positions[number]!;
+      const cell = typeof found === "number" ? rows.cell(found, position) : found[position];
+      return type.unit === TimeUnit.MILLISECOND && typeof cell === "number";
+    });
+  }
+
+  #isPartOfKey(key: unknown, number: number, value: unknown): boolean {
+    const part = this.#keyNumbers.indexOf(number);
+    const own = this.keyOf(key);
+    const changed =
+      this.#keyNumbers.length === 1
+        ? this.#keyPart(0, value)
+        : this.keyOf((key as unknown[]).with(part, value));
+    return changed === own || Object.is(changed, own);
+  }
+
+  #keyPart(part: number, value: unknown): KeyValue {
+    const cell = this.#converters[this.#keyNumbers[part]!]!.toCell(value, "");
+    const convert = this.#toKeyPart[part];
+    return convert === undefined ? (cell as KeyValue) : convert(cell);
+  }
+
+  #convert(cells: (Cell | undefined)[], number: number, value: unknown, table: string): void {
+    const cell = this.#converters[number]!.toCell(value, table);
+    const decimal = this.#decimals[number];
+    if (decimal !== undefined)
+      checkDigits([decimal], { [decimal.name]: this.type.storedValue(number, value) });
+    const position = this.#positions[number]!;
+    if (position >= 0) cells[position] = cell;
+    else if (cell !== null) throw columnMismatch(table, undefined, this.type.schema.fields[number]);
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * A cell is the value of one column in one row, with its exact bits, in a form that does not depend on the
+ * column's encoding. Change records, undo records and indexes all hold cells.
+ *
+ * | Column                                         | Cell                                                     |
+ * | ---------------------------------------------- | -------------------------------------------------------- |
+ * | integer, date, time, boolean, half float       | the stored integer: a number if it is safe, or a bigint  |
+ * | float                                          | a number; the bits of a NaN may be given as a bigint     |
+ * | text, binary, decimal, interval                | a byte string: one character for each byte               |
+ * | dictionary                                     | the cell of its value                                    |
+ * | list, map, struct                              | an array; the bytes of the items if they have fixed width |
+ * | union                                          | the position of the member, and its cell                 |
+ */
+import { bytesKey } from "../../arrow/key-value.ts";
+
+export type Cell = null | number | bigint | string | Uint8Array | readonly Cell[];
+
+/** Cells by column position. Undefined: the column is not part of the change. */
+export type Cells = readonly (Cell | undefined)[];
+
+/** A complete row. */
+export type CellRow = readonly Cell[];
+
+const encoder = new TextEncoder();
+/** A byte order mark at the beginning of a value is part of it. */
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** Up to this length a loop is faster than a call into the platform. */
+const LOOP_LENGTH_MAX = 64;
+const NOT_ASCII = /[\u0080-\uffff]/;
+
+export function isAscii(text: string): boolean {
+  if (text.length > LOOP_LENGTH_MAX) return !NOT_ASCII.test(text);
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 127) return false;
+  return true;
+}
+
+export function byteString(bytes: Uint8Array, from: number, to: number): string {
+  if (to - from > LOOP_LENGTH_MAX) {
+    const text = decoder.decode(bytes.subarray(from, to));
+    if (isAscii(text)) return text;
+  }
+  return bytesKey(bytes, from, to);
+}
+
+export function copyByteString(cell: string, target: Uint8Array, at: number): void {
+  if (cell.length > LOOP_LENGTH_MAX && isAscii(cell)) encoder.encodeInto(cell, target.subarray(at));
+  else for (let i = 0; i < cell.length; i++) target[at + i] = cell.charCodeAt(i);
+}
+
+export function bytesOfCell(cell: string): Uint8Array {
+  const bytes = new Uint8Array(cell.length);
+  copyByteString(cell, bytes, 0);
+  return bytes;
+}
+
+/** ASCII text is its own cell. Undefined if the text is not well-formed. */
+export function cellOfText(text: string): string | undefined {
+  if (isAscii(text)) return text;
+  if (!text.isWellFormed()) return undefined;
+  const bytes = encoder.encode(text);
+  return bytesKey(bytes, 0, bytes.length);
+}
+
+export function textOfCell(cell: string): string {
+  return isAscii(cell) ? cell : decoder.decode(bytesOfCell(cell));
+}
+
+/** Like `textOfCell` of `byteString`, without the string in between. */
+export function textOfBytes(bytes: Uint8Array, from: number, to: number): string {
+  let bits = to - from > LOOP_LENGTH_MAX ? 128 : 0;
+  for (let i = from; i < to && bits < 128; i++) bits |= bytes[i]!;
+  return bits < 128 ? bytesKey(bytes, from, to) : decoder.decode(bytes.subarray(from, to));
+}
+
+/** An upper bound on the bytes or items that a cell adds to any buffer with offsets. */
+export function sizeOfCell(cell: Cell | undefined): number {
+  if (typeof cell === "string") return cell.length;
+  if (typeof cell !== "object" || cell === null) return 0;
+  if (cell instanceof Uint8Array) return cell.length;
+  return cell.reduce<number>((sum, item) => sum + sizeOfCell(item), cell.length);
+}
+
+/** `cells`, with those that it lacks taken from `others`. */
+export function withMissingCells(cells: Cells, others: Cells): Cells {
+  return cells.map((cell, i) => (cell === undefined ? others[i] : cell));
+}

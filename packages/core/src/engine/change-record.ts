@@ -1,0 +1,112 @@
+/**
+ * What a commit changes in the rows of one table: one net change for each row, with the columns that it
+ * names. The table applies it, and the write-ahead log and the log of the threads hold it as bytes, in the
+ * format of docs/internals/spec/change-record.md.
+ */
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { OrderedValues } from "../table/ordered-values.ts";
+import { type Cell, type Cells, sizeOfCell } from "./cells/cell.ts";
+import type { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
+import type { RowStore } from "./rows/row-store.ts";
+
+export interface RowChange {
+  /** The row that is updated or deleted. -1 for an insert, and for the deletion of an absent row. */
+  readonly rowId: number;
+  /** Undefined for a deletion. The cells that an insert lacks are null. */
+  readonly cells: Cells | undefined;
+  /** Undefined if it has to be read from the row. Null for a row without a key. */
+  readonly key: KeyValue | null | undefined;
+}
+
+export class ChangeRecord {
+  readonly changes: readonly RowChange[];
+  /** The name of the table's key afterwards. */
+  readonly keyColumn: string;
+  /** The table's ordered dictionaries afterwards; undefined if they stay. */
+  readonly ordered: OrderedValues | undefined;
+  /** An upper bound on the bytes or items that it adds to any buffer. */
+  readonly size: number;
+  /** False if it only deletes absent rows. */
+  readonly hasEffect: boolean;
+
+  constructor(changes: readonly RowChange[], keyColumn: string, ordered: OrderedValues | undefined) {
+    this.changes = changes;
+    this.keyColumn = keyColumn;
+    this.ordered = ordered;
+    let size = 0;
+    let hasEffect = false;
+    for (let i = 0; i < changes.length; i++) {
+      const { rowId, cells } = changes[i]!;
+      hasEffect ||= rowId >= 0 || cells !== undefined;
+      for (let j = 0; cells !== undefined && j < cells.length; j++) size += sizeOfCell(cells[j]);
+    }
+    this.size = size;
+    this.hasEffect = hasEffect;
+  }
+}
+
+const FORMAT = 1;
+const Kind = { insert: 0, update: 1, delete: 2, deleteAbsent: 3 } as const;
+
+export function encodeChanges(writer: ByteWriter, changes: readonly RowChange[]): void {
+  writer.byte(FORMAT);
+  writer.varint(changes.length);
+  for (let i = 0; i < changes.length; i++) {
+    const { rowId, cells, key } = changes[i]!;
+    if (rowId >= 0) {
+      writer.byte(cells === undefined ? Kind.delete : Kind.update);
+      writer.varint(rowId);
+    } else if (cells === undefined) {
+      writer.byte(Kind.deleteAbsent);
+      writer.cell(key!);
+    } else {
+      writer.byte(Kind.insert);
+    }
+    if (cells !== undefined) encodeCells(writer, cells);
+  }
+}
+
+/** Each cell follows its position plus one. Zero ends the row. */
+export function encodeCells(writer: ByteWriter, cells: Cells): void {
+  for (let position = 0; position < cells.length; position++) {
+    if (cells[position] === undefined) continue;
+    writer.varint(position + 1);
+    writer.cell(cells[position]!);
+  }
+  writer.byte(0);
+}
+
+/** @throws RangeError if the bytes are not a change record for this many columns */
+export function decodeChanges(reader: ByteReader, columns: number): RowChange[] {
+  const format = reader.byte();
+  if (format !== FORMAT) throw new RangeError(`a change record has the unknown format ${format}`);
+  const changes = new Array<RowChange>(reader.count());
+  for (let i = 0; i < changes.length; i++) {
+    const kind = reader.byte();
+    if (kind > Kind.deleteAbsent) throw new RangeError(`a change has the unknown kind ${kind}`);
+    const rowId = kind === Kind.update || kind === Kind.delete ? reader.varint() : -1;
+    const key = kind === Kind.deleteAbsent ? (reader.cell() as KeyValue) : undefined;
+    changes[i] = { rowId, cells: kind <= Kind.update ? decodeCells(reader, columns) : undefined, key };
+  }
+  return changes;
+}
+
+export function decodeCells(reader: ByteReader, columns: number): Cells {
+  const cells: (Cell | undefined)[] = [];
+  for (let i = 0; i < columns; i++) cells.push(undefined);
+  for (let next = reader.varint(); next > 0; next = reader.varint()) {
+    if (next > columns) throw new RangeError(`a change names column ${next} of ${columns}`);
+    cells[next - 1] = reader.cell() as Cell;
+  }
+  return cells;
+}
+
+/** For a record from a disk. @throws RangeError if a column cannot hold its cell */
+export function checkCells({ types, schema }: RowStore, changes: readonly RowChange[]): void {
+  for (const { cells = [] } of changes) {
+    const wrong = cells.findIndex(
+      (cell, i) => cell !== undefined && cell !== null && !types[i]!.accepts(cell),
+    );
+    if (wrong >= 0) throw new RangeError(`a change has a value that ${schema.fields[wrong]} cannot hold`);
+  }
+}

@@ -1,0 +1,263 @@
+/**
+ * Computes a new value for a key, for the writes that cannot change a table in place: changes of the
+ * definition, large loads, and the first change by a key column. It works on a private copy, which shares the
+ * columns of the original until it writes them, and which is dropped if the transaction does not commit.
+ */
+import type { RecordBatch } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { doRowsFit } from "../arrow/schema.ts";
+import { isKhonsuError } from "../errors.ts";
+import { columnsOfKey, isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
+import { checkedIndex } from "../row-codec/row-type.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import { keyColumnIndex, keysReader } from "../table/key-column.ts";
+import { chunksAddedTo, chunksOf, toBatch } from "../table/stored-value.ts";
+import { planTableChange, type TableChange, type TablePlan } from "../table-rules/table-change.ts";
+import { conformWhole, keyMismatch, mergeRows } from "../table-rules/table-writes.ts";
+import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
+import { resolveChanges } from "./resolve-changes.ts";
+import { NO_SAVEPOINTS, RowBuffer } from "./row-buffer.ts";
+import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
+import { Table } from "./table.ts";
+import type { Derivation, OldRow } from "./table-history.ts";
+import {
+  batchesOfContents,
+  batchOfValue,
+  contentsOf,
+  definitionOf,
+  isTableBy,
+  NEWEST,
+  type PlainValue,
+  tableBy,
+  type Value,
+} from "./value.ts";
+
+export class Draft {
+  value: Value | undefined;
+  readonly #name: string;
+  readonly #base: Value | undefined;
+  readonly #snapshot: number;
+  /** The table that this draft has made, and may change. */
+  #own: Table | undefined = undefined;
+
+  /**
+   * @param base the committed value, as of `snapshot`
+   * @param value what earlier steps have made of it
+   */
+  constructor(name: string, base: Value | undefined, snapshot: number, value: Value | undefined) {
+    this.#name = name;
+    this.#base = base;
+    this.#snapshot = snapshot;
+    this.value = value;
+  }
+
+  /**
+   * Appends rows, or upserts them by a key column.
+   *
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`,
+   * `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_UNSUPPORTED_TYPE`
+   */
+  add(rows: PlainValue, keyColumn: string | undefined): void {
+    const { value } = this;
+    if (value === undefined) this.value = rows;
+    else if (keyColumn !== undefined) this.#upsert(this.#tableBy(keyColumn), toBatch(rows), keyColumn);
+    else if (value instanceof Table) this.#append(this.#tableBy(value.keyColumn), toBatch(rows));
+    else
+      for (const chunk of chunksOf(rows))
+        this.value = mergeRows(this.value as PlainValue, chunk, undefined, this.#name) as PlainValue;
+  }
+
+  /** @throws KhonsuError as `add`; as `resolveChanges` */
+  change(buffer: RowBuffer): void {
+    const [before, own] = [this.value, this.#own];
+    if (before === undefined && buffer.rows.every(({ cells, isIgnored }) => cells === undefined || isIgnored))
+      return;
+    this.value ??= emptyBatchOf(buffer.schema);
+    if (!this.#apply(this.#tableBy(buffer.keyColumn, buffer.rows.length), buffer))
+      [this.value, this.#own] = [before, own];
+  }
+
+  /** New indexes are not built. @throws KhonsuError as `planTableChange` */
+  define(change: TableChange): void {
+    const plan = planOf(this.value, change, this.#name, this.#snapshot);
+    if (plan === undefined) return;
+    const { schema, sources, definition } = plan;
+    const value = this.value ?? emptyBatchOf(schema);
+    const keyColumn = keyNameOf(definition.key);
+    const source =
+      definitionOf(value) === undefined
+        ? tableBy(value, keyColumn, this.#name, this.#snapshot)
+        : (value as Table);
+    const rows = source.rowsAt(this.#snapshot);
+    const table = new Table(
+      this.#name,
+      sources === undefined ? rows.copy() : rows.withColumns(schema, sources),
+      keyColumn,
+      definition,
+    );
+    if (sources === undefined) table.derivation = this.#derivationOf(source);
+    this.#adopt(table, source, sources);
+  }
+
+  #append(table: Table, batch: RecordBatch): void {
+    const fitting = conformAppended(table, batch);
+    if (fitting.numRows === 0) return;
+    this.#addColumns(table, fitting);
+    try {
+      table.checkKeys();
+    } catch (error) {
+      if (!isInferredKey(table.keyColumn) || !isKhonsuError(error, "KHONSU_KEY_COLUMN_DUPLICATE"))
+        throw error;
+      // No program has asked for this key, so the table loses it and keeps the duplicate.
+      this.value = table.rows.toBatch();
+    }
+  }
+
+  #upsert(table: Table, batch: RecordBatch, keyColumn: string): void {
+    const keyAt = keysReader(batch.data.children, keyColumnIndex(batch.schema, keyColumn, this.#name));
+    let areNew = isBulk(batch.numRows, table.numRows) && doRowsFit(table.schema, batch.schema);
+    for (let row = 0; areNew && table.numRows > 0 && row < batch.numRows; row++) {
+      const key = keyAt(row);
+      areNew = key === null || table.primary.find(key) < 0;
+    }
+    if (areNew) this.#append(table, batch);
+    else this.#apply(table, bufferOf(table, batch, keyColumn));
+  }
+
+  #addColumns(table: Table, batch: RecordBatch): void {
+    const { ordered } = table.rows;
+    table.append(batch);
+    noteChanges(table, [], table.rows.ordered !== ordered);
+  }
+
+  /** Returns whether any row has changed. */
+  #apply(table: Table, buffer: RowBuffer): boolean {
+    const record = resolveChanges(buffer, table);
+    noteChanges(table, table.apply(record), record.ordered !== undefined);
+    return record.hasEffect;
+  }
+
+  /** The value as a table of this draft, with ids for this many further rows. */
+  #tableBy(keyColumn: string, added = 0): Table {
+    let value = this.value!;
+    const definition = definitionOf(value);
+    if (definition !== undefined && !isTableBy(value, keyColumn))
+      throw keyMismatch(this.#name, definition.key, columnsOfKey(keyColumn));
+    const name = keyNameAfter(isTableBy(value, keyColumn) ? value.keyColumn : undefined, keyColumn);
+    if (value instanceof Table && value.rows.nextRowId + added > ROW_IDS_MAX) {
+      value = batchOfValue(value, this.#snapshot);
+    } else if (value === this.#own && isTableBy(value, keyColumn)) {
+      value.keyColumn = name;
+      return value;
+    }
+    const source = tableBy(value, keyColumn, this.#name, this.#snapshot);
+    const table = new Table(this.#name, source.rowsAt(this.#snapshot).copy(), name, definition);
+    table.derivation = this.#derivationOf(source);
+    return this.#adopt(table, source, undefined);
+  }
+
+  /** How `source`, the value as a table, differs from the committed value. */
+  #derivationOf(source: Table): Derivation | undefined {
+    const [base, value] = [this.#base, this.value];
+    if (base === undefined || value === undefined) return undefined;
+    if (value instanceof Table && source !== value) return undefined;
+    if (value !== base && value instanceof Table) return value.derivation;
+    if (value instanceof Table) return { oldRows: [], addedFrom: value.rows.nextRowId, hasNewOrder: false };
+    const isAppended =
+      !(base instanceof Table) && (value === base || chunksAddedTo(base, value) !== undefined);
+    return isAppended
+      ? {
+          oldRows: [],
+          addedFrom: base.numRows,
+          hasNewOrder: value !== base && source.rows.ordered !== undefined,
+        }
+      : undefined;
+  }
+
+  /** Makes `table` the value, with copies of the indexes that `source` has on the same rows. */
+  #adopt(table: Table, source: Table, sources: readonly number[] | undefined): Table {
+    table.sizeBound = source.sizeBound;
+    table.storedChunkRows = source.storedChunkRows;
+    for (const index of source.timestamp <= this.#snapshot ? table.indexes : []) {
+      const { definition, positions, width } = index.layout;
+      const same = source.indexes.find(
+        ({ layout }) =>
+          (layout.definition.name === "") === (definition.name === "") &&
+          layout.definition.unique === definition.unique &&
+          layout.width === width &&
+          layout.positions.join() === positions.map((position) => sources?.[position] ?? position).join(),
+      );
+      if (same !== undefined) index.copyFrom(same);
+    }
+    this.value = this.#own = table;
+    return table;
+  }
+}
+
+function noteChanges(table: Table, changed: readonly OldRow[], hasNewOrder: boolean): void {
+  const { derivation } = table;
+  if (derivation === undefined) return;
+  const { addedFrom } = derivation;
+  const byRowId = new Map([...derivation.oldRows, ...changed].map((old) => [old.rowId, old]));
+  const oldRows = [...byRowId.values()].filter(({ rowId }) => rowId < addedFrom);
+  table.derivation = { oldRows, addedFrom, hasNewOrder: hasNewOrder || derivation.hasNewOrder };
+}
+
+/**
+ * The rows of an upsert, or of an append if there is no key column, as changes of a table.
+ *
+ * @throws KhonsuError as `rowsOfBatch`
+ */
+export function bufferOf(table: Table, batch: RecordBatch, keyColumn: string | undefined): RowBuffer {
+  const buffer = new RowBuffer(table, keyColumn ?? table.keyColumn);
+  if (keyColumn !== undefined) keyColumnIndex(batch.schema, keyColumn, table.name);
+  const fitting = keyColumn === undefined ? conformAppended(table, batch) : batch;
+  const { rows, source } = rowsOfBatch(table, fitting, table.definition !== undefined, "fail");
+  if (source !== undefined) buffer.addSource(source, NO_SAVEPOINTS);
+  for (const row of rows) {
+    if (keyColumn === undefined) row.origin = "append";
+    buffer.write(row, NO_SAVEPOINTS);
+  }
+  return buffer;
+}
+
+/** Undefined if the value is already as the change asks. @throws KhonsuError as `planTableChange` */
+export function planOf(
+  value: Value | undefined,
+  change: TableChange,
+  name: string,
+  snapshot: number,
+): TablePlan | undefined {
+  const contents = () => contentsOf(value!, snapshot);
+  const facts = value && {
+    schema: value.schema,
+    definition: definitionOf(value),
+    hasRows: () => contents().numRows > 0,
+    batches: () => batchesOfContents(contents()),
+  };
+  return planTableChange(facts, change, name);
+}
+
+/**
+ * The rows of a batch as a new table. Its indexes are not built.
+ *
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_OPTION` if the rows lack a column of the
+ * definition
+ */
+export function declaredTable(rows: RowStore, definition: TableDefinition, name: string): Table {
+  for (const { name: index, on, unique } of definition.indexes)
+    checkedIndex(rows.schema, index, { on, unique });
+  return new Table(name, rows, keyNameOf(definition.key), definition);
+}
+
+/**
+ * The result of `write`: the new rows, under the definition of `base` if it has one (TB-2).
+ *
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_CONSTRAINT_VIOLATED`
+ */
+export function replaceRows(base: Value | undefined, rows: Value, name: string): Value {
+  const definition = definitionOf(base);
+  if (definition === undefined || definitionOf(rows) === definition) return rows;
+  const batch = conformWhole(base!.schema, batchOfValue(rows, NEWEST), name);
+  return declaredTable(RowStore.over(batch), definition, name).verify();
+}

@@ -1,0 +1,23 @@
+/**
+ * The entry point `@khonsu/core/engine`: the parts of the table engine that a log or a storage needs to write
+ * and replay changes. Start at `table.ts`. The entry point is not meant for applications, and may change in any
+ * release.
+ */
+
+export { OrderedValues } from "../table/ordered-values.ts";
+export type { Cell, Cells } from "./cells/cell.ts";
+export { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
+export {
+  ChangeRecord,
+  decodeCells,
+  decodeChanges,
+  encodeCells,
+  encodeChanges,
+  type RowChange,
+} from "./change-record.ts";
+export { declaredTable } from "./draft.ts";
+export { NO_SAVEPOINTS, PendingRow, RowBuffer } from "./row-buffer.ts";
+export { RowStore } from "./rows/row-store.ts";
+export { Table } from "./table.ts";
+export type { TableWrite } from "./table-write.ts";
+export type { PlainValue, Value } from "./value.ts";

@@ -1,0 +1,318 @@
+/**
+ * A B+ tree of row ids that changes in place. Its nodes are slices of a few typed arrays. An entry holds two
+ * numbers that sort like the beginning of its values, so a search reads a row only if both are equal.
+ *
+ * A node is freed when it is empty, and never merged. Each node knows how many entries it has below it.
+ */
+import type { Bound, IndexRange } from "../../table-index/index-range.ts";
+import type { SortValue } from "../../table-index/sort-value.ts";
+
+/** The rows of an index. */
+export interface SortedRows {
+  entryAt(rowId: number): SortValue[];
+  /** Compares the entry of a row with the values, as far as these go. */
+  compare(rowId: number, values: readonly SortValue[]): number;
+}
+
+const FANOUT_BITS = 5;
+const FANOUT = 1 << FANOUT_BITS;
+/** How many entries a node gets from a build, or keeps when rows arrive in order. */
+const FILLED = FANOUT - 4;
+const HEIGHT_MAX = 32;
+const ROWS_PER_STEP = 8192;
+
+export class BTree {
+  readonly #rows: SortedRows;
+  /** Two for each slot. In an inner node they are between those of the child and of the one before it. */
+  #prefixes: Float64Array;
+  /** Row ids in a leaf, and children in an inner node. */
+  #targets: Int32Array;
+  /** For each node: its number of slots, and then the number of entries below it. */
+  #sizes: Int32Array;
+  #nodes = 1;
+  #freeNodes: number[] = [];
+  #root = 0;
+  #height = 0;
+  /** The result of a search: a slot at each level, starting with the leaf. */
+  readonly #path = new Int32Array(HEIGHT_MAX);
+  #leaf = 0;
+  /** What is searched for: its prefixes, values and side, and its row if it is an entry. */
+  readonly #probe = new Float64Array(2);
+  #values: readonly SortValue[] = [];
+  #isAfter = false;
+  #rowId = -1;
+
+  constructor(rows: SortedRows, nodes = 1) {
+    this.#rows = rows;
+    this.#prefixes = new Float64Array(2 * FANOUT * nodes);
+    this.#targets = new Int32Array(FANOUT * nodes);
+    this.#sizes = new Int32Array(2 * nodes);
+  }
+
+  /** @param rowIds in index order */
+  static *build(rows: SortedRows, rowIds: Int32Array): Generator<void, BTree, void> {
+    const tree = new BTree(rows, Math.ceil(rowIds.length / (FILLED - 1)) + 1);
+    let [first, count] = [0, rowIds.length];
+    for (let i = 0; i < count; i++) {
+      const node = Math.floor(i / FILLED);
+      tree.#aim(rows.entryAt(rowIds[i]!), true, -1);
+      tree.#push(node, tree.#probe[0]!, tree.#probe[1]!, rowIds[i]!, 1);
+      if (i % ROWS_PER_STEP === ROWS_PER_STEP - 1) yield;
+    }
+    for (count = Math.ceil(count / FILLED); count > 1; count = Math.ceil(count / FILLED)) {
+      for (let child = first; child < first + count; child++) {
+        const [slot, node] = [child << FANOUT_BITS, first + count + Math.floor((child - first) / FILLED)];
+        tree.#push(
+          node,
+          tree.#prefixes[2 * slot]!,
+          tree.#prefixes[2 * slot + 1]!,
+          child,
+          tree.#entriesIn(child),
+        );
+      }
+      first += count;
+      tree.#root = first;
+      tree.#height++;
+    }
+    return tree;
+  }
+
+  /** The same tree over other rows with the same entries. */
+  copy(rows: SortedRows): BTree {
+    const copy = new BTree(rows, 0);
+    copy.#prefixes = this.#prefixes.slice();
+    copy.#targets = this.#targets.slice();
+    copy.#sizes = this.#sizes.slice();
+    copy.#nodes = this.#nodes;
+    copy.#freeNodes = this.#freeNodes.slice();
+    copy.#root = this.#root;
+    copy.#height = this.#height;
+    return copy;
+  }
+
+  /** Whether so many entries were removed that a new tree would be much smaller. */
+  get isSparse(): boolean {
+    return this.#nodes > 64 && this.#nodes > this.#entriesIn(this.#root) / 2;
+  }
+
+  add(entry: readonly SortValue[], rowId: number): void {
+    this.#aim(entry, true, -1);
+    this.#seek();
+    this.#count(1);
+    this.#insert(0, this.#leaf, this.#path[0]!, this.#probe[0]!, this.#probe[1]!, rowId);
+  }
+
+  /** The row must still have the values of the entry. */
+  remove(entry: readonly SortValue[], rowId: number): void {
+    this.#aim(entry, true, rowId);
+    this.#seek();
+    let slot = this.#path[0]! - 1;
+    if (slot >> FANOUT_BITS !== this.#leaf || this.#targets[slot] !== rowId)
+      throw new Error("Invariant TB-11: a tree has the entry of every row");
+    this.#count(-1);
+    for (let level = 0; ; slot = this.#path[++level]!) {
+      const node = slot >> FANOUT_BITS;
+      const size = --this.#sizes[2 * node]!;
+      this.#move(slot + 1, (node << FANOUT_BITS) + size + 1, slot);
+      if (size > 0 || level === this.#height) break;
+      this.#freeNodes.push(node);
+    }
+    while (this.#height > 0 && this.#sizes[2 * this.#root] === 1) {
+      this.#freeNodes.push(this.#root);
+      this.#root = this.#targets[this.#root << FANOUT_BITS]!;
+      this.#height--;
+    }
+  }
+
+  /** The number of entries in a range. */
+  count({ low, high }: IndexRange): number {
+    return Math.max(0, this.#rank(high) - this.#rank(low));
+  }
+
+  /** Visits the rows in a range in order, until `visit` returns false. It must not use this tree. */
+  scan({ low, high }: IndexRange, isReverse: boolean, visit: (rowId: number) => boolean): void {
+    const [start, end] = isReverse ? [high, low] : [low, high];
+    this.#aim(start.values, start.isAfter, -1);
+    this.#seek();
+    this.#aim(end.values, end.isAfter, -1);
+    const step = isReverse ? -1 : 1;
+    for (let slot = this.#path[0]! + (isReverse ? -1 : 0); ; slot += step) {
+      if (!this.#isSlotOf(this.#leaf, slot)) slot = this.#nextLeaf(step);
+      if (slot < 0 || this.#isBefore(slot, 0) === isReverse || !visit(this.#targets[slot]!)) return;
+    }
+  }
+
+  #aim(values: readonly SortValue[], isAfter: boolean, rowId: number): void {
+    const probe = this.#probe;
+    const beyond = isAfter ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
+    const first = values[0];
+    probe[0] = first === undefined ? beyond : prefixOf(first, 0);
+    if (first !== undefined && !isWholePrefix(first))
+      probe[1] = typeof first === "string" ? prefixOf(first, 1) : 0;
+    else probe[1] = values.length > 1 ? prefixOf(values[1]!, 0) : beyond;
+    this.#values = values;
+    this.#isAfter = isAfter;
+    this.#rowId = rowId;
+  }
+
+  /** Whether the first entry at or below a slot is before the probe. */
+  #isBefore(slot: number, level: number): boolean {
+    const prefixes = this.#prefixes;
+    const probe = this.#probe;
+    if (prefixes[2 * slot] !== probe[0]) return prefixes[2 * slot]! < probe[0]!;
+    if (prefixes[2 * slot + 1] !== probe[1]) return prefixes[2 * slot + 1]! < probe[1]!;
+    let target = this.#targets[slot]!;
+    for (let below = level; below > 0; below--) target = this.#targets[target << FANOUT_BITS]!;
+    const order = target === this.#rowId ? 0 : this.#rows.compare(target, this.#values);
+    return order < 0 || (order === 0 && this.#isAfter);
+  }
+
+  /** Finds the first entry that is not before the probe, or the end of the leaf before it. */
+  #seek(): void {
+    let node = this.#root;
+    for (let level = this.#height; ; level--) {
+      let low = (node << FANOUT_BITS) + (level > 0 ? 1 : 0);
+      let high = (node << FANOUT_BITS) + this.#sizes[2 * node]!;
+      while (low < high) {
+        const middle = (low + high) >>> 1;
+        if (this.#isBefore(middle, level)) low = middle + 1;
+        else high = middle;
+      }
+      if (level === 0) {
+        this.#path[0] = low;
+        this.#leaf = node;
+        return;
+      }
+      this.#path[level] = low - 1;
+      node = this.#targets[low - 1]!;
+    }
+  }
+
+  #rank({ values, isAfter }: Bound): number {
+    this.#aim(values, isAfter, -1);
+    this.#seek();
+    let rank = this.#path[0]! & (FANOUT - 1);
+    for (let level = 1; level <= this.#height; level++) {
+      const end = this.#path[level]!;
+      for (let slot = end & -FANOUT; slot < end; slot++) rank += this.#entriesIn(this.#targets[slot]!);
+    }
+    return rank;
+  }
+
+  #entriesIn(node: number): number {
+    return this.#sizes[2 * node + 1]!;
+  }
+
+  #isSlotOf(node: number, slot: number): boolean {
+    return slot >> FANOUT_BITS === node && (slot & (FANOUT - 1)) < this.#sizes[2 * node]!;
+  }
+
+  /** Moves the path to the neighbouring leaf, and returns its nearest slot; -1 at the end. */
+  #nextLeaf(step: number): number {
+    const path = this.#path;
+    let level = 1;
+    while (level <= this.#height && !this.#isSlotOf(path[level]! >> FANOUT_BITS, path[level]! + step))
+      level++;
+    if (level > this.#height) return -1;
+    for (path[level]! += step; level > 0; level--) {
+      this.#leaf = this.#targets[path[level]!]!;
+      path[level - 1] = (this.#leaf << FANOUT_BITS) + (step > 0 ? 0 : this.#sizes[2 * this.#leaf]! - 1);
+    }
+    return path[0]!;
+  }
+
+  /** Adds to the number of entries of each node on the path. */
+  #count(change: number): void {
+    this.#sizes[2 * this.#leaf + 1]! += change;
+    for (let level = 1; level <= this.#height; level++)
+      this.#sizes[2 * (this.#path[level]! >> FANOUT_BITS) + 1]! += change;
+  }
+
+  #insert(level: number, node: number, slot: number, first: number, second: number, target: number): void {
+    const size = ++this.#sizes[2 * node]!;
+    this.#move(slot, (node << FANOUT_BITS) + size - 1, slot + 1);
+    this.#prefixes[2 * slot] = first;
+    this.#prefixes[2 * slot + 1] = second;
+    this.#targets[slot] = target;
+    if (size === FANOUT) this.#split(level, node, (slot & (FANOUT - 1)) === FANOUT - 1 ? FILLED : FANOUT / 2);
+  }
+
+  #split(level: number, node: number, kept: number): void {
+    const right = this.#allocate();
+    const start = right << FANOUT_BITS;
+    this.#move((node << FANOUT_BITS) + kept, (node + 1) << FANOUT_BITS, start);
+    let moved = 0;
+    for (let i = 0; i < FANOUT - kept; i++)
+      moved += level === 0 ? 1 : this.#entriesIn(this.#targets[start + i]!);
+    if (level === this.#height) {
+      this.#root = this.#allocate();
+      this.#push(this.#root, 0, 0, node, this.#entriesIn(node));
+      this.#path[++this.#height] = this.#root << FANOUT_BITS;
+    }
+    this.#sizes[2 * node] = kept;
+    this.#sizes[2 * node + 1]! -= moved;
+    this.#sizes[2 * right] = FANOUT - kept;
+    this.#sizes[2 * right + 1] = moved;
+    const parent = this.#path[level + 1]!;
+    const [first, second] = [this.#prefixes[2 * start]!, this.#prefixes[2 * start + 1]!];
+    this.#insert(level + 1, parent >> FANOUT_BITS, parent + 1, first, second, right);
+  }
+
+  /** Adds a slot at the end of a node, which it creates if it is the next one. */
+  #push(node: number, first: number, second: number, target: number, entries: number): void {
+    if (node === this.#nodes) this.#allocate();
+    const slot = (node << FANOUT_BITS) + this.#sizes[2 * node]!++;
+    this.#prefixes[2 * slot] = first;
+    this.#prefixes[2 * slot + 1] = second;
+    this.#targets[slot] = target;
+    this.#sizes[2 * node + 1]! += entries;
+  }
+
+  /** A loop is faster than `copyWithin` for so few slots. */
+  #move(from: number, to: number, destination: number): void {
+    const prefixes = this.#prefixes;
+    const targets = this.#targets;
+    const shift = destination - from;
+    const step = shift > 0 ? -1 : 1;
+    for (let left = to - from, slot = shift > 0 ? to - 1 : from; left > 0; left--, slot += step) {
+      prefixes[2 * (slot + shift)] = prefixes[2 * slot]!;
+      prefixes[2 * (slot + shift) + 1] = prefixes[2 * slot + 1]!;
+      targets[slot + shift] = targets[slot]!;
+    }
+  }
+
+  #allocate(): number {
+    const node = this.#freeNodes.pop() ?? this.#nodes++;
+    if (2 * node === this.#sizes.length) {
+      const larger = new BTree(this.#rows, Math.ceil(1.5 * node) + 1);
+      larger.#prefixes.set(this.#prefixes);
+      larger.#targets.set(this.#targets);
+      larger.#sizes.set(this.#sizes);
+      [this.#prefixes, this.#targets, this.#sizes] = [larger.#prefixes, larger.#targets, larger.#sizes];
+    }
+    this.#sizes[2 * node] = this.#sizes[2 * node + 1] = 0;
+    return node;
+  }
+}
+
+/** This many digits of base 257 fit into a number. The digit 0 means that the text has ended. */
+const PREFIX_BYTES = 6;
+
+/** A number that never decreases if the value increases. @param piece which bytes of a text */
+function prefixOf(value: SortValue, piece: number): number {
+  if (typeof value === "string") {
+    let prefix = 0;
+    for (let at = piece * PREFIX_BYTES; at < (piece + 1) * PREFIX_BYTES; at++)
+      prefix = prefix * 257 + (at < value.length ? value.charCodeAt(at) + 1 : 0);
+    return prefix;
+  }
+  if (value === null) return Number.POSITIVE_INFINITY;
+  const number = Number(value);
+  return Math.min(number, Number.MAX_VALUE);
+}
+
+/** Whether no other value has the same prefix, so that the second prefix can be that of the next column. */
+function isWholePrefix(value: SortValue): boolean {
+  if (typeof value === "string") return value.length < PREFIX_BYTES;
+  return value === null || Math.abs(Number(value)) <= Number.MAX_SAFE_INTEGER;
+}

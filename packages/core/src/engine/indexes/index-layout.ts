@@ -1,0 +1,85 @@
+/** The columns of one index, and how a row's cells become its entry and its key. */
+import type { Schema } from "apache-arrow";
+import type { KeyValue } from "../../arrow/key-value.ts";
+import { joinKey } from "../../row-codec/composite-key.ts";
+import type { IndexDefinition } from "../../table/definition.ts";
+import { entryColumns } from "../../table-index/index-entries.ts";
+import type { Bound, IndexRange } from "../../table-index/index-range.ts";
+import { compareValues, type SortValue } from "../../table-index/sort-value.ts";
+import type { Cell, Cells } from "../cells/cell.ts";
+import { type CellType, cellTypeOf } from "../cells/cell-types.ts";
+
+/** In each method, `cells` takes precedence over `others`, and a cell that both lack is null. */
+export class IndexLayout {
+  /** The primary key is unique, and its name is "". */
+  readonly definition: IndexDefinition;
+  /** The indexed columns, and then the other columns of the key, which break ties (TB-9). */
+  readonly positions: readonly number[];
+  /** The number of indexed columns. */
+  readonly width: number;
+  readonly #toSortValue: readonly CellType["toKey"][];
+  /** The primary key is hashed as `keyReader` reads it, and other indexes by their sort values. */
+  readonly #toKey: readonly CellType["toKey"][];
+
+  constructor({ fields }: Schema, key: readonly string[], definition: IndexDefinition) {
+    this.definition = definition;
+    this.positions = entryColumns(key, definition.on).map((name) =>
+      fields.findIndex((field) => field.name === name),
+    );
+    this.width = definition.on.length;
+    const types = this.positions.map((position) => cellTypeOf(fields[position]!.type));
+    this.#toSortValue = types.map(({ toKey, toSortValue }) => toSortValue ?? toKey);
+    this.#toKey = definition.name === "" ? types.map(({ toKey }) => toKey) : this.#toSortValue;
+  }
+
+  /** Whether the cells include an indexed column. */
+  isAffectedBy(cells: Cells): boolean {
+    for (let i = 0; i < this.width; i++) if (cells[this.positions[i]!] !== undefined) return true;
+    return false;
+  }
+
+  /** @param part the position in the entry */
+  sortValueOf(cell: Cell, part: number): SortValue {
+    const convert = this.#toSortValue[part];
+    return convert === undefined || cell === null ? (cell as SortValue) : convert(cell);
+  }
+
+  keyPartOf(cell: Cell, part: number): KeyValue | null {
+    const convert = this.#toKey[part];
+    return convert === undefined || cell === null ? (cell as KeyValue | null) : convert(cell);
+  }
+
+  entryOf(cells: Cells, others: Cells = cells): SortValue[] {
+    const entry = new Array<SortValue>(this.positions.length);
+    for (let part = 0; part < entry.length; part++)
+      entry[part] = this.sortValueOf(this.#cell(cells, others, part), part);
+    return entry;
+  }
+
+  /** The key in a hash index; null if an indexed column is null. */
+  keyOf(cells: Cells, others: Cells = cells): KeyValue | null {
+    if (this.width === 1) return this.keyPartOf(this.#cell(cells, others, 0), 0);
+    const parts = new Array<KeyValue | null>(this.width);
+    for (let part = 0; part < parts.length; part++)
+      parts[part] = this.keyPartOf(this.#cell(cells, others, part), part);
+    return joinKey(parts);
+  }
+
+  isInRange(range: IndexRange, cells: Cells, others: Cells = cells): boolean {
+    return !this.#isBefore(range.low, cells, others) && this.#isBefore(range.high, cells, others);
+  }
+
+  #isBefore({ values, isAfter }: Bound, cells: Cells, others: Cells): boolean {
+    for (let part = 0; part < values.length; part++) {
+      const order = compareValues(this.sortValueOf(this.#cell(cells, others, part), part), values[part]!);
+      if (order !== 0) return order < 0;
+    }
+    return isAfter;
+  }
+
+  #cell(cells: Cells, others: Cells, part: number): Cell {
+    const position = this.positions[part]!;
+    const cell = cells[position];
+    return cell === undefined ? (others[position] ?? null) : cell;
+  }
+}

@@ -1,0 +1,227 @@
+/**
+ * One index over the newest rows of a table. A unique index is hashed, and gets a tree at its first range
+ * read. Any other is a tree. Both are derived from the rows when they are first needed (TB-11).
+ */
+import { DataType } from "apache-arrow";
+import type { KeyValue } from "../../arrow/key-value.ts";
+import { joinKey } from "../../row-codec/composite-key.ts";
+import { sortedPlaces } from "../../table-index/build-index.ts";
+import type { IndexRange } from "../../table-index/index-range.ts";
+import { comparePrefixes, compareValues, type SortValue } from "../../table-index/sort-value.ts";
+import { finish, type Steps } from "../../table-rules/merge-in-steps.ts";
+import type { Cells } from "../cells/cell.ts";
+import type { RowStore } from "../rows/row-store.ts";
+import { BTree, type SortedRows } from "./btree.ts";
+import { HashIndex, type KeyedRows } from "./hash-index.ts";
+import type { IndexLayout } from "./index-layout.ts";
+
+const ROWS_PER_STEP = 8192;
+
+/** Returns the error for a row whose key another row has too, or whose key is null although it must not be. */
+export type Violation = (index: TableIndex, cells: Cells) => Error;
+
+export class TableIndex implements KeyedRows, SortedRows {
+  readonly layout: IndexLayout;
+  readonly #rows: RowStore;
+  readonly #violation: Violation;
+  readonly #refusesNull: boolean;
+  /** Whether the keys are 32-bit integers, whose hashes need no comparison. */
+  readonly #isHashExact: boolean;
+  #hash: HashIndex | undefined = undefined;
+  #tree: BTree | undefined = undefined;
+
+  constructor(layout: IndexLayout, rows: RowStore, violation: Violation, refusesNull: boolean) {
+    this.layout = layout;
+    this.#rows = rows;
+    this.#violation = violation;
+    this.#refusesNull = refusesNull;
+    const { type } = rows.types[layout.positions[0]!]!;
+    this.#isHashExact = layout.width === 1 && DataType.isInt(type) && type.bitWidth <= 32 && type.isSigned;
+  }
+
+  /** Whether it has what `build` makes. */
+  get isBuilt(): boolean {
+    return (this.layout.definition.unique ? this.#hash : this.#tree) !== undefined;
+  }
+
+  /** @throws the error of the violation */
+  *build(): Steps<void> {
+    if (this.isBuilt) return;
+    if (this.layout.definition.unique) this.#hash = yield* this.#buildHash();
+    else this.#tree = yield* this.#buildTree();
+  }
+
+  /** Drops the entries, after many rows were added without them. */
+  clear(): void {
+    this.#hash = this.#tree = undefined;
+  }
+
+  /**
+   * Copies the entries of the same index over other rows with the same ids.
+   *
+   * @param changed the ids of the rows that differ
+   * @throws the error of the violation
+   */
+  copyFrom(source: TableIndex, changed: ReadonlySet<number> = new Set()): void {
+    let entries = source;
+    if (changed.size > 0) {
+      entries = new TableIndex(source.layout, source.#rows, source.#violation, false);
+      entries.copyFrom(source);
+      for (const rowId of changed) if (source.#rows.has(rowId)) entries.remove(rowId, source.cellsAt(rowId));
+    }
+    const hash = entries === source ? entries.#hash?.copy() : entries.#hash;
+    // The source may have rows without a key, which only a build finds.
+    this.#hash = this.#refusesNull && !source.#refusesNull ? undefined : hash;
+    this.#tree = entries.#tree?.copy(this);
+    for (const rowId of changed) {
+      if (!this.#rows.has(rowId)) continue;
+      const cells = this.cellsAt(rowId);
+      if (this.#hash !== undefined) this.#checkNew(this.#hash, rowId, this.layout.keyOf(cells));
+      this.add(rowId, cells, cells);
+    }
+  }
+
+  /** The id of the row with this key in a unique index, or -1. */
+  find(key: KeyValue): number {
+    this.#hash ??= finish(this.#buildHash());
+    return this.#hash.find(key, this);
+  }
+
+  /** Visits the rows in a range in order, until `visit` returns false. */
+  scan(range: IndexRange, isReverse: boolean, visit: (rowId: number) => boolean): void {
+    const key = this.#exactKeyOf(range);
+    if (key === null) {
+      this.#orderedTree().scan(range, isReverse, visit);
+      return;
+    }
+    const rowId = this.find(key);
+    if (rowId >= 0) visit(rowId);
+  }
+
+  /** Whether the range fixes the values of a unique index, so that it has at most one row. */
+  isUniqueLookup(range: IndexRange): boolean {
+    return this.#exactKeyOf(range) !== null;
+  }
+
+  count(range: IndexRange): number {
+    const { low, high } = range;
+    const isAll = low.values.length === 0 && !low.isAfter && high.values.length === 0 && high.isAfter;
+    if (isAll) return this.#rows.numRows;
+    const key = this.#exactKeyOf(range);
+    return key === null ? this.#orderedTree().count(range) : Number(this.find(key) >= 0);
+  }
+
+  /** Adds the entry of a row that has been written. */
+  add(rowId: number, cells: Cells, others: Cells): void {
+    if (this.#hash !== undefined) {
+      const key = this.layout.keyOf(cells, others);
+      if (key !== null) this.#hash.add(key, rowId);
+    }
+    this.#tree?.add(this.layout.entryOf(cells, others), rowId);
+  }
+
+  /** Removes the entry of a row that has yet to be written. */
+  remove(rowId: number, cells: Cells): void {
+    if (this.#hash !== undefined) {
+      const key = this.layout.keyOf(cells);
+      if (key !== null) this.#hash.remove(key, rowId);
+    }
+    this.#tree?.remove(this.layout.entryOf(cells), rowId);
+  }
+
+  /** Rebuilds a tree that has lost most of its entries. No row may be between `remove` and `add`. */
+  compact(): void {
+    if (this.#tree?.isSparse === true) this.#tree = finish(this.#buildTree());
+  }
+
+  /** The cells of a row's entry. */
+  cellsAt(rowId: number): Cells {
+    const cells = [];
+    for (const position of this.layout.positions) cells[position] = this.#rows.cell(rowId, position);
+    return cells;
+  }
+
+  keyAt(rowId: number): KeyValue | null {
+    const { layout } = this;
+    if (layout.width === 1) return layout.keyPartOf(this.#rows.cell(rowId, layout.positions[0]!), 0);
+    const parts = new Array<KeyValue | null>(layout.width);
+    for (let i = 0; i < parts.length; i++)
+      parts[i] = layout.keyPartOf(this.#rows.cell(rowId, layout.positions[i]!), i);
+    return joinKey(parts);
+  }
+
+  hasKey(rowId: number, key: KeyValue): boolean {
+    if (this.#isHashExact && typeof key === "number" && (key | 0) === key) return true;
+    const own = this.keyAt(rowId);
+    return own === key || (Number.isNaN(own) && Number.isNaN(key));
+  }
+
+  entryAt(rowId: number): SortValue[] {
+    const entry = new Array<SortValue>(this.layout.positions.length);
+    for (let part = 0; part < entry.length; part++) entry[part] = this.#valueAt(rowId, part);
+    return entry;
+  }
+
+  compare(rowId: number, values: readonly SortValue[]): number {
+    for (let part = 0; part < values.length; part++) {
+      const order = compareValues(this.#valueAt(rowId, part), values[part]!);
+      if (order !== 0) return order;
+    }
+    return 0;
+  }
+
+  #valueAt(rowId: number, part: number): SortValue {
+    return this.layout.sortValueOf(this.#rows.cell(rowId, this.layout.positions[part]!), part);
+  }
+
+  /** The hash key of a range that fixes each column of a unique secondary index to a value; otherwise null. */
+  #exactKeyOf({ low, high }: IndexRange): KeyValue | null {
+    const { definition, width } = this.layout;
+    if (!definition.unique || definition.name === "" || low.isAfter || !high.isAfter) return null;
+    const { values } = low;
+    if (values.length !== width || high.values.length !== width) return null;
+    if (values !== high.values && comparePrefixes(values, high.values) !== 0) return null;
+    return width === 1 ? values[0]! : joinKey(values);
+  }
+
+  #orderedTree(): BTree {
+    this.#tree ??= finish(this.#buildTree());
+    return this.#tree;
+  }
+
+  *#buildHash(): Steps<HashIndex> {
+    const hash = new HashIndex(this.#rows.numRows);
+    const rowIds = this.#rows.rowIds();
+    for (let start = 0; start < rowIds.length; start += ROWS_PER_STEP) {
+      this.#hashRows(hash, rowIds.subarray(start, start + ROWS_PER_STEP));
+      yield;
+    }
+    return hash;
+  }
+
+  #hashRows(hash: HashIndex, rowIds: Int32Array): void {
+    for (let i = 0; i < rowIds.length; i++) {
+      const key = this.keyAt(rowIds[i]!);
+      this.#checkNew(hash, rowIds[i]!, key);
+      if (key !== null) hash.add(key, rowIds[i]!);
+    }
+  }
+
+  #checkNew(hash: HashIndex, rowId: number, key: KeyValue | null): void {
+    if (key === null ? this.#refusesNull : hash.find(key, this) >= 0)
+      throw this.#violation(this, this.cellsAt(rowId));
+  }
+
+  *#buildTree(): Steps<BTree> {
+    const rowIds = this.#rows.rowIds();
+    const entries = {
+      numRows: rowIds.length,
+      places: rowIds.length,
+      has: () => true,
+      valueAt: (row: number, part: number) => this.#valueAt(rowIds[row]!, part),
+    };
+    const order = yield* sortedPlaces(entries, this.layout.positions.length);
+    for (let i = 0; i < order.length; i++) order[i] = rowIds[order[i]!]!;
+    return yield* BTree.build(this, order);
+  }
+}

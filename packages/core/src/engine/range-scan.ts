@@ -1,0 +1,75 @@
+/**
+ * Reads a range of an index as one transaction sees it. The indexes give the rows that have not changed since its
+ * snapshot. The undo log gives the old versions of the others, and its buffer gives its own changes (TB-9).
+ */
+import { type IndexQuery, type IndexRange, rangeRead } from "../table-index/index-range.ts";
+import { comparePrefixes } from "../table-index/sort-value.ts";
+import type { CellRow } from "./cells/cell.ts";
+import { OwnEntries } from "./own-entries.ts";
+import { entryOf, type Found, type TableReader } from "./table-reader.ts";
+import type { UndoRecord } from "./undo-log.ts";
+
+/** The rows of a query in order. @param index the number of its index */
+export function selectRows(reader: TableReader, index: number, query: IndexQuery): Found[] {
+  const { table, snapshot, buffer } = reader;
+  const { limit, isReverse } = query;
+  const found: Found[] = [];
+  if (limit === 0) return found;
+  const isChanged = table.log.lastChange > snapshot || buffer !== undefined;
+  table.indexes[index]!.scan(query, isReverse, (rowId) => {
+    if (!isChanged || isVisible(reader, rowId)) found.push(rowId);
+    return found.length < limit;
+  });
+  return isChanged ? withChangedRows(reader, index, query, found) : found;
+}
+
+function isVisible({ table, snapshot, buffer }: TableReader, rowId: number): boolean {
+  const key = table.primary.keyAt(rowId);
+  // A row without a key never changes.
+  if (key === null) return rowId < (table.log.stampAfter(snapshot)?.nextRowIdBefore ?? table.rows.nextRowId);
+  return table.log.newestAfter(key, snapshot) === undefined && buffer?.find(key) === undefined;
+}
+
+function withChangedRows(reader: TableReader, index: number, query: IndexQuery, unchanged: Found[]): Found[] {
+  const { table, snapshot, buffer } = reader;
+  const { limit, isReverse } = query;
+  const range =
+    unchanged.length < limit ? query : rangeRead(query, entryOf(table, index, unchanged[limit - 1]!));
+  const others: CellRow[] = [];
+  table.log.scan(index, range, "before", snapshot, isReverse, (record, isInOrder) => {
+    if (record.isFirstAfter(snapshot) && buffer?.find(record.key!) === undefined)
+      others.push(table.rowAt(record.key!, snapshot) as CellRow);
+    return !isInOrder || others.length < limit;
+  });
+  const own = buffer === undefined ? [] : OwnEntries.select(reader, index, range, isReverse, limit);
+  if (others.length + own.length === 0) return unchanged;
+  const sorted = [...unchanged, ...others, ...own].map((row) => ({ row, entry: entryOf(table, index, row) }));
+  sorted.sort((a, b) => comparePrefixes(a.entry, b.entry) * (isReverse ? -1 : 1));
+  return sorted.slice(0, limit).map(({ row }) => row);
+}
+
+export function countRows(reader: TableReader, index: number, range: IndexRange): number {
+  const { table, snapshot, buffer } = reader;
+  let count = table.indexes[index]!.count(range);
+  const counting = (change: number, applies: (record: UndoRecord) => boolean) => (record: UndoRecord) => {
+    if (applies(record)) count += change;
+    return true;
+  };
+  table.log.scan(
+    index,
+    range,
+    "after",
+    snapshot,
+    false,
+    counting(-1, ({ isNewest }) => isNewest),
+  );
+  table.log.scan(
+    index,
+    range,
+    "before",
+    snapshot,
+    false,
+    counting(1, (record) => record.isFirstAfter(snapshot)),
+  );
+  return buffer === undefined ? count : count + OwnEntries.countChange(reader, index, range);
+}

@@ -1,0 +1,146 @@
+/**
+ * Turns the buffered rows of a transaction into a change record for one state of a table. Everything that can
+ * refuse them is checked here, after conflicts were resolved, so that applying the record cannot fail.
+ */
+
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { sameSchema } from "../arrow/same-schema.ts";
+import { columnMismatch } from "../arrow/schema.ts";
+import { writeConflict } from "../isolation/commit-conflict.ts";
+import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
+import type { OrderedValues } from "../table/ordered-values.ts";
+import { conformColumn } from "../table-rules/conform.ts";
+import { checkCapacity } from "./capacity.ts";
+import type { Cells } from "./cells/cell.ts";
+import { ChangeRecord } from "./change-record.ts";
+import type { TableIndex } from "./indexes/table-index.ts";
+import { PendingRow, type RowBuffer } from "./row-buffer.ts";
+import type { RowStore } from "./rows/row-store.ts";
+import type { Table } from "./table.ts";
+
+/**
+ * The record for the newest state of a table with the key of the buffer.
+ *
+ * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_KEY_COLUMN_DUPLICATE`, `KHONSU_SCHEMA_MISMATCH`,
+ * `KHONSU_UNSUPPORTED_TYPE`; CommitConflict if the transaction relied on a row that has come or gone
+ */
+export function resolveChanges(buffer: RowBuffer, table: Table): ChangeRecord {
+  let { rows } = buffer;
+  if (buffer.hasIgnored) rows = rows.filter(isKept);
+  if (!hasColumnsOf(buffer, table.rows)) rows = convertRows(rows, buffer.table, table);
+  const keyColumn =
+    buffer.keyColumn === table.keyColumn ? table.keyColumn : keyNameAfter(table.keyColumn, buffer.keyColumn);
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i]!;
+    // A row id is never reused, and the key of a row never changes.
+    const isKnown = row.seenRowId >= 0 && table === buffer.table && table.rows.has(row.seenRowId);
+    row.rowId = isKnown ? row.seenRowId : row.key === null ? -1 : table.primary.find(row.key);
+    checkRow(table, row, keyColumn);
+  }
+  for (let i = 1; i < table.indexes.length; i++) {
+    if (table.indexes[i]!.layout.definition.unique) checkUnique(table, table.indexes[i]!, rows);
+  }
+  const record = new ChangeRecord(rows, keyColumn, newOrderOf(table.rows, rows, buffer));
+  checkCapacity(table, record);
+  return record;
+}
+
+function hasColumnsOf({ schema }: RowBuffer, rows: RowStore): boolean {
+  return schema === rows.schema || sameSchema(schema, rows.schema);
+}
+
+function isKept({ isIgnored }: PendingRow): boolean {
+  return !isIgnored;
+}
+
+/** The rows that a snapshot sees with the changes of its transaction, whether or not these could commit. */
+export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: number): RowStore {
+  const rows = table.rowsAt(snapshot).copy();
+  const ordered = newOrderOf(rows, buffer.rows, buffer);
+  for (const { key, cells, origin } of buffer.rows) {
+    const rowId = key === null ? -1 : table.rowIdAt(key, snapshot);
+    if (rowId >= 0 && origin === "append") throw table.violation(table.primary, rows.row(rowId));
+    if (rowId >= 0 || cells !== undefined) rows.restore(rowId < 0 ? rows.nextRowId : rowId, cells);
+  }
+  rows.ordered = ordered ?? rows.ordered;
+  return rows;
+}
+
+function checkRow(table: Table, { key, rowId, cells, origin }: PendingRow, keyColumn: string): void {
+  if (rowId >= 0 && origin === "append") {
+    // The transaction saw no such row. Its next attempt will, and then gives up the inferred key.
+    if (isInferredKey(keyColumn)) throw writeConflict(table.name, key!);
+    throw table.violation(table.primary, table.primary.cellsAt(rowId));
+  }
+  if (cells === undefined) return;
+  if (key === null && table.definition !== undefined) throw table.violation(table.primary, cells);
+  if (rowId >= 0) return;
+  // An update has no cells of the key. Its row is gone only after a conflict of the whole table was resolved.
+  if (cells[table.primary.layout.positions[0]!] === undefined) throw writeConflict(table.name, key!);
+  const { fields } = table.schema;
+  for (let i = 0; i < cells.length; i++) {
+    if (cells[i] === undefined && !fields[i]!.nullable)
+      throw columnMismatch(table.name, fields[i], undefined);
+  }
+}
+
+/** TB-6, TB-7: the values are checked among the final rows, and against the rows that keep theirs. */
+function checkUnique(table: Table, index: TableIndex, rows: readonly PendingRow[]): void {
+  const { layout } = index;
+  let firstKey: KeyValue | undefined;
+  let keys: Set<KeyValue> | undefined;
+  let vacated: ReadonlySet<number> | undefined;
+  for (let i = 0; i < rows.length; i++) {
+    const { rowId, cells } = rows[i]!;
+    if (cells === undefined || !layout.isAffectedBy(cells)) continue;
+    const others = rowId < 0 || layout.width === 1 ? cells : index.cellsAt(rowId);
+    const key = layout.keyOf(cells, others);
+    if (key === null) continue;
+    if (firstKey !== undefined) keys ??= new Set([firstKey]);
+    firstKey ??= key;
+    const holder = index.find(key);
+    if (holder >= 0 && holder !== rowId) vacated ??= vacatedRows(index, rows);
+    const isTaken = holder >= 0 && holder !== rowId && !vacated!.has(holder);
+    if (isTaken || (keys !== undefined && keys.size === keys.add(key).size))
+      throw table.violation(index, cells, others);
+  }
+}
+
+function vacatedRows({ layout }: TableIndex, rows: readonly PendingRow[]): Set<number> {
+  const leaving = rows.filter(({ cells }) => cells === undefined || layout.isAffectedBy(cells));
+  return new Set(leaving.map(({ rowId }) => rowId));
+}
+
+/** The ordered dictionaries after the changes; undefined if they stay (AV-24). */
+function newOrderOf(
+  store: RowStore,
+  rows: readonly PendingRow[],
+  buffer: RowBuffer,
+): OrderedValues | undefined {
+  if (store.ordered === undefined) return undefined;
+  const written = rows.flatMap(({ cells }) => (cells === undefined ? [] : [cells]));
+  if (written.length === 0) return undefined;
+  const columns = store.types.map((type, i) => type.build(written.map((cells) => cells[i] ?? null)));
+  const sources = hasColumnsOf(buffer, store) ? buffer.sources : [];
+  const ordered = store.orderedWith([...sources, batchOfColumns(store.schema, columns)]);
+  return ordered === store.ordered ? undefined : ordered;
+}
+
+/** The rows for a table that has replaced the one that the transaction saw. Columns match by name (TB-3). */
+function convertRows(rows: readonly PendingRow[], from: Table, to: Table): PendingRow[] {
+  const converted = rows.map(({ cells }) => cells && to.noCells());
+  for (const [i, field] of from.schema.fields.entries()) {
+    const written = rows.flatMap(({ cells }) => (cells?.[i] === undefined ? [] : [cells[i]]));
+    const position = to.schema.fields.findIndex(({ name }) => name === field.name);
+    if (position < 0 && written.some((cell) => cell !== null))
+      throw columnMismatch(to.name, undefined, field);
+    if (position < 0 || written.length === 0) continue;
+    conformColumn(to.schema.fields[position]!, field, from.rows.types[i]!.build(written), to.name);
+    for (const [row, cells] of converted.entries())
+      if (cells !== undefined) cells[position] = (rows[row]!.cells as Cells)[i];
+  }
+  return rows.map(({ key, onConflict, origin }, i) =>
+    Object.assign(new PendingRow(key, converted[i], -1, onConflict), { origin }),
+  );
+}

@@ -1,0 +1,167 @@
+/**
+ * The rows of one table that a transaction changes: one net change for each key, in the order of their first
+ * writes. The table changes only when the transaction commits.
+ */
+import type { RecordBatch, Schema } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { appended, NONE } from "../isolation/growing-list.ts";
+import { LargeMap } from "../isolation/large-map.ts";
+import { isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
+import { type Cells, withMissingCells } from "./cells/cell.ts";
+import type { RowChange } from "./change-record.ts";
+import type { OwnEntries } from "./own-entries.ts";
+import type { Table } from "./table.ts";
+
+export type RowResolution = "fail" | "ignore" | "replace" | "append";
+
+/** Records how to undo a write, while a savepoint is open. */
+export interface Savepoints {
+  readonly savepoints: number;
+  onRollback(undo: () => void): void;
+}
+
+export const NO_SAVEPOINTS: Savepoints = { savepoints: 0, onRollback: () => {} };
+
+/** The newest commits that a write may replace under read committed (RW-11). */
+export interface Baselines {
+  /** Of the row. */
+  readonly row: number;
+  /** Of the whole table. */
+  readonly table: number;
+}
+
+export class PendingRow implements RowChange {
+  readonly key: KeyValue | null;
+  /** Undefined for a deletion. A row that exists keeps the cells that are missing, and a new one gets nulls. */
+  cells: Cells | undefined;
+  /** The id under which the transaction has found the row in the table of its buffer, or -1. */
+  seenRowId: number;
+  /** Set by `resolveChanges`. */
+  rowId = -1;
+  onConflict: RowResolution;
+  /** "insert": no conflict resolution applies to it (TB-6). "append": the commit refuses an existing key. */
+  origin: "insert" | "append" | undefined = undefined;
+  /** Whether the transaction has read the row after this write. */
+  isReadBack = false;
+  /** Whether the resolution of a conflict has dropped the change. */
+  isIgnored = false;
+  baselines: Baselines | undefined = undefined;
+  position = 0;
+
+  constructor(key: KeyValue | null, cells: Cells | undefined, seenRowId: number, onConflict: RowResolution) {
+    this.key = key;
+    this.cells = cells;
+    this.seenRowId = seenRowId;
+    this.onConflict = onConflict;
+  }
+}
+
+/** Up to this many rows are searched one by one. */
+const SEARCHED_MAX = 8;
+
+export class RowBuffer {
+  /** The table that the transaction saw. The cells have the positions of its columns. */
+  readonly table: Table;
+  keyColumn: string;
+  rows: readonly PendingRow[] = NONE;
+  /** The batches that rows came from, if their ordered dictionaries matter (AV-24). */
+  sources: readonly RecordBatch[] = NONE;
+  /** Increases with each write and each rollback. */
+  revision = 0;
+  inserts = 0;
+  /** Whether the resolution of a conflict has dropped one of the rows. */
+  hasIgnored = false;
+  /** The entries of the rows by index, once ranges are read among many rows. */
+  entries: (OwnEntries | undefined)[] | undefined = undefined;
+  #byKey: LargeMap<KeyValue, PendingRow> | undefined = undefined;
+
+  constructor(table: Table, keyColumn: string) {
+    this.table = table;
+    this.keyColumn = keyColumn;
+  }
+
+  get schema(): Schema {
+    return this.table.schema;
+  }
+
+  /** Whether the cells and keys are those of this table. */
+  fits(table: Table): boolean {
+    return (
+      table === this.table || (table.schema === this.schema && isSameKeyName(table.keyColumn, this.keyColumn))
+    );
+  }
+
+  find(key: KeyValue): PendingRow | undefined {
+    if (this.#byKey !== undefined) return this.#byKey.get(key);
+    const { rows } = this;
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i]!;
+      if (row.key === key || (Number.isNaN(key) && Number.isNaN(row.key))) return row;
+    }
+    return undefined;
+  }
+
+  /** Adds a change, and combines it with an earlier one of the same row. */
+  write(row: PendingRow, savepoints: Savepoints): void {
+    const earlier = row.key === null || this.rows.length === 0 ? undefined : this.find(row.key);
+    row.position = earlier === undefined ? this.rows.length : earlier.position;
+    if (earlier !== undefined) follow(row, earlier);
+    if (row.origin === "insert") row.onConflict = "fail";
+    this.#replace(earlier, row);
+    if (savepoints.savepoints > 0) this.#undoLater(savepoints, row, earlier);
+  }
+
+  ignore(row: PendingRow): void {
+    row.isIgnored = this.hasIgnored = true;
+    this.revision++;
+  }
+
+  useKey(keyColumn: string, savepoints: Savepoints): void {
+    const former = this.keyColumn;
+    this.keyColumn = keyNameAfter(former, keyColumn);
+    if (savepoints.savepoints > 0) savepoints.onRollback(() => (this.keyColumn = former));
+  }
+
+  addSource(batch: RecordBatch, savepoints: Savepoints): void {
+    this.sources = appended(this.sources, batch);
+    if (savepoints.savepoints > 0) savepoints.onRollback(() => (this.sources as RecordBatch[]).pop());
+  }
+
+  /** A separate method, because its closure would make each call of `write` allocate a context. */
+  #undoLater(savepoints: Savepoints, row: PendingRow, earlier: PendingRow | undefined): void {
+    savepoints.onRollback(() => this.#replace(row, earlier));
+  }
+
+  /** One of the two is defined. A row without a successor is the last. */
+  #replace(old: PendingRow | undefined, row: PendingRow | undefined): void {
+    const { key, position } = (row ?? old)!;
+    if (old === undefined) this.rows = appended(this.rows, row!);
+    else if (row === undefined) (this.rows as PendingRow[]).pop();
+    else (this.rows as PendingRow[])[position] = row;
+    this.revision++;
+    this.inserts += Number(row?.origin === "insert") - Number(old?.origin === "insert");
+    if (this.#byKey === undefined) {
+      if (this.rows.length > SEARCHED_MAX) this.#hashRows();
+    } else if (key !== null) {
+      if (row === undefined) this.#byKey.delete(key);
+      else this.#byKey.set(key, row);
+    }
+    if (this.entries !== undefined) for (const entries of this.entries) entries?.invalidate(position);
+  }
+
+  #hashRows(): void {
+    this.#byKey = new LargeMap();
+    for (const row of this.rows) if (row.key !== null) this.#byKey.set(row.key, row);
+  }
+}
+
+function follow(row: PendingRow, earlier: PendingRow): void {
+  // After a deletion the row inherits nothing.
+  if (row.cells !== undefined)
+    row.cells =
+      earlier.cells === undefined
+        ? row.cells.map((cell) => cell ?? null)
+        : withMissingCells(row.cells, earlier.cells);
+  if (row.seenRowId < 0) row.seenRowId = earlier.seenRowId;
+  row.origin = earlier.origin ?? row.origin;
+}

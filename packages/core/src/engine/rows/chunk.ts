@@ -1,0 +1,210 @@
+/**
+ * The rows of a table whose ids differ only in their lowest bits, the offset. Each row has a slot in the
+ * columns. Slots equal offsets until a row is deleted.
+ */
+import { type Data, Field } from "apache-arrow";
+import { gatherColumns } from "../../arrow/gather.ts";
+import { pushRange, type RowRange } from "../../arrow/ranges.ts";
+import type { Cell, Cells } from "../cells/cell.ts";
+import type { CellType } from "../cells/cell-types.ts";
+import { type Column, columnOver, emptyColumn } from "./columns.ts";
+
+export const CHUNK_BITS = 12;
+export const CHUNK_ROWS = 1 << CHUNK_BITS;
+export const OFFSET_MASK = CHUNK_ROWS - 1;
+
+const CAPACITY_MIN = 8;
+/** A smaller chunk is not worth compacting. */
+const COMPACTED_SLOTS_MIN = 64;
+
+export class Chunk {
+  readonly columns: Column[];
+  numRows: number;
+  /** The number of slots, including those of deleted rows. */
+  #size: number;
+  /** How many slots the columns have that are not shared. */
+  #capacity: number;
+  /** The slot at each offset, or -1. Undefined while they are equal. */
+  #slots: Int16Array | undefined = undefined;
+  /** Whether the slots hold only existing rows, in the order of their ids. */
+  #isCompact = true;
+
+  private constructor(columns: Column[], size: number, capacity: number) {
+    this.columns = columns;
+    this.numRows = this.#size = size;
+    this.#capacity = capacity;
+  }
+
+  /** @param isBusy whether the chunk is likely to fill up */
+  static empty(types: readonly CellType[], isBusy: boolean): Chunk {
+    const capacity = isBusy ? CHUNK_ROWS : CAPACITY_MIN;
+    return new Chunk(
+      types.map((type) => emptyColumn(type, capacity)),
+      0,
+      capacity,
+    );
+  }
+
+  /**
+   * A chunk over Arrow columns, without a copy.
+   *
+   * @param offsets those of the rows, ascending. Default: from 0 without a gap.
+   */
+  static over(types: readonly CellType[], columns: readonly Data[], offsets?: readonly number[]): Chunk {
+    const size = columns[0]!.length;
+    const chunk = new Chunk(
+      types.map((type, i) => columnOver(type, columns[i]!)),
+      size,
+      size,
+    );
+    if (offsets !== undefined) chunk.#number(offsets);
+    return chunk;
+  }
+
+  /** -1 if there is no such row. */
+  slotOf(offset: number): number {
+    const slots = this.#slots;
+    if (slots === undefined) return offset < this.#size ? offset : -1;
+    return offset < slots.length ? slots[offset]! : -1;
+  }
+
+  set(position: number, slot: number, cell: Cell): void {
+    let column = this.columns[position]!;
+    if (column.isShared) {
+      column = column.copy(this.#size, this.#capacity);
+      this.columns[position] = column;
+    }
+    column.set(slot, cell);
+  }
+
+  /** Missing cells become null. */
+  insert(offset: number, cells: Cells): void {
+    const { columns } = this;
+    const slot = this.#size;
+    if (slot === this.#capacity) {
+      const doubled = Math.max(CAPACITY_MIN, 2 * slot);
+      this.#capacity = slot < CHUNK_ROWS ? Math.min(CHUNK_ROWS, doubled) : doubled;
+      for (let i = 0; i < columns.length; i++) columns[i] = columns[i]!.copy(slot, this.#capacity);
+    }
+    for (let i = 0; i < columns.length; i++) this.set(i, slot, cells[i] ?? null);
+    if (this.#slots !== undefined || offset !== slot) this.#assign(offset, slot);
+    this.#size++;
+    this.numRows++;
+  }
+
+  delete(offset: number): void {
+    const { columns } = this;
+    const slot = this.slotOf(offset);
+    for (let i = 0; i < columns.length; i++) if (!columns[i]!.isShared) columns[i]!.release(slot);
+    this.#assign(offset, -1);
+    this.numRows--;
+    if (this.#size >= COMPACTED_SLOTS_MIN && 4 * this.numRows < this.#size) this.compact();
+  }
+
+  /** The offsets of the rows, ascending. */
+  offsets(): number[] {
+    const offsets: number[] = [];
+    const end = this.#slots?.length ?? this.#size;
+    for (let offset = 0; offset < end; offset++) if (this.slotOf(offset) >= 0) offsets.push(offset);
+    return offsets;
+  }
+
+  get isCompact(): boolean {
+    return this.#isCompact;
+  }
+
+  /** Adds the slots of the rows, in the order of their ids. */
+  addRanges(ranges: RowRange[], source: number): void {
+    if (this.#isCompact) {
+      pushRange(ranges, source, 0, this.#size);
+      return;
+    }
+    let [start, end] = [0, 0];
+    for (const slot of this.#slots!) {
+      if (slot < 0) continue;
+      if (slot !== end) {
+        pushRange(ranges, source, start, end - start);
+        start = slot;
+      }
+      end = slot + 1;
+    }
+    pushRange(ranges, source, start, end - start);
+  }
+
+  /** All slots of a column. The column is shared from now on, and keeps the result until its next write. */
+  arrowColumn(position: number): Data {
+    const column = this.columns[position]!;
+    if (column.data === undefined)
+      this.columns[position] = columnOver(column.type, column.toArrow(this.#size));
+    return this.columns[position]!.data!;
+  }
+
+  /**
+   * Reads from columns that hold the same rows in order.
+   *
+   * @param columns undefined for a column that stays, which requires a compact chunk
+   */
+  replaceColumns(columns: readonly (Data | undefined)[]): void {
+    for (const [i, data] of columns.entries()) {
+      if (data !== undefined) this.columns[i] = columnOver(this.columns[i]!.type, data);
+    }
+    if (this.#isCompact) return;
+    this.#number(this.offsets());
+    this.#size = this.#capacity = this.numRows;
+  }
+
+  /** Copies the rows to new buffers. */
+  compact(): void {
+    if (this.numRows === 0) {
+      for (const [i, { type }] of this.columns.entries()) this.columns[i] = emptyColumn(type, CAPACITY_MIN);
+      this.#number([]);
+      [this.#size, this.#capacity] = [0, CAPACITY_MIN];
+      return;
+    }
+    const ranges: RowRange[] = [];
+    this.addRanges(ranges, 0);
+    const gather = ({ type }: Column, i: number) =>
+      gatherColumns([new Field("", type.type, true)], [[this.arrowColumn(i)]], ranges, "only-used")
+        .columns[0];
+    this.replaceColumns(this.columns.map(gather));
+  }
+
+  /**
+   * A chunk with the same rows. Both copy a column before they write it.
+   *
+   * @param columns replaces the columns; called with the old ones and the number of slots
+   */
+  copy(columns?: (old: readonly Column[], size: number) => Column[]): Chunk {
+    for (const column of this.columns) column.isShared = true;
+    const copy = new Chunk(
+      columns?.(this.columns, this.#size) ?? [...this.columns],
+      this.#size,
+      this.#capacity,
+    );
+    copy.numRows = this.numRows;
+    copy.#slots = this.#slots?.slice();
+    copy.#isCompact = this.#isCompact;
+    return copy;
+  }
+
+  #assign(offset: number, slot: number): void {
+    const old = this.#slots;
+    if (old === undefined || offset >= old.length) {
+      const length = Math.min(CHUNK_ROWS, 2 * Math.max(offset + 1, this.#size));
+      const slots = new Int16Array(length).fill(-1);
+      if (old === undefined) for (let each = 0; each < this.#size; each++) slots[each] = each;
+      else slots.set(old);
+      this.#slots = slots;
+    }
+    this.#slots![offset] = slot;
+    this.#isCompact = false;
+  }
+
+  /** Gives the rows at these offsets the first slots. */
+  #number(offsets: readonly number[]): void {
+    const end = (offsets.at(-1) ?? -1) + 1;
+    this.#isCompact = true;
+    this.#slots = end === offsets.length ? undefined : new Int16Array(end).fill(-1);
+    if (this.#slots !== undefined) for (const [slot, offset] of offsets.entries()) this.#slots[offset] = slot;
+  }
+}

@@ -1,0 +1,437 @@
+/**
+ * The cells of one column of one chunk. Cells of fixed width are overwritten. Others are in a heap, which is
+ * compacted when it is full or mostly garbage.
+ *
+ * RW-17: a column that is shared, with a caller or with a copy of the table, is never written again.
+ */
+import { type Data, DataType, type Dictionary, Type } from "apache-arrow";
+import { copyBits, newBitmap } from "../../arrow/bitmap.ts";
+import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
+import { integerKey } from "../../arrow/key-value.ts";
+import {
+  byteString,
+  bytesOfCell,
+  type Cell,
+  copyByteString,
+  textOfBytes,
+  textOfCell,
+} from "../cells/cell.ts";
+import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
+import { buildDictionary, type CellType } from "../cells/cell-types.ts";
+import { type FloatArray, offsetsOf, readNaN, writeNaN } from "../cells/flat-cells.ts";
+
+export abstract class Column {
+  readonly type: CellType;
+  isShared = false;
+  /** The Arrow column whose buffers this one reads. It is then shared. */
+  data: Data | undefined = undefined;
+  /** Undefined until a cell is null. */
+  protected validity: Uint8Array | undefined = undefined;
+  protected readonly capacity: number;
+
+  constructor(type: CellType, capacity: number) {
+    this.type = type;
+    this.capacity = capacity;
+  }
+
+  abstract get(slot: number): Cell;
+  abstract set(slot: number, cell: Cell): void;
+
+  /** The cell of a text column as text. */
+  text(slot: number): string | null {
+    const cell = this.get(slot);
+    return cell === null ? null : textOfCell(cell as string);
+  }
+
+  /** Frees the memory of a cell whose row was deleted. */
+  release(_slot: number): void {}
+
+  /** A column that is not shared, with the first `size` cells. */
+  copy(size: number, capacity: number): Column {
+    const copy = emptyColumn(this.type, capacity);
+    for (let slot = 0; slot < size; slot++) copy.set(slot, this.get(slot));
+    return copy;
+  }
+
+  /** The first `size` cells. The result may share buffers with this column. */
+  toArrow(size: number): Data {
+    return this.type.build(Array.from({ length: size }, (_, slot) => this.get(slot)));
+  }
+
+  /** Reads the validity of `data`, whose other buffers the subclass has. */
+  over(data: Data): this {
+    this.isShared = true;
+    this.data = data;
+    if (data.nullCount > 0) {
+      this.validity = newBitmap(data.length);
+      copyBits(data.nullBitmap, data.offset, this.validity, 0, data.length);
+    }
+    return this;
+  }
+
+  protected isNull(slot: number): boolean {
+    return this.validity !== undefined && (this.validity[slot >>> 3]! & (1 << (slot & 7))) === 0;
+  }
+
+  protected setNull(slot: number, isNull: boolean): void {
+    if (isNull) {
+      this.validity ??= newBitmap(this.capacity).fill(255);
+      this.validity[slot >>> 3]! &= ~(1 << (slot & 7));
+    } else if (this.validity !== undefined) {
+      this.validity[slot >>> 3]! |= 1 << (slot & 7);
+    }
+  }
+
+  protected withValidityOf(source: Column, size: number): this {
+    if (source.validity !== undefined) {
+      this.validity = newBitmap(this.capacity);
+      this.validity.set(source.validity.subarray(0, (size + 7) >>> 3));
+    }
+    return this;
+  }
+
+  protected arrowValidity(size: number): { nulls: number; bitmap: Uint8Array | undefined } {
+    let nulls = 0;
+    if (this.validity !== undefined) for (let slot = 0; slot < size; slot++) if (this.isNull(slot)) nulls++;
+    return { nulls, bitmap: nulls === 0 ? undefined : this.validity };
+  }
+}
+
+abstract class FixedColumn<A extends BufferArray> extends Column {
+  protected readonly values: A;
+
+  constructor(type: CellType, values: A) {
+    super(type, values.length);
+    this.values = values;
+  }
+
+  override copy(size: number, capacity: number): Column {
+    const copy = emptyColumn(this.type, capacity) as FixedColumn<A>;
+    copy.values.set(this.values.subarray(0, size) as never);
+    return copy.withValidityOf(this, size);
+  }
+
+  override toArrow(size: number): Data {
+    if (DataType.isBool(this.type.type)) return super.toArrow(size);
+    const { nulls, bitmap } = this.arrowValidity(size);
+    return build(this.type.type, size, nulls, { values: this.values.subarray(0, size), bitmap });
+  }
+}
+
+class IntegerColumn extends FixedColumn<Int32Array> {
+  get(slot: number): Cell {
+    return this.isNull(slot) ? null : this.values[slot]!;
+  }
+
+  set(slot: number, cell: Cell): void {
+    this.setNull(slot, cell === null);
+    this.values[slot] = (cell ?? 0) as number;
+  }
+}
+
+class FloatColumn extends FixedColumn<FloatArray> {
+  get(slot: number): Cell {
+    if (this.isNull(slot)) return null;
+    const value = this.values[slot]!;
+    return Number.isNaN(value) ? readNaN(this.values, slot) : value;
+  }
+
+  set(slot: number, cell: Cell): void {
+    this.setNull(slot, cell === null);
+    if (typeof cell === "bigint") writeNaN(this.values, slot, cell);
+    else this.values[slot] = (cell ?? 0) as number;
+  }
+}
+
+const WORD = 2 ** 32;
+/** An integer is safe if its upper word is below this. */
+const SAFE_HIGH_WORD = 2 ** 21 - 1;
+
+/** Safe integers, such as dates, are read and written as two words, without a bigint. */
+class Int64Column extends FixedColumn<BigInt64Array> {
+  readonly #words = new Int32Array(this.values.buffer, this.values.byteOffset, 2 * this.values.length);
+  readonly #highMin = this.values instanceof BigInt64Array ? -SAFE_HIGH_WORD : 0;
+
+  get(slot: number): Cell {
+    if (this.isNull(slot)) return null;
+    const high = this.#words[2 * slot + 1]!;
+    if (high >= this.#highMin && high < SAFE_HIGH_WORD) return high * WORD + (this.#words[2 * slot]! >>> 0);
+    return integerKey(this.values[slot]!) as number | bigint;
+  }
+
+  set(slot: number, cell: Cell): void {
+    this.setNull(slot, cell === null);
+    if (typeof cell === "bigint") {
+      this.values[slot] = cell;
+    } else {
+      this.#words[2 * slot] = (cell ?? 0) as number;
+      this.#words[2 * slot + 1] = Math.floor(((cell ?? 0) as number) / WORD);
+    }
+  }
+}
+
+/** A larger cell has its own buffer, so that the size of a heap is bounded. */
+const HEAP_CELL_BYTES_MAX = 2048;
+/** In place of the start of a cell that has its own buffer. */
+const LARGE = -1;
+const NO_BYTES = new Uint8Array(0);
+
+class HeapColumn extends Column {
+  #starts: Int32Array;
+  #ends: Int32Array;
+  #heap: Uint8Array;
+  #used = 0;
+  /** The bytes of the heap that cells refer to. */
+  #live = 0;
+  #large: Map<number, Uint8Array> | undefined = undefined;
+
+  constructor(type: CellType, starts: Int32Array, ends: Int32Array, heap: Uint8Array) {
+    super(type, starts.length);
+    this.#starts = starts;
+    this.#ends = ends;
+    this.#heap = heap;
+  }
+
+  get(slot: number): Cell {
+    if (this.isNull(slot)) return null;
+    const start = this.#starts[slot]!;
+    if (start !== LARGE) return this.decode(this.#heap, start, this.#ends[slot]!);
+    const bytes = this.#large!.get(slot)!;
+    return this.decode(bytes, 0, bytes.length);
+  }
+
+  override text(slot: number): string | null {
+    if (this.isNull(slot)) return null;
+    const start = this.#starts[slot]!;
+    if (start !== LARGE) return textOfBytes(this.#heap, start, this.#ends[slot]!);
+    const bytes = this.#large!.get(slot)!;
+    return textOfBytes(bytes, 0, bytes.length);
+  }
+
+  set(slot: number, cell: Cell): void {
+    this.setNull(slot, cell === null);
+    const text = (cell ?? "") as string;
+    const start = this.#allocate(slot, text.length);
+    if (start === LARGE) this.#large!.set(slot, bytesOfCell(text));
+    else copyByteString(text, this.#heap, start);
+  }
+
+  override release(slot: number): void {
+    this.#allocate(slot, 0);
+  }
+
+  override copy(size: number, capacity: number): Column {
+    const copy = emptyColumn(this.type, capacity) as HeapColumn;
+    let bytes = 0;
+    for (let slot = 0; slot < size; slot++) {
+      const length = this.#ends[slot]! - this.#starts[slot]!;
+      if (length <= HEAP_CELL_BYTES_MAX) bytes += length;
+    }
+    copy.#heap = new Uint8Array(bytes + capacity);
+    for (let slot = 0; slot < size; slot++) {
+      const start = this.#starts[slot]!;
+      if (start !== LARGE) copy.setBytes(slot, this.#heap, start, this.#ends[slot]!);
+      else copy.#setLarge(slot, this.#large!.get(slot)!);
+    }
+    return copy.withValidityOf(this, size);
+  }
+
+  override toArrow(size: number): Data {
+    const { type } = this.type;
+    if (!hasOffsets(type)) return super.toArrow(size);
+    const lengths = Array.from({ length: size }, (_, slot) =>
+      this.#starts[slot] === LARGE ? this.#large!.get(slot)!.length : this.#ends[slot]! - this.#starts[slot]!,
+    );
+    const offsets = offsetsOf(type, lengths) as Int32Array;
+    const values = new Uint8Array(offsets[size]!);
+    for (let slot = 0; slot < size; slot++) {
+      const start = this.#starts[slot]!;
+      if (start === LARGE) values.set(this.#large!.get(slot)!, offsets[slot]!);
+      else copyBytes(this.#heap, start, this.#ends[slot]!, values, offsets[slot]!);
+    }
+    const { nulls, bitmap } = this.arrowValidity(size);
+    return build(type, size, nulls, { offsets, values, bitmap });
+  }
+
+  protected decode(bytes: Uint8Array, from: number, to: number): Cell {
+    return byteString(bytes, from, to);
+  }
+
+  protected setBytes(slot: number, bytes: Uint8Array, from: number, to: number): void {
+    const start = this.#allocate(slot, to - from);
+    if (start === LARGE) this.#large!.set(slot, new Uint8Array(bytes.subarray(from, to)));
+    else copyBytes(bytes, from, to, this.#heap, start);
+  }
+
+  #setLarge(slot: number, bytes: Uint8Array): void {
+    this.#allocate(slot, bytes.length);
+    this.#large!.set(slot, bytes);
+  }
+
+  /** Frees the old bytes of a cell, and returns where the new ones go. */
+  #allocate(slot: number, length: number): number {
+    let start = this.#starts[slot]!;
+    const oldLength = this.#ends[slot]! - start;
+    if (start === LARGE) this.#large!.delete(slot);
+    this.#live -= oldLength;
+    if (length > HEAP_CELL_BYTES_MAX) {
+      this.#large ??= new Map();
+      this.#starts[slot] = this.#ends[slot] = LARGE;
+      if (this.#isMostlyGarbage()) this.#compact(0);
+      return LARGE;
+    }
+    if (length > oldLength || start === LARGE || this.#isMostlyGarbage()) {
+      this.#starts[slot] = this.#ends[slot] = 0;
+      if (this.#used + length > this.#heap.length || this.#isMostlyGarbage()) this.#compact(length);
+      start = this.#used;
+      this.#starts[slot] = start;
+      this.#used += length;
+    }
+    this.#ends[slot] = start + length;
+    this.#live += length;
+    return start;
+  }
+
+  /** A compaction visits every slot, so it also waits for as many bytes of garbage as there are slots. */
+  #isMostlyGarbage(): boolean {
+    return this.#used > 4 * this.#live + this.capacity + HEAP_CELL_BYTES_MAX;
+  }
+
+  #compact(room: number): void {
+    const [starts, ends, old] = [this.#starts, this.#ends, this.#heap];
+    this.#heap = new Uint8Array(Math.ceil(1.5 * (this.#live + room)) + this.capacity);
+    if (this.#used === this.#live) {
+      this.#heap.set(old.subarray(0, this.#used));
+      return;
+    }
+    let used = 0;
+    for (let slot = 0; slot < starts.length; slot++) {
+      const start = starts[slot]!;
+      if (start === LARGE) continue;
+      copyBytes(old, start, ends[slot]!, this.#heap, used);
+      starts[slot] = used;
+      used += ends[slot]! - start;
+      ends[slot] = used;
+    }
+    this.#used = used;
+  }
+}
+
+const LOOP_BYTES_MAX = 48;
+
+function copyBytes(source: Uint8Array, from: number, to: number, target: Uint8Array, at: number): void {
+  if (to - from > LOOP_BYTES_MAX) target.set(source.subarray(from, to), at);
+  else for (let i = from; i < to; i++) target[at + i - from] = source[i]!;
+}
+
+const scratch = new ByteWriter();
+
+/** Nested values, in the encoding of `cell-codec.ts`. */
+class EncodedColumn extends HeapColumn {
+  override set(slot: number, cell: Cell): void {
+    scratch.cell(cell);
+    this.setBytes(slot, scratch.bytes, 0, scratch.length);
+    scratch.clear();
+  }
+
+  protected override decode(bytes: Uint8Array, from: number, to: number): Cell {
+    // The cell of a deleted row has no bytes.
+    return from === to ? null : (new ByteReader(bytes, from).cell() as Cell);
+  }
+}
+
+/** Each chunk has its own dictionary, so unused values are freed without a pass over the table. */
+class DictionaryColumn extends Column {
+  readonly #indices = new Uint16Array(this.capacity);
+  /** The first value is null. */
+  #values: Cell[] = [null];
+  #indexOfValue = new Map<Cell, number>([[null, 0]]);
+
+  get(slot: number): Cell {
+    return this.#values[this.#indices[slot]!]!;
+  }
+
+  set(slot: number, cell: Cell): void {
+    if (this.#values.length > 2 * this.capacity) this.#dropUnusedValues();
+    this.#indices[slot] = this.#indexOf(cell);
+  }
+
+  override toArrow(size: number): Data {
+    const indices = new Int32Array(size);
+    for (let slot = 0; slot < size; slot++) {
+      this.setNull(slot, this.#indices[slot] === 0);
+      indices[slot] = Math.max(0, this.#indices[slot]! - 1);
+    }
+    return buildDictionary(
+      this.type.type as Dictionary,
+      indices,
+      this.#values.slice(1),
+      this.arrowValidity(size),
+    );
+  }
+
+  #indexOf(cell: Cell): number {
+    let index = this.#indexOfValue.get(cell);
+    if (index === undefined) {
+      index = this.#values.push(cell) - 1;
+      this.#indexOfValue.set(cell, index);
+    }
+    return index;
+  }
+
+  #dropUnusedValues(): void {
+    const old = this.#values;
+    this.#values = [null];
+    this.#indexOfValue = new Map([[null, 0]]);
+    for (const [slot, index] of this.#indices.entries()) this.#indices[slot] = this.#indexOf(old[index]!);
+  }
+}
+
+/** An Arrow column in a layout that differs from that of its writable copy. */
+class ArrowColumn extends Column {
+  override isShared = true;
+
+  constructor(type: CellType, data: Data) {
+    super(type, data.length);
+    this.data = data;
+  }
+
+  get(slot: number): Cell {
+    return this.type.read(this.data!, slot);
+  }
+
+  set(): void {
+    throw new Error("Invariant RW-17: a shared column is copied before it is written");
+  }
+}
+
+function hasOffsets({ typeId }: DataType): boolean {
+  return typeId === Type.Utf8 || typeId === Type.Binary;
+}
+
+function fixedColumn(type: CellType, values: BufferArray): Column {
+  if (type.storage === "float") return new FloatColumn(type, values as FloatArray);
+  if (type.storage === "int64") return new Int64Column(type, values as BigInt64Array);
+  return new IntegerColumn(type, values as Int32Array);
+}
+
+export function emptyColumn(type: CellType, capacity: number): Column {
+  if (type.storage === "dictionary") return new DictionaryColumn(type, capacity);
+  if (type.storage !== "bytes" && type.storage !== "encoded")
+    return fixedColumn(type, newArray(type.type, capacity));
+  const Heap = type.storage === "bytes" ? HeapColumn : EncodedColumn;
+  return new Heap(type, new Int32Array(capacity), new Int32Array(capacity), NO_BYTES);
+}
+
+/** A shared column over the buffers of `data`, which has rows. */
+export function columnOver(type: CellType, data: Data): Column {
+  const { length, values, valueOffsets } = data;
+  if (hasOffsets(type.type)) {
+    const ends = valueOffsets.subarray(1, length + 1);
+    return new HeapColumn(type, valueOffsets.subarray(0, length), ends, values ?? NO_BYTES).over(data);
+  }
+  const isNumeric = type.storage === "integer" || type.storage === "float" || type.storage === "int64";
+  if (isNumeric && !DataType.isBool(type.type))
+    return fixedColumn(type, values.subarray(0, length)).over(data);
+  return new ArrowColumn(type, data);
+}

@@ -1,0 +1,350 @@
+/**
+ * The rows of a table by row id, in chunks of columns that change in place. It knows no keys, indexes or
+ * snapshots. Row ids follow the order of insertion, and are not reused.
+ */
+
+import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow";
+import { batchOfColumns } from "../../arrow/batch-of-columns.ts";
+import { batchOf, type Model, rebuildBatch } from "../../arrow/concat.ts";
+import { gatherColumns } from "../../arrow/gather.ts";
+import { declaredSchema, hasDictionaries } from "../../arrow/index-types.ts";
+import { someType } from "../../arrow/layout.ts";
+import { nullColumn } from "../../arrow/null-column.ts";
+import { type RowRange, wholeRanges } from "../../arrow/ranges.ts";
+import { OrderedValues } from "../../table/ordered-values.ts";
+import type { TableChunk } from "../../table/row-table.ts";
+import type { Cell, CellRow, Cells } from "../cells/cell.ts";
+import { type CellType, cellTypeOf } from "../cells/cell-types.ts";
+import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
+import { type Column, columnOver } from "./columns.ts";
+
+/** Before a table exceeds this many row ids, its rows get new ones. The rest is room for one bulk load. */
+export const ROW_IDS_MAX = 2 ** 30;
+
+export class RowStore implements Model {
+  /** With the declared index types. A read has wider ones if its rows need them (AV-24). */
+  readonly schema: Schema;
+  readonly metadata: Map<string, string>;
+  readonly types: readonly CellType[];
+  readonly hasDictionaries: boolean;
+  numRows = 0;
+  nextRowId = 0;
+  /** By chunk number. Chunks without rows are dropped, except the last. */
+  readonly chunks: (Chunk | undefined)[] = [];
+  /** The numbers of the chunks, so that no pass depends on how many there once were. */
+  readonly #numbers = new Set<number>();
+  #ordered: OrderedValues | undefined;
+  /** All rows, until the next change. */
+  #batch: RecordBatch | undefined = undefined;
+  /** The columns of the last `#batch` that have not changed since. */
+  #columns: (Data | undefined)[] | undefined = undefined;
+  /** How many rows the buffers have that several chunks share. */
+  #sharedRows = 0;
+
+  constructor({ schema, metadata }: Model) {
+    this.schema = declaredSchema(schema);
+    this.metadata = metadata;
+    this.types = this.schema.fields.map(({ type }) => cellTypeOf(type));
+    this.hasDictionaries = hasDictionaries(schema);
+    this.#ordered = this.hasDictionaries ? OrderedValues.of([], this.schema) : undefined;
+  }
+
+  /** The rows of a batch, without a copy. @param rowIds ascending. Default: the positions. */
+  static over(batch: RecordBatch, rowIds?: ArrayLike<number>): RowStore {
+    const rows = new RowStore(batch);
+    rows.ordered = rows.orderedWith([batch]);
+    rows.append(batch, rowIds);
+    rows.#batch = batch;
+    rows.#columns = batch.numRows === 0 ? undefined : [...batch.data.children];
+    return rows;
+  }
+
+  /**
+   * The rows of stored chunks, with their ids.
+   *
+   * @param chunks ascending
+   * @param chunkRows the number of row ids of each
+   */
+  static ofChunks(
+    model: Model,
+    chunks: readonly TableChunk[],
+    chunkRows: number,
+    nextRowId: number,
+  ): RowStore {
+    const rows = new RowStore(model);
+    rows.ordered = rows.orderedWith(chunks.map((chunk) => chunk.rows));
+    for (const { number, rows: batch, missing } of chunks) {
+      const gaps = new Set(missing);
+      const offsets = Array.from({ length: batch.numRows + gaps.size }, (_, offset) => offset);
+      const isDense = gaps.size === 0 && number * chunkRows === rows.nextRowId;
+      rows.append(
+        batch,
+        isDense
+          ? undefined
+          : offsets.filter((offset) => !gaps.has(offset)).map((offset) => number * chunkRows + offset),
+      );
+    }
+    rows.nextRowId = nextRowId;
+    return rows;
+  }
+
+  /** The values of the ordered dictionaries; undefined if the schema has none. */
+  get ordered(): OrderedValues | undefined {
+    return this.#ordered;
+  }
+
+  set ordered(ordered: OrderedValues | undefined) {
+    if (ordered === this.#ordered) return;
+    this.#ordered = ordered;
+    this.#batch = this.#columns = undefined;
+  }
+
+  /** What `ordered` becomes if the batches arrive. An empty table starts again (AV-24). */
+  orderedWith(batches: readonly RecordBatch[]): OrderedValues | undefined {
+    if (this.#ordered === undefined || batches.length === 0) return this.#ordered;
+    return this.numRows === 0 ? OrderedValues.of(batches, this.schema) : this.#ordered.with(batches);
+  }
+
+  has(rowId: number): boolean {
+    const chunk = this.chunks[rowId >>> CHUNK_BITS];
+    return chunk !== undefined && chunk.slotOf(rowId & OFFSET_MASK) >= 0;
+  }
+
+  /** The row must exist. */
+  cell(rowId: number, position: number): Cell {
+    const chunk = this.chunks[rowId >>> CHUNK_BITS]!;
+    return chunk.columns[position]!.get(chunk.slotOf(rowId & OFFSET_MASK));
+  }
+
+  /** The row must exist. */
+  row(rowId: number): Cell[] {
+    const chunk = this.chunks[rowId >>> CHUNK_BITS]!;
+    const slot = chunk.slotOf(rowId & OFFSET_MASK);
+    return chunk.columns.map((column) => column.get(slot));
+  }
+
+  /** @param changed only the columns for which it has a cell are written */
+  update(rowId: number, cells: Cells, changed: Cells = cells): void {
+    const chunk = this.chunks[rowId >>> CHUNK_BITS]!;
+    const slot = chunk.slotOf(rowId & OFFSET_MASK);
+    for (let position = 0; position < cells.length; position++) {
+      if (changed[position] === undefined) continue;
+      chunk.set(position, slot, cells[position]!);
+      if (this.#columns !== undefined) this.#columns[position] = undefined;
+      this.#batch = undefined;
+    }
+  }
+
+  /** Missing cells become null. @param rowId `nextRowId`, or that of a row which is restored */
+  insert(rowId: number, cells: Cells): void {
+    const number = rowId >>> CHUNK_BITS;
+    const chunk =
+      this.chunks[number] ?? this.#add(number, Chunk.empty(this.types, this.numRows >= CHUNK_ROWS));
+    chunk.insert(rowId & OFFSET_MASK, cells);
+    this.numRows++;
+    if (rowId >= this.nextRowId) this.nextRowId = rowId + 1;
+    this.#batch = this.#columns = undefined;
+  }
+
+  delete(rowId: number): void {
+    const number = rowId >>> CHUNK_BITS;
+    const chunk = this.chunks[number]!;
+    chunk.delete(rowId & OFFSET_MASK);
+    if (chunk.numRows === 0 && number < this.chunks.length - 1) this.#drop(number);
+    this.numRows--;
+    this.#batch = this.#columns = undefined;
+    if (4 * (this.numRows + CHUNK_ROWS) >= this.#sharedRows) return;
+    // One chunk that is never changed would keep a whole batch in memory.
+    this.#sharedRows = 0;
+    for (const each of this.#numbers) this.chunks[each]!.compact();
+  }
+
+  /** Makes a row equal to `cells`, whether or not it exists. Undefined deletes it. */
+  restore(rowId: number, cells: Cells | undefined): void {
+    if (!this.has(rowId)) {
+      if (cells !== undefined) this.insert(rowId, cells);
+    } else if (cells === undefined) this.delete(rowId);
+    else this.update(rowId, cells);
+  }
+
+  /**
+   * Adds rows of a batch that fits. Those that start a chunk are not copied.
+   *
+   * @param rowIds ascending, and above all others. Default: from `nextRowId` without a gap.
+   */
+  append(batch: RecordBatch, rowIds?: ArrayLike<number>): void {
+    const { children } = batch.data;
+    const first = this.nextRowId;
+    const idOf = (row: number) => rowIds?.[row] ?? first + row;
+    for (let start = 0, end = 0; start < batch.numRows; start = end) {
+      const number = idOf(start) >>> CHUNK_BITS;
+      const offsets: number[] = [];
+      if (rowIds === undefined && (idOf(start) & OFFSET_MASK) === 0)
+        end = Math.min(batch.numRows, start + CHUNK_ROWS);
+      else
+        while (end < batch.numRows && idOf(end) >>> CHUNK_BITS === number)
+          offsets.push(idOf(end++) & OFFSET_MASK);
+      if (this.chunks[number] !== undefined) {
+        for (let row = start; row < end; row++) this.insert(idOf(row), this.cellsOf(batch, row));
+        continue;
+      }
+      const columns =
+        end - start === batch.numRows ? children : children.map((each) => each.slice(start, end - start));
+      this.#add(number, Chunk.over(this.types, columns, offsets.length === 0 ? undefined : offsets));
+      this.numRows += end - start;
+      this.nextRowId = idOf(end - 1) + 1;
+      this.#sharedRows += end - start;
+    }
+    if (batch.numRows > 0) this.#batch = this.#columns = undefined;
+  }
+
+  /** A row of a batch that fits. */
+  cellsOf({ data }: RecordBatch, row: number): Cell[] {
+    return this.types.map((type, i) => type.read(data.children[i]!, row));
+  }
+
+  /** The numbers of the chunks that have rows, ascending. */
+  chunkNumbers(): number[] {
+    return [...this.#numbers].filter((number) => this.chunks[number]!.numRows > 0).sort((a, b) => a - b);
+  }
+
+  /** Ascending. */
+  rowIds(): Int32Array {
+    const rowIds = new Int32Array(this.numRows);
+    let count = 0;
+    for (const number of this.chunkNumbers()) {
+      for (const offset of this.chunks[number]!.offsets()) rowIds[count++] = number * CHUNK_ROWS + offset;
+    }
+    return rowIds;
+  }
+
+  /** A store with the same rows and ids. Each copies a column of a chunk before it first writes it. */
+  copy(): RowStore {
+    const copy = this.#withChunks(new RowStore(this), undefined);
+    copy.#ordered = this.#ordered;
+    copy.#batch = this.#batch;
+    copy.#columns = this.#columns?.slice();
+    return copy;
+  }
+
+  /**
+   * Like `copy`, with other columns (TB-12).
+   *
+   * @param sources for each field of `schema`, its position in this store; -1 for a new column of nulls
+   */
+  withColumns(schema: Schema, sources: readonly number[]): RowStore {
+    const copy = new RowStore({ schema, metadata: this.metadata });
+    const nulls = copy.types.map(({ type }, i) =>
+      sources[i]! < 0 ? nullColumn(type, CHUNK_ROWS) : undefined,
+    );
+    const nullsOf = (i: number, size: number) =>
+      size <= CHUNK_ROWS ? nulls[i]!.slice(0, size) : nullColumn(copy.types[i]!.type, size);
+    this.#withChunks(copy, (old, size) =>
+      sources.map((at, i) => old[at] ?? columnOver(copy.types[i]!, nullsOf(i, size))),
+    );
+    copy.#columns = sources.map((at) => this.#columns?.[at]);
+    if (copy.#ordered === undefined || this.#ordered === undefined) return copy;
+    const known = this.#ordered.carrier.data.children;
+    const columns = sources.map((at, i) => known[at] ?? nullColumn(copy.types[i]!.type, 0));
+    copy.#ordered = OrderedValues.ofCarrier(batchOfColumns(copy.schema, columns));
+    return copy;
+  }
+
+  /** All rows in one batch. Only columns that have changed since the last call are copied. */
+  toBatch(): RecordBatch {
+    if (this.#batch !== undefined) return this.#batch;
+    const chunks = this.chunkNumbers().map((number) => this.chunks[number]!);
+    const { fields } = this.schema;
+    const columns = this.#columns ?? new Array<Data | undefined>(fields.length).fill(undefined);
+    // Columns may share a dictionary, so they are gathered together.
+    const isCoupled = fields.map(({ type }) => this.hasDictionaries && someType(type, DataType.isDictionary));
+    const areCoupledStale = isCoupled.some((each, i) => each && columns[i] === undefined);
+    const stale = fields.flatMap((_, i) =>
+      columns[i] === undefined || (areCoupledStale && isCoupled[i]) ? [i] : [],
+    );
+    const fresh = new Array<Data | undefined>(fields.length).fill(undefined);
+    for (const [i, column] of this.#gather(chunks, stale).entries())
+      fresh[stale[i]!] = columns[stale[i]!] = column;
+    // The chunks move to the new columns, so that the rows are in memory once.
+    let start = 0;
+    for (const chunk of chunks) {
+      chunk.replaceColumns(
+        chunks.length === 1 ? fresh : fresh.map((column) => column?.slice(start, chunk.numRows)),
+      );
+      start += chunk.numRows;
+    }
+    this.#sharedRows = this.numRows;
+    this.#columns = columns;
+    this.#batch = this.numRows === 0 ? rebuildBatch(this, []) : this.#batchOf(columns as Data[]);
+    return this.#batch;
+  }
+
+  /** All rows in at least one batch. Only chunks that have changed are copied, unless there are dictionaries. */
+  batches(): readonly RecordBatch[] {
+    if (this.#batch !== undefined || this.hasDictionaries || this.numRows === 0) return [this.toBatch()];
+    return this.chunkNumbers().map((number) => this.batchOfChunk(this.chunks[number]!));
+  }
+
+  /** The rows of a chunk that has some. Dictionaries hold only the values in use. */
+  batchOfChunk(chunk: Chunk, ordered = this.#ordered): RecordBatch {
+    if (!chunk.isCompact) chunk.compact();
+    return this.#batchOf(this.#gather([chunk], [...this.types.keys()], ordered));
+  }
+
+  /** The rows with this id or a higher one. */
+  batchFrom(first: number): RecordBatch {
+    const rows: CellRow[] = [];
+    for (let rowId = first; rowId < this.nextRowId; rowId++) if (this.has(rowId)) rows.push(this.row(rowId));
+    return this.batchOfRows(rows);
+  }
+
+  /** A new batch of rows with the columns of this store. */
+  batchOfRows(rows: readonly CellRow[], ordered = this.#ordered): RecordBatch {
+    const columns = this.types.map((type, i) => type.build(rows.map((row) => row[i]!)));
+    if (!this.hasDictionaries) return this.#batchOf(columns);
+    const sources = columns.map((column) => (rows.length === 0 ? [] : [column]));
+    const ranges = wholeRanges([rows]);
+    return this.#batchOf(
+      gatherColumns(this.schema.fields, sources, ranges, "used", ordered?.dictionaries).columns,
+    );
+  }
+
+  #gather(chunks: readonly Chunk[], positions: readonly number[], ordered = this.#ordered): Data[] {
+    const sources = positions.map((position) => chunks.map((chunk) => chunk.arrowColumn(position)));
+    if (chunks.length === 1 && chunks[0]!.isCompact && !this.hasDictionaries) return sources.flat();
+    const ranges: RowRange[] = [];
+    for (const [i, chunk] of chunks.entries()) chunk.addRanges(ranges, i);
+    const fields = positions.map((position) => this.schema.fields[position]!);
+    return gatherColumns(fields, sources, ranges, "used", ordered?.dictionaries).columns;
+  }
+
+  #batchOf(columns: readonly Data[]): RecordBatch {
+    const batch = batchOfColumns(this.schema, columns);
+    return this.metadata.size === 0 ? batch : batchOf(this, batch.schema, batch.data.children);
+  }
+
+  #withChunks(
+    copy: RowStore,
+    columns: ((old: readonly Column[], size: number) => Column[]) | undefined,
+  ): RowStore {
+    for (const number of this.chunkNumbers()) copy.#add(number, this.chunks[number]!.copy(columns));
+    copy.numRows = this.numRows;
+    copy.nextRowId = this.nextRowId;
+    copy.#sharedRows = this.#sharedRows;
+    return copy;
+  }
+
+  #add(number: number, chunk: Chunk): Chunk {
+    const { chunks } = this;
+    if (number >= chunks.length && chunks.at(-1)?.numRows === 0) this.#drop(chunks.length - 1);
+    while (chunks.length < number) chunks.push(undefined);
+    chunks[number] = chunk;
+    this.#numbers.add(number);
+    return chunk;
+  }
+
+  #drop(number: number): void {
+    this.chunks[number] = undefined;
+    this.#numbers.delete(number);
+  }
+}

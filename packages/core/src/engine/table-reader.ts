@@ -1,0 +1,36 @@
+/** A table as one transaction sees it, and the rows that it finds there. */
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { SortValue } from "../table-index/sort-value.ts";
+import type { CellRow } from "./cells/cell.ts";
+import type { PendingRow, RowBuffer } from "./row-buffer.ts";
+import type { Table } from "./table.ts";
+
+export interface TableReader {
+  readonly table: Table;
+  readonly snapshot: number;
+  readonly buffer: RowBuffer | undefined;
+}
+
+/** The id of a row that the table holds as the reader sees it, or else its cells. */
+export type Found = number | CellRow;
+
+export function cellsOf({ rows }: Table, found: Found): CellRow {
+  return typeof found === "number" ? rows.row(found) : found;
+}
+
+export function keyOf({ primary }: Table, found: Found): KeyValue | null {
+  return typeof found === "number" ? primary.keyAt(found) : primary.layout.keyOf(found);
+}
+
+export function entryOf(table: Table, index: number, found: Found): SortValue[] {
+  const each = table.indexes[index]!;
+  return typeof found === "number" ? each.entryAt(found) : each.layout.entryOf(found);
+}
+
+/** A buffered row that is not deleted, with the cells that it keeps from the table. */
+export function completeRow({ table, snapshot }: TableReader, { key, cells }: PendingRow): CellRow {
+  if (!cells!.includes(undefined)) return cells as CellRow;
+  const found = key === null ? undefined : table.rowAt(key, snapshot);
+  const old = found === undefined ? undefined : cellsOf(table, found);
+  return cells!.map((cell, i) => (cell === undefined ? (old?.[i] ?? null) : cell));
+}

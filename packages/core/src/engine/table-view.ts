@@ -1,0 +1,158 @@
+/**
+ * A table as of one commit, for a watch or a storage. It copies nothing until it is read, and may be read at any
+ * later time (RW-16): it corrects newer rows by the old cells of the commits in between.
+ */
+import type { RecordBatch, Schema } from "apache-arrow";
+import { codecsOf } from "../row-codec/plain-columns.ts";
+import { encodeDefinition } from "../table/definition.ts";
+import { positionsOf } from "../table/key-column.ts";
+import type { ChangedPlaces, RowTable, TableChunk } from "../table/row-table.ts";
+import { type CellRow, type Cells, withMissingCells } from "./cells/cell.ts";
+import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
+import type { RowStore } from "./rows/row-store.ts";
+import type { TableCommit } from "./table-history.ts";
+
+/** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
+const STORED_CHUNK_BYTES = 2 ** 20;
+const STORED_CHUNK_ROWS_MIN = 64;
+
+export class TableView implements RowTable {
+  readonly keyColumn: string;
+  readonly #commit: TableCommit;
+  /** The last commit whose old rows are in `#oldRows`. */
+  #reached: TableCommit;
+  /** The cells that later commits have changed, by row id. */
+  #oldRows: Map<number, Cells> | undefined = undefined;
+  #changedChunks: Set<number> | undefined = undefined;
+
+  constructor(commit: TableCommit) {
+    commit.keepForView();
+    this.keyColumn = commit.table.keyColumn;
+    this.#commit = this.#reached = commit;
+  }
+
+  get schema(): Schema {
+    return this.#commit.table.schema;
+  }
+
+  get definition(): string | undefined {
+    const { definition } = this.#commit.table;
+    return definition && encodeDefinition(definition);
+  }
+
+  get numRows(): number {
+    return this.#commit.numRows;
+  }
+
+  get places(): number {
+    return this.#commit.nextRowId;
+  }
+
+  get chunkPlaces(): number {
+    return this.#commit.table.storedChunkRows;
+  }
+
+  /** Whether the commit has written the whole table. */
+  get isNew(): boolean {
+    return this.#commit.addedFrom < 0;
+  }
+
+  has(rowId: number): boolean {
+    const rows = this.#newerRows();
+    return rowId >= 0 && rowId < this.places && (rows.has(rowId) || this.#oldRows?.has(rowId) === true);
+  }
+
+  rowsAt(rowIds: readonly number[]): RecordBatch {
+    const rows = this.#newerRows();
+    const rowAt = (rowId: number) => {
+      if (!this.has(rowId)) throw new RangeError(`no row with the id ${rowId}`);
+      const old = this.#oldRows?.get(rowId);
+      if (!rows.has(rowId)) return old as CellRow;
+      return old === undefined ? rows.row(rowId) : (withMissingCells(old, rows.row(rowId)) as CellRow);
+    };
+    return rows.batchOfRows(rowIds.map(rowAt), this.#commit.ordered);
+  }
+
+  chunk(number: number): TableChunk | undefined {
+    const rows = this.#newerRows();
+    const first = number * this.chunkPlaces;
+    const chunk = rows.chunks[Math.floor(first / CHUNK_ROWS)];
+    const isChanged = this.#changedChunks?.has(Math.floor(first / CHUNK_ROWS)) === true;
+    if (chunk === undefined && !isChanged) return undefined;
+    const [rowIds, missing]: [number[], number[]] = [[], []];
+    for (let rowId = first; rowId < Math.min(this.places, first + this.chunkPlaces); rowId++) {
+      if (isChanged ? this.has(rowId) : rows.has(rowId)) rowIds.push(rowId);
+      else missing.push(rowId - first);
+    }
+    if (rowIds.length === 0) return undefined;
+    missing.length = rowIds.at(-1)! - first + 1 - rowIds.length;
+    const isSlice = !isChanged && (!rows.hasDictionaries || rowIds.length === chunk!.numRows);
+    if (!isSlice) return { number, rows: this.rowsAt(rowIds), missing };
+    const all = rows.batchOfChunk(chunk!, this.#commit.ordered);
+    const start = chunk!.slotOf(rowIds[0]! % CHUNK_ROWS);
+    return {
+      number,
+      rows: rowIds.length === all.numRows ? all : all.slice(start, start + rowIds.length),
+      missing,
+    };
+  }
+
+  /** All rows. The caller must read them at once, and must not change them. */
+  rows(): RowStore {
+    const newer = this.#newerRows();
+    if (this.#reached === this.#commit) return newer;
+    const rows = newer.copy();
+    for (let rowId = this.places; rowId < newer.nextRowId; rowId++) rows.restore(rowId, undefined);
+    for (const [rowId, cells] of this.#oldRows ?? []) rows.restore(rowId, cells);
+    rows.nextRowId = this.places;
+    rows.ordered = this.#commit.ordered;
+    return rows;
+  }
+
+  /** The rows that the commit has changed; undefined if the whole table is new. */
+  changes(): ChangedPlaces | undefined {
+    const { oldRows, addedFrom } = this.#commit;
+    return addedFrom < 0 ? undefined : { changed: oldRows.map(({ rowId }) => rowId), addedFrom };
+  }
+
+  /** The rows that the commit has added or replaced. */
+  putRows(): RecordBatch {
+    const { oldRows, addedFrom } = this.#commit;
+    const rowIds = oldRows.flatMap(({ rowId, isDeleted }) => (isDeleted ? [] : [rowId]));
+    for (let rowId = addedFrom; rowId < this.places; rowId++) if (this.has(rowId)) rowIds.push(rowId);
+    return this.rowsAt(rowIds);
+  }
+
+  /** The keys of the rows that the commit has deleted, as plain values. */
+  deletedKeys(): unknown[] {
+    const { table, oldRows } = this.#commit;
+    const deleted = oldRows.filter(({ isDeleted }) => isDeleted);
+    const parts = positionsOf(table.keyColumns).map((position) => {
+      const column = table.rows.types[position]!.build(deleted.map(({ cells }) => cells[position]!));
+      return deleted.map((_, row) => codecsOf(table.schema)[position]!.read(column, row));
+    });
+    return deleted.map((_, row) => (parts.length === 1 ? parts[0]![row] : parts.map((part) => part[row])));
+  }
+
+  /** The rows at the end of the chain. Afterwards `#oldRows` has all that differ. */
+  #newerRows(): RowStore {
+    while (this.#reached.next !== undefined) {
+      this.#reached = this.#reached.next;
+      for (const { rowId, cells } of this.#reached.oldRows) {
+        if (rowId >= this.places) continue;
+        this.#oldRows ??= new Map();
+        this.#changedChunks ??= new Set();
+        const earlier = this.#oldRows.get(rowId);
+        this.#oldRows.set(rowId, earlier === undefined ? cells : withMissingCells(earlier, cells));
+        this.#changedChunks.add(rowId >>> CHUNK_BITS);
+      }
+    }
+    return this.#reached.frozen ?? this.#commit.table.rows;
+  }
+}
+
+/** How many row ids a stored chunk should have, for rows of this many bytes. */
+export function storedChunkRowsFor(rowBytes: number): number {
+  const rows = 2 ** Math.floor(Math.log2(STORED_CHUNK_BYTES / Math.max(1, rowBytes)));
+  return Math.min(CHUNK_ROWS, Math.max(STORED_CHUNK_ROWS_MIN, rows));
+}

@@ -1,0 +1,266 @@
+/**
+ * A table is one object that changes in place, and only by `apply`. Its rows and indexes describe the newest
+ * commit, and its undo log gives older snapshots. A key's version points to it. Only writing, deleting or
+ * redefining the whole table makes another version, with another object.
+ */
+import type { RecordBatch, Schema } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { appended, NONE } from "../isolation/growing-list.ts";
+import type { RowTracker } from "../isolation/row-tracker.ts";
+import type { CommitMark } from "../isolation/version-chain.ts";
+import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "../table/definition.ts";
+import {
+  describeKey,
+  duplicateKey,
+  type KeyColumns,
+  keyColumnIndex,
+  positionsOf,
+} from "../table/key-column.ts";
+import { duplicateIn, unknownIndex } from "../table-index/table-indexes.ts";
+import { finish, type Steps } from "../table-rules/merge-in-steps.ts";
+import { measureSize } from "./capacity.ts";
+import type { CellBinding } from "./cell-binding.ts";
+import type { Cell, Cells } from "./cells/cell.ts";
+import type { ChangeRecord } from "./change-record.ts";
+import { IndexLayout } from "./indexes/index-layout.ts";
+import { TableIndex } from "./indexes/table-index.ts";
+import { CHUNK_BITS, CHUNK_ROWS, OFFSET_MASK } from "./rows/chunk.ts";
+import type { RowStore } from "./rows/row-store.ts";
+import { type Derivation, OldRow, TableHistory } from "./table-history.ts";
+import { CommitStamp, UndoLog, UndoRecord } from "./undo-log.ts";
+import type { TableWaiters } from "./waiters.ts";
+
+export class Table {
+  /** The key of the table in its store, for messages. */
+  readonly name: string;
+  readonly rows: RowStore;
+  readonly schema: Schema;
+  /** Undefined unless the table is declared. */
+  readonly definition: TableDefinition | undefined;
+  /** A change by a program turns the name of an inferred key into the plain one. */
+  keyColumn: string;
+  readonly keyColumns: KeyColumns;
+  /** The primary key, and then the indexes of the definition. */
+  readonly indexes: readonly TableIndex[];
+  readonly primary: TableIndex;
+  readonly log: UndoLog;
+  readonly history: TableHistory;
+  /** The last commit that changed rows in place; 0 if there is none. */
+  timestamp = 0;
+  /** Undefined while no transaction waits for a change. */
+  waiters: TableWaiters | undefined = undefined;
+  /** An upper bound on the bytes or items in any buffer of a whole read (AV-14). Undefined: not measured yet. */
+  sizeBound: number | undefined = undefined;
+  /** How the table differs from the value that it will replace, while it is private to a transaction. */
+  derivation: Derivation | undefined = undefined;
+  /** How many row ids a chunk has in a storage. */
+  storedChunkRows = CHUNK_ROWS;
+  /** The binding that was used last. */
+  binding: CellBinding | undefined = undefined;
+  readonly #noCells: Cells;
+
+  /** @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE` */
+  constructor(name: string, rows: RowStore, keyColumn: string, definition: TableDefinition | undefined) {
+    const { schema } = rows;
+    this.name = name;
+    this.rows = rows;
+    this.schema = schema;
+    this.definition = definition;
+    this.keyColumn = keyColumn;
+    this.keyColumns = keyColumnIndex(schema, keyColumn, name);
+    const key = positionsOf(this.keyColumns).map((position) => schema.fields[position]!.name);
+    const layouts = [{ name: "", on: key, unique: true }, ...(definition?.indexes ?? [])].map(
+      (index) => new IndexLayout(schema, key, index),
+    );
+    const violation = (index: TableIndex, cells: Cells) => this.violation(index, cells);
+    this.indexes = layouts.map(
+      (layout, i) => new TableIndex(layout, rows, violation, i === 0 && definition !== undefined),
+    );
+    this.primary = this.indexes[0]!;
+    this.log = new UndoLog(layouts);
+    this.history = new TableHistory(this);
+    this.#noCells = schema.fields.map(() => undefined);
+  }
+
+  get numRows(): number {
+    return this.rows.numRows;
+  }
+
+  /** The position in `indexes`. @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if there is no such index */
+  indexNumber(name: string): number {
+    const { indexes } = this;
+    for (let i = 0; i < indexes.length; i++) if (indexes[i]!.layout.definition.name === name) return i;
+    throw unknownIndex(this.name, name, this.definition);
+  }
+
+  /** A new array with no cell for each column. */
+  noCells(): (Cell | undefined)[] {
+    return this.#noCells.slice();
+  }
+
+  /** The error for a row whose values another row has in a unique index, or whose primary key is null. */
+  violation({ layout }: TableIndex, cells: Cells, others: Cells = cells): Error {
+    const { schema, keyColumns, name } = this;
+    if (layout.definition.name !== "")
+      return duplicateIn(
+        schema,
+        layout.definition,
+        layout.entryOf(cells, others).slice(0, layout.width),
+        name,
+      );
+    const key = layout.keyOf(cells, others);
+    if (this.definition === undefined) return duplicateKey(schema, keyColumns, key!, name);
+    return constraintViolated(
+      name,
+      PRIMARY_KEY,
+      key === null ? undefined : describeKey(schema, keyColumns, key),
+    );
+  }
+
+  /** Builds the missing indexes of a declared table. @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` */
+  *buildIndexes(): Steps<void> {
+    if (this.definition !== undefined) for (const index of this.indexes) yield* index.build();
+  }
+
+  /** Like `buildIndexes`, without a pause. */
+  verify(): this {
+    finish(this.buildIndexes());
+    return this;
+  }
+
+  /** @throws KhonsuError as `violation` if two rows have the same key */
+  checkKeys(): void {
+    finish(this.primary.build());
+  }
+
+  /** The id of the row with this key that a snapshot sees, or -1. */
+  rowIdAt(key: KeyValue, snapshot: number): number {
+    const record = this.log.firstAfter(key, snapshot);
+    if (record === undefined) return this.primary.find(key);
+    return record.before === undefined ? -1 : record.rowId;
+  }
+
+  /** The row with this key that a snapshot sees: its id if it has not changed since, or else its cells. */
+  rowAt(key: KeyValue, snapshot: number): number | Cell[] | undefined {
+    let record = this.log.newestAfter(key, snapshot);
+    const rowId = this.primary.find(key);
+    if (record === undefined) return rowId < 0 ? undefined : rowId;
+    const cells = rowId < 0 ? (this.noCells() as Cell[]) : this.rows.row(rowId);
+    for (; ; record = record.older!) {
+      const { before } = record;
+      for (let i = 0; before !== undefined && i < cells.length; i++)
+        if (before[i] !== undefined) cells[i] = before[i]!;
+      if (record.isFirstAfter(snapshot)) return before === undefined ? undefined : cells;
+    }
+  }
+
+  /** The last commit in a snapshot that changed rows in place; 0 if there is none. */
+  timestampAt(snapshot: number): number {
+    return this.timestamp <= snapshot ? this.timestamp : this.log.stampAfter(snapshot)!.timestampBefore;
+  }
+
+  /** The rows that a snapshot sees. The caller must read them at once, and must not change them. */
+  rowsAt(snapshot: number): RowStore {
+    if (this.timestamp <= snapshot) return this.rows;
+    const { log } = this;
+    const stamp = log.stampAfter(snapshot)!;
+    if (log.restored?.stamp === stamp) return log.restored.rows;
+    const rows = this.rows.copy();
+    for (const { rowId, before } of log.recordsAfter(snapshot).toReversed())
+      if (rowId >= 0) rows.restore(rowId, before);
+    rows.ordered = stamp.orderedBefore;
+    log.restored = { stamp, rows };
+    return rows;
+  }
+
+  /** Adds many rows to a private table without copying them. The indexes have to be built again. */
+  append(batch: RecordBatch): void {
+    this.rows.ordered = this.rows.orderedWith([batch]);
+    this.rows.append(batch);
+    for (const index of this.indexes) index.clear();
+    this.sizeBound = measureSize(this.rows);
+  }
+
+  /**
+   * Changes the rows. It cannot fail, because `resolveChanges` has checked the record against this state.
+   *
+   * @param mark the commit; undefined for a private table
+   * @param tracker given if a snapshot before the commit is open
+   * @returns the old cells of the rows that were updated or deleted
+   */
+  apply(record: ChangeRecord, mark?: CommitMark, tracker?: RowTracker): readonly OldRow[] {
+    const { rows, waiters } = this;
+    const isObserved = mark !== undefined && (tracker !== undefined || waiters !== undefined);
+    const stamp = isObserved ? new CommitStamp(mark, this.timestamp, rows) : undefined;
+    let oldRows: readonly OldRow[] = NONE;
+    let hasDeleted = false;
+    for (let i = 0; i < record.changes.length; i++) {
+      const change = record.changes[i]!;
+      const { cells } = change;
+      const rowId = change.rowId < 0 && cells !== undefined ? rows.nextRowId : change.rowId;
+      let before: Cells | undefined;
+      if (change.rowId >= 0) {
+        before = cells === undefined ? this.#delete(rowId) : this.#update(rowId, cells, isObserved);
+        oldRows = appended(oldRows, new OldRow(rowId, before, cells === undefined));
+        hasDeleted ||= cells === undefined;
+      } else if (cells !== undefined) {
+        this.#insert(rowId, cells);
+      }
+      if (stamp === undefined) continue;
+      const key = change.key === undefined ? this.primary.layout.keyOf(before ?? cells!) : change.key;
+      const undo = new UndoRecord(key, rowId, before, cells, stamp);
+      if (tracker !== undefined) this.log.add(undo);
+      waiters?.wake(undo);
+    }
+    if (hasDeleted) for (let i = 0; i < this.indexes.length; i++) this.indexes[i]!.compact();
+    if (record.ordered !== undefined) rows.ordered = record.ordered;
+    if (this.sizeBound !== undefined) this.sizeBound += record.size;
+    this.keyColumn = record.keyColumn;
+    if (mark !== undefined && record.hasEffect) this.timestamp = mark.timestamp;
+    if (tracker !== undefined) this.log.committed(tracker);
+    return oldRows;
+  }
+
+  #insert(rowId: number, cells: Cells): void {
+    const { indexes } = this;
+    this.rows.insert(rowId, cells);
+    for (let i = 0; i < indexes.length; i++) indexes[i]!.add(rowId, cells, cells);
+  }
+
+  #delete(rowId: number): Cells {
+    const { indexes } = this;
+    const before = this.rows.row(rowId);
+    for (let i = 0; i < indexes.length; i++) indexes[i]!.remove(rowId, before);
+    this.rows.delete(rowId);
+    return before;
+  }
+
+  /** @param needsEntries whether the result must include the cells of all index entries */
+  #update(rowId: number, cells: Cells, needsEntries: boolean): Cells {
+    const { indexes, rows } = this;
+    const chunk = rows.chunks[rowId >>> CHUNK_BITS]!;
+    const slot = chunk.slotOf(rowId & OFFSET_MASK);
+    const before = this.noCells();
+    for (let i = 0; i < before.length; i++) {
+      if (cells[i] === undefined) continue;
+      const old = chunk.columns[i]!.get(slot);
+      if (!Object.is(old, cells[i])) before[i] = old;
+    }
+    let moved: readonly TableIndex[] = NONE;
+    for (let i = 1; i < indexes.length; i++)
+      if (indexes[i]!.layout.isAffectedBy(before)) moved = appended(moved, indexes[i]!);
+    const read = needsEntries ? indexes : moved;
+    const changed = read.length === 0 ? before : before.slice();
+    for (let i = 0; i < read.length; i++) {
+      const { positions } = read[i]!.layout;
+      for (let j = 0; j < positions.length; j++) {
+        const position = positions[j]!;
+        if (before[position] === undefined) before[position] = chunk.columns[position]!.get(slot);
+      }
+    }
+    for (let i = 0; i < moved.length; i++) moved[i]!.remove(rowId, before);
+    rows.update(rowId, cells, changed);
+    for (let i = 0; i < moved.length; i++) moved[i]!.add(rowId, cells, before);
+    return before;
+  }
+}

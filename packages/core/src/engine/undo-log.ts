@@ -1,0 +1,278 @@
+/**
+ * The changes of a table that an open snapshot does not contain. An older reader corrects the newest rows by
+ * them, and a commit finds its conflicts in them (Neumann, Mühlbauer and Kemper, SIGMOD 2015).
+ *
+ * The log is cut at the oldest snapshot. Whenever it has doubled, records of one row that no snapshot
+ * separates are merged (Böttcher et al., VLDB 2019), so an idle reader costs one old copy of each row (RW-18).
+ */
+import type { KeyValue } from "../arrow/key-value.ts";
+import { LargeMap } from "../isolation/large-map.ts";
+import type { ExpiringLog, RowTracker } from "../isolation/row-tracker.ts";
+import type { OrderedValues } from "../table/ordered-values.ts";
+import type { IndexRange } from "../table-index/index-range.ts";
+import { type Cells, withMissingCells } from "./cells/cell.ts";
+import { EntryList } from "./indexes/entry-list.ts";
+import type { IndexLayout } from "./indexes/index-layout.ts";
+import type { RowStore } from "./rows/row-store.ts";
+
+/** A commit, and the state of the table before it. */
+export class CommitStamp {
+  readonly timestamp: number;
+  /** See `CommitMark.earliestOut`. */
+  readonly earliestOut: number;
+  readonly timestampBefore: number;
+  readonly nextRowIdBefore: number;
+  readonly numRowsBefore: number;
+  readonly orderedBefore: OrderedValues | undefined;
+
+  constructor(
+    { timestamp, earliestOut }: { readonly timestamp: number; readonly earliestOut: number },
+    timestampBefore: number,
+    rows: {
+      readonly nextRowId: number;
+      readonly numRows: number;
+      readonly ordered: OrderedValues | undefined;
+    },
+  ) {
+    this.timestamp = timestamp;
+    this.earliestOut = earliestOut;
+    this.timestampBefore = timestampBefore;
+    this.nextRowIdBefore = rows.nextRowId;
+    this.numRowsBefore = rows.numRows;
+    this.orderedBefore = rows.ordered;
+  }
+}
+
+/** One change of one row. Deleting an absent row has a record without a row id, because it can conflict. */
+export class UndoRecord {
+  readonly key: KeyValue | null;
+  readonly rowId: number;
+  /** The old cells that have changed, and those of all index entries. Undefined if the row was absent. */
+  before: Cells | undefined;
+  /** The new cells that differ from `before`. Undefined if the row is absent now. */
+  after: Cells | undefined;
+  readonly stamp: CommitStamp;
+  /** The previous record with the same key. */
+  older: UndoRecord | undefined = undefined;
+  isNewest = true;
+
+  constructor(
+    key: KeyValue | null,
+    rowId: number,
+    before: Cells | undefined,
+    after: Cells | undefined,
+    stamp: CommitStamp,
+  ) {
+    this.key = key;
+    this.rowId = rowId;
+    this.before = before;
+    this.after = after;
+    this.stamp = stamp;
+  }
+
+  /** Whether `before` is the row that the snapshot sees. */
+  isFirstAfter(snapshot: number): boolean {
+    return (
+      this.stamp.timestamp > snapshot && (this.older === undefined || this.older.stamp.timestamp <= snapshot)
+    );
+  }
+}
+
+/** The entries that the records have in one index, before or after their changes. */
+interface RecordEntries {
+  readonly list: EntryList<UndoRecord>;
+  /** The records up to this position are in the list. */
+  end: number;
+}
+
+/** Up to this many records are searched one by one. Beyond it they are indexed. */
+const SCANNED_RECORDS_MAX = 96;
+const PRUNED_RECORDS_MIN = 2048;
+
+export class UndoLog implements ExpiringLog {
+  /** The timestamp of the newest record; 0 if there is none. */
+  lastChange = 0;
+  isQueued = false;
+  /** The rows before a commit, as the last whole read of an old snapshot has restored them. */
+  restored: { readonly stamp: CommitStamp; readonly rows: RowStore } | undefined = undefined;
+  readonly #indexes: readonly IndexLayout[];
+  /** In commit order. Those before `#first` have expired. */
+  #records: UndoRecord[] = [];
+  #first = 0;
+  #newestByKey = new LargeMap<KeyValue, UndoRecord>();
+  #prunedAt = PRUNED_RECORDS_MIN;
+  /** Two for each index. */
+  #entries: (RecordEntries | undefined)[] | undefined = undefined;
+
+  constructor(indexes: readonly IndexLayout[]) {
+    this.#indexes = indexes;
+  }
+
+  get size(): number {
+    return this.#records.length - this.#first;
+  }
+
+  add(record: UndoRecord): void {
+    this.#records.push(record);
+    this.lastChange = record.stamp.timestamp;
+    if (record.key === null) return;
+    record.older = this.#newestByKey.get(record.key);
+    if (record.older !== undefined) record.older.isNewest = false;
+    this.#newestByKey.set(record.key, record);
+  }
+
+  /** Called after the records of a commit were added. */
+  committed(tracker: RowTracker): void {
+    tracker.expireLater(this);
+    const open = this.size >= this.#prunedAt ? tracker.openSnapshots() : undefined;
+    if (open !== undefined) this.#prune(open.timestamps, open.oldestCertified);
+  }
+
+  /** The newest record of a row, if it is after the snapshot. */
+  newestAfter(key: KeyValue, snapshot: number): UndoRecord | undefined {
+    if (this.lastChange <= snapshot) return undefined;
+    const record = this.#newestByKey.get(key);
+    return record !== undefined && record.stamp.timestamp > snapshot ? record : undefined;
+  }
+
+  /** The first record of a row after the snapshot. */
+  firstAfter(key: KeyValue, snapshot: number): UndoRecord | undefined {
+    let record = this.newestAfter(key, snapshot);
+    while (record !== undefined && !record.isFirstAfter(snapshot)) record = record.older;
+    return record;
+  }
+
+  /** The first commit after the snapshot. */
+  stampAfter(snapshot: number): CommitStamp | undefined {
+    return this.lastChange <= snapshot ? undefined : this.#records[this.#positionAfter(snapshot)]!.stamp;
+  }
+
+  /** In commit order. */
+  recordsAfter(snapshot: number): readonly UndoRecord[] {
+    return this.#records.slice(this.#positionAfter(snapshot));
+  }
+
+  /**
+   * Visits the records after the snapshot whose row was in the range before or after the change. Returns false
+   * as soon as `visit` does.
+   *
+   * @param visit also learns whether the records come in the order of the range
+   */
+  scan(
+    index: number,
+    range: IndexRange,
+    side: "before" | "after",
+    snapshot: number,
+    isReverse: boolean,
+    visit: (record: UndoRecord, isInOrder: boolean) => boolean,
+  ): boolean {
+    if (this.lastChange <= snapshot) return true;
+    const records = this.#records;
+    const distant = records[records.length - 1 - Math.min(records.length - 1, SCANNED_RECORDS_MAX)]!;
+    if (records.length > SCANNED_RECORDS_MAX && distant.stamp.timestamp > snapshot) {
+      const list = this.#listOf(index, side);
+      return list.scan(
+        range,
+        isReverse,
+        (record) => record.stamp.timestamp <= snapshot || visit(record, true),
+      );
+    }
+    const layout = this.#indexes[index]!;
+    for (let i = records.length - 1; i >= 0 && records[i]!.stamp.timestamp > snapshot; i--) {
+      const record = records[i]!;
+      const cells = side === "before" ? record.before : record.after;
+      if (cells !== undefined && layout.isInRange(range, cells, record.before) && !visit(record, false))
+        return false;
+    }
+    return true;
+  }
+
+  expire(oldestSnapshot: number): void {
+    const records = this.#records;
+    let first = this.#first;
+    for (; first < records.length && records[first]!.stamp.timestamp <= oldestSnapshot; first++) {
+      const record = records[first]!;
+      record.older = undefined;
+      if (record.isNewest && record.key !== null) this.#newestByKey.delete(record.key);
+    }
+    this.#first = first;
+    if (2 * first >= records.length) this.#keep(records.slice(first));
+  }
+
+  #keep(records: UndoRecord[]): void {
+    this.#records = records;
+    this.#first = 0;
+    this.#entries = this.restored = undefined;
+    this.#prunedAt = Math.max(PRUNED_RECORDS_MIN, 2 * records.length);
+    this.lastChange = records.at(-1)?.stamp.timestamp ?? 0;
+  }
+
+  #positionAfter(snapshot: number): number {
+    const records = this.#records;
+    let [low, high] = [this.#first, records.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (records[middle]!.stamp.timestamp <= snapshot) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  #listOf(index: number, side: "before" | "after"): EntryList<UndoRecord> {
+    this.#entries ??= [];
+    const at = 2 * index + (side === "before" ? 0 : 1);
+    const entries = this.#entries[at] ?? { list: new EntryList<UndoRecord>(), end: this.#first };
+    this.#entries[at] = entries;
+    for (; entries.end < this.#records.length; entries.end++) {
+      const record = this.#records[entries.end]!;
+      const cells = record[side];
+      if (cells !== undefined) entries.list.add(this.#indexes[index]!.entryOf(cells, record.before), record);
+    }
+    return entries.list;
+  }
+
+  /**
+   * Merges the records that no snapshot separates. A transaction that will be certified must still find each
+   * range that a row has passed through, and each key that was inserted and deleted again.
+   */
+  #prune(timestamps: readonly number[], oldestCertified: number): void {
+    const kept: UndoRecord[] = [];
+    /** The first record after each snapshot has the state of the table that it sees. */
+    const firsts = new Set<UndoRecord>();
+    let [next, snapshot] = [0, 0];
+    this.#newestByKey = new LargeMap();
+    for (const record of this.#records.slice(this.#first)) {
+      const { key, stamp } = record;
+      const passed = next;
+      while (next < timestamps.length && timestamps[next]! < stamp.timestamp) snapshot = timestamps[next++]!;
+      if (next > passed) firsts.add(record);
+      if (next === 0) continue;
+      const older = key === null ? undefined : this.#newestByKey.get(key);
+      const isMergeable =
+        older !== undefined && older.stamp.timestamp > snapshot && older.rowId === record.rowId;
+      if (isMergeable && (stamp.timestamp <= oldestCertified || !this.#movesEntries(record))) {
+        older.before = older.before && withMissingCells(older.before, record.before!);
+        older.after = record.after && withMissingCells(record.after, older.after!);
+        older.isNewest = record.isNewest;
+        continue;
+      }
+      record.older = older;
+      kept.push(record);
+      if (key !== null) this.#newestByKey.set(key, record);
+    }
+    const isNeeded = (record: UndoRecord) =>
+      (record.before ?? record.after ?? record.older) !== undefined ||
+      !record.isNewest ||
+      firsts.has(record) ||
+      record.stamp.timestamp > oldestCertified;
+    for (const record of kept) if (!isNeeded(record)) this.#newestByKey.delete(record.key!);
+    this.#keep(kept.filter(isNeeded));
+  }
+
+  #movesEntries({ before, after }: UndoRecord): boolean {
+    if (before === undefined || after === undefined) return before !== after;
+    const isChanged = (position: number) =>
+      after[position] !== undefined && after[position] !== before[position];
+    return this.#indexes.some(({ positions }) => positions.some(isChanged));
+  }
+}

@@ -1,0 +1,67 @@
+/** The transactions that wait for a change to rows of one table, after `retry` or as a live query (IS-10). */
+import type { KeyValue } from "../arrow/key-value.ts";
+import { IntervalTree } from "../isolation/interval-tree.ts";
+import { orderedName } from "../table-index/index-range.ts";
+import type { Cells } from "./cells/cell.ts";
+import type { Table } from "./table.ts";
+import type { TableReads } from "./table-reads.ts";
+import type { UndoRecord } from "./undo-log.ts";
+
+type Wake = () => void;
+
+export class TableWaiters {
+  readonly #table: Table;
+  readonly #byKey = new Map<KeyValue, Set<Wake>>();
+  readonly #byRange = new IntervalTree<Wake>();
+  readonly #ofAllRows = new Set<Wake>();
+  readonly #ofCount = new Set<Wake>();
+  #size = 0;
+
+  constructor(table: Table) {
+    this.#table = table;
+  }
+
+  /** Returns a function that ends the wait. */
+  add({ keys, ranges, hasAllRows, hasCount }: TableReads, wakeReader: Wake): () => void {
+    // One transaction may have several read sets of a table, and each needs its own entries.
+    const wake = () => wakeReader();
+    for (const key of keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Wake>()).add(wake));
+    const intervals = ranges.map(({ index, low, high }) => {
+      const [from, to] = [low, high].map(({ values, isAfter }) => orderedName(index, values, isAfter));
+      return this.#byRange.add({ low: from!, high: to, isHighIncluded: false }, wake);
+    });
+    if (hasAllRows) this.#ofAllRows.add(wake);
+    if (hasCount) this.#ofCount.add(wake);
+    this.#size++;
+    return () => {
+      for (const key of keys) {
+        const waiting = this.#byKey.get(key);
+        if (waiting?.delete(wake) === true && waiting.size === 0) this.#byKey.delete(key);
+      }
+      for (const interval of intervals) this.#byRange.delete(interval);
+      this.#ofAllRows.delete(wake);
+      this.#ofCount.delete(wake);
+      if (--this.#size === 0) this.#table.waiters = undefined;
+    };
+  }
+
+  /** Wakes those whose reads the change affects. */
+  wake({ key, before, after }: UndoRecord): void {
+    if (before === undefined && after === undefined) return;
+    if (key !== null) this.#byKey.get(key)?.forEach(call);
+    if (this.#ofAllRows.size > 0) this.#ofAllRows.forEach(call);
+    if (before === undefined || after === undefined) this.#ofCount.forEach(call);
+    if (this.#byRange.isEmpty) return;
+    if (before !== undefined) this.#wakeRanges(before, before);
+    if (after !== undefined) this.#wakeRanges(after, before ?? after);
+  }
+
+  #wakeRanges(cells: Cells, others: Cells): void {
+    for (const { layout } of this.#table.indexes)
+      this.#byRange.eachContaining(orderedName(layout.definition.name, layout.entryOf(cells, others)), call);
+  }
+}
+
+function call(wake: Wake): void {
+  wake();
+}

@@ -1,0 +1,187 @@
+/**
+ * How the rows of tables take part in certification. A table changes in place under one version of its key,
+ * and finds its own conflicts. This module knows it only by these interfaces.
+ *
+ * The tracker keeps what open transactions may still be certified against: the row reads of committed
+ * transactions, and the undo logs of tables.
+ */
+import type { Snapshots } from "./snapshot.ts";
+import type { CommitMark, Version } from "./version-chain.ts";
+
+export type RowKey = string | number | bigint | boolean;
+
+/** Learns of a commit that has overwritten a read, and returns whether to go on. */
+export type OverwriterVisitor = (
+  kind: "read-write" | "phantom",
+  key: string,
+  overwrittenAt: number,
+  overwriterOut: number,
+  row?: RowKey,
+) => boolean;
+
+/** What a transaction has read of one table. */
+export interface RowReads {
+  /** The version of the key that points to the table. */
+  readonly version: Version<unknown>;
+  /** The transaction's earlier read sets. */
+  readonly next: RowReads | undefined;
+  readonly size: number;
+  /** Returns false as soon as `visit` does. */
+  eachOverwriter(visit: OverwriterVisitor): boolean;
+  /** Calls `wake` within each commit that changes the rows, until the returned function is called. */
+  park(wake: () => void): () => void;
+}
+
+/** Validated changes of a table's rows. */
+export interface RowWrites {
+  /** False if they only delete absent rows. */
+  readonly hasEffect: boolean;
+  overwrites(reads: RowReads): boolean;
+  /** @param tracker given if a snapshot before the commit is open */
+  apply(mark: CommitMark, tracker: RowTracker | undefined): void;
+}
+
+export interface ExpiringLog {
+  readonly size: number;
+  isQueued: boolean;
+  /** Drops the records that a snapshot at this timestamp contains. */
+  expire(oldestSnapshot: number): void;
+}
+
+/** Values that arrive in commit order, and are dropped from the front. */
+class Queue<T> {
+  values: T[] = [];
+  /** For each value, the last commit when it arrived. */
+  times: number[] = [];
+  first = 0;
+
+  get size(): number {
+    return this.values.length - this.first;
+  }
+
+  push(value: T, time: number): void {
+    this.values.push(value);
+    this.times.push(time);
+  }
+
+  /** Removes the first value if it arrived up to this time. */
+  shiftUpTo(time: number): T | undefined {
+    if (this.first === this.values.length || this.times[this.first]! > time) return undefined;
+    const value = this.values[this.first];
+    this.values[this.first++] = undefined as T;
+    if (this.first >= 64 && 2 * this.first >= this.values.length) {
+      this.values = this.values.slice(this.first);
+      this.times = this.times.slice(this.first);
+      this.first = 0;
+    }
+    return value;
+  }
+}
+
+class CommittedReads {
+  readonly reads: RowReads;
+  /** As in `Version.readStamp`. */
+  readonly stamp: number;
+
+  constructor(reads: RowReads, stamp: number) {
+    this.reads = reads;
+    this.stamp = stamp;
+  }
+}
+
+/** Beyond this many rows and ranges, the oldest read sets are reduced to one stamp per table. */
+const KEPT_READS_MAX = 65_536;
+
+export class RowTracker {
+  readonly #snapshots: Snapshots<unknown>;
+  readonly #transactions: { readonly lastCommit: number; readonly readCommittedCount: number };
+  readonly #logs = new Queue<ExpiringLog>();
+  readonly #reads = new Queue<CommittedReads>();
+  #readsSize = 0;
+  /** The highest stamp of a read set that was dropped early. */
+  #summarizedUpTo = 0;
+
+  constructor(
+    snapshots: Snapshots<unknown>,
+    transactions: { readonly lastCommit: number; readonly readCommittedCount: number },
+  ) {
+    this.#snapshots = snapshots;
+    this.#transactions = transactions;
+  }
+
+  get isEmpty(): boolean {
+    return this.#logs.size === 0 && this.#reads.size === 0;
+  }
+
+  /** The number of undo records in all tables. */
+  get undoRecords(): number {
+    return this.#logs.values.slice(this.#logs.first).reduce((sum, { size }) => sum + size, 0);
+  }
+
+  get readSets(): number {
+    return this.#reads.size;
+  }
+
+  /** The timestamps at which open transactions read, ascending, and the first of a certified transaction. */
+  openSnapshots(): { readonly timestamps: readonly number[]; readonly oldestCertified: number } | undefined {
+    // Under read committed any timestamp may have been read.
+    if (this.#transactions.readCommittedCount > 0) return undefined;
+    const timestamps: number[] = [];
+    for (let each = this.#snapshots.oldest; each !== undefined; each = each.newer)
+      timestamps.push(each.timestamp);
+    return {
+      timestamps,
+      oldestCertified: this.#snapshots.oldestCertified?.timestamp ?? Number.POSITIVE_INFINITY,
+    };
+  }
+
+  expireLater(log: ExpiringLog): void {
+    if (log.isQueued) return;
+    log.isQueued = true;
+    this.#logs.push(log, this.#transactions.lastCommit);
+  }
+
+  /** Records that a serializable transaction has committed with these reads. */
+  addReads(first: RowReads, stamp: number): void {
+    for (let reads: RowReads | undefined = first; reads !== undefined; reads = reads.next) {
+      if (reads.version.readStamp < stamp) reads.version.readStamp = stamp;
+      this.#reads.push(new CommittedReads(reads, stamp), this.#transactions.lastCommit);
+      this.#readsSize += reads.size;
+    }
+    while (this.#readsSize > KEPT_READS_MAX) {
+      const dropped = this.#reads.shiftUpTo(Number.POSITIVE_INFINITY)!;
+      this.#readsSize -= dropped.reads.size;
+      this.#summarizedUpTo = Math.max(this.#summarizedUpTo, dropped.stamp);
+    }
+  }
+
+  /** Whether a committed transaction with a stamp of at least `stamp` has read what `writes` overwrite. */
+  wasReadSince(version: Version<unknown>, writes: RowWrites, stamp: number): boolean {
+    if (version.readStamp < stamp) return false;
+    if (this.#summarizedUpTo >= stamp) return true;
+    const { values, times, first } = this.#reads;
+    for (let i = values.length - 1; i >= first && times[i]! >= stamp; i--) {
+      const { reads, stamp: own } = values[i]!;
+      if (own >= stamp && reads.version === version && writes.overwrites(reads)) return true;
+    }
+    return false;
+  }
+
+  /** Drops what no open transaction needs. */
+  expire(): void {
+    const { lastCommit } = this.#transactions;
+    const oldest = this.#snapshots.oldest?.timestamp ?? lastCommit;
+    for (let log = this.#logs.shiftUpTo(oldest); log !== undefined; log = this.#logs.shiftUpTo(oldest)) {
+      log.expire(oldest);
+      log.isQueued = false;
+      if (log.size > 0) this.expireLater(log);
+    }
+    const certified = this.#snapshots.oldestCertified?.timestamp ?? lastCommit;
+    for (
+      let old = this.#reads.shiftUpTo(certified);
+      old !== undefined;
+      old = this.#reads.shiftUpTo(certified)
+    )
+      this.#readsSize -= old.reads.size;
+  }
+}

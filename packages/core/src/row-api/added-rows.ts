@@ -1,0 +1,133 @@
+/** `append` and `upsert` in an embedded store. Few rows become changes of single rows, and many stay a batch. */
+import type { RecordBatch } from "apache-arrow";
+import { addsDuplicate, checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
+import { bufferOf } from "../engine/draft.ts";
+import { RowBuffer } from "../engine/row-buffer.ts";
+import { Table } from "../engine/table.ts";
+import { definitionOf, isTableBy, type PlainValue } from "../engine/value.ts";
+import { isKhonsuError } from "../errors.ts";
+import { columnsOfKey, isInferredKey } from "../row-codec/composite-key.ts";
+import { appendRows } from "../table/stored-value.ts";
+import { keyMismatch, mergeRows } from "../table-rules/table-writes.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
+import { definingValue, visibleVersion } from "../transaction/reads.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+import { OpenTable, workingKeyOf } from "./open-table.ts";
+
+export function append(
+  state: TransactionState,
+  key: string,
+  batch: RecordBatch,
+  policy: ConflictPolicy,
+): void {
+  const steps = stepsOf(state.entry(key));
+  // Once the transaction uses the table by row, a further step would copy the table for each read.
+  const keyColumn =
+    steps?.step instanceof RowBuffer || steps?.isEvaluated === true ? workingKeyOf(state, key) : undefined;
+  if (keyColumn === undefined || !tryRows(state, key, batch, policy, keyColumn, true))
+    addStep(state, key, batch, policy, undefined);
+}
+
+/** @param policy has a key column */
+export function upsert(
+  state: TransactionState,
+  key: string,
+  batch: RecordBatch,
+  policy: ConflictPolicy,
+): void {
+  const former = state.entry(key);
+  const defining = definingValue(state, key);
+  const definition = definitionOf(defining);
+  let keyColumn = policy.keyColumn!;
+  // The default key column does not apply to a table that a program has given a key.
+  const own = policy.isKeyColumnRequired
+    ? undefined
+    : definition === undefined
+      ? workingKeyOf(state, key)
+      : (defining as Table).keyColumn;
+  if (own !== undefined && !isInferredKey(own)) keyColumn = own;
+  if (definition !== undefined && !isTableBy(defining, keyColumn))
+    throw keyMismatch(key, definition.key, columnsOfKey(keyColumn));
+  const kind = former?.operation.kind ?? "ensure";
+  // A resolver function applies to the whole table.
+  const isFew = batch.numRows <= ROW_WRITES_MAX && typeof policy.onConflict !== "function";
+  if (
+    isFew &&
+    (kind === "ensure" || kind === "rows") &&
+    isTableBy(visibleVersion(state, key)?.value, keyColumn)
+  ) {
+    const open = new OpenTable(state, key, keyColumn, batch.schema);
+    open.writeAll(bufferOf(open.table, batch, keyColumn), policy);
+    return;
+  }
+  // `ignore` applies to each row, even before the value is a table.
+  const isByRow = (isFew && policy.onConflict === "ignore") || (kind !== "ensure" && kind !== "delete");
+  if (!isByRow || !tryRows(state, key, batch, policy, keyColumn, false))
+    addStep(state, key, batch, policy, keyColumn);
+}
+
+/** Returns false if the rows have to become a step. The commit then reports why they do not fit, if they do not. */
+function tryRows(
+  state: TransactionState,
+  key: string,
+  batch: RecordBatch,
+  policy: ConflictPolicy,
+  keyColumn: string,
+  isAppend: boolean,
+): boolean {
+  if (batch.numRows === 0 || batch.numRows > ROW_WRITES_MAX || typeof policy.onConflict === "function")
+    return false;
+  try {
+    const open = new OpenTable(state, key, keyColumn, batch.schema);
+    const { table, buffer, snapshot } = open;
+    if (isAppend && isBulk(batch.numRows + (buffer?.rows.length ?? 0), table.numRows)) return false;
+    const rows = bufferOf(table, batch, isAppend ? undefined : keyColumn);
+    const isOwn = startOf(state.entry(key)) !== undefined;
+    if (isAppend && rows.rows.some((row) => row.key !== null && buffer?.find(row.key) !== undefined))
+      return false;
+    if (isAppend && (isOwn || isInferredKey(table.keyColumn)) && addsDuplicate(table, batch, snapshot))
+      return false;
+    // A duplicate in the transaction's own value is reported at once.
+    if (isOwn) table.checkKeys();
+    open.writeAll(rows, policy);
+    return true;
+  } catch (error) {
+    if (isKhonsuError(error)) return false;
+    throw error;
+  }
+}
+
+function addStep(
+  state: TransactionState,
+  key: string,
+  batch: RecordBatch,
+  policy: ConflictPolicy,
+  keyColumn: string | undefined,
+): void {
+  const former = state.entry(key);
+  const [start, previous] = [startOf(former), stepsOf(former)];
+  const isPlain =
+    start !== undefined && previous === undefined && !(start instanceof Table) && keyColumn === undefined;
+  if (isPlain || former?.operation.kind === "delete") {
+    const value = isPlain
+      ? mergeRows(start, batch, undefined, key)
+      : appendRows(undefined, batch, keyColumn, key);
+    continueWrite(state, key, { kind: "put", value: value as PlainValue }, policy, keyColumn !== undefined);
+    return;
+  }
+  const declared = state.host.hasDefinitions ? definingValue(state, key) : undefined;
+  const isDeclared = definitionOf(declared) !== undefined;
+  if (isDeclared && keyColumn !== undefined) checkUniqueKeys(declared as Table, batch);
+  const steps = MergeOperation.adding(key, previous, batch, keyColumn, isDeclared);
+  // All rows are the transaction's own, so nothing needs to wait for the commit.
+  if (start !== undefined) steps.resultOver(start, state.snapshot);
+  continueWrite(
+    state,
+    key,
+    start === undefined ? steps : new OwnValue(start, steps),
+    policy,
+    keyColumn !== undefined,
+  );
+}

@@ -1,0 +1,276 @@
+/**
+ * A table as an embedded transaction sees it by one key: where it finds rows, which reads it records, and
+ * where its changes go.
+ *
+ * If the committed value is a table by that key, and the transaction has changed at most rows of it, reads and
+ * writes conflict by row. Otherwise they read and write the whole key (RW-9).
+ */
+import type { Schema } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { countRows, selectRows } from "../engine/range-scan.ts";
+import { type Baselines, type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
+import { Table } from "../engine/table.ts";
+import { completeRow, entryOf, type Found, keyOf, type TableReader } from "../engine/table-reader.ts";
+import type { TableReads } from "../engine/table-reads.ts";
+import { isTableBy, tableBy, type Value } from "../engine/value.ts";
+import type { Version } from "../isolation/version-chain.ts";
+import { ANY_COMMIT } from "../isolation/write-validation.ts";
+import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
+import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table-index/index-range.ts";
+import { keyMismatch } from "../table-rules/table-writes.ts";
+import { BufferedRows } from "../transaction/buffered-rows.ts";
+import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
+import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
+import { definingValue, readCommitted, tableReadsOf, visibleVersion } from "../transaction/reads.ts";
+import { RowReadTimes, type TransactionState } from "../transaction/transaction-state.ts";
+import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+
+export class OpenTable implements TableReader {
+  readonly table: Table;
+  readonly snapshot: number;
+  /** The transaction's changes on top of `table`. */
+  buffer: RowBuffer | undefined = undefined;
+  readonly #state: TransactionState;
+  readonly #keyColumn: string;
+  /** The committed value, or the one that earlier writes have made of it. Undefined if the key is absent. */
+  readonly #below: Value | undefined;
+  /** Defined if reads and writes conflict by row. */
+  readonly #version: Version<Value> | undefined = undefined;
+  #entry: Entry | undefined;
+  /** Null until the first read. */
+  #reads: TableReads | undefined | null = null;
+  #revision: number;
+
+  /**
+   * @param schema the columns of the table if the key is absent
+   * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`; the errors of the transaction's earlier writes
+   */
+  constructor(state: TransactionState, name: string, keyColumn: string, schema: Schema) {
+    const version = visibleVersion(state, name);
+    const entry = state.entry(name);
+    const operation = entry?.operation;
+    const value = version?.value;
+    this.#state = state;
+    this.#keyColumn = keyColumn;
+    this.#entry = entry;
+    this.snapshot = state.snapshot;
+    const buffer = operation instanceof BufferedRows ? operation.buffer : undefined;
+    const hasOnlyRows = buffer !== undefined || operation === undefined || operation.kind === "ensure";
+    if (hasOnlyRows && isTableBy(value, keyColumn) && (buffer === undefined || buffer.fits(value))) {
+      this.table = this.#below = value;
+      this.buffer = buffer;
+      this.#version = version;
+    } else {
+      const below = this.#valueBelow(name, value);
+      this.#below = below;
+      this.table =
+        below === undefined && this.buffer !== undefined
+          ? this.buffer.table
+          : tableBy(below ?? emptyBatchOf(schema), keyColumn, name, this.snapshot);
+    }
+    this.#revision = state.writes.revision;
+  }
+
+  /** False once another handle has changed the write set, or newer commits have become visible. */
+  get isCurrent(): boolean {
+    return this.#revision === this.#state.writes.revision && this.snapshot === this.#state.snapshot;
+  }
+
+  get exists(): boolean {
+    return this.#below !== undefined || this.buffer !== undefined;
+  }
+
+  /** Records a read of the definition, which each other read includes. */
+  noteRead(): TableReads | undefined {
+    if (this.#reads !== null) return this.#reads;
+    const [state, entry] = [this.#state, this.#entry];
+    if (this.#version !== undefined) {
+      if (state.active.level === "read-committed") this.#readTimes().note(this.snapshot);
+      this.#reads = tableReadsOf(state, this.#version);
+      return this.#reads;
+    }
+    const kind = entry?.operation.kind;
+    if (kind !== "put" && kind !== "delete") readCommitted(state, this.table.name);
+    if (entry !== undefined && kind !== "ensure") entry.isReadBack = true;
+    this.#reads = undefined;
+    return undefined;
+  }
+
+  find(key: KeyValue): Found | undefined {
+    const own = this.buffer?.find(key);
+    if (own === undefined) {
+      this.#noteKey(key);
+      return this.table.rowAt(key, this.snapshot);
+    }
+    own.isReadBack = true;
+    // A row that lacks cells takes them from the committed row.
+    if (this.#version === undefined || own.cells?.includes(undefined) === true) this.#noteKey(key);
+    return own.cells && completeRow(this, own);
+  }
+
+  /** @param index the number of the query's index */
+  select(index: number, query: IndexQuery): readonly Found[] {
+    const { table, buffer } = this;
+    const reads = this.noteRead();
+    const found = selectRows(this, index, query);
+    if (reads === undefined || query.limit === 0) return found;
+    // A read that stopped at its limit depends only on the range up to its last row (TB-8).
+    const isCut = found.length === query.limit && !table.indexes[index]!.isUniqueLookup(query);
+    reads.addRange(isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query);
+    const isReadCommitted = this.#state.active.level === "read-committed";
+    for (let i = 0; (buffer !== undefined || isReadCommitted) && i < found.length; i++) {
+      const key = keyOf(table, found[i]!);
+      const own = key === null ? undefined : buffer?.find(key);
+      if (own !== undefined) own.isReadBack = true;
+      // A later write of the row is based on this read (RW-11).
+      else if (isReadCommitted && key !== null) this.#noteKey(key);
+    }
+    return found;
+  }
+
+  count(index: number, range: IndexRange): number {
+    const reads = this.noteRead();
+    if (reads !== undefined && range.low === FIRST && range.high === LAST) reads.hasCount = true;
+    else reads?.addRange(range);
+    return countRows(this, index, range);
+  }
+
+  /** The id that `PendingRow.seenRowId` may have for a row that was found. */
+  rowIdOf(found: Found | undefined): number {
+    return typeof found === "number" && (this.buffer?.table ?? this.table) === this.table ? found : -1;
+  }
+
+  /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table is declared with another key */
+  write(row: PendingRow, policy: ConflictPolicy): void {
+    const state = this.#state;
+    const buffer = this.buffer ?? this.#startBuffer(policy);
+    const isReadCommitted = state.active.level === "read-committed";
+    if (buffer.keyColumn !== this.#keyColumn) buffer.useKey(this.#keyColumn, state.writes);
+    if (isReadCommitted) row.baselines = this.#baselinesOf(row.key, buffer);
+    buffer.write(row, state.writes);
+    if (this.#version === undefined) this.#writeWhole(policy, isReadCommitted);
+  }
+
+  /** Writes the rows of another buffer of this table. */
+  writeAll({ rows, sources }: RowBuffer, policy: ConflictPolicy): void {
+    for (const row of rows) {
+      row.onConflict = policy.onConflict as PendingRow["onConflict"];
+      this.write(row, policy);
+    }
+    for (const source of rows.length === 0 ? [] : sources) this.buffer!.addSource(source, this.#state.writes);
+  }
+
+  /** The value without the last step, if that is a buffer which can be continued. It then becomes `buffer`. */
+  #valueBelow(name: string, visible: Value | undefined): Value | undefined {
+    const { snapshot } = this;
+    if (this.#entry?.operation.kind === "delete") return undefined;
+    const base = startOf(this.#entry) ?? visible;
+    const steps = this.#expand(stepsOf(this.#entry), base);
+    if (steps?.step instanceof RowBuffer && isSameKeyName(steps.step.keyColumn, this.#keyColumn)) {
+      const below = steps.previous === undefined ? base : steps.previous.resultOver(base, snapshot);
+      if (below === undefined || steps.step.fits(tableBy(below, this.#keyColumn, name, snapshot))) {
+        this.buffer = steps.step;
+        return below;
+      }
+    }
+    return steps === undefined ? base : steps.resultOver(base, snapshot);
+  }
+
+  /** Turns a few added rows into a buffer, so that reading them needs no copy of the table. */
+  #expand(steps: MergeOperation | undefined, base: Value | undefined): MergeOperation | undefined {
+    const entry = this.#entry;
+    const isCandidate =
+      entry?.operation.kind === "merge" &&
+      !(steps!.step instanceof RowBuffer) &&
+      isTableBy(base, this.#keyColumn);
+    const buffer = isCandidate ? steps!.asRowsOf(base, this.snapshot) : undefined;
+    if (buffer === undefined) return steps;
+    const expanded = new MergeOperation(entry!.key, buffer);
+    this.#entry = continueWrite(this.#state, entry!.key, expanded, entry!.policy, false);
+    return expanded;
+  }
+
+  #startBuffer(policy: ConflictPolicy): RowBuffer {
+    const { table } = this;
+    const below = this.#below;
+    if (below !== table && below instanceof Table && below.definition !== undefined)
+      throw keyMismatch(table.name, below.definition.key, columnsOfKey(this.#keyColumn));
+    const buffer = new RowBuffer(table, this.#keyColumn);
+    this.buffer = buffer;
+    this.#setOperation(
+      this.#version === undefined ? this.#stepsWith(buffer) : new BufferedRows(buffer),
+      policy,
+    );
+    return buffer;
+  }
+
+  #stepsWith(buffer: RowBuffer): Entry["operation"] {
+    const entry = this.#entry;
+    const steps = new MergeOperation(this.table.name, buffer, stepsOf(entry));
+    const start = entry?.operation.kind === "delete" ? emptyBatchOf(buffer.schema) : startOf(entry);
+    if (start !== undefined) return new OwnValue(start, steps);
+    if (steps.previous === undefined) steps.seen = { table: this.table, snapshot: this.snapshot };
+    return steps;
+  }
+
+  /** The whole key takes the policy of the last write. */
+  #writeWhole(policy: ConflictPolicy, isReadCommitted: boolean): void {
+    const entry = this.#entry!;
+    const { operation } = entry;
+    const isStrict = operation instanceof MergeOperation && operation.hasInserts;
+    const isUnchanged = isStrict ? entry.policy.onConflict === "fail" : entry.policy === policy;
+    if (isUnchanged && !isReadCommitted && operation.kind !== "rows") return;
+    this.#setOperation(operation.kind === "rows" ? stepsOf(entry)! : operation, policy);
+  }
+
+  #setOperation(operation: Entry["operation"], policy: ConflictPolicy): void {
+    this.#entry = continueWrite(this.#state, this.table.name, operation, policy, true);
+    this.#revision = this.#state.writes.revision;
+    // The next read is one of the transaction's own write.
+    if (this.#version === undefined) this.#reads = null;
+  }
+
+  #noteKey(key: KeyValue): void {
+    const reads = this.noteRead();
+    if (reads === undefined) return;
+    reads.addKey(key);
+    if (this.#state.active.level === "read-committed") this.#readTimes().byKey.set(key, this.snapshot);
+  }
+
+  #readTimes(): RowReadTimes {
+    const state = this.#state;
+    state.rowReadTimes ??= new Map();
+    const times = state.rowReadTimes.get(this.table.name) ?? new RowReadTimes();
+    state.rowReadTimes.set(this.table.name, times);
+    return times;
+  }
+
+  /** As for keys, a second write of a row replaces the same commits as the first, if the row had been read. */
+  #baselinesOf(key: KeyValue | null, buffer: RowBuffer): Baselines {
+    const { active, host, rowReadTimes } = this.#state;
+    const earlier = key === null ? undefined : buffer.find(key);
+    const times = rowReadTimes?.get(this.table.name);
+    const whole = host.manager.baseline(active, this.table.name);
+    // A read of all rows has returned the transaction's own row in place of the committed one.
+    const row =
+      key === null ? ANY_COMMIT : later(times?.byKey.get(key), earlier === undefined ? whole : ANY_COMMIT);
+    const { row: earlierRow = ANY_COMMIT, table: earlierTable = ANY_COMMIT } = earlier?.baselines ?? {};
+    return { row: Math.min(earlierRow, row), table: Math.min(earlierTable, later(times?.last, whole)) };
+  }
+}
+
+/** The later of two reads. `ANY_COMMIT` and undefined stand for none. */
+function later(a: number | undefined, b: number): number {
+  return a === undefined ? b : b === ANY_COMMIT ? a : Math.max(a, b);
+}
+
+/** The key by which the transaction, or else the last commit, has changed rows of the value. */
+export function workingKeyOf(state: TransactionState, name: string): string | undefined {
+  for (let steps = stepsOf(state.entry(name)); steps !== undefined; steps = steps.previous) {
+    if (steps.step instanceof RowBuffer) return steps.step.keyColumn;
+    if ("change" in steps.step) break;
+  }
+  const value = definingValue(state, name);
+  return value instanceof Table ? value.keyColumn : undefined;
+}

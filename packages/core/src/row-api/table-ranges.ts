@@ -1,0 +1,111 @@
+/** Pages, counts and uniqueness checks over the indexes of a table in an embedded store. */
+
+import type { KeyValue } from "../arrow/key-value.ts";
+import { bindTable } from "../engine/cell-binding.ts";
+import type { Cells } from "../engine/cells/cell.ts";
+import { cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
+import { isSameKey } from "../table/key-places.ts";
+import { encodeCursor } from "../table-index/index-range.ts";
+import type { OpenTable } from "./open-table.ts";
+import {
+  checkPageOptions,
+  checkRangeOptions,
+  firstWith,
+  type QueryBuilder,
+  queryBuilder,
+} from "./range-query.ts";
+import type { Page, PageOptions, RangeOptions } from "./table-api.ts";
+
+/** @param index "" for the primary key */
+export function pageOf(
+  open: OpenTable,
+  type: SomeRowType,
+  index: string,
+  options: PageOptions,
+): Page<object> {
+  checkPageOptions(options);
+  const query = builderOf(open, type, index)?.range(options);
+  if (query === undefined) return { rows: [], cursor: undefined };
+  const number = open.table.indexNumber(index);
+  const found = open.select(number, query);
+  const last = found.length === query.limit ? found.at(-1) : undefined;
+  const cursor = last === undefined ? undefined : encodeCursor(index, entryOf(open.table, number, last));
+  return { rows: rowsOf(open, type, found), cursor: query.limit === 0 ? options.after : cursor };
+}
+
+export function firstOf(
+  open: OpenTable,
+  type: SomeRowType,
+  index: string,
+  value: unknown,
+): object | undefined {
+  const query = builderOf(open, type, index)?.first(Array.isArray(value) ? value : [value]);
+  return query && rowsOf(open, type, open.select(open.table.indexNumber(index), query))[0];
+}
+
+export function countOf(open: OpenTable, type: SomeRowType, index: string, range: RangeOptions): number {
+  checkRangeOptions("count", range);
+  const query = builderOf(open, type, index)?.range(range);
+  return query === undefined ? 0 : open.count(open.table.indexNumber(index), query);
+}
+
+/** The rows that a deletion of a range affects. */
+export function rowsIn(
+  open: OpenTable,
+  type: SomeRowType,
+  index: string,
+  range: RangeOptions,
+): readonly Found[] {
+  checkRangeOptions("delete", range);
+  const query = builderOf(open, type, index)?.range(range);
+  if (query === undefined) return [];
+  bindTable(type, open.table);
+  const found = open.select(open.table.indexNumber(index), query);
+  checkExactKeys(open, type, found);
+  return found;
+}
+
+/**
+ * Rejects a row that duplicates another row's values in a unique index. The commit checks that again (TB-6).
+ *
+ * @param found the row that an update changes
+ * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
+ */
+export function checkUnique(open: OpenTable, key: KeyValue, cells: Cells, found: Found | undefined): void {
+  const { table } = open;
+  for (let number = 1; number < table.indexes.length; number++) {
+    const index = table.indexes[number]!;
+    const { layout } = index;
+    if (!layout.definition.unique || !layout.isAffectedBy(cells)) continue;
+    const others = found === undefined ? cells : cellsOf(table, found);
+    const values = layout.entryOf(cells, others).slice(0, layout.width);
+    if (values.includes(null)) continue;
+    const holder = open.select(number, firstWith(layout.definition.name, values))[0];
+    if (holder !== undefined && !isSameKey(keyOf(table, holder), key))
+      throw table.violation(index, cells, others);
+  }
+}
+
+/** Undefined if the table is absent. */
+function builderOf(open: OpenTable, type: SomeRowType, index: string): QueryBuilder | undefined {
+  open.noteRead();
+  return open.exists ? queryBuilder(type, open.table, index, open.table.name) : undefined;
+}
+
+function rowsOf(open: OpenTable, type: SomeRowType, found: readonly Found[]): object[] {
+  const binding = bindTable(type, open.table);
+  checkExactKeys(open, type, found);
+  const rows = new Array<object>(found.length);
+  for (let i = 0; i < rows.length; i++) rows[i] = binding.rowOf(open.table.rows, found[i]!);
+  return rows;
+}
+
+/** RW-15. The row type reports a key that JavaScript cannot hold when it reads the row from a batch. */
+function checkExactKeys({ table }: OpenTable, type: SomeRowType, found: readonly Found[]): void {
+  if (!type.mayRoundKeys) return;
+  const binding = bindTable(type, table);
+  const doubtful = found.filter((row) => !binding.hasExactKey(table.rows, row));
+  if (doubtful.length > 0)
+    Array.from(type.each([table.rows.batchOfRows(doubtful.map((row) => cellsOf(table, row)))]));
+}

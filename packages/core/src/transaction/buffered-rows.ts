@@ -1,0 +1,93 @@
+/**
+ * The operation of a transaction that has only changed rows of a table by its key. Each row has its own
+ * policy, and conflicts by itself (RW-3, RW-4 in docs/internals/spec/isolation.md).
+ */
+import { Draft } from "../engine/draft.ts";
+import { rowsWithChanges } from "../engine/resolve-changes.ts";
+import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
+import type { RowStore } from "../engine/rows/row-store.ts";
+import { Table } from "../engine/table.ts";
+import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
+import { type Contents, contentsOf, NEWEST, type Value } from "../engine/value.ts";
+import { writeConflict } from "../isolation/commit-conflict.ts";
+import type { Outcome, RowCheck } from "../isolation/write-set.ts";
+
+export class BufferedRows {
+  readonly kind = "rows";
+  readonly buffer: RowBuffer;
+  /** The last result of `contentsOver`. */
+  #read: { readonly changedAt: number; readonly revision: number; readonly rows: RowStore } | undefined =
+    undefined;
+
+  constructor(buffer: RowBuffer) {
+    this.buffer = buffer;
+  }
+
+  resolveConflicts({
+    base,
+    replacedAt,
+    snapshot,
+    isSerializable,
+    isReadBack,
+  }: RowCheck<Value>): "none" | "replaced" | "all ignored" {
+    const { buffer } = this;
+    const { rows } = buffer;
+    let hasReplaced = false;
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i]!;
+      const { key, baselines } = row;
+      const baseline = baselines?.row ?? snapshot;
+      const isReplaced = replacedAt > Math.min(baseline, baselines?.table ?? snapshot);
+      if (
+        !isReplaced &&
+        (key === null || !(base instanceof Table) || base.log.newestAfter(key, baseline) === undefined)
+      )
+        continue;
+      if ((isSerializable && (isReadBack || row.isReadBack)) || !resolveRow(buffer, row))
+        throw writeConflict(buffer.table.name, isReplaced ? undefined : key!);
+      hasReplaced ||= !row.isIgnored;
+    }
+    if (hasReplaced) return "replaced";
+    return buffer.hasIgnored && rows.every(({ isIgnored }) => isIgnored) ? "all ignored" : "none";
+  }
+
+  applyTo(outcome: Outcome<Value>): void {
+    const { buffer } = this;
+    const { base } = outcome;
+    if (base instanceof Table && canChangeInPlace(base, buffer.keyColumn, buffer.rows.length)) {
+      writeInPlace(outcome, base, buffer);
+    } else {
+      outcome.result = this.#valueOver(base, NEWEST);
+      outcome.isDropped = outcome.result === base;
+    }
+  }
+
+  /** The rows that the transaction sees. */
+  contentsOver(base: Value | undefined, snapshot: number): Contents | undefined {
+    const { table, revision } = this.buffer;
+    if (base !== table) {
+      const value = this.#valueOver(base, snapshot);
+      return value && contentsOf(value, snapshot);
+    }
+    const changedAt = table.timestampAt(snapshot);
+    if (this.#read?.changedAt !== changedAt || this.#read.revision !== revision)
+      this.#read = { changedAt, revision, rows: rowsWithChanges(this.buffer, table, snapshot) };
+    return this.#read.rows;
+  }
+
+  /** For a table that another transaction has replaced. */
+  #valueOver(base: Value | undefined, snapshot: number): Value | undefined {
+    const draft = new Draft(this.buffer.table.name, base, snapshot, base);
+    draft.change(this.buffer);
+    return draft.value instanceof Table ? draft.value.verify() : draft.value;
+  }
+}
+
+/**
+ * Applies the policy of a row that conflicts, and returns whether the transaction may go on. Like a deleted
+ * key, a deleted row cannot be appended.
+ */
+export function resolveRow(buffer: RowBuffer, row: PendingRow): boolean {
+  if (row.onConflict === "ignore") buffer.ignore(row);
+  return row.onConflict !== "fail" && (row.onConflict !== "append" || row.cells !== undefined);
+}
