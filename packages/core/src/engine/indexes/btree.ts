@@ -308,7 +308,7 @@ function prefixOf(value: SortValue, piece: number): number {
   }
   if (value === null) return Number.POSITIVE_INFINITY;
   const number = Number(value);
-  return Math.min(number, Number.MAX_VALUE);
+  return Number.isNaN(number) ? Number.MAX_VALUE : Math.min(number, Number.MAX_VALUE);
 }
 
 /** Whether no other value has the same prefix, so that the second prefix can be that of the next column. */
