@@ -4,7 +4,7 @@
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
-import { LATEST_VERSION, mergesRows, type ShardTransaction, versionOf } from "../shard/transaction.ts";
+import { LATEST_VERSION, mergesRows, requiredVersion, type ShardTransaction } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import type { ShardLog } from "./shard-log.ts";
 
@@ -48,7 +48,7 @@ export class FeatureSwitch {
     const { log, runtime } = this.#options;
     const { rules } = log.machine;
     if (rules >= LATEST_VERSION) return undefined;
-    if (versionOf(transaction) > rules) return this.attempt();
+    if (requiredVersion(transaction) > rules) return this.attempt();
     if (!mergesRows(transaction) || runtime.now() < this.#notBefore) return undefined;
     const attempt = this.attempt();
     // A node that does not respond must not delay commits more than once.

@@ -23,7 +23,7 @@ import {
   readNewest,
 } from "../shard/read.ts";
 import type { Applied, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
-import { ROWS_VERSION, versionOf } from "../shard/transaction.ts";
+import { ROWS_VERSION, requiredVersion } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered } from "../time/pause.ts";
@@ -210,7 +210,7 @@ export class ShardReplica {
     return switching.then(() => {
       // Clients check the feature version before they send rows, so this replica lags, or an earlier release
       // has moved the keys.
-      if (versionOf(request.request) > log.machine.rules) {
+      if (requiredVersion(request.request) > log.machine.rules) {
         throw new Error(
           `Shard ${log.shard} accepts row-level changes only once all nodes have confirmed that they support them`,
         );

@@ -15,6 +15,7 @@ import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import { decodeRows } from "../shard/rows-change.ts";
 import type { Moved } from "../shard/shard-migration.ts";
+import { ownKeyOf } from "../shard/tables/own-key.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
@@ -28,7 +29,7 @@ import { reportedVersion, versionOfOwner } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
 import { TableReads } from "./tables/table-reads.ts";
-import { applyIntent, type Intent, replacesRows, WriteBuffer } from "./write-buffer.ts";
+import { applyIntent, type Intent, replacesRows, WriteBuffer, withSettledKey } from "./write-buffer.ts";
 
 /**
  * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction
@@ -151,7 +152,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const { value } = await this.committed(key);
     // The definition decides how the rows are merged.
     const mayBeDeclared = value !== undefined && (await this.takesRows(key)) && this.knowsTables(key);
-    return applyIntent(intent, mayBeDeclared ? await this.tables.declared(key, value) : value, key);
+    if (!mayBeDeclared) return applyIntent(intent, value, key);
+    const table = await this.tables.declared(key, value);
+    return applyIntent(withSettledKey(intent, ownKeyOf(this.tables.known(key))), table, key);
   }
 
   /** The committed value of `key` as of the snapshot. */
@@ -376,14 +379,25 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** The newest committed version of a key, for a resolver function. */
   readNewest(key: string): Promise<SeenKey> {
-    const time: ReadTime = { kind: "newest", timestamp: this.observed };
-    const request = { keys: [key], ranges: [] };
-    return this.#atOwner(key, async ({ edition, shard }) => {
-      const asked = { kind: "read", time, isFresh: true, request, edition } as const;
-      const response = this.#settled(await this.host.shards.ask(shard, asked));
-      if (response.kind !== "read") throw unexpected("a read", response.kind);
-      return toSeen(shard, response.entries[0]!);
+    return this.#atOwner(key, async (part) => {
+      const { entries } = await this.#askNewest(part, { keys: [key], ranges: [] });
+      return toSeen(part.shard, entries[0]!);
     });
+  }
+
+  /** Like `fetchRows` for the newest version, without taking the snapshot. */
+  async fetchNewestRows(read: RowsRead): Promise<FoundRows> {
+    const request = { keys: [], ranges: [], rows: [read] };
+    const response = await this.#atOwner(read.key, (part) => this.#askNewest(part, request));
+    return response.rows![0]!;
+  }
+
+  async #askNewest({ edition, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
+    const time: ReadTime = { kind: "newest", timestamp: this.observed };
+    const asked = { kind: "read", time, isFresh: true, request, edition } as const;
+    const response = this.#settled(await this.host.shards.ask(shard, asked));
+    if (response.kind !== "read") throw unexpected("a read", response.kind);
+    return response;
   }
 
   /** The newest version of a key that was not read, for the baseline of its write. */

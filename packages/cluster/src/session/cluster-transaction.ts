@@ -33,10 +33,8 @@ import {
   type TableChange,
   type TableDefinition,
   type TableSummary,
-  upsertsOf,
 } from "@khonsu/core/tables";
 import {
-  type ConflictPolicy,
   checkExpectation,
   mergePolicy,
   rowPolicy,
@@ -50,19 +48,13 @@ import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
+import { addRows, queueUpsert } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
-import {
-  changeRows,
-  knownOwnHead,
-  ownHead,
-  ownValue,
-  prepareDefinition,
-  requireDefinitions,
-} from "./tables/own-tables.ts";
+import { changeRows, ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
 import { ShardRows } from "./tables/shard-rows.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
-import { type Intent, mayChangeRows, withRows } from "./write-buffer.ts";
+import type { Intent } from "./write-buffer.ts";
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;
@@ -228,11 +220,12 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     this.#checkWritable(key);
     const policy = mergePolicy(this.#state.policy, options);
     const batch = toRecordBatch(rows);
-    this.#state.operations.write(() => this.#addRows(key, batch, undefined, policy));
+    this.#state.operations.write(() => addRows(this.#state, key, batch, undefined, policy));
   }
 
   /**
    * Like `append`, but a new row replaces an existing row that has the same value in the key column.
+   * Without a `keyColumn`, that is the table's own key, or else `id`.
    *
    * @example
    * ```ts
@@ -241,15 +234,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
-    const state = this.#state;
-    const policy = upsertPolicy(state.policy, options);
-    const batch = toRecordBatch(rows);
-    const add = () => this.#addRows(key, batch, policy.keyColumn, policy);
-    // Without the default key column the rows can only be meant for a declared table.
-    const needsHead =
-      !policy.isKeyColumnRequired && !batch.schema.fields.some(({ name }) => name === policy.keyColumn);
-    if (needsHead) void state.operations.modify(() => ownHead(state, key), add);
-    else state.operations.write(add);
+    const policy = upsertPolicy(this.#state.policy, options);
+    queueUpsert(this.#state, key, toRecordBatch(rows), policy);
   }
 
   /**
@@ -310,20 +296,6 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   listTables(options: ListOptions = {}): Promise<TableSummary[]> {
     this.#state.checkUsable(this.#scope);
     return listTables(this.#state, options);
-  }
-
-  #addRows(key: string, batch: RecordBatch, givenKey: string | undefined, policy: ConflictPolicy): void {
-    const state = this.#state;
-    const head = knownOwnHead(state, key);
-    const isDeclared = head?.definition !== undefined;
-    const keyColumn =
-      givenKey !== undefined && isDeclared && !policy.isKeyColumnRequired ? head.keyColumn : givenKey;
-    const former = state.writes.get(key)?.intent;
-    if (keyColumn !== undefined && state.hasRowBaselines(key) && mayChangeRows(former, batch, policy)) {
-      changeRows(state, key, keyColumn, batch.schema, upsertsOf(batch, keyColumn, key), policy);
-    } else {
-      state.setWrite(key, withRows(former, batch, keyColumn, key, isDeclared), policy);
-    }
   }
 
   /**

@@ -1,10 +1,12 @@
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
+import { ownKeyOf } from "../shard/tables/own-key.ts";
 import {
   type Baseline,
   byCodeUnits,
   type Operation,
+  OWN_KEY_VERSION,
   type ShardTransaction,
   TABLES_VERSION,
   type Write,
@@ -13,6 +15,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion } from "./row-rules.ts";
 import { toRowsOperation } from "./row-steps.ts";
 import {
+  defaultKeyStep,
   hasInserts,
   isOfRows,
   mergeBy,
@@ -20,6 +23,7 @@ import {
   toOperation,
   upsertedRows,
   type WriteIntent,
+  withSettledKey,
 } from "./write-buffer.ts";
 
 /**
@@ -128,8 +132,11 @@ async function toPutWithDefinition(
   return isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put;
 }
 
-async function toWriteOfRows(tx: ClusterState, given: WriteIntent, shard: number): Promise<Write> {
-  const takesRows = await tx.takesRows(given.key);
+async function toWriteOfRows(tx: ClusterState, made: WriteIntent, shard: number): Promise<Write> {
+  const takesRows = await tx.takesRows(made.key);
+  const isSupported =
+    defaultKeyStep(made.intent) === undefined || reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION;
+  const given = isSupported ? made : await withClientKey(tx, made);
   const isByRow = takesRows && isOfRows(given);
   const write =
     isByRow || isResolvable(given)
@@ -156,6 +163,14 @@ async function toWriteOfRows(tx: ClusterState, given: WriteIntent, shard: number
     return toPutWithDefinition(tx, based, value, shard);
   const whole = toOperation(value === undefined ? { kind: "delete" } : { kind: "put", value })!;
   return writeOf(write, whole, expected ?? (await baselineOf(tx, based, shard)));
+}
+
+/** TX-44: the client chooses the key of an upsert unless the shard has reported that it can. */
+async function withClientKey(tx: ClusterState, write: WriteIntent): Promise<WriteIntent> {
+  const { intent, key } = write;
+  // Asking for the version again would delay commits while a node is down for its upgrade.
+  if (tx.knowsTables(key)) await tx.tables.peek(key);
+  return { ...write, intent: withSettledKey(intent, ownKeyOf(tx.tables.seen(key))) };
 }
 
 /** One resolution applies to a write of the whole key. It must not drop an `insert` or a definition. */

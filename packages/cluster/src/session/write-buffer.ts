@@ -36,6 +36,8 @@ import type { SentRows } from "./uploads/upload.ts";
 interface MergeRows {
   readonly rows: StoredValue;
   readonly keyColumn: string | undefined;
+  /** Whether the key of the committed table, if it has one, applies instead. Only for the first step. */
+  readonly isDefaultKey?: true | undefined;
 }
 
 /** A change to the table definition. */
@@ -73,30 +75,57 @@ export interface WriteIntent {
   readonly uploaded?: SentRows;
 }
 
-/** The intent after adding rows. */
+/** The intent after adding rows. @param isDefaultKey whether the caller has named no key column */
 export function withRows(
   former: Intent | undefined,
   rows: BatchInput,
   keyColumn: string | undefined,
   key: string,
   isDeclared = false,
+  isDefaultKey = false,
 ): Intent {
   const batch = toRecordBatch(rows);
   if (former?.kind === "put") return { kind: "put", value: mergeRows(former.value, batch, keyColumn, key) };
   if (former?.kind === "delete") return { kind: "put", value: appendRows(undefined, batch, keyColumn, key) };
   const steps = stepsOf(former);
   const last = steps.at(-1);
-  const isSameKind = last !== undefined && "rows" in last && last.keyColumn === keyColumn;
+  const isSameKind =
+    last !== undefined &&
+    "rows" in last &&
+    (last.isDefaultKey === true ? isDefaultKey : last.keyColumn === keyColumn);
   if (!isSameKind || isOwnStep(last.rows.schema, batch.schema, isDeclared)) {
+    const step = { rows: appendRows(undefined, batch, keyColumn, key), keyColumn };
     return {
       kind: "merge",
-      steps: [...steps, { rows: appendRows(undefined, batch, keyColumn, key), keyColumn }],
+      steps: [...steps, isDefaultKey && last === undefined ? { ...step, isDefaultKey } : step],
     };
   }
   // Rows with the same key column become one step, so that many small appends cost no more than one large
   // one.
   const rowsOfBoth = appendRows(last.rows, batch, keyColumn, key);
-  return { kind: "merge", steps: [...steps.slice(0, -1), { rows: rowsOfBoth, keyColumn }] };
+  return { kind: "merge", steps: [...steps.slice(0, -1), { ...last, rows: rowsOfBoth, keyColumn }] };
+}
+
+/** The first step, if it is an upsert that names no key column. */
+export function defaultKeyStep(intent: Intent | undefined): MergeRows | undefined {
+  const [step] = stepsOf(intent);
+  return step !== undefined && "rows" in step && step.isDefaultKey === true ? step : undefined;
+}
+
+/** Reads need the same step each time, for which the merged rows are cached. */
+const settledSteps = new WeakMap<MergeRows, MergeRows>();
+
+/** The intent with the key column of its `defaultKeyStep` settled. @param ownKey the committed table's */
+export function withSettledKey(intent: Intent, ownKey: string | undefined): Intent {
+  const step = defaultKeyStep(intent);
+  if (step === undefined) return intent;
+  const keyColumn = ownKey ?? step.keyColumn;
+  let settled = settledSteps.get(step);
+  if (settled === undefined || settled.keyColumn !== keyColumn) {
+    settled = { rows: step.rows, keyColumn };
+    settledSteps.set(step, settled);
+  }
+  return { kind: "merge", steps: stepsOf(intent).with(0, settled) };
 }
 
 /** The intent after changing individual rows. */
@@ -238,16 +267,21 @@ export function mayChangeRows(
 
 /** The rows of an upsert for which `isOfRows` is true. */
 export function upsertedRows(intent: Intent, how: Omit<RowsStep, "put" | "deleted">): Operation {
-  const [step] = intent.kind === "merge" ? (intent.steps as readonly MergeRows[]) : [];
-  const { keyColumn, rows } = step!;
-  return { kind: "rows", keyColumn: keyColumn!, steps: [{ put: encode(rows), deleted: undefined, ...how }] };
+  const { isDefaultKey, keyColumn, rows } = onlyUpsert(intent);
+  const steps = [{ put: encode(rows), deleted: undefined, ...how }];
+  return { kind: "rows", keyColumn: keyColumn!, steps, isDefaultKey };
+}
+
+/** The only step of a merge for which `isOfRows` is true. */
+export function onlyUpsert(intent: Intent): MergeRows {
+  return stepsOf(intent)[0] as MergeRows;
 }
 
 type MergeRowsSent = Extract<Operation, { kind: "merge" }>["steps"][number];
 
 function toMerge(step: MergeStep, knowsTables: boolean): MergeRowsSent | undefined {
   if ("change" in step) return { ...encodeTableChange(step.change), keyColumn: undefined };
-  if (!(step instanceof RowsOperation)) return { rows: encode(step.rows), keyColumn: step.keyColumn };
+  if (!(step instanceof RowsOperation)) return { ...step, rows: encode(step.rows) };
   const changes = step.effective();
   if (changes.some(({ row, isNew }) => row === DELETED || (isNew && knowsTables))) return undefined;
   const rows = encode(batchOfWrites(step.schema, changes));

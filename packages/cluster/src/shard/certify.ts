@@ -18,6 +18,7 @@ import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { RowError, type RowRules, ShardValue } from "./shard-value.ts";
+import { withOwnKey } from "./tables/own-key.ts";
 import { precomputing, resultOf } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import { fittingChanges, merged, replaced, type WriteRules, withRows } from "./tables/table-writes.ts";
@@ -80,7 +81,8 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
   if (outdated !== undefined) return outdated;
   const conflicts: string[] = [];
   const dropped: DroppedRows[] = [];
-  for (const write of transaction.writes) {
+  for (const given of transaction.writes) {
+    const write = withOwnKey(given, context.versions);
     if (write.operation.kind === "rows") {
       try {
         const refusal = certifyRows(transaction, write.key, write.operation, dropped, context);
@@ -212,7 +214,7 @@ function certifyRows(
   context: CertifyContext,
 ): Refusal | undefined {
   for (const [number, step] of operation.steps.entries()) {
-    const rows = conflictingRows(context.versions, transaction, key, operation, step);
+    const rows = conflictingRows(context.versions, transaction, key, operation, step, context.rules);
     if (rows.length === 0) continue;
     const { deleted, isReadBack, onConflict } = step;
     const isSeen = isReadBack && transaction.isolation === "serializable";
@@ -237,7 +239,8 @@ export function resolveWrites(
   const rules = { version, isVote, knowsTables };
   let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
-  for (const write of writes) {
+  for (const given of writes) {
+    const write = withOwnKey(given, versions);
     const { key, operation } = write;
     const isConflict = conflicts.includes(key);
     if (isConflict && write.onConflict === "ignore") {

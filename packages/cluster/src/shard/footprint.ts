@@ -9,6 +9,7 @@ import { anyRowOf, type KeyRange, nameOfRow } from "@khonsu/core/isolation";
 import { isSameKeyName } from "@khonsu/core/tables";
 import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
+import { withOwnKey } from "./tables/own-key.ts";
 import { affectsRange } from "./tables/range-locks.ts";
 import { uniqueLocks } from "./tables/unique-locks.ts";
 import type { RowsRead, ShardTransaction } from "./transaction.ts";
@@ -47,9 +48,10 @@ const TESTED_NAMES_MAX = 4096;
 type Reads = Pick<ShardTransaction, "reads" | "ranges" | "rows">;
 
 export function footprintOf(
-  { writes: written, ...read }: Reads & Pick<ShardTransaction, "writes">,
+  { writes: given, ...read }: Reads & Pick<ShardTransaction, "writes">,
   versions: Versions,
 ): Footprint {
+  const written = given.map((write) => withOwnKey(write, versions));
   const writes: string[] = [];
   const rowWrites: RowFootprint[] = [];
   for (const { key, operation } of written) {

@@ -3,13 +3,22 @@
  * each has the keys of the rows that its commit has changed, unless that commit wrote the table as a whole.
  */
 
+import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { isSameKeyName } from "@khonsu/core/tables";
 import { encodeBatches, fromChunks, type KeyValue, keysIn, toBatch } from "@khonsu/core/values";
-import { changedRows, type RowsChange } from "./rows-change.ts";
+import { changedRows, keysOfChange, type RowsChange } from "./rows-change.ts";
 import { aboutRows, type ShardValue } from "./shard-value.ts";
+import { readTableChunk } from "./table-chunks.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
-import type { Operation, RowsRead, RowsStep, ShardTransaction, VersionIdentity } from "./transaction.ts";
+import {
+  APPENDED_KEYS_VERSION,
+  type Operation,
+  type RowsRead,
+  type RowsStep,
+  type ShardTransaction,
+  type VersionIdentity,
+} from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
 export type RowsOperation = Extract<Operation, { kind: "rows" }>;
@@ -99,23 +108,80 @@ function keysFirstChangedBy(version: Version<ShardValue>): ReadonlySet<KeyValue>
   return value.keysChangedFrom(older?.value);
 }
 
-/** The positions of the rows in a step that another transaction has changed. @throws RowError */
+/**
+ * TX-45: like `changedSince` for the rows with the keys `wanted`, but a commit that only added or merged rows
+ * counts for these alone. `ignore` would otherwise drop rows that nobody else has written.
+ */
+function writtenSince(
+  newest: Version<ShardValue> | undefined,
+  keyColumn: string,
+  since: CommitTimestamp,
+  wanted: ReadonlySet<KeyValue | null>,
+): (row: KeyValue | null) => boolean {
+  // An append may have more rows than a set can hold.
+  const written = new Set<KeyValue | null>();
+  for (let at = newest; at !== undefined && at.timestamp > since; at = at.older) {
+    const changed = isSameKeyName(at.value?.keyColumn, keyColumn) ? keysChangedBy(at) : undefined;
+    const rows = changed ?? keysAddedBy(at, keyColumn);
+    if (rows === undefined) return () => true;
+    for (const row of rows) if (wanted.has(row)) written.add(row);
+  }
+  return (row) => written.has(row);
+}
+
+/**
+ * The keys of the rows that the commit has appended, or changed by `keyColumn`. Undefined if it did anything
+ * else. A commit that creates the value counts as an append.
+ */
+function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): KeyValue[] | undefined {
+  const chunks = older?.value === undefined ? value?.chunks() : value?.chunksBehind(older.value);
+  if (chunks === undefined || chunks.length === 0) return undefined;
+  const changes: RowsChange[] = [];
+  for (const bytes of chunks) {
+    const chunk = readTableChunk(bytes);
+    if (chunk === undefined) changes.push({ keyColumn, put: bytes, deleted: undefined });
+    else if (chunk.kind === "definition" || chunk.kind === "table") return undefined;
+    else if (isSameKeyName(chunk.keyColumn, keyColumn)) changes.push(chunk);
+    else return undefined;
+  }
+  try {
+    return changes.flatMap(keysOfChange);
+  } catch (error) {
+    // The other transaction has created a value without such keys.
+    if (isKhonsuError(error)) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The positions of the rows in a step that another transaction has changed.
+ *
+ * @param version the feature version of the shard
+ * @throws RowError
+ */
 export function conflictingRows(
   versions: Versions,
   { knowsTables, snapshot }: ShardTransaction,
   key: string,
   { keyColumn }: RowsOperation,
   step: RowsStep,
+  version: number,
 ): readonly number[] {
   const { baseline } = step;
   if (baseline === undefined) return [];
   const since = baseline === "snapshot" ? snapshot : sinceVersion(versions, key, baseline);
-  const changedBy = knowsTables === true && step.onConflict === "ignore" ? keysFirstChangedBy : keysChangedBy;
-  const isChanged =
-    since === undefined ? () => true : changedSince(versions, key, keyColumn, since, changedBy);
-  if (isChanged === never) return [];
+  const newest = versions.newest(key);
+  if (since !== undefined && (newest === undefined || newest.timestamp <= since)) return [];
   const keys = keysOf(step.put, keyColumn).concat(keysOf(step.deleted, keyColumn));
-  return keys.map((_, position) => position).filter((position) => isChanged(keys[position]!));
+  const positions = keys.map((_, position) => position);
+  if (since === undefined) return positions;
+  const isIgnored = step.onConflict === "ignore";
+  const changedBy = knowsTables === true && isIgnored ? keysFirstChangedBy : keysChangedBy;
+  const isChanged =
+    isIgnored && version >= APPENDED_KEYS_VERSION
+      ? writtenSince(newest, keyColumn, since, new Set(keys))
+      : changedSince(versions, key, keyColumn, since, changedBy);
+  return positions.filter((position) => isChanged(keys[position]!));
 }
 
 /**

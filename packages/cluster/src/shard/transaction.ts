@@ -46,6 +46,8 @@ export interface MergeStep {
   readonly change?: string | undefined;
   /** Whether the rows may lack columns of the table, as those of a row type may (TB-3). */
   readonly isPartial?: boolean | undefined;
+  /** From `OWN_KEY_VERSION` on: `keyColumn` applies only if the table has no key of its own (TX-44). */
+  readonly isDefaultKey?: boolean | undefined;
 }
 
 /** Rows of a table that are changed in one way. Their conflicts are resolved row by row. */
@@ -69,7 +71,13 @@ export type Operation =
   /** Conflicts like a write, but keeps the value of the key. */
   | { readonly kind: "ensure" }
   /** Individual rows, identified by a key column, in at least one step. No row is in two steps. */
-  | { readonly kind: "rows"; readonly keyColumn: string; readonly steps: readonly RowsStep[] };
+  | {
+      readonly kind: "rows";
+      readonly keyColumn: string;
+      readonly steps: readonly RowsStep[];
+      /** As in `MergeStep`. */
+      readonly isDefaultKey?: boolean | undefined;
+    };
 
 /** The resolutions that a shard applies itself. The client calls resolver functions. */
 export type NamedResolution = "fail" | "ignore" | "replace" | "append";
@@ -129,6 +137,12 @@ export const UPLOADS_VERSION = TABLES_VERSION;
 /** The feature version from which a definition may be strict, and so change the nullability of columns. */
 export const NULLABILITY_VERSION = 4;
 
+/** The feature version from which an upsert can leave the choice of its key column to the shard. */
+export const OWN_KEY_VERSION = NULLABILITY_VERSION;
+
+/** The feature version from which `ignore` keeps the rows that a concurrent append has not added. */
+export const APPENDED_KEYS_VERSION = NULLABILITY_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = NULLABILITY_VERSION;
 
@@ -154,6 +168,16 @@ export function changesDefinition({ operation }: Write): boolean {
   return operation.kind === "merge" && operation.steps.some(({ change }) => change !== undefined);
 }
 
+/** The feature version that a shard needs before the transaction may enter its log. */
+export function requiredVersion(transaction: ShardTransaction): number {
+  const hasDefaultKey = ({ operation }: Write): boolean =>
+    operation.kind === "merge"
+      ? operation.steps.some(({ isDefaultKey }) => isDefaultKey === true)
+      : operation.kind === "rows" && operation.isDefaultKey === true;
+  return transaction.writes.some(hasDefaultKey) ? OWN_KEY_VERSION : versionOf(transaction);
+}
+
+/** The version in the encoding of the transaction. */
 export function versionOf({ knowsTables, rows, writes }: ShardTransaction): number {
   if (knowsTables === true) return TABLES_VERSION;
   return rows !== undefined || writes.some(({ operation }) => operation.kind === "rows")

@@ -58,6 +58,7 @@ const step: Codec<MergeStep> = record("a step of a merge", {
   keyColumn: optional(text(2)),
   change: optional(text(3)),
   isPartial: flag(4),
+  isDefaultKey: flag(5),
 });
 
 const merge: Codec<Merge> = checked(
@@ -104,7 +105,12 @@ const rowsStep: Codec<RowsStep> = mapped(
 );
 
 const rows: Codec<Rows> = checked(
-  record<Rows>("rows", { kind: constant("rows"), keyColumn: text(1), steps: list(2, rowsStep) }),
+  record<Rows>("rows", {
+    kind: constant("rows"),
+    keyColumn: text(1),
+    steps: list(2, rowsStep),
+    isDefaultKey: flag(3),
+  }),
   (value) => {
     if (value.steps.length === 0) throw malformed("rows have no steps");
     return value;

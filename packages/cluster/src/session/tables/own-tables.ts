@@ -9,15 +9,23 @@ import {
   replaceRows,
   type TableChange,
   type TableHead,
+  upsertsOf,
   withDefinition,
 } from "@khonsu/core/tables";
 import { type ConflictPolicy, RowChange, RowsOperation, type RowWrite } from "@khonsu/core/transactions";
-import type { StoredValue } from "@khonsu/core/values";
+import { type StoredValue, toBatch } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import { NULLABILITY_VERSION } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { type Intent, stepsOf, withChanges, withDefinitionChange } from "../write-buffer.ts";
+import {
+  type Intent,
+  isOfRows,
+  onlyUpsert,
+  stepsOf,
+  withChanges,
+  withDefinitionChange,
+} from "../write-buffer.ts";
 
 const emptyTables = new WeakMap<TableHead, StoredValue>();
 
@@ -47,6 +55,11 @@ export async function ownHead(state: ClusterState, key: string): Promise<TableHe
 /** Like `ownHead`, as far as earlier reads have shown it. */
 export function knownOwnHead(state: ClusterState, key: string): TableHead | undefined {
   return headAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
+}
+
+/** Like `knownOwnHead`, but also with what `TableReads.peek` has shown. */
+export function seenOwnHead(state: ClusterState, key: string): TableHead | undefined {
+  return headAfter(state.writes.get(key)?.intent, state.tables.seen(key), key, state);
 }
 
 function headAfter(
@@ -150,7 +163,7 @@ export function changeRows(
   writes: readonly RowWrite[],
   policy: ConflictPolicy,
 ): void {
-  const former = state.writes.get(table)?.intent;
+  const former = joinable(state, table, keyColumn);
   const own =
     former?.kind === "rows" && isSameKeyName(former.rows.keyColumn, keyColumn) ? former.rows : undefined;
   const changes = writes.map((write) => {
@@ -160,4 +173,22 @@ export function changeRows(
     return new RowChange(write, policy, baselines);
   });
   state.setWrite(table, withChanges(former, table, keyColumn, schema, changes), policy);
+}
+
+/**
+ * The transaction's write of a table, to which row changes are added. An upsert with `ignore` becomes row
+ * changes too, since both would otherwise write the whole table, and any conflict would drop all their rows.
+ */
+function joinable(state: ClusterState, table: string, keyColumn: string): Intent | undefined {
+  const write = state.writes.get(table);
+  // Under read committed an upsert has one basis for all its rows, which row changes cannot keep.
+  const isIgnored = write?.policy.onConflict === "ignore" && state.isolation !== "read-committed";
+  if (!isIgnored || write.intent.kind !== "merge" || !isOfRows(write)) return write?.intent;
+  const upsert = onlyUpsert(write.intent);
+  if (upsert.keyColumn !== keyColumn || upsert.rows.numRows === 0) return write.intent;
+  const batch = toBatch(upsert.rows);
+  const changes = upsertsOf(batch, keyColumn, table).map(
+    (each) => new RowChange(each, write.policy, undefined),
+  );
+  return withChanges(undefined, table, keyColumn, batch.schema, changes);
 }

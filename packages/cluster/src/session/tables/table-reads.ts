@@ -12,7 +12,7 @@ import {
   withDefinition,
 } from "@khonsu/core/tables";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundRows } from "../../shard/tables/table-queries.ts";
@@ -37,6 +37,7 @@ interface ReadingState {
   readonly host: { readonly runtime: OwnerQuery[1]; readonly shards: OwnerQuery[0] };
   committed(key: string): Promise<SeenKey>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
+  fetchNewestRows(read: RowsRead): Promise<FoundRows>;
   followKeys(): unknown;
 }
 
@@ -50,6 +51,9 @@ export class TableReads {
   /** Undefined: the table is absent. */
   readonly #heads = new Map<string, TableHead | undefined>();
 
+  /** The results of `peek`. They may be newer than the snapshot, so no read uses them. */
+  readonly #peeked = new Map<string, TableHead | undefined>();
+
   readonly #rowCounts = new Map<string, number>();
 
   constructor(state: ReadingState) {
@@ -59,6 +63,25 @@ export class TableReads {
   /** The head if an earlier read has shown it. */
   known(key: string): TableHead | undefined {
     return this.#heads.get(key);
+  }
+
+  /** Whether a read or `peek` has shown the head, or that the table is absent. */
+  hasSeen(key: string): boolean {
+    return this.#heads.has(key) || this.#peeked.has(key);
+  }
+
+  /** Like `known`, or else the result of `peek`. */
+  seen(key: string): TableHead | undefined {
+    return this.#heads.has(key) ? this.#heads.get(key) : this.#peeked.get(key);
+  }
+
+  /** Fetches the head for `seen`. It takes no snapshot, so a blind write still conflicts with nothing. */
+  async peek(key: string): Promise<void> {
+    if (this.hasSeen(key)) return;
+    const response = (await this.hasVersion(key, TABLES_VERSION, false))
+      ? await this.#state.fetchNewestRows({ key, keyColumn: "", rows: [], query: "" })
+      : undefined;
+    this.#peeked.set(key, response?.found && headIn(response, decodeRows(response.found).schema));
   }
 
   /** The number of rows when `head` last asked the shard, or else 0. */
@@ -83,7 +106,8 @@ export class TableReads {
   }
 
   /** Caches the head that arrived with rows. */
-  note({ key, definition, keyColumn }: FoundRows, { schema }: RecordBatch): TableHead {
+  note(found: FoundRows, { schema }: RecordBatch): TableHead {
+    const { key, definition } = found;
     const known = this.#heads.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
     const isSame =
@@ -91,11 +115,7 @@ export class TableReads {
       encodeDefinition(known.definition) === definition &&
       doRowsFit(known.schema, schema);
     if (isSame) return known;
-    const head = {
-      schema,
-      definition: definition === undefined ? undefined : decodeDefinition(definition),
-      keyColumn,
-    };
+    const head = headIn(found, schema);
     this.#heads.set(key, head);
     return head;
   }
@@ -204,6 +224,14 @@ export class TableReads {
 
 /** Later reads need the same object, for which the results of the transaction's writes are cached. */
 const declaredValues = new WeakMap<StoredValue, StoredValue>();
+
+function headIn({ definition, keyColumn }: FoundRows, schema: Schema): TableHead {
+  return {
+    schema,
+    definition: definition === undefined ? undefined : decodeDefinition(definition),
+    keyColumn,
+  };
+}
 
 function namesOf({ schema }: Pick<TableHead, "schema">): string {
   return JSON.stringify(schema.fields.map(({ name }) => name));

@@ -38,6 +38,7 @@ import {
   type Write,
 } from "../transaction.ts";
 import { tableOfChunks } from "./chunked-table.ts";
+import { ownKeyOf } from "./own-key.ts";
 
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
@@ -103,8 +104,8 @@ export function* merged(
       continue;
     }
     const isDefault = isPartial !== true && mergeBy?.isRequired === false;
-    const keyColumn =
-      step.keyColumn !== undefined && isDefault ? keyOf(value, step.keyColumn) : step.keyColumn;
+    const given = step.isDefaultKey === true ? (ownKeyOf(value) ?? step.keyColumn) : step.keyColumn;
+    const keyColumn = given !== undefined && isDefault ? keyOf(value, given) : given;
     const by = keyColumn === undefined ? undefined : { keyColumn, isRequired: true };
     value = yield* withRows(value, rows, by, key, rules, { isPartial, isOnlyStep: steps.length === 1 });
   }

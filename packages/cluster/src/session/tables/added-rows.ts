@@ -1,0 +1,84 @@
+/** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
+import { isKhonsuError } from "@khonsu/core";
+import { keyNameAfter, type TableHead, upsertsOf } from "@khonsu/core/tables";
+import type { ConflictPolicy } from "@khonsu/core/transactions";
+import { appendRows } from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
+import { ownKeyOf } from "../../shard/tables/own-key.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { defaultKeyStep, mayChangeRows, stepsOf, withRows } from "../write-buffer.ts";
+import { changeRows, seenOwnHead } from "./own-tables.ts";
+
+/** Adds an upsert to the transaction, after the operations that were called before it. */
+export function queueUpsert(
+  state: ClusterState,
+  key: string,
+  batch: RecordBatch,
+  policy: ConflictPolicy,
+): void {
+  const add = (): void => addRows(state, key, batch, policy.keyColumn, policy);
+  const needsHead = (): boolean => dependsOnHead(state, key, batch, policy);
+  if (policy.isKeyColumnRequired || (state.operations.isIdle && !needsHead())) state.operations.write(add);
+  else void state.operations.modify(async () => needsHead() && state.tables.peek(key), add);
+}
+
+/**
+ * Whether the client has to know the table's key for an upsert that names none. That costs a request, so the
+ * shard chooses the key unless the client has to combine or check the rows.
+ */
+function dependsOnHead(
+  state: ClusterState,
+  key: string,
+  batch: RecordBatch,
+  { keyColumn, onConflict }: ConflictPolicy,
+): boolean {
+  if (state.tables.hasSeen(key)) return false;
+  const former = state.writes.get(key);
+  if (former !== undefined && former.intent.kind !== "ensure") return former.ownsDefinition !== true;
+  // Later row writes may join these rows, so that `ignore` decides for each.
+  if (onConflict === "ignore") return true;
+  try {
+    appendRows(undefined, batch, keyColumn, key);
+    return false;
+  } catch (error) {
+    // The default column is missing or has duplicates, which matters only if it is the key.
+    if (isKhonsuError(error)) return true;
+    throw error;
+  }
+}
+
+/** @param givenKey the column by which rows replace others; undefined to append */
+export function addRows(
+  state: ClusterState,
+  key: string,
+  batch: RecordBatch,
+  givenKey: string | undefined,
+  policy: ConflictPolicy,
+): void {
+  const head = seenOwnHead(state, key);
+  const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
+  const keyColumn = isDefaultKey ? (keyAfterWrites(state, key, head) ?? givenKey) : givenKey;
+  const former = state.writes.get(key)?.intent;
+  const isByRow =
+    keyColumn !== undefined &&
+    mayChangeRows(former, batch, policy) &&
+    (state.hasRowBaselines(key) ||
+      (former?.kind === "rows" && former.rows.continuesWith(keyColumn, batch.schema)));
+  if (isByRow) {
+    changeRows(state, key, keyColumn, batch.schema, upsertsOf(batch, keyColumn, key), policy);
+    return;
+  }
+  const isDeclared = head?.definition !== undefined;
+  state.setWrite(key, withRows(former, batch, keyColumn, key, isDeclared, isDefaultKey), policy);
+}
+
+/** The key of the table after the transaction's own writes, as far as it is known. */
+function keyAfterWrites(state: ClusterState, key: string, head: TableHead | undefined): string | undefined {
+  if (head?.definition !== undefined) return head.keyColumn;
+  const intent = state.writes.get(key)?.intent;
+  let keyColumn = head?.keyColumn;
+  for (const step of stepsOf(intent).slice(defaultKeyStep(intent) === undefined ? 0 : 1)) {
+    if (step.keyColumn !== undefined) keyColumn = keyNameAfter(keyColumn, step.keyColumn);
+  }
+  return ownKeyOf({ keyColumn });
+}

@@ -1,0 +1,77 @@
+/** Tests the key column that a shard chooses for an upsert that names none (TX-44). */
+
+import { encodeBatches } from "@khonsu/core/values";
+import { expect, test } from "vitest";
+import { inferredKey } from "../../../../core/src/row-codec/composite-key.ts";
+import { byRow, type Logins, logins, loginsIn } from "../../../test/logins.ts";
+import { put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
+import { stateHash } from "../state-hash.ts";
+import {
+  type Operation,
+  OWN_KEY_VERSION,
+  requiredVersion,
+  type ShardTransaction,
+  TABLES_VERSION,
+} from "../transaction.ts";
+
+const byDefault = (rows: Logins): Operation => ({ ...byRow(rows, "fail", "id"), isDefaultKey: true });
+const mergedByDefault = (rows: Logins): Operation => ({
+  kind: "merge",
+  steps: [{ rows: encodeBatches([logins(rows)]), keyColumn: "id", isDefaultKey: true }],
+});
+
+function logAfter(first: Operation, version = OWN_KEY_VERSION): TableLog {
+  const log = new TableLog(version, { knowsTables: true });
+  log.commit(first);
+  return log;
+}
+
+test.each([byDefault, mergedByDefault])("the working key applies instead of the default: %#", (upsert) => {
+  const log = logAfter(byRow({ a: 7, b: 8 }));
+  expect(log.commit(upsert({ b: 7, c: 7 }))).toBe("committed");
+  expect([loginsIn(log), log.value.keyColumn]).toEqual([{ a: 7, b: 7, c: 7 }, "email"]);
+});
+
+test.each([
+  ["no key", put(logins({ a: 7 }))],
+  ["an inferred key", byRow({ a: 7 }, "fail", inferredKey("email"))],
+])("the default applies to a table with %s", (_, first) => {
+  for (const upsert of [byDefault, mergedByDefault]) {
+    const log = logAfter(first);
+    log.commit(upsert({ b: 7 }));
+    expect(loginsIn(log)).toEqual({ b: 7 });
+  }
+});
+
+test("conflicts and locks name the rows by the working key, also after a restore", () => {
+  const log = logAfter(byRow({ a: 7 }));
+  const snapshot = log.machine.clock;
+  log.commit(byRow({ b: 7 }));
+  expect(log.commit(byDefault({ b: 1 }), { snapshot })).toBe("conflict");
+  const { id, verdict } = log.prepare(byDefault({ c: 7 }), { snapshot });
+  expect(verdict).toBe("prepared");
+  const hash = stateHash(log.machine);
+  log.machine = restored(log.machine);
+  expect(stateHash(log.machine)).toBe(hash);
+  expect([log.commit(byRow({ c: 1 })), log.commit(byRow({ d: 7 }))]).toEqual(["busy", "committed"]);
+  log.decide(id);
+  expect(loginsIn(log)).toEqual({ a: 7, b: 7, c: 7, d: 7 });
+});
+
+test("an entry of an earlier client keeps its key, even if the shard switches while it is prepared", () => {
+  const log = logAfter(byRow({ a: 7 }), TABLES_VERSION);
+  const mergeBy = { keyColumn: "id", isRequired: false };
+  const operation = byRow({ b: 7 }, "fail", "id");
+  const { id } = log.prepare(operation, { writes: [{ ...writeOf(operation), mergeBy }] });
+  log.apply({ kind: "rules", version: OWN_KEY_VERSION });
+  log.decide(id);
+  expect(loginsIn(log)).toEqual({ b: 7 });
+});
+
+test("an entry that leaves the key to the shard needs the feature version that defines it", () => {
+  const versions = [byDefault, mergedByDefault, byRow].map((upsert) => {
+    const request: Partial<ShardTransaction> = { knowsTables: true, writes: [writeOf(upsert({ a: 7 }))] };
+    return requiredVersion(request as ShardTransaction);
+  });
+  expect(versions).toEqual([OWN_KEY_VERSION, OWN_KEY_VERSION, TABLES_VERSION]);
+});

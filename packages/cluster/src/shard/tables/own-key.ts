@@ -1,0 +1,21 @@
+/** Chooses the key column of an upsert that names none (TX-44). */
+import { isInferredKey } from "@khonsu/core/tables";
+import type { Write } from "../transaction.ts";
+import type { Versions } from "../versions.ts";
+
+/** The primary or working key of a table. An inferred key does not count, since no program has chosen it. */
+export function ownKeyOf(table: { readonly keyColumn: string | undefined } | undefined): string | undefined {
+  const name = table?.keyColumn;
+  return name === undefined || isInferredKey(name) ? undefined : name;
+}
+
+/**
+ * A row-level write with the key column that applies, so that its conflicts, locks and changes name the same
+ * rows. The result stays the same while the write is prepared, because a change of the key locks the table.
+ */
+export function withOwnKey(write: Write, versions: Versions): Write {
+  const { key, operation } = write;
+  if (operation.kind !== "rows" || operation.isDefaultKey !== true) return write;
+  const keyColumn = ownKeyOf(versions.newest(key)?.value) ?? operation.keyColumn;
+  return { ...write, operation: { ...operation, keyColumn } };
+}
