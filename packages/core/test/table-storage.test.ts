@@ -41,7 +41,7 @@ class RecordStorage implements Storage {
   load(visit: (entry: StoredEntry) => void): CommitTimestamp {
     if (this.#records === undefined) return this.#last;
     const table = tableOf(this.#records, "t");
-    visit({ key: "t", timestamp: this.#last, chunks: chunksOf(table as Rows), table });
+    visit({ key: "t", timestamp: this.#last, chunks: chunksOf(table), table });
     return this.#last;
   }
 

@@ -14,6 +14,7 @@ import { encodeHead } from "./record.ts";
 import { type Counted, RecordCounter } from "./record-counter.ts";
 import type { SchemaTable } from "./schema-table.ts";
 import { type Part, packed } from "./segments/segment-part.ts";
+import type { Extent } from "./stored-table.ts";
 import { TableDirectory } from "./table-directory.ts";
 import type { Totals } from "./totals.ts";
 import type { WriteBatch } from "./write-batch.ts";
@@ -69,9 +70,13 @@ export class StoreContents {
     this.#counter.count(segment);
   }
 
-  /** The number of rows in the segments of `key`. */
-  rowsInSegments(key: string): number {
-    return this.segments(key).reduce((sum, { rows }) => sum + rows, 0);
+  extentOfSegments(key: string): Extent {
+    const extent = { rows: 0, bytes: 0 };
+    for (const { rows, bytes } of this.segments(key)) {
+      extent.rows += rows;
+      extent.bytes += bytes;
+    }
+    return extent;
   }
 
   /**

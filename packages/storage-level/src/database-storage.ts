@@ -8,7 +8,7 @@ import { isKhonsuError, KhonsuError } from "@khonsu/core";
 import type { StoreContents } from "./contents.ts";
 import { type LevelDatabase, withBinaryEncodings } from "./database.ts";
 import { corrupt, failed, readFailure } from "./failures.ts";
-import { type Format, formatFor, hasDefinitions, hasTables, isSame, writeFormat } from "./format.ts";
+import { type Format, formatFor, isSame, VERSION, writeFormat } from "./format.ts";
 import { foldGroup, type KeyChange } from "./group.ts";
 import { loadEntries } from "./load-entries.ts";
 import type { OpenedStorageOptions, SalvageOptions } from "./options.ts";
@@ -62,11 +62,7 @@ export class DatabaseStorage implements Storage {
     try {
       const { contents, head, format } = await verify(database, options.onProgress);
       if (head === undefined && database.pristine === false) throw corrupt("all of its records are lost");
-      const wanted = formatFor({
-        isJournaled: database.isJournaled === true,
-        hasTables: hasTables(format),
-        hasDefinitions: hasDefinitions(format),
-      });
+      const wanted = formatFor(format?.version ?? VERSION.values, database.isJournaled === true);
       if (format === undefined || !isSame(format, wanted))
         await declare(database, wanted, head, contents, sync);
       return new this(database, contents, head?.timestamp ?? 0, wanted, options);
@@ -153,15 +149,17 @@ export class DatabaseStorage implements Storage {
       this.#merger.notice(key, contents.replaceFrom(key, keep, chunks, timestamp, batch));
     }
     if (table === undefined) return;
-    const isDeclared = table.table.definition !== undefined;
-    if (!(isDeclared ? hasDefinitions(this.#format) : hasTables(this.#format))) {
-      const isJournaled = this.#database.isJournaled === true;
-      this.#format = formatFor({ isJournaled, hasTables: true, hasDefinitions: isDeclared });
-      writeFormat(this.#format, batch);
-    }
-    const inSegments = contents.rowsInSegments(key);
-    const needsSegments = contents.tables.change(key, table, inSegments, timestamp, batch);
-    if (!needsSegments) contents.deleteSegments(key, batch);
+    const write = { table: table.table, timestamp, batch, segments: contents.extentOfSegments(key) };
+    if (contents.tables.change(key, table.mutations, write)) contents.deleteSegments(key, batch);
+    const { log, header } = contents.tables.get(key)!;
+    if (log.records.length > 0) this.#advanceTo(VERSION.log, batch);
+    else this.#advanceTo(header.definition === undefined ? VERSION.tables : VERSION.definitions, batch);
+  }
+
+  #advanceTo(version: number, batch: WriteBatch): void {
+    if (this.#format.version >= version) return;
+    this.#format = formatFor(version, this.#database.isJournaled === true);
+    writeFormat(this.#format, batch);
   }
 
   #refuseClosed(): void {

@@ -21,53 +21,29 @@ export interface Format {
 }
 
 const NAME = "khonsu-store";
-/** The version of stores that have single-row records. */
-const TABLE_VERSION = 3;
-/** The version of stores whose table records may have a definition. */
-const DEFINITION_VERSION = 4;
 
-/** All layouts of a store. Versions 1 and 2 differ only in their journal. */
-const STORE_FORMATS = {
-  plain: { format: NAME, version: 1 },
-  journaled: { format: NAME, version: 2 },
-  tables: { format: NAME, version: TABLE_VERSION, journal: false },
-  journaledTables: { format: NAME, version: TABLE_VERSION, journal: true },
-  definitions: { format: NAME, version: DEFINITION_VERSION, journal: false },
-  journaledDefinitions: { format: NAME, version: DEFINITION_VERSION, journal: true },
-} as const satisfies Record<string, Format>;
-
-export const STORE_FORMAT: Format = STORE_FORMATS.plain;
+/** The first version that has each kind of content. Version 2 is version 1 with a journal. */
+export const VERSION = { values: 1, tables: 3, definitions: 4, log: 5 } as const;
+const JOURNAL_VERSION = 2;
 
 /** The layout of a store. It is the oldest one that can hold the data, so that older releases can read it. */
-export function formatFor(store: {
-  readonly isJournaled: boolean;
-  readonly hasTables: boolean;
-  readonly hasDefinitions?: boolean;
-}): Format {
-  const { plain, journaled, tables, journaledTables, definitions, journaledDefinitions } = STORE_FORMATS;
-  if (store.hasDefinitions === true) return store.isJournaled ? journaledDefinitions : definitions;
-  if (store.hasTables) return store.isJournaled ? journaledTables : tables;
-  return store.isJournaled ? journaled : plain;
+export function formatFor(version: number, isJournaled: boolean): Format {
+  if (version >= VERSION.tables) return { format: NAME, version, journal: isJournaled };
+  return { format: NAME, version: isJournaled ? JOURNAL_VERSION : VERSION.values };
 }
 
-/** Whether the store may have single-row records. */
-export function hasTables(format: Format | undefined): boolean {
-  return format?.version === TABLE_VERSION || hasDefinitions(format);
-}
-
-export function hasDefinitions(format: Format | undefined): boolean {
-  return format?.version === DEFINITION_VERSION;
-}
+export const STORE_FORMAT: Format = formatFor(VERSION.values, false);
 
 /** Whether a store with this format needs its journal. */
 export function needsJournal(format: Format): boolean {
-  const { journaled, journaledTables, journaledDefinitions } = STORE_FORMATS;
-  return [journaled, journaledTables, journaledDefinitions].some((each) => isSame(format, each));
+  return Object.values(VERSION).some((version) => isSame(format, formatFor(version, true)));
 }
 
 /** The layouts of a store that can be read with its journal, or without one. */
 export function readableFormats(isJournaled: boolean): readonly Format[] {
-  return Object.values(STORE_FORMATS).filter((format) => isJournaled || !needsJournal(format));
+  return Object.values(VERSION).flatMap((version) =>
+    isJournaled ? [formatFor(version, false), formatFor(version, true)] : [formatFor(version, false)],
+  );
 }
 
 /** Writes the format record. */

@@ -10,7 +10,7 @@ import type { TableChange } from "./table-change.ts";
 export interface KeyChange {
   readonly kind: Mutation["kind"];
   /** The last commit of the group that has changed the key. */
-  readonly timestamp: CommitTimestamp;
+  timestamp: CommitTimestamp;
   /** The new value, or the new rows; empty for a delete, and if only `table` matters. */
   readonly chunks: readonly RecordBatch[];
   /** The changes by key that followed the chunks. */
@@ -46,27 +46,18 @@ function after(
 
 function afterRows(
   earlier: KeyChange | undefined,
-  { key, changes, table }: RowsMutation,
+  mutation: RowsMutation,
   timestamp: CommitTimestamp,
 ): KeyChange {
-  const whole: KeyChange = {
-    kind: "put",
-    timestamp,
-    chunks: [],
-    table: { changed: undefined, addedFrom: 0, table },
-  };
-  if (changes === undefined) return whole;
-  if (earlier === undefined) {
-    const { addedFrom } = changes;
-    const change = { changed: new Set(changes.changed), addedFrom, table };
-    return { kind: "append", timestamp, chunks: [], table: change };
-  }
-  if (earlier.kind === "delete") throw new TypeError(`Cannot change rows of a deleted key: ${key}`);
-  const before = earlier.table;
-  if (before !== undefined && before.changed === undefined) return whole;
-  // The set belongs to this group, so it grows in place.
-  const changed = (before?.changed as Set<number> | undefined) ?? new Set<number>();
-  for (const place of changes.changed) changed.add(place);
-  const addedFrom = Math.min(before?.addedFrom ?? changes.addedFrom, changes.addedFrom);
-  return { ...earlier, timestamp, table: { changed, addedFrom, table } };
+  const { key, changes, table } = mutation;
+  if (changes === undefined)
+    return { kind: "put", timestamp, chunks: [], table: { mutations: undefined, table } };
+  if (earlier?.kind === "delete") throw new TypeError(`Cannot change rows of a deleted key: ${key}`);
+  if (earlier?.table === undefined)
+    return { kind: "append", chunks: [], ...earlier, timestamp, table: { mutations: [mutation], table } };
+  // The change belongs to this group, so it grows in place.
+  earlier.timestamp = timestamp;
+  earlier.table.table = table;
+  earlier.table.mutations?.push(mutation);
+  return earlier;
 }

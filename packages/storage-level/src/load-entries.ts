@@ -1,28 +1,15 @@
-/**
- * Reads the values of all keys. A key whose rows were changed individually is rebuilt from its segments,
- * chunks and rows; each of these overrides the preceding kinds for its row ids.
- */
+/** Reads the values of all keys. */
 import { type CommitTimestamp, isKhonsuError, type StoredEntry } from "@khonsu/core";
-import { chunksOf, type TableChunk, type TableRow, type TableSegment, tableOf } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import type { StoreContents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
-import { corrupt, quoted, readFailure } from "./failures.ts";
-import { numberedKey, parseNumberedKey, TAG } from "./key-codec.ts";
+import { readFailure } from "./failures.ts";
+import { parseNumberedKey, TAG } from "./key-codec.ts";
+import { loadTable, type Segments } from "./load-table.ts";
 import { KeySchemas } from "./lost-types.ts";
 import type { SalvageOptions } from "./options.ts";
-import type { TableHeader } from "./record.ts";
-import { decodeChunk, decodeRows, decodeSegment, type RowRecord } from "./segments/segment-reader.ts";
-
-/** The segments of a key. */
-interface Segments {
-  readonly chunks: readonly RecordBatch[];
-  readonly timestamp: number;
-}
+import { decodeSegment } from "./segments/segment-reader.ts";
 
 const NO_SEGMENTS: Segments = { chunks: [], timestamp: 0 };
-/** No record has this number. */
-const NUMBER_MAX = 2 ** 32 - 1;
 
 /** Reads every key with its rows. */
 export async function* loadEntries(
@@ -38,7 +25,7 @@ export async function* loadEntries(
     onUnreadable(key, error);
   };
   const tableAt = (key: string, segments: Segments) =>
-    loadTable(database, tables.header(key)!, schemasOf(key), key, segments, onBytes).catch((error) =>
+    loadTable({ database, contents, schemas: schemasOf(key), key, onBytes }, segments).catch((error) =>
       skip(key, error),
     );
   let records: (readonly [recordKey: Uint8Array, value: Uint8Array])[] = [];
@@ -81,55 +68,4 @@ function decodeSegments(
   const chunks = segments.flatMap(({ batches }) => batches);
   for (const chunk of chunks) schemas.checkWidths(chunk);
   return { chunks, timestamp: segments.at(-1)!.header.timestamp };
-}
-
-async function loadTable(
-  database: LevelDatabase,
-  { chunkPlaces, keyColumn, definition, timestamp: changed }: TableHeader,
-  schemas: KeySchemas,
-  key: string,
-  { chunks: batches, timestamp: lastSegment }: Segments,
-  onBytes: (bytes: number) => void,
-): Promise<StoredEntry> {
-  let timestamp = Math.max(lastSegment, changed);
-  let places = 0;
-  const segments: TableSegment[] = [];
-  for (const rows of batches) {
-    segments.push({ first: places, rows });
-    places += rows.numRows;
-  }
-  const chunks: TableChunk[] = [];
-  for await (const [recordKey, value] of recordsOf(database, TAG.chunk, key)) {
-    onBytes(value.byteLength);
-    const { number } = parseNumberedKey(recordKey)!;
-    const { header, rows, missing } = decodeChunk(key, number, recordKey, value, schemas);
-    schemas.checkWidths(rows);
-    chunks.push({ number, rows, missing });
-    timestamp = Math.max(timestamp, header.timestamp);
-    places = Math.max(places, number * chunkPlaces + rows.numRows + missing.length);
-  }
-  const records: RowRecord[] = [];
-  for await (const [recordKey, value] of recordsOf(database, TAG.row, key)) {
-    onBytes(value.byteLength);
-    const { number: place } = parseNumberedKey(recordKey)!;
-    records.push({ place, recordKey, value });
-    places = Math.max(places, place + 1);
-  }
-  const decoded = decodeRows(key, records, schemas);
-  const rows: readonly TableRow[] = decoded.rows;
-  timestamp = Math.max(timestamp, decoded.timestamp);
-  if (segments.length === 0 && chunks.length === 0) throw corrupt(`table ${quoted(key)} has no schema`);
-  const table = tableOf({ keyColumn, definition, chunkPlaces, places, segments, chunks, rows }, key);
-  return {
-    key,
-    timestamp: timestamp as CommitTimestamp,
-    table,
-    get chunks() {
-      return chunksOf(table);
-    },
-  };
-}
-
-function recordsOf(database: LevelDatabase, tag: typeof TAG.chunk | typeof TAG.row, key: string) {
-  return database.iterator({ gte: numberedKey(tag, key, 0), lt: numberedKey(tag, key, NUMBER_MAX) });
 }

@@ -17,32 +17,17 @@ export interface Counted {
   readonly schema: number;
 }
 
-/** A record without rows has no part. */
-const EMPTY: Omit<Part, "schema" | "readBackBytes"> = {
-  kind: SEGMENT_KIND.none,
-  pieces: [],
-  batches: 0,
-  rows: 0,
-  bytes: 0,
-};
-
 export class RecordCounter {
   readonly totals = new Totals();
   readonly schemas = new SchemaTable(this.totals);
 
-  /** @param part undefined for a tombstone record */
-  write(
-    recordKey: Uint8Array,
-    part: Part | undefined,
-    timestamp: CommitTimestamp,
-    batch: WriteBatch,
-  ): Counted {
-    const { kind, batches, rows, pieces, bytes } = part ?? EMPTY;
-    const schema =
-      part !== undefined && kind === SEGMENT_KIND.messages ? this.schemas.idOf(part.schema, batch) : 0;
+  write(recordKey: Uint8Array, part: Part, timestamp: CommitTimestamp, batch: WriteBatch): Counted {
+    const { kind, batches, rows, pieces, bytes } = part;
+    const schema = kind === SEGMENT_KIND.messages ? this.schemas.idOf(part.schema, batch) : 0;
     const header = { kind, timestamp, schema, batches, rows };
     const value = encodeSegment(header, pieces, bytes);
-    if (part?.readBackBytes) readBack(header, value.subarray(-part.readBackBytes), part.schema, this.schemas);
+    if (part.readBackBytes > 0)
+      readBack(header, value.subarray(-part.readBackBytes), part.schema, this.schemas);
     return this.put(recordKey, value, { rows, schema }, batch);
   }
 

@@ -18,7 +18,7 @@ const TABLE_HEADER_BYTES = 16;
 
 /** How the batches of a segment are written. */
 export const SEGMENT_KIND = {
-  /** A tombstone: the row with this id was deleted. */
+  /** A row record of format 3 or 4 whose row was deleted. */
   none: 0,
   /** Record batch messages; the schema message is in the schema record. */
   messages: 1,

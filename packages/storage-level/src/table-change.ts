@@ -1,30 +1,68 @@
-/** The changes that a group of commits has made to a table whose rows are changed by key. */
-import type { RowTable } from "@khonsu/core/values";
+/** Decides which changes of a table go to its log, and for which the chunks are written at once. */
+import type { RowsMutation } from "@khonsu/core";
+import { type RowChange, type TableMutation, TableView } from "@khonsu/core/engine";
+import type { ChangedPlaces, RowTable } from "@khonsu/core/values";
+import type { LogEntry } from "./log-record.ts";
 
 /** The changes of a group of commits in one table. */
 export interface TableChange {
-  /** The ids of replaced and deleted rows; undefined if the whole table is new. */
-  readonly changed: ReadonlySet<number> | undefined;
-  /** All rows with this id or a higher one are new. */
-  readonly addedFrom: number;
+  /** In commit order. Undefined if the whole table is new. */
+  readonly mutations: RowsMutation[] | undefined;
   /** The table after the group. */
-  readonly table: RowTable;
+  table: RowTable;
 }
 
-/** The distinct ids of the changed rows of each chunk. */
-export function placesByChunk(
-  changed: ReadonlySet<number>,
-  addedFrom: number,
-  { places, chunkPlaces }: RowTable,
-): Map<number, number[]> {
-  const chunks = new Map<number, number[]>();
-  const add = (place: number) => {
-    const number = Math.floor(place / chunkPlaces);
-    const known = chunks.get(number);
-    if (known === undefined) chunks.set(number, [place]);
-    else known.push(place);
-  };
-  for (const place of changed) if (place < addedFrom) add(place);
-  for (let place = addedFrom; place < places; place++) add(place);
-  return chunks;
+export interface WritePlan {
+  readonly entries: readonly LogEntry[];
+  /** The numbers of the chunks with changes that are not among the entries. */
+  readonly chunks: ReadonlySet<number>;
+}
+
+/** Writing chunks costs less than logging a commit that changes one in this many of their rows. */
+const DENSE_SHARE = 8;
+/** Fewer changes are always logged. */
+const DENSE_CHANGES_MIN = 64;
+
+export function planWrite(mutations: readonly RowsMutation[], chunkPlaces: number): WritePlan {
+  const entries: LogEntry[] = [];
+  const chunks = new Set<number>();
+  for (const mutation of mutations) {
+    const { table } = mutation;
+    const places = mutation.changes!;
+    const changes = isDense(places, table, chunkPlaces)
+      ? undefined
+      : ((mutation as Partial<TableMutation>).record?.changes ?? changesIn(table, places));
+    if (changes === undefined) for (const number of chunksOf(places, table, chunkPlaces)) chunks.add(number);
+    else if (changes.length > 0) entries.push({ addedFrom: places.addedFrom, changes });
+  }
+  return { entries, chunks };
+}
+
+function isDense(places: ChangedPlaces, table: RowTable, chunkPlaces: number): boolean {
+  const count = places.changed.length + table.places - places.addedFrom;
+  if (count < DENSE_CHANGES_MIN) return false;
+  return count * DENSE_SHARE >= chunksOf(places, table, chunkPlaces).size * chunkPlaces;
+}
+
+function chunksOf({ changed, addedFrom }: ChangedPlaces, { places }: RowTable, size: number): Set<number> {
+  const numbers = new Set<number>();
+  for (const rowId of changed) numbers.add(Math.floor(rowId / size));
+  for (let rowId = addedFrom; rowId < places; rowId += size - (rowId % size))
+    numbers.add(Math.floor(rowId / size));
+  return numbers;
+}
+
+/** The changes of a commit that has no record, as whole rows. Undefined if they cannot be logged. */
+function changesIn(table: RowTable, { changed, addedFrom }: ChangedPlaces): RowChange[] | undefined {
+  if (!(table instanceof TableView)) return undefined;
+  const rows = table.rows();
+  const changes = changed.map((rowId): RowChange => {
+    return { rowId, cells: rows.has(rowId) ? rows.row(rowId) : undefined, key: undefined };
+  });
+  for (let rowId = addedFrom; rowId < table.places; rowId++) {
+    // The inserts of an entry have consecutive ids.
+    if (!rows.has(rowId)) return undefined;
+    changes.push({ rowId: -1, cells: rows.row(rowId), key: undefined });
+  }
+  return changes;
 }

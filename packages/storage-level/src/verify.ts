@@ -10,8 +10,9 @@ import { Buffer } from "./buffer.ts";
 import { StoreContents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
 import { corrupt, quoted } from "./failures.ts";
-import { checkFormat, type Format, hasTables, readableFormats } from "./format.ts";
+import { checkFormat, type Format, readableFormats, VERSION } from "./format.ts";
 import { parseNumberedKey, schemaIdOf, TAG } from "./key-codec.ts";
+import { timestampOfLog } from "./log-record.ts";
 import {
   decodeHead,
   decodeSegmentHeader,
@@ -78,12 +79,15 @@ class Verification {
       return;
     }
     const checksum = unseal(recordKey, value);
+    const { version } = this.#format!;
+    const hasTables = version >= VERSION.tables;
     if (recordKey[0] === TAG.head) this.#onHead(value, checksum);
     else if (recordKey[0] === TAG.schema) this.#onSchema(recordKey, value, checksum);
     else if (recordKey[0] === TAG.segment) this.#onSegment(recordKey, value, checksum);
-    else if (hasTables(this.#format) && recordKey[0] === TAG.table) this.#onTable(recordKey, value, checksum);
-    else if (hasTables(this.#format) && (recordKey[0] === TAG.chunk || recordKey[0] === TAG.row))
+    else if (hasTables && recordKey[0] === TAG.table) this.#onTable(recordKey, value, checksum);
+    else if (hasTables && (recordKey[0] === TAG.chunk || recordKey[0] === TAG.row))
       this.#onRows(recordKey, value, checksum);
+    else if (version >= VERSION.log && recordKey[0] === TAG.log) this.#onLog(recordKey, value, checksum);
     else throw corrupt(`there is a record of unknown kind, ${Buffer.from(recordKey).toString("hex")}`);
   }
 
@@ -143,9 +147,22 @@ class Verification {
       throw corrupt(`the checksum of ${place} does not match`);
     this.#checkSchema(header, place);
     const record = { rows: header.rows, bytes: value.byteLength, checksum, schema: header.schema };
-    const { tables } = this.#contents;
-    const isKnown = isRow ? tables.restoreRow(key, number, record) : tables.restoreChunk(key, number, record);
-    if (!isKnown) throw corrupt(`there is ${place}, but no such table`);
+    const table = this.#contents.tables.restorePart(key, record);
+    if (table === undefined) throw corrupt(`there is ${place}, but no such table`);
+    if (isRow) table.addRow(number, record);
+    else table.addChunk(number, header.timestamp, record);
+  }
+
+  #onLog(recordKey: Uint8Array, value: Uint8Array, checksum: number | undefined): void {
+    const { key, number } = numberedKeyOf(recordKey);
+    const place = () => `log record ${number} of table ${quoted(key)}`;
+    const timestamp = checksum === undefined ? undefined : timestampOfLog(value);
+    if (checksum === undefined || timestamp === undefined)
+      throw corrupt(`the checksum of ${place()} does not match`);
+    const record = { rows: 0, bytes: value.byteLength, checksum, schema: 0 };
+    const table = this.#contents.tables.restorePart(key, record);
+    if (table === undefined) throw corrupt(`there is ${place()}, but no such table`);
+    table.log.restore(number, timestamp, record);
   }
 
   #checkSchema({ kind, schema }: SegmentHeader, place: string): void {

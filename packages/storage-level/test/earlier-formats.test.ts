@@ -11,6 +11,7 @@ import { Float64, Int32, Utf8 } from "apache-arrow";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LevelStorage } from "../src/index.ts";
 import { unpacked } from "./earlier-stores.ts";
+import { contentsOf, expectedContents, FURTHER_CHANGES } from "./sample-history.ts";
 import { storeFormatAt } from "./stored-format.ts";
 
 const Item = rowType({ id: new Int32(), price: new Float64(), name: optional(new Utf8()) }, { key: "id" });
@@ -50,7 +51,7 @@ test.each([
     tx.table("items", Item).delete(5);
   });
   await db.close();
-  expect(await storeFormatAt(location)).toMatchObject({ version: 3 });
+  expect(await storeFormatAt(location)).toMatchObject({ version: 5 });
   // With its journal, or without it, the store is the same.
   db = await open(!sync);
   const expected = WRITTEN.filter(({ id }) => id !== 5);
@@ -61,4 +62,26 @@ test.each([
   db = await open();
   expect(await rowsIn(db)).toEqual(expected.filter(({ id }) => id !== 6));
   await db.close();
+});
+
+test.each([
+  ["rows of version 4", 4],
+  ["rows of version 5", 5],
+])("a stored directory with %s opens whole, and accepts row changes", async (name, version) => {
+  const location = await unpacked(name, root);
+  const open = async () => Khonsu.open({ storage: await LevelStorage.open(location) });
+  {
+    await using db = await open();
+    expect(await contentsOf(db)).toEqual(await expectedContents());
+  }
+  expect(await storeFormatAt(location)).toMatchObject({ version });
+  for (const [i, change] of FURTHER_CHANGES.entries()) {
+    {
+      await using db = await open();
+      await db.transact(change);
+    }
+    await using db = await open();
+    expect(await contentsOf(db)).toEqual(await expectedContents(i + 1));
+  }
+  expect(await storeFormatAt(location)).toMatchObject({ version: 5 });
 });

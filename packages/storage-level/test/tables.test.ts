@@ -1,13 +1,13 @@
-/**
- * Tests that a change of a row writes about as much as the row, and that a table with many changes still has
- * few records.
- */
+/** What row changes write, how much stays on disk (SF-11, SF-12), and how damage is reported. */
 import { Khonsu, optional, rowType } from "@khonsu/core";
 import { Prng } from "@khonsu/testkit/simulator";
-import { Float64, Int32, makeData, RecordBatch, Struct, Utf8 } from "apache-arrow";
+import { Dictionary, Float64, Int32, makeData, RecordBatch, Struct, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { type LevelDatabase, LevelStorage } from "../src/index.ts";
-import { TAG } from "../src/key-codec.ts";
+import { HEAD_KEY, numberedKey, TAG } from "../src/key-codec.ts";
+import { encodeLog, type LogEntry } from "../src/log-record.ts";
+import { decodeHead, encodeHead, seal } from "../src/record.ts";
+import { Totals } from "../src/totals.ts";
 import { countingDatabase } from "./counting-database.ts";
 
 const Item = rowType({ id: new Int32(), price: new Float64(), name: optional(new Utf8()) }, { key: "id" });
@@ -32,74 +32,174 @@ function items(rows: number): RecordBatch {
   return new RecordBatch(schema, makeData({ type: new Struct(schema.fields), length: rows, children }));
 }
 
-async function recordsIn(database: LevelDatabase): Promise<Record<"segment" | "chunk" | "row", number>> {
-  const counts = { segment: 0, chunk: 0, row: 0 };
-  for await (const [key] of database.iterator({ gte: Uint8Array.of(TAG.segment) })) {
+async function recordsIn(database: LevelDatabase) {
+  const counts = { segment: 0, chunk: 0, log: 0, logBytes: 0, bytes: 0 };
+  for await (const [key, value] of database.iterator({ gte: Uint8Array.of(TAG.segment) })) {
     if (key[0] === TAG.segment) counts.segment++;
     if (key[0] === TAG.chunk) counts.chunk++;
-    if (key[0] === TAG.row) counts.row++;
+    if (key[0] === TAG.log) counts.log++;
+    if (key[0] === TAG.log) counts.logBytes += value.byteLength;
+    counts.bytes += value.byteLength;
   }
   return counts;
 }
 
-test("one changed row of a million writes less than a kilobyte, as one of ten does", async () => {
-  const written: number[] = [];
-  for (const rows of [10, 1_000_000]) {
-    const database = countingDatabase();
-    const db = await Khonsu.open({ storage: await LevelStorage.over(database) });
-    await db.transact((tx) => tx.write("items", items(rows)));
-    const change = (id: number) =>
-      db.transact((tx) => tx.table("items", Item).update(id, { price: 0.5, name: "new" }));
-    await change(3);
-    await change(4);
-    written.push(database.written.at(-1)!);
-    await db.close();
-  }
-  expect(written[0]).toBe(written[1]);
-  expect(written[0]).toBeLessThan(1000);
-});
+const open = async (database: LevelDatabase) => Khonsu.open({ storage: await LevelStorage.over(database) });
 
-test("changes all over a table leave few row records, and eventually none of the original segments", async () => {
+test.each([10, 200_000])(
+  "a change of one number in two of %i rows writes at most 100 bytes",
+  async (rows) => {
+    const database = countingDatabase();
+    await using db = await open(database);
+    await db.transact((tx) => tx.write("items", items(rows)));
+    const change = (price: number) =>
+      db.transact((tx) => {
+        for (const id of [rows / 2, rows - 1]) tx.table("items", Item).update(id, { price });
+      });
+    await change(0.1);
+    // The first change also writes the table record and the format record.
+    expect(database.written.at(-1)).toBeLessThan(300);
+    await change(0.2);
+    expect(database.written.at(-1)).toBeLessThanOrEqual(100);
+  },
+);
+
+test.each([
+  ["one run", 1000],
+  ["many short runs", 10],
+])("in %s, the log stays smaller than the table, and no group writes much of it", async (_, roundsPerRun) => {
   const random = new Prng("tables");
   const database = countingDatabase();
-  const rows = 20_000;
-  let db = await Khonsu.open({ storage: await LevelStorage.over(database) });
+  const rows = 40_000;
+  let db = await open(database);
   await db.transact((tx) => tx.write("items", items(rows)));
+  const tableBytes = database.written.at(-1)!;
   const expected = Float64Array.from({ length: rows }, (_, id) => id);
-  for (let round = 1; round <= 60; round++) {
+  for (let round = 1; round <= 400; round++) {
     await db.transact((tx) => {
-      const table = tx.table("items", Item);
-      for (let i = 0; i < 40; i++) {
+      for (let i = 0; i < 200; i++) {
         const id = random.integer(0, rows);
-        table.update(id, { price: -round });
-        expected[id] = -round;
+        expected[id] = round + 0.5;
+        tx.table("items", Item).update(id, { price: round + 0.5 });
       }
     });
-    const { row } = await recordsIn(database);
-    expect(row).toBeLessThan(rows / 32 + 128);
+    expect(database.written.at(-1)).toBeLessThan(tableBytes / 4);
+    if (round % roundsPerRun > 0) continue;
+    await db.close();
+    db = await open(database);
   }
-  expect(await recordsIn(database)).toMatchObject({ segment: 0, chunk: Math.ceil(rows / 4096) });
+  const found = await recordsIn(database);
+  expect(found).toMatchObject({ segment: 0, chunk: Math.ceil(rows / 4096) });
+  expect(found.logBytes).toBeLessThan(0.7 * tableBytes);
+  expect(database.written.reduce((sum, bytes) => sum + bytes)).toBeLessThan(10 * tableBytes);
   await db.close();
-  db = await Khonsu.open({ storage: await LevelStorage.over(database) });
-  const found = await db.transact((tx) => Array.from(tx.table("items", Item).rows(), ({ price }) => price));
-  expect(found).toEqual([...expected]);
+  db = await open(database);
+  expect(await db.transact((tx) => tx.read("items")!.getChild("price")!.toArray())).toEqual(expected);
   await db.close();
 });
 
-test("a row that is inserted and deleted leaves one record, and an empty table keeps its schema", async () => {
+test("a queue takes the space of its present rows, and an empty table keeps its schema", async () => {
   const database = countingDatabase();
-  let db = await Khonsu.open({ storage: await LevelStorage.over(database) });
-  await db.transact((tx) => tx.table("items", Item).upsert({ id: 1, price: 1, name: null }));
-  for (let i = 0; i < 20; i++) {
-    await db.transact((tx) => tx.table("items", Item).upsert({ id: 1, price: i, name: "again" }));
+  let db = await open(database);
+  for (let first = 0; first < 40_000; first += 200) {
+    await db.transact((tx) => {
+      for (let id = first; id < first + 200; id++) {
+        tx.table("items", Item).insert({ id, price: 1, name: null });
+        tx.table("items", Item).delete(id - 200);
+      }
+    });
   }
-  await db.transact((tx) => tx.table("items", Item).delete(1));
-  expect((await recordsIn(database)).row).toBe(1);
+  const { chunk, bytes } = await recordsIn(database);
+  expect(chunk).toBeLessThanOrEqual(3);
+  expect(bytes).toBeLessThan(50_000);
+  await db.transact((tx) => tx.table("items", Item).deleteRange({}));
   await db.close();
-  db = await Khonsu.open({ storage: await LevelStorage.over(database) });
+  db = await open(database);
   const left = await db.transact((tx) => tx.read("items")!);
   expect([left.numRows, left.schema.names]).toEqual([0, ["id", "price", "name"]]);
   await db.close();
+});
+
+test("wide rows get small chunks, and deleting them one by one frees their space", async () => {
+  const database = countingDatabase();
+  await using db = await open(database);
+  await db.transact((tx) => tx.defineTable("items", Item));
+  const name = "x".repeat(10_000);
+  for (let id = 0; id < 400; id++)
+    await db.transact((tx) => tx.table("items", Item).insert({ id, price: 1, name }));
+  expect(Math.max(...database.written)).toBeLessThan(2 ** 20);
+  for (let id = 0; id < 400; id += 10)
+    await db.transact((tx) => {
+      for (let i = id; i < id + 10; i++) tx.table("items", Item).delete(i);
+    });
+  expect((await recordsIn(database)).bytes).toBeLessThan(500_000);
+});
+
+test("many changes in one commit go straight to chunks, which replace mostly deleted segments", async () => {
+  const database = countingDatabase();
+  await using db = await open(database);
+  await db.transact((tx) => tx.write("items", items(20_000)));
+  await db.transact((tx) => {
+    for (let id = 0; id < 4 * 4096; id++) tx.table("items", Item).delete(id);
+  });
+  expect(await recordsIn(database)).toMatchObject({ segment: 0, log: 0 });
+});
+
+test("an ordered dictionary keeps its order when the only chunk with rows becomes empty", async () => {
+  const size = new Dictionary(new Utf8(), new Int32(), undefined, true);
+  const Sized = rowType({ id: new Int32(), size }, { key: "id" });
+  const database = countingDatabase();
+  {
+    await using db = await open(database);
+    const first = Array.from({ length: 4096 }, (_, id) => ({ id, size: ["small", "large"][id % 2]! }));
+    await db.transact((tx) => first.map((row) => tx.table("t", Sized).insert(row)));
+    await db.transact((tx) => tx.table("t", Sized).insert({ id: -1, size: "large" }));
+    await db.transact((tx) => first.map(({ id }) => tx.table("t", Sized).delete(id)));
+  }
+  await using db = await open(database);
+  const sizes = await db.transact((tx) => tx.read("t")!.getChild("size")!);
+  expect([[...sizes], [...sizes.data[0]!.dictionary!]]).toEqual([["large"], ["small", "large"]]);
+});
+
+/** A table with the row id 0, whose only log record has these changes and a valid checksum. */
+async function withLogRecord(changes: LogEntry["changes"]): Promise<LevelDatabase> {
+  const database = countingDatabase();
+  {
+    await using db = await open(database);
+    await db.transact((tx) => tx.write("items", items(1)));
+    await db.transact((tx) => tx.table("items", Item).update(0, { price: 5 }));
+    await db.transact((tx) => tx.write("other", items(1)));
+  }
+  const key = numberedKey(TAG.log, "items", 0);
+  const [old, headRecord] = await database.getMany([key, HEAD_KEY]);
+  const head = decodeHead(headRecord!)!;
+  const totals = Object.assign(new Totals(), head);
+  const value = encodeLog(head.timestamp, [{ addedFrom: 0, changes }]);
+  totals.remove(seal(key, old!), old!.byteLength);
+  totals.add(seal(key, value), value.byteLength);
+  const puts = [
+    { type: "put" as const, key, value },
+    { type: "put" as const, key: HEAD_KEY, value: encodeHead(HEAD_KEY, totals) },
+  ];
+  await database.batch(puts, { sync: true });
+  return database;
+}
+
+test.each([
+  ["there is no row 7", 7, [undefined, 1]],
+  ["row 0 already exists", -1, [1, 1]],
+  ["names column 4 of 3", 0, [undefined, undefined, undefined, 1]],
+  ["cannot hold", 0, [undefined, "text"]],
+])("a log record that does not fit makes only its table unreadable: %s", async (reason, rowId, cells) => {
+  const database = await withLogRecord([{ rowId, cells, key: undefined }]);
+  await expect(open(database)).rejects.toMatchObject({
+    code: "KHONSU_STORAGE_CORRUPT",
+    message: expect.stringMatching(`log record 0 of table "items".*${reason}`),
+  });
+  const skipped: string[] = [];
+  const salvage = { onUnreadable: (key: string) => skipped.push(key) };
+  await using db = await Khonsu.open({ storage: await LevelStorage.over(database, { salvage }) });
+  expect([skipped, await db.transact((tx) => tx.has("other"))]).toEqual([["items"], true]);
 });
 
 test("a record of a table that is damaged, or lost, is rejected with its location", async () => {
@@ -127,7 +227,7 @@ test("a record of a table that is damaged, or lost, is rejected with its locatio
     await database.batch([{ type: "put", key, value }], { sync: true });
   }
   await (await LevelStorage.over(database)).close();
-  for (const place of ['table "items"', 'chunk 0 of table "items"', 'row 0 of table "items"']) {
+  for (const place of ['table "items"', 'chunk 0 of table "items"', 'log record 0 of table "items"']) {
     expect(errors.some((error) => error.includes(place))).toBe(true);
   }
 });

@@ -7,7 +7,7 @@ import { codecsOf } from "../row-codec/plain-columns.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import { positionsOf } from "../table/key-column.ts";
 import type { ChangedPlaces, RowTable, TableChunk } from "../table/row-table.ts";
-import { type CellRow, type Cells, withMissingCells } from "./cells/cell.ts";
+import { type CellRow, type Cells, sizeOfCell, withMissingCells } from "./cells/cell.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import type { TableCommit } from "./table-history.ts";
@@ -15,6 +15,7 @@ import type { TableCommit } from "./table-history.ts";
 /** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
 const STORED_CHUNK_BYTES = 2 ** 20;
 const STORED_CHUNK_ROWS_MIN = 64;
+const SAMPLED_ROWS = 32;
 
 export class TableView implements RowTable {
   readonly keyColumn: string;
@@ -73,20 +74,27 @@ export class TableView implements RowTable {
     return rows.batchOfRows(rowIds.map(rowAt), this.#commit.ordered);
   }
 
-  chunk(number: number): TableChunk | undefined {
+  /** @param size the number of row ids of each chunk: a power of two, at most 4,096 */
+  chunk(number: number, size = this.chunkPlaces): TableChunk | undefined {
     const rows = this.#newerRows();
-    const first = number * this.chunkPlaces;
+    const first = number * size;
     const chunk = rows.chunks[Math.floor(first / CHUNK_ROWS)];
     const isChanged = this.#changedChunks?.has(Math.floor(first / CHUNK_ROWS)) === true;
     if (chunk === undefined && !isChanged) return undefined;
     const [rowIds, missing]: [number[], number[]] = [[], []];
-    for (let rowId = first; rowId < Math.min(this.places, first + this.chunkPlaces); rowId++) {
+    for (let rowId = first; rowId < Math.min(this.places, first + size); rowId++) {
       if (isChanged ? this.has(rowId) : rows.has(rowId)) rowIds.push(rowId);
       else missing.push(rowId - first);
     }
     if (rowIds.length === 0) return undefined;
     missing.length = rowIds.at(-1)! - first + 1 - rowIds.length;
-    const isSlice = !isChanged && (!rows.hasDictionaries || rowIds.length === chunk!.numRows);
+    // A part is not worth converting the whole chunk to Arrow.
+    const isSlice =
+      !isChanged &&
+      (rowIds.length === chunk!.numRows ||
+        (!rows.hasDictionaries &&
+          chunk!.isCompact &&
+          chunk!.columns.every(({ data }) => data !== undefined)));
     if (!isSlice) return { number, rows: this.rowsAt(rowIds), missing };
     const all = rows.batchOfChunk(chunk!, this.#commit.ordered);
     const start = chunk!.slotOf(rowIds[0]! % CHUNK_ROWS);
@@ -151,8 +159,19 @@ export class TableView implements RowTable {
   }
 }
 
-/** How many row ids a stored chunk should have, for rows of this many bytes. */
-export function storedChunkRowsFor(rowBytes: number): number {
-  const rows = 2 ** Math.floor(Math.log2(STORED_CHUNK_BYTES / Math.max(1, rowBytes)));
-  return Math.min(CHUNK_ROWS, Math.max(STORED_CHUNK_ROWS_MIN, rows));
+/** How many row ids a stored chunk should have, judging by a sample of the rows. */
+export function storedChunkRowsFor(rows: RowStore): number {
+  const numbers = rows.chunkNumbers();
+  const sampled = new Set([numbers[0], numbers[numbers.length >>> 1], numbers.at(-1)]);
+  const rowIds = [...sampled].flatMap((number) =>
+    number === undefined ? [] : rows.chunks[number]!.offsets().map((offset) => number * CHUNK_ROWS + offset),
+  );
+  const count = Math.min(SAMPLED_ROWS, rowIds.length);
+  let bytes = 0;
+  for (let i = 0; i < count; i++)
+    for (const cell of rows.row(rowIds[Math.floor((i * rowIds.length) / count)]!))
+      bytes += 4 + sizeOfCell(cell);
+  if (bytes === 0) return CHUNK_ROWS;
+  const size = 2 ** Math.floor(Math.log2((STORED_CHUNK_BYTES * count) / bytes));
+  return Math.min(CHUNK_ROWS, Math.max(STORED_CHUNK_ROWS_MIN, size));
 }

@@ -1,15 +1,14 @@
 /** Loads the values of a storage into a store, before the first transaction. */
 
 import { declaredTable } from "../engine/draft.ts";
+import { rowsOfTable } from "../engine/restore-table.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
-import { TableView } from "../engine/table-view.ts";
 import { batchOfValue, NEWEST, type PlainValue, type Value } from "../engine/value.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import type { OpenOptions } from "../store/options.ts";
 import { decodeDefinition } from "../table/definition.ts";
-import type { RowTable } from "../table/row-table.ts";
 import { fromChunks } from "../table/stored-value.ts";
 import type { StoredEntry } from "./storage.ts";
 
@@ -42,22 +41,11 @@ function loadedValue(entry: StoredEntry): Value {
   const rows =
     stored === undefined
       ? RowStore.over(batchOfValue(fromChunks(entry.chunks) as PlainValue, NEWEST))
-      : rowsOf(stored);
+      : rowsOfTable(stored);
   const table =
     definition === undefined
       ? new Table(key, rows, stored!.keyColumn, undefined)
       : declaredTable(rows, decodeDefinition(definition), key).verify();
   if (stored !== undefined) table.storedChunkRows = stored.chunkPlaces;
   return table;
-}
-
-/** The rows keep their ids, by which later mutations name them. */
-function rowsOf(table: RowTable): RowStore {
-  if (table instanceof TableView) return table.rows().copy();
-  const { places, chunkPlaces } = table;
-  const chunks = Array.from(
-    { length: Math.ceil(places / chunkPlaces) },
-    (_, number) => table.chunk(number) ?? [],
-  ).flat();
-  return RowStore.ofChunks(table.rowsAt([]), chunks, chunkPlaces, places);
 }

@@ -1,4 +1,6 @@
 /** `LevelStorage` in a headless Chromium: the storage suite, durability, tabs and the quota. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Khonsu } from "@khonsu/core";
 import { storageSuite } from "@khonsu/testkit/storage-suite";
@@ -7,7 +9,10 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { launchBrowser, serveProgram } from "../../../../tools/properties/src/browser.ts";
 import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { LevelStorage } from "../../src/index.ts";
+import { openDatabase } from "../../src/node/open-database.ts";
+import { unpacked } from "../earlier-stores.ts";
 import { memoryDatabase } from "../media.ts";
+import { expectedContents, FURTHER_CHANGES } from "../sample-history.ts";
 
 declare const program: typeof import("./page.ts");
 
@@ -81,6 +86,30 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     const names = await db.transact((tx) => [...tx.read("items")!.getChild("name")!]);
     expect(names).toEqual(["item 0", "ü\0", "item 2"]);
   });
+
+  test.each(["rows of version 4", "rows of version 5"])(
+    "stored %s open whole, and change",
+    async (location) => {
+      const root = await mkdtemp(join(tmpdir(), "khonsu-browser-"));
+      onTestFinished(() => rm(root, { recursive: true, force: true }));
+      const database = await openDatabase(await unpacked(location, root));
+      const records: [string, string][] = [];
+      for await (const [key, value] of database.iterator({}))
+        records.push([Buffer.from(key).toString("base64"), Buffer.from(value).toString("base64")]);
+      await database.close();
+      const page = await newTab();
+      onTestFinished(() => page.close());
+      await page.evaluate((...args) => program.putRecords(...args), location, records);
+      const open = () => page.evaluate((location) => program.open({ location }), location);
+      expect(await open()).toBe("ok");
+      expect(await page.evaluate(() => program.contents())).toEqual(await expectedContents());
+      await page.evaluate(() => program.changeFurther().then(program.close));
+      expect(await open()).toBe("ok");
+      expect(await page.evaluate(() => program.contents())).toEqual(
+        await expectedContents(FURTHER_CHANGES.length),
+      );
+    },
+  );
 
   test("a second tab is rejected or waits, and then has every commit of the first", async () => {
     const [first, second] = [await tabWith("tabs", 1), await newTab()];

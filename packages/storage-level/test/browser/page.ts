@@ -4,6 +4,7 @@ import { Khonsu, rowType } from "@khonsu/core";
 import { LevelStorage, type LevelStorageOptions } from "@khonsu/storage-level";
 import { type StorageMedium, storageSuite } from "@khonsu/testkit/storage-suite";
 import { Int32, tableFromArrays, Utf8 } from "apache-arrow";
+import { contentsOf, FURTHER_CHANGES } from "../sample-history.ts";
 
 export const Item = rowType({ id: new Int32(), name: new Utf8() }, { key: "id" });
 
@@ -101,6 +102,26 @@ export function remove(key: string): Promise<string> {
 
 export function keys(): Promise<string[]> {
   return db.transact((tx) => Array.from(tx.scan(), ([key]) => key));
+}
+
+export function contents(): Promise<unknown> {
+  return contentsOf(db);
+}
+
+export async function changeFurther(): Promise<void> {
+  for (const change of FURTHER_CHANGES) await db.transact(change);
+}
+
+/** Creates a database with these records, which are in Base64. */
+export async function putRecords(location: string, all: [string, string][]): Promise<void> {
+  await (await LevelStorage.open(location)).close();
+  const request = indexedDB.open(`khonsu/${location}`);
+  await new Promise((resolve) => request.addEventListener("success", resolve));
+  const writing = request.result.transaction(location, "readwrite");
+  const bytesOf = (text: string) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+  for (const [key, value] of all) writing.objectStore(location).put(bytesOf(value), bytesOf(key));
+  await new Promise((resolve) => writing.addEventListener("complete", resolve));
+  request.result.close();
 }
 
 /** The records of a database, as lists of bytes. */

@@ -12,6 +12,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
   migrations: async () => (await import("../../mutants/migrations.ts")).migrationsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
+  storage: async () => (await import("../../mutants/storage.ts")).storageMutants,
   tables: async () => (await import("../../mutants/tables.ts")).tablesMutants,
   uploads: async () => (await import("../../mutants/uploads.ts")).uploadsMutants,
   threads: async () => (await import("../../mutants/threads.ts")).threadsMutants,

@@ -10,9 +10,9 @@ import {
   type Storage,
   type StoredEntry,
 } from "@khonsu/core";
+import { RowStore, rowsOfTable, viewOfRows } from "@khonsu/core/engine";
 import { messageOf } from "@khonsu/core/errors";
 import { StorageFailure } from "@khonsu/core/replication";
-import { tableOf } from "@khonsu/core/values";
 import { sharedBatch } from "../codec/batches.ts";
 import { Control, type SharedMemory } from "../log/shared-memory.ts";
 
@@ -59,24 +59,16 @@ export function publishingStorage(storage: Storage, memory: SharedMemory): Stora
   };
 }
 
-/**
- * Moves a loaded value to shared memory. That renumbers the rows of a table, and the storage refers to rows
- * by id, so a table with gaps in its ids stays as it was loaded.
- */
+/** Moves a loaded value to shared memory. The rows of a table keep their ids. */
 function sharedEntry(entry: StoredEntry): StoredEntry {
-  const { key, table } = entry;
-  if (table !== undefined && (table.places !== table.numRows || table.numRows === 0)) return entry;
-  const chunks = entry.chunks.map(sharedBatch);
-  if (table === undefined) return { ...entry, chunks };
-  const segments: { first: number; rows: (typeof chunks)[number] }[] = [];
-  let first = 0;
-  for (const rows of chunks) {
-    segments.push({ first, rows });
-    first += rows.numRows;
-  }
-  const { keyColumn, definition, chunkPlaces, places } = table;
-  const records = { keyColumn, definition, chunkPlaces, places, segments, chunks: [], rows: [] };
-  return { ...entry, chunks, table: tableOf(records, key) };
+  const { key, timestamp, definition, table } = entry;
+  if (table === undefined) return { key, timestamp, definition, chunks: entry.chunks.map(sharedBatch) };
+  if (table.numRows === 0) return entry;
+  const loaded = rowsOfTable(table);
+  const batch = sharedBatch(loaded.toBatch());
+  const rows = RowStore.over(batch, loaded.nextRowId > loaded.numRows ? loaded.rowIds() : undefined);
+  rows.nextRowId = loaded.nextRowId;
+  return { key, timestamp, definition, chunks: [batch], table: viewOfRows(key, rows, table) };
 }
 
 /** The storage of a member that has joined. */

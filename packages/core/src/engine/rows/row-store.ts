@@ -12,7 +12,6 @@ import { someType } from "../../arrow/layout.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
 import { type RowRange, wholeRanges } from "../../arrow/ranges.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
-import type { TableChunk } from "../../table/row-table.ts";
 import type { Cell, CellRow, Cells } from "../cells/cell.ts";
 import { type CellType, cellTypeOf } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
@@ -56,35 +55,6 @@ export class RowStore implements Model {
     rows.append(batch, rowIds);
     rows.#batch = batch;
     rows.#columns = batch.numRows === 0 ? undefined : [...batch.data.children];
-    return rows;
-  }
-
-  /**
-   * The rows of stored chunks, with their ids.
-   *
-   * @param chunks ascending
-   * @param chunkRows the number of row ids of each
-   */
-  static ofChunks(
-    model: Model,
-    chunks: readonly TableChunk[],
-    chunkRows: number,
-    nextRowId: number,
-  ): RowStore {
-    const rows = new RowStore(model);
-    rows.ordered = rows.orderedWith(chunks.map((chunk) => chunk.rows));
-    for (const { number, rows: batch, missing } of chunks) {
-      const gaps = new Set(missing);
-      const offsets = Array.from({ length: batch.numRows + gaps.size }, (_, offset) => offset);
-      const isDense = gaps.size === 0 && number * chunkRows === rows.nextRowId;
-      rows.append(
-        batch,
-        isDense
-          ? undefined
-          : offsets.filter((offset) => !gaps.has(offset)).map((offset) => number * chunkRows + offset),
-      );
-    }
-    rows.nextRowId = nextRowId;
     return rows;
   }
 

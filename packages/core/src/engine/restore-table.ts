@@ -1,0 +1,124 @@
+/** Builds the rows of a table from what a storage has kept, with the ids by which changes name them. */
+import type { RecordBatch } from "apache-arrow";
+import { concatWidening } from "../arrow/concat.ts";
+import { retypeBatch } from "../arrow/retype.ts";
+import { decodeDefinition } from "../table/definition.ts";
+import type { RowTable, TableChunk } from "../table/row-table.ts";
+import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
+import { RowStore } from "./rows/row-store.ts";
+import { Table } from "./table.ts";
+import { TableView } from "./table-view.ts";
+
+export interface StoredRows {
+  /** Rows with the ids 0, 1, 2 and so on. */
+  readonly segments: readonly RecordBatch[];
+  /** They replace the rows of the segments that have their ids. */
+  readonly chunks: readonly TableChunk[];
+  readonly chunkPlaces: number;
+}
+
+/** Rows within one chunk of a `RowStore`. */
+interface Run {
+  readonly first: number;
+  readonly rows: RecordBatch;
+  /** As in `TableChunk`, relative to `first`. */
+  readonly missing: readonly number[];
+}
+
+/** @param model has the schema */
+export function restoreRows(model: RecordBatch, stored: StoredRows): RowStore {
+  const { segments, chunks, chunkPlaces } = stored;
+  if (chunks.length === 0 && segments.length === 1) return RowStore.over(segments[0]!);
+  const rows = new RowStore(model);
+  rows.ordered = rows.orderedWith([...segments, ...chunks.map((chunk) => chunk.rows)]);
+  const runs = [
+    ...runsOfSegments(stored),
+    ...chunks.map(({ number, rows, missing }) => ({ first: number * chunkPlaces, rows, missing })),
+  ];
+  const filled = runs.filter((run) => hasRows(run.rows)).sort((a, b) => a.first - b.first);
+  for (let start = 0, end = 0; start < filled.length; start = end) {
+    const number = filled[start]!.first >>> CHUNK_BITS;
+    while (end < filled.length && filled[end]!.first >>> CHUNK_BITS === number) end++;
+    appendRuns(rows, filled.slice(start, end));
+  }
+  rows.nextRowId = Math.max(
+    rows.nextRowId,
+    segments.reduce((sum, { numRows }) => sum + numRows, 0),
+  );
+  return rows;
+}
+
+/** The rows of any table, which the caller may change. */
+export function rowsOfTable(table: RowTable): RowStore {
+  if (table instanceof TableView) return table.rows().copy();
+  const { places, chunkPlaces } = table;
+  const chunks = Array.from(
+    { length: Math.ceil(places / chunkPlaces) },
+    (_, number) => table.chunk(number) ?? [],
+  ).flat();
+  const rows = restoreRows(table.rowsAt([]), { segments: [], chunks, chunkPlaces });
+  rows.nextRowId = places;
+  return rows;
+}
+
+/**
+ * The rows as the `table` of a `StoredEntry`. They must not change afterwards.
+ *
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`
+ */
+export function viewOfRows(
+  name: string,
+  rows: RowStore,
+  { keyColumn, definition, chunkPlaces }: Pick<RowTable, "keyColumn" | "definition" | "chunkPlaces">,
+): TableView {
+  const table = new Table(
+    name,
+    rows,
+    keyColumn,
+    definition === undefined ? undefined : decodeDefinition(definition),
+  );
+  table.storedChunkRows = chunkPlaces;
+  return new TableView(table.history.installed(false));
+}
+
+/** The rows of the segments that no chunk replaces. */
+function runsOfSegments({ segments, chunks, chunkPlaces }: StoredRows): Run[] {
+  const replaced = new Set(chunks.map(({ number }) => number));
+  const isReplaced = (rowId: number) => replaced.has(Math.floor(rowId / chunkPlaces));
+  const runs: Run[] = [];
+  let offset = 0;
+  for (const batch of segments) {
+    const limit = offset + batch.numRows;
+    for (let first = offset, end = offset; first < limit; first = end) {
+      do end = Math.min(limit, end - (end % chunkPlaces) + chunkPlaces);
+      while (end < limit && end % CHUNK_ROWS !== 0 && isReplaced(end) === isReplaced(first));
+      if (!isReplaced(first))
+        runs.push({ first, rows: batch.slice(first - offset, end - offset), missing: [] });
+    }
+    offset = limit;
+  }
+  return runs;
+}
+
+/** Combines the runs first, because a `RowStore` adds rows to an existing chunk cell by cell. */
+function appendRuns(store: RowStore, runs: readonly Run[]): void {
+  const combined = runs.length === 1 ? runs[0]!.rows : concatWidening(runs.map(({ rows }) => rows));
+  const batch = store.hasDictionaries ? combined : retypeBatch(combined, store);
+  const [{ first }, last] = [runs[0]!, runs.at(-1)!];
+  const isDense = last.first + last.rows.numRows + last.missing.length === first + batch.numRows;
+  store.nextRowId = first;
+  store.append(batch, isDense ? undefined : runs.flatMap(rowIdsOf));
+}
+
+function rowIdsOf({ first, rows, missing }: Run): number[] {
+  const rowIds: number[] = [];
+  for (let offset = 0, gaps = 0; rowIds.length < rows.numRows; offset++) {
+    if (missing[gaps] === offset) gaps++;
+    else rowIds.push(first + offset);
+  }
+  return rowIds;
+}
+
+function hasRows({ numRows }: RecordBatch): boolean {
+  return numRows > 0;
+}
