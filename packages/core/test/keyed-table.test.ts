@@ -371,3 +371,16 @@ test("more rows than the maximum argument count commit while another transaction
   });
   expect(await db.transact((tx) => tx.readTable("flights")!.numRows)).toBe(150_000);
 });
+
+test("a handle sees each change that its transaction makes through a handle with another key", async () => {
+  const columns = { id: new Int32(), code: new Int32(), stock: new Int32() };
+  const [ById, ByCode] = [rowType(columns, { key: "id" }), rowType(columns, { key: "code" })];
+  const db = await Khonsu.open();
+  await db.transact((tx) => tx.table("parts", ById).insert({ id: 1, code: 7, stock: 0 }));
+  using tx = db.begin();
+  const [byId, byCode] = [tx.table("parts", ById), tx.table("parts", ByCode)];
+  for (const stock of [1, 2, 3]) {
+    byId.update(1, { stock });
+    expect(byCode.get(7)?.stock).toBe(stock);
+  }
+});

@@ -41,6 +41,8 @@ export class OpenTable implements TableReader {
   /** Null until the first read. */
   #reads: TableReads | undefined | null = null;
   #revision: number;
+  /** The changes by another key that `table` includes. Their handle adds to them without a new entry. */
+  #included: { readonly buffer: RowBuffer; readonly revision: number } | undefined = undefined;
 
   /**
    * @param schema the columns of the table if the key is absent
@@ -74,6 +76,8 @@ export class OpenTable implements TableReader {
 
   /** False once another handle has changed the write set, or newer commits have become visible. */
   get isCurrent(): boolean {
+    const included = this.#included;
+    if (included !== undefined && included.revision !== included.buffer.revision) return false;
     return this.#revision === this.#state.writes.revision && this.snapshot === this.#state.snapshot;
   }
 
@@ -174,6 +178,8 @@ export class OpenTable implements TableReader {
         return below;
       }
     }
+    if (steps?.step instanceof RowBuffer)
+      this.#included = { buffer: steps.step, revision: steps.step.revision };
     return steps === undefined ? base : steps.resultOver(base, snapshot);
   }
 
