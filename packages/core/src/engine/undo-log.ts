@@ -7,7 +7,7 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { LargeMap } from "../isolation/large-map.ts";
-import type { ExpiringLog, RowTracker } from "../isolation/row-tracker.ts";
+import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import type { IndexRange } from "../table-index/index-range.ts";
 import { type Cells, withMissingCells } from "./cells/cell.ts";
@@ -124,8 +124,7 @@ export class UndoLog implements ExpiringLog {
   /** Called after the records of a commit were added. */
   committed(tracker: RowTracker): void {
     tracker.expireLater(this);
-    const open = this.size >= this.#prunedAt ? tracker.openSnapshots() : undefined;
-    if (open !== undefined) this.#prune(open.timestamps, open.oldestCertified);
+    if (this.size >= this.#prunedAt) this.#prune(tracker.openSnapshots());
   }
 
   /** The newest record of a row, if it is after the snapshot. */
@@ -233,9 +232,10 @@ export class UndoLog implements ExpiringLog {
 
   /**
    * Merges the records that no snapshot separates. A transaction that will be certified must still find each
-   * range that a row has passed through, and each key that was inserted and deleted again.
+   * range that a row has passed through, and each key that was inserted and deleted again. Under read
+   * committed it must also find the last change of each row.
    */
-  #prune(timestamps: readonly number[], oldestCertified: number): void {
+  #prune({ timestamps, oldestCertified, hasReadCommitted }: OpenSnapshots): void {
     const kept: UndoRecord[] = [];
     /** The first record after each snapshot has the state of the table that it sees. */
     const firsts = new Set<UndoRecord>();
@@ -250,23 +250,26 @@ export class UndoLog implements ExpiringLog {
       const older = key === null ? undefined : this.#newestByKey.get(key);
       const isMergeable =
         older !== undefined && older.stamp.timestamp > snapshot && older.rowId === record.rowId;
-      if (isMergeable && (stamp.timestamp <= oldestCertified || !this.#movesEntries(record))) {
+      const keepsStamp = hasReadCommitted && record.isNewest;
+      if (isMergeable && !keepsStamp && (stamp.timestamp <= oldestCertified || !this.#movesEntries(record))) {
         older.before = older.before && withMissingCells(older.before, record.before!);
         older.after = record.after && withMissingCells(record.after, older.after!);
-        older.isNewest = record.isNewest;
         continue;
       }
-      record.older = older;
       kept.push(record);
       if (key !== null) this.#newestByKey.set(key, record);
     }
     const isNeeded = (record: UndoRecord) =>
-      (record.before ?? record.after ?? record.older) !== undefined ||
-      !record.isNewest ||
+      (record.before ?? record.after) !== undefined ||
       firsts.has(record) ||
       record.stamp.timestamp > oldestCertified;
-    for (const record of kept) if (!isNeeded(record)) this.#newestByKey.delete(record.key!);
-    this.#keep(kept.filter(isNeeded));
+    this.#records = [];
+    this.#newestByKey = new LargeMap();
+    for (const record of kept.filter(isNeeded)) {
+      record.isNewest = true;
+      this.add(record);
+    }
+    this.#keep(this.#records);
   }
 
   #movesEntries({ before, after }: UndoRecord): boolean {

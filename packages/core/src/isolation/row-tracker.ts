@@ -41,6 +41,15 @@ export interface RowWrites {
   apply(mark: CommitMark, tracker: RowTracker | undefined): void;
 }
 
+export interface OpenSnapshots {
+  /** Ascending. */
+  readonly timestamps: readonly number[];
+  /** The first snapshot of a transaction that will be certified. */
+  readonly oldestCertified: number;
+  /** Whether a transaction may also have read at any later timestamp. */
+  readonly hasReadCommitted: boolean;
+}
+
 export interface ExpiringLog {
   readonly size: number;
   isQueued: boolean;
@@ -122,16 +131,14 @@ export class RowTracker {
     return this.#reads.size;
   }
 
-  /** The timestamps at which open transactions read, ascending, and the first of a certified transaction. */
-  openSnapshots(): { readonly timestamps: readonly number[]; readonly oldestCertified: number } | undefined {
-    // Under read committed any timestamp may have been read.
-    if (this.#transactions.readCommittedCount > 0) return undefined;
+  openSnapshots(): OpenSnapshots {
     const timestamps: number[] = [];
     for (let each = this.#snapshots.oldest; each !== undefined; each = each.newer)
       timestamps.push(each.timestamp);
     return {
       timestamps,
       oldestCertified: this.#snapshots.oldestCertified?.timestamp ?? Number.POSITIVE_INFINITY,
+      hasReadCommitted: this.#transactions.readCommittedCount > 0,
     };
   }
 

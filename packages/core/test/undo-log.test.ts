@@ -1,0 +1,170 @@
+/** The undo log of a table stays small while transactions are idle, and still gives their snapshots. */
+import { Int32, Utf8 } from "apache-arrow";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { howMany } from "../../../tools/properties/src/how-many.ts";
+import { Random } from "../../testkit/src/values/index.ts";
+import {
+  Khonsu,
+  optional,
+  type RowOf,
+  rowType,
+  type Transaction,
+  type TransactionOptions,
+} from "../src/index.ts";
+
+const Item = rowType(
+  { id: new Int32(), rank: new Int32(), note: optional(new Utf8()) },
+  { key: "id", indexes: { byRank: { on: ["rank"] } } },
+);
+type Item = RowOf<typeof Item>;
+
+const items = (tx: Transaction) => tx.table("items", Item);
+/** The log is pruned when it has this many records. */
+const PRUNED_AT = 2048;
+
+async function storeOf(rows: readonly Item[]): Promise<Khonsu> {
+  const db = await Khonsu.open();
+  await db.transact((tx) => {
+    tx.defineTable("items", Item);
+    tx.append("items", Item.toBatch(rows));
+  });
+  return db;
+}
+
+test.each<TransactionOptions>([
+  { isolation: "read-committed" },
+  { isolation: "read-committed", readOnly: true },
+])("an idle transaction with %o does not keep each update of a row", async (options) => {
+  const db = await storeOf([{ id: 1, rank: 0, note: null }]);
+  using _idle = db.begin(options);
+  for (let i = 0; i < 2 * PRUNED_AT; i++) await db.transact((tx) => items(tx).update(1, { note: `${i}` }));
+  expect(db.stats().trackedRows).toBeLessThan(PRUNED_AT);
+});
+
+test("a write under read committed conflicts with a later update, whenever the log is pruned", async () => {
+  const db = await storeOf([1, 2].map((id) => ({ id, rank: 0, note: null })));
+  const change = (id: number) => db.transact((tx) => items(tx).update(id, { note: "other" }));
+  using tx = db.begin({ isolation: "read-committed", onConflict: "fail" });
+  await change(1);
+  items(tx).update(1, { note: "mine" });
+  await change(1);
+  for (let i = 0; i < PRUNED_AT; i++) await change(2);
+  await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
+});
+
+test("an idle reader does not keep each insert and deletion of one key", async () => {
+  const row = { id: 1, rank: 0, note: "first" };
+  const db = await storeOf([row]);
+  using reader = db.begin({ readOnly: true });
+  for (let rank = 0; rank < 2 * PRUNED_AT; rank++) {
+    await db.transact((tx) => items(tx).delete(1));
+    await db.transact((tx) => items(tx).insert({ id: 1, rank }));
+  }
+  expect(db.stats().trackedRows).toBeLessThan(PRUNED_AT);
+  expect([items(reader).get(1), ...items(reader).rows()]).toEqual([row, row]);
+});
+
+interface Reader {
+  readonly tx: Transaction;
+  readonly model: ReadonlyMap<number, Item>;
+  /** The ids that were written since it began; undefined if it may not write. */
+  readonly written: Set<number> | undefined;
+}
+
+function checkSnapshot({ tx, model }: Reader, ids: readonly number[], random: Random): void {
+  const table = items(tx);
+  expect(ids.map((id) => table.get(id))).toEqual(ids.map((id) => model.get(id)));
+  const [from, limit, reverse] = [random.below(50), 1 + random.below(30), random.chance()];
+  const range = { from: [from], to: [from + 1 + random.below(20)] } as const;
+  const sorted = [...model.values()]
+    .filter(({ rank }) => rank >= from && rank < range.to[0])
+    .sort((a, b) => (a.rank - b.rank || a.id - b.id) * (reverse ? -1 : 1));
+  expect(table.by("byRank").page({ ...range, limit, reverse }).rows).toEqual(sorted.slice(0, limit));
+  expect([table.by("byRank").count(range), table.count()]).toEqual([sorted.length, model.size]);
+  const batches = random.chance() ? [tx.read("items")!] : tx.readTable("items")!.batches;
+  expect(JSON.stringify(batches.flatMap((batch) => Item.rows(batch)))).toBe(
+    JSON.stringify([...model.values()]),
+  );
+}
+
+/** Writes a row, which must conflict exactly if another transaction has written it, and then leaves no change. */
+async function checkConflict({ tx, written }: Reader, id: number, isAbsent: boolean): Promise<void> {
+  if (written === undefined || (!written.has(id) && !isAbsent)) return tx.rollback();
+  items(tx).delete(id);
+  const outcome = await tx.commit().then(
+    () => "committed",
+    ({ code }) => code,
+  );
+  expect(outcome).toBe(written.has(id) ? "KHONSU_WRITE_CONFLICT" : "committed");
+}
+
+async function checkHistory(seed: number, size: number): Promise<void> {
+  const random = new Random(seed);
+  const itemOf = (id: number): Item => ({
+    id,
+    rank: random.below(50),
+    note: random.chance(4) ? null : "é".repeat(random.chance(200) ? 1500 : random.below(9)),
+  });
+  const model = new Map(Array.from({ length: size }, (_, id) => [id, itemOf(id)]));
+  const db = await storeOf([...model.values()]);
+  const hasWriters = random.chance();
+  const readers: Reader[] = [];
+  const idle = random.chance() ? db.begin({ isolation: "read-committed", readOnly: true }) : undefined;
+  const randomId = () => (random.chance() ? random.below(12) : random.below(size + 20));
+  const write = (tx: Transaction, id: number, kind: number) => {
+    const [old, row] = [model.get(id), itemOf(id)];
+    for (const { written } of readers) written?.add(id);
+    if (kind === 0) {
+      items(tx).delete(id);
+      model.delete(id);
+    } else if (old === undefined) {
+      items(tx).insert(row);
+      model.set(id, row);
+    } else {
+      const changes = kind === 1 ? { rank: row.rank } : { note: row.note };
+      items(tx).update(id, changes);
+      model.set(id, { ...old, ...changes });
+    }
+  };
+  for (let round = 0; round < 16; round++) {
+    const readOnly = !hasWriters || random.chance();
+    const tx = db.begin({ isolation: "repeatable-read", onConflict: "fail", readOnly });
+    readers.push({ tx, model: new Map(model), written: readOnly ? undefined : new Set() });
+    for (let commits = random.below(300); commits > 0; commits--) {
+      const ids = new Set(Array.from({ length: 1 + random.below(6) }, randomId));
+      await db.transact((tx) => {
+        for (const id of ids) write(tx, id, random.below(4));
+      });
+    }
+    if (random.chance(6)) {
+      // A run of deletions compacts or drops a chunk.
+      const first = random.below(size);
+      await db.transact((tx) => {
+        for (let id = first; id < first + size / 2; id++) write(tx, id, 0);
+      });
+    }
+    checkSnapshot(random.pick(readers), Array.from({ length: 30 }, randomId), random);
+    if (readers.length < 4) continue;
+    const [ended, id] = [readers.splice(random.below(readers.length), 1)[0]!, randomId()];
+    const isAbsent = !model.has(id);
+    if (isAbsent && ended.written?.has(id) === false) for (const { written } of readers) written?.add(id);
+    await checkConflict(ended, id, isAbsent);
+  }
+  for (const { tx } of readers) tx.rollback();
+  idle?.rollback();
+  expect(db.stats().trackedRows).toBe(0);
+}
+
+test.each([
+  { size: 40, numRuns: howMany(3, 100) },
+  { size: 9000, numRuns: howMany(1, 20) },
+])(
+  "snapshots of $size rows keep their rows and conflicts through many commits",
+  async ({ size, numRuns }) => {
+    await fc.assert(
+      fc.asyncProperty(fc.noShrink(fc.noBias(fc.integer())), (seed) => checkHistory(seed, size)),
+      { numRuns },
+    );
+  },
+);
