@@ -384,3 +384,17 @@ test("a handle sees each change that its transaction makes through a handle with
     expect(byCode.get(7)?.stock).toBe(stock);
   }
 });
+
+test("under read committed, a transaction that has changed a row no longer sees a dropped table", async () => {
+  const Part = rowType({ id: new Int32(), stock: new Int32() }, { key: "id" });
+  const db = await Khonsu.open();
+  await db.transact((tx) => {
+    for (const id of [1, 2]) tx.table("parts", Part).insert({ id, stock: 0 });
+  });
+  using tx = db.begin({ isolation: "read-committed" });
+  const parts = tx.table("parts", Part);
+  parts.update(1, { stock: 5 });
+  await db.transact((other) => other.delete("parts"));
+  expect(parts.get(2)).toBeUndefined();
+  expect(parts.page().rows).toEqual([{ id: 1, stock: 5 }]);
+});

@@ -66,10 +66,12 @@ export class OpenTable implements TableReader {
     } else {
       const below = this.#valueBelow(name, value);
       this.#below = below;
+      // Under read committed, the table of the buffer may have been dropped with its rows.
+      const seen = below === undefined ? this.buffer?.table : undefined;
       this.table =
-        below === undefined && this.buffer !== undefined
-          ? this.buffer.table
-          : tableBy(below ?? emptyBatchOf(schema), keyColumn, name, this.snapshot);
+        seen?.numRows === 0
+          ? seen
+          : tableBy(below ?? emptyBatchOf(seen?.schema ?? schema), keyColumn, name, this.snapshot);
     }
     this.#revision = state.writes.revision;
   }
