@@ -1,9 +1,10 @@
 /** The undo log of a table stays small while transactions are idle, and still gives their snapshots. */
 import { Int32, Utf8 } from "apache-arrow";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Random } from "../../testkit/src/values/index.ts";
+import { UndoLog } from "../src/engine/undo-log.ts";
 import {
   Khonsu,
   optional,
@@ -168,3 +169,12 @@ test.each([
     );
   },
 );
+
+test("an old snapshot counts all its rows without a pass over the undo log", async () => {
+  const db = await storeOf([1, 2].map((id) => ({ id, rank: 0, note: null })));
+  using reader = db.begin({ readOnly: true });
+  await db.transact((tx) => items(tx).delete(1));
+  using scan = vi.spyOn(UndoLog.prototype, "scan");
+  expect([items(reader).count(), reader.describeTable("items")?.rowCount]).toEqual([2, 2]);
+  expect(scan).not.toHaveBeenCalled();
+});

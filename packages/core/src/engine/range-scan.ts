@@ -2,7 +2,7 @@
  * Reads a range of an index as one transaction sees it. The indexes give the rows that have not changed since its
  * snapshot. The undo log gives the old versions of the others, and its buffer gives its own changes (TB-9).
  */
-import { type IndexQuery, type IndexRange, rangeRead } from "../table-index/index-range.ts";
+import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table-index/index-range.ts";
 import { comparePrefixes } from "../table-index/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import { OwnEntries } from "./own-entries.ts";
@@ -49,7 +49,13 @@ function withChangedRows(reader: TableReader, index: number, query: IndexQuery, 
 }
 
 export function countRows(reader: TableReader, index: number, range: IndexRange): number {
-  const { table, snapshot, buffer } = reader;
+  const count = countCommitted(reader, index, range);
+  return reader.buffer === undefined ? count : count + OwnEntries.countChange(reader, index, range);
+}
+
+function countCommitted({ table, snapshot }: TableReader, index: number, range: IndexRange): number {
+  if (range.low === FIRST && range.high === LAST)
+    return table.log.stampAfter(snapshot)?.numRowsBefore ?? table.numRows;
   let count = table.indexes[index]!.count(range);
   const counting = (change: number, applies: (record: UndoRecord) => boolean) => (record: UndoRecord) => {
     if (applies(record)) count += change;
@@ -71,5 +77,5 @@ export function countRows(reader: TableReader, index: number, range: IndexRange)
     false,
     counting(1, (record) => record.isFirstAfter(snapshot)),
   );
-  return buffer === undefined ? count : count + OwnEntries.countChange(reader, index, range);
+  return count;
 }
