@@ -1,0 +1,94 @@
+/** Values of every Arrow type keep their bits as cells, as bytes, and in the chunks of a table. */
+import { type DataType, Field, type RecordBatch, Schema } from "apache-arrow";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { howMany } from "../../../tools/properties/src/how-many.ts";
+import {
+  buildSliced,
+  describeRows,
+  Random,
+  randomModels,
+  randomType,
+  TYPE_CASES,
+} from "../../testkit/src/values/index.ts";
+import { batchOfColumns } from "../src/arrow/batch-of-columns.ts";
+import { ByteReader, ByteWriter, type Cell, RowStore } from "../src/engine/index.ts";
+import { CHUNK_ROWS } from "../src/engine/rows/chunk.ts";
+
+const SOURCE_ROWS = 24;
+
+function throughBytes(cell: Cell): Cell {
+  const writer = new ByteWriter();
+  writer.cell(cell);
+  const reader = new ByteReader(writer.bytes.subarray(0, writer.length));
+  const decoded = reader.cell() as Cell;
+  expect(reader.isAtEnd).toBe(true);
+  return decoded;
+}
+
+/** Changes rows at random, and checks at the end that no batch or copy has changed with them (RW-17). */
+function checkRows(type: DataType, random: Random, size: number): void {
+  const column = buildSliced(
+    type,
+    randomModels(type, SOURCE_ROWS, random),
+    random,
+    randomModels(type, 3, random),
+  );
+  const source = batchOfColumns(new Schema([new Field("value", type, true)]), [column]);
+  const texts = describeRows(source);
+  const rows = RowStore.over(source);
+  const cells = texts.map((_, row) => rows.row(row).map(throughBytes));
+  expect(cells.filter(([cell]) => cell !== null && !rows.types[0]!.accepts(cell))).toEqual([]);
+  expect(describeRows(rows.batchOfRows(cells))).toEqual(texts);
+
+  const model = new Map(texts.entries());
+  const kept: { read: () => readonly RecordBatch[]; expected: string }[] = [];
+  const write = (rowId: number) => {
+    const row = random.below(SOURCE_ROWS);
+    rows.restore(rowId, cells[row]);
+    model.set(rowId, texts[row]!);
+  };
+  const remove = (rowId: number) => model.delete(rowId) && rows.delete(rowId);
+  for (let round = 0; round < 5; round++) {
+    while (rows.numRows < size / 2) write(rows.nextRowId);
+    if (random.chance()) {
+      for (const [row, text] of texts.entries()) model.set(rows.nextRowId + row, text);
+      rows.append(source);
+    }
+    for (let left = random.below(size); left > 0; left--) {
+      const rowId = random.below(rows.nextRowId + 1);
+      if (random.chance(4)) remove(rowId);
+      else write(rowId);
+    }
+    const first = random.below(rows.nextRowId);
+    if (random.chance(3)) for (let rowId = first; rowId < first + size / 2; rowId++) remove(rowId);
+    const expected = [...model]
+      .sort(([a], [b]) => a - b)
+      .map(([, text]) => text)
+      .join();
+    const copy = random.chance(3) ? rows.copy() : undefined;
+    const batches = copy === undefined ? (random.chance() ? rows.batches() : [rows.toBatch()]) : undefined;
+    kept.push({ read: () => batches ?? [copy!.toBatch()], expected });
+  }
+  for (const { read, expected } of kept) expect(read().flatMap(describeRows).join()).toBe(expected);
+  expect(describeRows(source)).toEqual(texts);
+}
+
+function forSeeds(numRuns: number, check: (random: Random) => void): void {
+  fc.assert(
+    fc.property(fc.noShrink(fc.noBias(fc.integer())), (seed) => check(new Random(seed))),
+    { numRuns },
+  );
+}
+
+test.each(TYPE_CASES)("rows of $name change in place", ({ make }) => {
+  forSeeds(howMany(1, 30), (random) => checkRows(make(), random, 120));
+});
+
+test("rows of random nested types change in place", () => {
+  forSeeds(howMany(30, 2000), (random) => checkRows(randomType(random, 2), random, 120));
+});
+
+test("rows change in place in several chunks", () => {
+  forSeeds(howMany(2, 100), (random) => checkRows(randomType(random, 1), random, 4 * CHUNK_ROWS));
+});

@@ -1,0 +1,123 @@
+/** The structures behind a table's indexes, against a sorted array or a map. */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { howMany } from "../../../tools/properties/src/how-many.ts";
+import { Random } from "../../testkit/src/values/index.ts";
+import type { KeyValue } from "../src/arrow/key-value.ts";
+import { BTree } from "../src/engine/indexes/btree.ts";
+import { EntryList } from "../src/engine/indexes/entry-list.ts";
+import { HashIndex } from "../src/engine/indexes/hash-index.ts";
+import type { Bound, IndexRange } from "../src/table-index/index-range.ts";
+import { comparePrefixes, type SortValue } from "../src/table-index/sort-value.ts";
+
+function forSeeds(numRuns: number, check: (random: Random) => void): void {
+  fc.assert(
+    fc.property(fc.noShrink(fc.noBias(fc.integer())), (seed) => check(new Random(seed))),
+    { numRuns },
+  );
+}
+
+const EXTREMES = [Number.NaN, -0, 0, Number.MAX_VALUE, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+
+/** The values of one column. Many of them are equal in the prefixes that a tree holds. */
+const COLUMNS: readonly ((random: Random) => KeyValue)[] = [
+  (random) => (random.chance(3) ? random.pick(EXTREMES) : (random.below(4000) - 2000) / 4),
+  (random) => random.pick([2n ** 53n, -(2n ** 60n), 2n ** 63n]) + BigInt(random.below(900)),
+  (random) =>
+    "abcdefghijklmnop".slice(0, random.below(16)) + random.pick(["", "\0", "\xff", `${random.below(300)}`]),
+  (random) => random.below(2 ** 14) << 18,
+  (random) => random.chance(),
+];
+
+/** Adds in the first third of the rounds, and mostly removes in the last. */
+function isAdding(random: Random, round: number): boolean {
+  return random.below(10) < [9, 5, 0][round % 3]!;
+}
+
+function isBefore(entry: readonly SortValue[], { values, isAfter }: Bound): boolean {
+  const order = comparePrefixes(entry, values);
+  return order < 0 || (order === 0 && isAfter);
+}
+
+test("a tree, its copies and an entry list give the ranges of a sorted array", () => {
+  forSeeds(howMany(12, 400), (random) => {
+    const columns = [random.pick(COLUMNS), random.pick(COLUMNS)];
+    const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
+    const entries: SortValue[][] = [];
+    const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
+    const rows = {
+      entryAt: (rowId: number) => entries[rowId]!,
+      compare: (rowId: number, values: readonly SortValue[]) => comparePrefixes(entries[rowId]!, values),
+    };
+    const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
+    const bound = (): Bound => ({
+      values: randomValues().slice(0, random.below(3)),
+      isAfter: random.chance(),
+    });
+    const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
+      for (let i = 0; i < 8; i++) {
+        const range: IndexRange = { index: "", low: bound(), high: bound() };
+        const expected = rowIds.filter(
+          (id) => !isBefore(entries[id]!, range.low) && isBefore(entries[id]!, range.high),
+        );
+        const [isReverse, limit, found] = [random.chance(), random.pick([1, 40, 1e6]), [] as number[]];
+        index.scan(range, isReverse, (rowId) => found.push(rowId) < limit);
+        expect(found.join()).toBe((isReverse ? expected.toReversed() : expected).slice(0, limit).join());
+        expect(index.count(range)).toBe(expected.length);
+      }
+    };
+    const present = Array.from({ length: random.pick([0, 28, 29, 800]) }, newRow);
+    const building = BTree.build(rows, Int32Array.from(sorted(present)));
+    let step = building.next();
+    while (step.done !== true) step = building.next();
+    let tree = step.value;
+    const list = new EntryList<number>();
+    for (const rowId of present) list.add(entries[rowId]!, rowId);
+    for (let round = 0; round < 5; round++) {
+      const [original, before] = [tree, sorted(present)];
+      tree = tree.copy(rows);
+      for (let left = 1500; left > 0; left--) {
+        if (isAdding(random, round)) {
+          const rowId = newRow();
+          present.push(rowId);
+          for (const index of [tree, list]) index.add(entries[rowId]!, rowId);
+        } else if (present.length > 0) {
+          const rowId = present.splice(random.below(present.length), 1)[0]!;
+          for (const index of [tree, list]) index.remove(entries[rowId]!, rowId);
+        }
+      }
+      check(original, before);
+      for (const index of [tree, list]) check(index, sorted(present));
+    }
+  });
+});
+
+test("a hash index and its copies find what a map finds", () => {
+  forSeeds(howMany(20, 1000), (random) => {
+    const column = random.pick(COLUMNS);
+    const keys: KeyValue[] = [];
+    const rows = { hasKey: (rowId: number, key: KeyValue) => [keys[rowId]].includes(key) };
+    const check = (index: HashIndex, model: ReadonlyMap<KeyValue, number>) =>
+      expect(keys.filter((key) => index.find(key, rows) !== (model.get(key) ?? -1))).toEqual([]);
+    const model = new Map<KeyValue, number>();
+    let index = new HashIndex(random.below(100));
+    for (let round = 0; round < 5; round++) {
+      const [original, before] = [index, new Map(model)];
+      index = index.copy();
+      for (let left = 1000; left > 0; left--) {
+        if (isAdding(random, round)) {
+          const key = column(random);
+          if (model.has(key)) continue;
+          model.set(key, keys.push(key) - 1);
+          index.add(key, keys.length - 1);
+        } else if (model.size > 0) {
+          const [key, rowId] = model.entries().next().value!;
+          index.remove(key, rowId);
+          model.delete(key);
+        }
+      }
+      check(original, before);
+      check(index, model);
+    }
+  });
+});
