@@ -50,7 +50,7 @@ export const HISTORY: readonly Change[] = [
 export const FURTHER_CHANGES: readonly Change[] = [
   (tx) => [counts(tx).update(5, { count: 9 }), counts(tx).insert({ id: 6, count: 6 })],
   (tx) => [orders(tx).update("ü3", { isPaid: false }), orders(tx).delete("ü20")],
-  (tx) => range(0, 1000).map((id) => counts(tx).update(id, { count: 7 })),
+  (tx) => range(0, 2000).map((id) => counts(tx).update(id, { count: 7 })),
 ];
 
 export function contentsOf(db: Khonsu): Promise<unknown> {

@@ -1,6 +1,7 @@
 /** A storage may load a `RowTable` of its own. Later mutations must name rows by the ids that it gave. */
 import {
   type CommitTimestamp,
+  concatBatches,
   Khonsu,
   type RowsCommitRecord,
   type RowsMutation,
@@ -35,7 +36,8 @@ class RowIdStorage implements Storage {
       chunkPlaces: CHUNK_PLACES,
       places: PLACES,
       has: (rowId) => this.rows.has(rowId),
-      rowsAt,
+      // It fails without any row.
+      rowsAt: (rowIds) => concatBatches(rowIds.map((rowId) => rowsAt([rowId]))),
       chunk: (number) => {
         const first = number * CHUNK_PLACES;
         const rowIds = [...this.rows.keys()].filter((rowId) => Math.floor(rowId / CHUNK_PLACES) === number);

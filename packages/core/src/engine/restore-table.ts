@@ -1,5 +1,6 @@
 /** Builds the rows of a table from what a storage has kept, with the ids by which changes name them. */
 import type { RecordBatch } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { decodeDefinition } from "../table/definition.ts";
@@ -56,7 +57,8 @@ export function rowsOfTable(table: RowTable): RowStore {
     { length: Math.ceil(places / chunkPlaces) },
     (_, number) => table.chunk(number) ?? [],
   ).flat();
-  const rows = restoreRows(table.rowsAt([]), { segments: [], chunks, chunkPlaces });
+  const model = chunks[0]?.rows ?? emptyBatchOf(table.schema);
+  const rows = restoreRows(model, { segments: [], chunks, chunkPlaces });
   rows.nextRowId = places;
   return rows;
 }
