@@ -12,18 +12,23 @@ export function isIntended({ shape, steps, difference }: Run): boolean {
   if (current === "KHONSU_KEY_COLUMN_DUPLICATE" && shape.hasWholeWrites) return has(/ delete/);
   if (shape.isSerial) return false;
   // Rows that are written to a dropped table keep its columns, and not only those of their row type.
-  if (
-    has(/ drop ->/) &&
-    has(/^T\d . narrow/) &&
-    previous.split("price").length < current.split("price").length
-  )
+  if (has(/ drop ->/) && columnsIn(previous) !== columnsIn(current) && [previous, current].every(columnsIn))
     return true;
-  if (!step.includes("commit")) return false;
-  // The previous engine missed a committed `ensure` if no other transaction was open, and counted one as a write.
-  if (has(/ ensure /)) return true;
+  if (!step.includes("commit") && step !== "watch") return false;
+  // The previous engine missed a committed `ensure` if no other transaction was open.
+  if (has(/ ensure /)) return step !== "watch" || has(/commit -> \["/);
+  if (step === "watch") return false;
   const transaction = steps.findLast((each) => /^T\d commit/.test(each))?.slice(0, 2) ?? "";
   const own = steps.slice(steps.findLastIndex((each) => each.startsWith(`${transaction} begin`)));
   const uses = (word: string) => own.some((each) => each.startsWith(transaction) && each.includes(word));
+  // Reading an own row that lacks columns reads the committed row too.
+  if (
+    current === "KHONSU_SERIALIZATION_FAILURE" &&
+    uses(" narrow ") &&
+    uses(" upsert ") &&
+    uses("serializable")
+  )
+    return true;
   if (!shape.hasFinerConflicts && !shape.hasWholeWrites) {
     // A count of all rows does not conflict with updates.
     if (previous === "KHONSU_SERIALIZATION_FAILURE") return has(/ count \w* {}/);
@@ -53,4 +58,9 @@ function inAnyOrder(rows: string): string {
     .split(/[{}[\]]/)
     .sort()
     .join();
+}
+
+/** The different lists of columns that the batches in a result have. */
+function columnsIn(result: string): string {
+  return [...new Set(result.match(/id,code[\w,]*/g))].join(" ");
 }
