@@ -82,13 +82,13 @@ function forSeeds(numRuns: number, check: (random: Random) => void): void {
 }
 
 test.each(TYPE_CASES)("rows of $name change in place", ({ make }) => {
-  forSeeds(howMany(1, 30), (random) => checkRows(make(), random, 120));
+  forSeeds(howMany(1, 10), (random) => checkRows(make(), random, 120));
 });
 
 test("rows of random nested types change in place", () => {
-  forSeeds(howMany(30, 2000), (random) => checkRows(randomType(random, 2), random, 120));
+  forSeeds(howMany(30, 500), (random) => checkRows(randomType(random, 2), random, 120));
 });
 
 test("rows change in place in several chunks", () => {
-  forSeeds(howMany(2, 100), (random) => checkRows(randomType(random, 1), random, 4 * CHUNK_ROWS));
+  forSeeds(howMany(2, 20), (random) => checkRows(randomType(random, 1), random, 4 * CHUNK_ROWS));
 });

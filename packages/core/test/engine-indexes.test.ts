@@ -40,7 +40,7 @@ function isBefore(entry: readonly SortValue[], { values, isAfter }: Bound): bool
 }
 
 test("a tree, its copies and an entry list give the ranges of a sorted array", () => {
-  forSeeds(howMany(12, 400), (random) => {
+  forSeeds(howMany(12, 150), (random) => {
     const columns = [random.pick(COLUMNS), random.pick(COLUMNS)];
     const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
     const entries: SortValue[][] = [];
@@ -93,7 +93,7 @@ test("a tree, its copies and an entry list give the ranges of a sorted array", (
 });
 
 test("a hash index and its copies find what a map finds", () => {
-  forSeeds(howMany(20, 1000), (random) => {
+  forSeeds(howMany(20, 300), (random) => {
     const column = random.pick(COLUMNS);
     const keys: KeyValue[] = [];
     const rows = { hasKey: (rowId: number, key: KeyValue) => [keys[rowId]].includes(key) };

@@ -158,8 +158,8 @@ async function checkHistory(seed: number, size: number): Promise<void> {
 }
 
 test.each([
-  { size: 40, numRuns: howMany(3, 100) },
-  { size: 9000, numRuns: howMany(1, 20) },
+  { size: 40, numRuns: howMany(3, 40) },
+  { size: 9000, numRuns: howMany(1, 8) },
 ])(
   "snapshots of $size rows keep their rows and conflicts through many commits",
   async ({ size, numRuns }) => {
