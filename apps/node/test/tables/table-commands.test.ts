@@ -179,7 +179,9 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     );
     expect((await must("get", "large")) === rows).toBe(true);
     const indexes = { byCode: { on: ["code"], unique: true } };
-    await transact((tx) => tx.defineTable("lines", { key: ["order", "position"], indexes }));
+    await expect(
+      transact((tx) => tx.defineTable("lines", { key: ["order", "position"], indexes })),
+    ).rejects.toThrow('the unique index "byCode" was dropped');
     expect(Object.keys((await described("lines"))!.indexes)).toEqual(["item_order"]);
   });
 });
