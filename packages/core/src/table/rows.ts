@@ -69,8 +69,6 @@ export class Rows implements KeyedPlaces, RowTable {
   #indexed: number;
   #batches: readonly RecordBatch[] | undefined = undefined;
   #origin: Origin | undefined = undefined;
-  /** Like `#origin`, for a version that several steps of one transaction have made. */
-  #span: (ChangedPlaces & Pick<Origin, "base">) | undefined = undefined;
   #number = nextNumber();
   /** Undefined until the table is declared or a range of it is read. */
   #indexes: TableIndexes | undefined = undefined;
@@ -292,11 +290,6 @@ export class Rows implements KeyedPlaces, RowTable {
     return load.map((amount) => amount + plain);
   }
 
-  /** Whether no index type and no ordered dictionary has changed since `base`, an earlier version. */
-  hasDictionariesOf(base: Rows): boolean {
-    return !this.#shape.hasDictionaries || this.#shape === base.#shape;
-  }
-
   /**
    * The id of the row with this key, or -1.
    *
@@ -444,18 +437,6 @@ export class Rows implements KeyedPlaces, RowTable {
     return constraintViolated(name, PRIMARY_KEY, describeKey(this.schema, this.column, key));
   }
 
-  /**
-   * Whether `apply` is certain to accept plain rows that have keys and at most this many bytes.
-   *
-   * @internal
-   */
-  takesAnyRows(bytes: number): boolean {
-    const { definition, hasDictionaries } = this.#shape;
-    const { load, places } = this.#contents;
-    if (hasDictionaries || this.#indexed < places || load.plain + bytes > load.room) return false;
-    return definition === undefined || !definition.indexes.some(({ unique }) => unique);
-  }
-
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key */
   assertUniqueKeys(name: string): void {
     this.#indexUpToDate(name);
@@ -512,36 +493,6 @@ export class Rows implements KeyedPlaces, RowTable {
    */
   changesSince(base: Rows): TableChanges | undefined {
     return this.#origin?.base === base.#number ? this.#origin : undefined;
-  }
-
-  /**
-   * The ids of the rows that differ from `base`, even after several steps that `cameThrough` has recorded.
-   *
-   * @internal
-   */
-  placesSince(base: Rows): ChangedPlaces | undefined {
-    return this.changesSince(base) ?? (this.#span?.base === base.#number ? this.#span : undefined);
-  }
-
-  /**
-   * Records that this table derives from `base` in several steps.
-   *
-   * @internal
-   * @param steps the tables after each step; the last one is this table
-   */
-  cameThrough(base: Rows, steps: readonly Rows[]): void {
-    const changed = new Set<number>();
-    let addedFrom = base.places;
-    let before = base;
-    for (const table of steps) {
-      const changes = table === before ? undefined : table.changesSince(before);
-      if (changes === undefined && table !== before) return;
-      for (const place of changes?.changed ?? []) changed.add(place);
-      addedFrom = Math.min(addedFrom, changes?.addedFrom ?? addedFrom);
-      before = table;
-    }
-    const replaced = [...changed].filter((place) => place < addedFrom);
-    this.#span = { base: base.#number, changed: replaced, addedFrom };
   }
 
   /**

@@ -16,7 +16,7 @@ import { addLoads, fits, fitsOffsets, type Load, loadOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
 import { IncomingRows } from "./incoming-rows.ts";
 import { type KeyColumns, keyColumnIndex } from "./key-column.ts";
-import type { ChangedPlaces, TableChanges } from "./row-table.ts";
+import type { TableChanges } from "./row-table.ts";
 import { assertUnique, Rows } from "./rows.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
@@ -167,19 +167,6 @@ export function changesSince(base: StoredValue, value: Rows): TableChanges | und
   // A table with a different key column has different row ids.
   if (base instanceof Rows && base.column !== value.column) return undefined;
   return value.changesSince(tableOver(base, value.column));
-}
-
-/** Like `changesSince`, but also across the steps of one transaction (see `noteSteps`). */
-export function placesSince(base: StoredValue, value: Rows): ChangedPlaces | undefined {
-  if (base instanceof Rows && base.column !== value.column) return undefined;
-  return value.placesSince(tableOver(base, value.column));
-}
-
-/** Records how the last of the values derives from `base`, if they are tables that track their changes. */
-export function noteSteps(base: StoredValue | undefined, values: readonly StoredValue[]): void {
-  const last = values[values.length - 1];
-  if (values.length < 2 || !(base instanceof Rows) || !(last instanceof Rows)) return;
-  if (values.every((value) => value instanceof Rows)) last.cameThrough(base, values);
 }
 
 /**
