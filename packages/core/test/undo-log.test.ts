@@ -89,7 +89,7 @@ function checkSnapshot({ tx, model }: Reader, ids: readonly number[], random: Ra
   );
 }
 
-/** Writes a row, which must conflict exactly if another transaction has written it, and then leaves no change. */
+/** Writes a row, which must conflict exactly if another transaction has written it, and leaves no change. */
 async function checkConflict({ tx, written }: Reader, id: number, isAbsent: boolean): Promise<void> {
   if (written === undefined || (!written.has(id) && !isAbsent)) return tx.rollback();
   items(tx).delete(id);

@@ -15,7 +15,7 @@ import type { Table } from "./table.ts";
 /** A batch with more rows is a write of the whole table. */
 export const ROW_WRITES_MAX = 4096;
 
-/** Whether it costs less to add the rows to a copy of the table and index that again than to change it in place. */
+/** Whether adding the rows to a copy of the table and indexing it again is cheaper than a change in place. */
 export function isBulk(rows: number, tableRows: number): boolean {
   return rows > ROW_WRITES_MAX && 8 * rows >= tableRows;
 }

@@ -3,7 +3,11 @@ import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { addLoads, fitsOffsets, loadOf } from "../table/capacity.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import type { Table } from "./table.ts";
+
+interface MeasuredTable {
+  readonly rows: RowStore;
+  sizeBound: number | undefined;
+}
 
 /**
  * An upper bound on the bytes or items in any buffer of a batch with all rows.
@@ -17,7 +21,7 @@ export function measureSize(rows: RowStore): number {
 }
 
 /** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows would not fit after the changes */
-export function checkCapacity(table: Table, record: ChangeRecord): void {
+export function checkCapacity(table: MeasuredTable, record: ChangeRecord): void {
   if (record.size === 0) return;
   table.sizeBound ??= measureSize(table.rows);
   if (table.sizeBound + record.size <= OFFSET_MAX) return;

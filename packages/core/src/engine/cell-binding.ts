@@ -14,7 +14,6 @@ import { type CellConverter, converterOf } from "./cells/plain-values.ts";
 import { CHUNK_BITS, OFFSET_MASK } from "./rows/chunk.ts";
 import type { Column } from "./rows/columns.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import type { Table } from "./table.ts";
 
 type Row = Record<string, unknown>;
 
@@ -34,8 +33,13 @@ export function bindingOf(type: SomeRowType, schema: Schema): CellBinding {
   return binding;
 }
 
+interface BoundTable {
+  readonly schema: Schema;
+  binding: CellBinding | undefined;
+}
+
 /** Like `bindingOf`. Most tables are used with one row type. */
-export function bindTable(type: SomeRowType, table: Table): CellBinding {
+export function bindTable(type: SomeRowType, table: BoundTable): CellBinding {
   if (table.binding?.type !== type) table.binding = bindingOf(type, table.schema);
   return table.binding;
 }

@@ -3,13 +3,13 @@ import type { IndexRange } from "../table-index/index-range.ts";
 import type { SortValue } from "../table-index/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
-import type { PendingRow } from "./row-buffer.ts";
+import type { BufferIndex, PendingRow } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
 import { cellsOf, completeRow, entryOf, type TableReader } from "./table-reader.ts";
 
 const SCANNED_ROWS_MAX = 8;
 
-export class OwnEntries {
+export class OwnEntries implements BufferIndex {
   readonly #table: Table;
   readonly #index: number;
   #snapshot: number;
@@ -70,7 +70,7 @@ export class OwnEntries {
   static #of(reader: TableReader, index: number): OwnEntries {
     const buffer = reader.buffer!;
     buffer.entries ??= [];
-    let entries = buffer.entries[index];
+    let entries = buffer.entries[index] as OwnEntries | undefined;
     if (entries === undefined || entries.#table !== reader.table) {
       entries = new OwnEntries(reader, index);
       buffer.entries[index] = entries;

@@ -1,6 +1,6 @@
 /**
- * Reads a range of an index as one transaction sees it. The indexes give the rows that have not changed since its
- * snapshot. The undo log gives the old versions of the others, and its buffer gives its own changes (TB-9).
+ * Reads a range of an index as one transaction sees it. The indexes give the rows that are unchanged since
+ * its snapshot. The undo log gives the old versions of the others, and its buffer its own changes (TB-9).
  */
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table-index/index-range.ts";
 import { comparePrefixes } from "../table-index/sort-value.ts";

@@ -9,7 +9,6 @@ import { LargeMap } from "../isolation/large-map.ts";
 import { isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
 import { type Cells, withMissingCells } from "./cells/cell.ts";
 import type { RowChange } from "./change-record.ts";
-import type { OwnEntries } from "./own-entries.ts";
 import type { Table } from "./table.ts";
 
 export type RowResolution = "fail" | "ignore" | "replace" | "append";
@@ -32,7 +31,7 @@ export interface Baselines {
 
 export class PendingRow implements RowChange {
   readonly key: KeyValue | null;
-  /** Undefined for a deletion. A row that exists keeps the cells that are missing, and a new one gets nulls. */
+  /** Undefined for a deletion. An existing row keeps the missing cells, and a new one gets nulls. */
   cells: Cells | undefined;
   /** The id under which the transaction has found the row in the table of its buffer, or -1. */
   seenRowId: number;
@@ -56,6 +55,11 @@ export class PendingRow implements RowChange {
   }
 }
 
+/** Data derived from the rows of a buffer, which learns the position of each row that changes. */
+export interface BufferIndex {
+  invalidate(position: number): void;
+}
+
 /** Up to this many rows are searched one by one. */
 const SEARCHED_MAX = 8;
 
@@ -72,7 +76,7 @@ export class RowBuffer {
   /** Whether the resolution of a conflict has dropped one of the rows. */
   hasIgnored = false;
   /** The entries of the rows by index, once ranges are read among many rows. */
-  entries: (OwnEntries | undefined)[] | undefined = undefined;
+  entries: (BufferIndex | undefined)[] | undefined = undefined;
   #byKey: LargeMap<KeyValue, PendingRow> | undefined = undefined;
 
   constructor(table: Table, keyColumn: string) {

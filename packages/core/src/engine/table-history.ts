@@ -6,11 +6,13 @@
  * view of it needs, and the garbage collector frees what no view leads to. While views exist, the chain ends
  * now and then at a frozen copy of the rows, so that a view never holds more than about two tables (RW-16).
  */
+import type { Schema } from "apache-arrow";
+import type { TableDefinition } from "../table/definition.ts";
+import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import type { Cells } from "./cells/cell.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import type { Table } from "./table.ts";
 
 /** A row before a commit updated or deleted it. */
 export class OldRow {
@@ -35,9 +37,21 @@ export interface Derivation {
   readonly hasNewOrder: boolean;
 }
 
+/** What commits and their views need of a `Table`. */
+export interface CommittedTable {
+  readonly rows: RowStore;
+  readonly schema: Schema;
+  readonly definition: TableDefinition | undefined;
+  readonly keyColumn: string;
+  readonly keyColumns: KeyColumns;
+  readonly timestamp: number;
+  readonly storedChunkRows: number;
+  derivation: Derivation | undefined;
+}
+
 /** A commit to a table, and the state after it. */
 export class TableCommit implements Derivation {
-  readonly table: Table;
+  readonly table: CommittedTable;
   oldRows: readonly OldRow[];
   /** -1 if the whole table is new. */
   readonly addedFrom: number;
@@ -51,7 +65,7 @@ export class TableCommit implements Derivation {
   /** Whether a view of this commit or an earlier one may need `next`. */
   isViewed = false;
 
-  constructor(table: Table, oldRows: readonly OldRow[], addedFrom: number, hasNewOrder: boolean) {
+  constructor(table: CommittedTable, oldRows: readonly OldRow[], addedFrom: number, hasNewOrder: boolean) {
     this.table = table;
     this.oldRows = oldRows;
     this.addedFrom = addedFrom;
@@ -93,7 +107,7 @@ export interface FeedEntry {
 }
 
 export class TableHistory {
-  readonly #table: Table;
+  readonly #table: CommittedTable;
   #last: TableCommit | undefined = undefined;
   /** The size of the chain since its first view. */
   #chainWeight = 0;
@@ -102,7 +116,7 @@ export class TableHistory {
   #feedStart = 0;
   #feedWeight = 0;
 
-  constructor(table: Table) {
+  constructor(table: CommittedTable) {
     this.#table = table;
   }
 

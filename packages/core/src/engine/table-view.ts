@@ -1,6 +1,6 @@
 /**
- * A table as of one commit, for a watch or a storage. It copies nothing until it is read, and may be read at any
- * later time (RW-16): it corrects newer rows by the old cells of the commits in between.
+ * A table as of one commit, for a watch or a storage. It copies nothing until it is read, and may be read at
+ * any later time (RW-16): it corrects newer rows by the old cells of the commits in between.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { codecsOf } from "../row-codec/plain-columns.ts";

@@ -49,7 +49,7 @@ export class Table {
   timestamp = 0;
   /** Undefined while no transaction waits for a change. */
   waiters: TableWaiters | undefined = undefined;
-  /** An upper bound on the bytes or items in any buffer of a whole read (AV-14). Undefined: not measured yet. */
+  /** A bound on the bytes or items in any buffer of a whole read (AV-14). Undefined until measured. */
   sizeBound: number | undefined = undefined;
   /** How the table differs from the value that it will replace, while it is private to a transaction. */
   derivation: Derivation | undefined = undefined;

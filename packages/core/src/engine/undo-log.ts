@@ -3,7 +3,7 @@
  * them, and a commit finds its conflicts in them (Neumann, Mühlbauer and Kemper, SIGMOD 2015).
  *
  * The log is cut at the oldest snapshot. Whenever it has doubled, records of one row that no snapshot
- * separates are merged (Böttcher et al., VLDB 2019), so an idle reader costs one old copy of each row (RW-18).
+ * separates are merged (Böttcher et al., VLDB 2019), so an idle reader costs one old copy per row (RW-18).
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { LargeMap } from "../isolation/large-map.ts";
@@ -152,8 +152,8 @@ export class UndoLog implements ExpiringLog {
   }
 
   /**
-   * Visits the records after the snapshot whose row was in the range before or after the change. Returns false
-   * as soon as `visit` does.
+   * Visits the records after the snapshot whose row was in the range before or after the change. Returns
+   * false as soon as `visit` does.
    *
    * @param visit also learns whether the records come in the order of the range
    */

@@ -1,28 +1,40 @@
 /** The transactions that wait for a change to rows of one table, after `retry` or as a live query (IS-10). */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { IntervalTree } from "../isolation/interval-tree.ts";
-import { orderedName } from "../table-index/index-range.ts";
+import { type IndexRange, orderedName } from "../table-index/index-range.ts";
 import type { Cells } from "./cells/cell.ts";
-import type { Table } from "./table.ts";
-import type { TableReads } from "./table-reads.ts";
+import type { TableIndex } from "./indexes/table-index.ts";
 import type { UndoRecord } from "./undo-log.ts";
 
 type Wake = () => void;
 
+interface AwaitedTable {
+  readonly indexes: readonly TableIndex[];
+  waiters: TableWaiters | undefined;
+}
+
+/** See `TableReads`. */
+interface AwaitedReads {
+  readonly keys: readonly KeyValue[];
+  readonly ranges: readonly IndexRange[];
+  readonly hasAllRows: boolean;
+  readonly hasCount: boolean;
+}
+
 export class TableWaiters {
-  readonly #table: Table;
+  readonly #table: AwaitedTable;
   readonly #byKey = new Map<KeyValue, Set<Wake>>();
   readonly #byRange = new IntervalTree<Wake>();
   readonly #ofAllRows = new Set<Wake>();
   readonly #ofCount = new Set<Wake>();
   #size = 0;
 
-  constructor(table: Table) {
+  constructor(table: AwaitedTable) {
     this.#table = table;
   }
 
   /** Returns a function that ends the wait. */
-  add({ keys, ranges, hasAllRows, hasCount }: TableReads, wakeReader: Wake): () => void {
+  add({ keys, ranges, hasAllRows, hasCount }: AwaitedReads, wakeReader: Wake): () => void {
     // One transaction may have several read sets of a table, and each needs its own entries.
     const wake = () => wakeReader();
     for (const key of keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Wake>()).add(wake));

@@ -10,7 +10,7 @@ import type { CommitMark, Version } from "./version-chain.ts";
 
 export type RowKey = string | number | bigint | boolean;
 
-/** Learns of a commit that has overwritten a read, and returns whether to go on. */
+/** Learns of a commit that has overwritten a read, and returns whether to continue. */
 export type OverwriterVisitor = (
   kind: "read-write" | "phantom",
   key: string,

@@ -39,7 +39,7 @@ export type Operation<V> =
   | { readonly kind: "merge"; applyTo(outcome: Outcome<V>): void }
   /** Protects the key: it conflicts as a write does, and changes nothing. */
   | { readonly kind: "ensure" }
-  /** Like "merge", but each row conflicts by itself, and not the key (RW-3, RW-4). */
+  /** Like "merge", but each row conflicts separately, and not the key (RW-3, RW-4). */
   | {
       readonly kind: "rows";
       applyTo(outcome: Outcome<V>): void;

@@ -37,7 +37,7 @@ export function effectOf(key: string, operation: Entry["operation"]): Entry {
   return effect;
 }
 
-/** The effects of validated writes, with their results. One that changes a table in place is its own effect. */
+/** The effects of validated writes, with their results. A change of a table in place is its own effect. */
 export function effectsOf(entries: readonly Entry[]): readonly Entry[] {
   if (entries.every(changesInPlace)) return entries;
   return entries.flatMap((entry) => {

@@ -1,4 +1,4 @@
-/** `append` and `upsert` in an embedded store. Few rows become changes of single rows, and many stay a batch. */
+/** `append` and `upsert` in an embedded store. Few rows become row changes, and many stay a batch. */
 import type { RecordBatch } from "apache-arrow";
 import { addsDuplicate, checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import { bufferOf } from "../engine/draft.ts";
@@ -68,7 +68,7 @@ export function upsert(
     addStep(state, key, batch, policy, keyColumn);
 }
 
-/** Returns false if the rows have to become a step. The commit then reports why they do not fit, if they do not. */
+/** Returns false if the rows have to become a step. The commit then reports any mismatch. */
 function tryRows(
   state: TransactionState,
   key: string,

@@ -34,7 +34,7 @@ import { type TableHead, typeByKey } from "./table-head.ts";
  */
 export interface BatchAccess {
   readonly defaultKey: string | undefined;
-  /** Whether the table is in this thread, so that a lookup costs no request and a deletion needs no plain key. */
+  /** Whether the table is in this thread, so a lookup needs no request and a deletion no plain key. */
   readonly isLocal: boolean;
   isWritten(): boolean;
   /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */

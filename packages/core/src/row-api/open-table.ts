@@ -2,8 +2,8 @@
  * A table as an embedded transaction sees it by one key: where it finds rows, which reads it records, and
  * where its changes go.
  *
- * If the committed value is a table by that key, and the transaction has changed at most rows of it, reads and
- * writes conflict by row. Otherwise they read and write the whole key (RW-9).
+ * If the committed value is a table by that key, and the transaction has changed at most rows of it, reads
+ * and writes conflict by row. Otherwise they read and write the whole key (RW-9).
  */
 import type { Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
@@ -167,7 +167,7 @@ export class OpenTable implements TableReader {
     for (const source of rows.length === 0 ? [] : sources) this.buffer!.addSource(source, this.#state.writes);
   }
 
-  /** The value without the last step, if that is a buffer which can be continued. It then becomes `buffer`. */
+  /** The value without the last step, if that is a buffer that can continue. It then becomes `buffer`. */
   #valueBelow(name: string, visible: Value | undefined): Value | undefined {
     const { snapshot } = this;
     if (this.#entry?.operation.kind === "delete") return undefined;
@@ -254,7 +254,7 @@ export class OpenTable implements TableReader {
     return times;
   }
 
-  /** As for keys, a second write of a row replaces the same commits as the first, if the row had been read. */
+  /** As for keys, a second write of a row replaces the same commits as the first, if the row was read. */
   #baselinesOf(key: KeyValue | null, buffer: RowBuffer): Baselines {
     const { active, host, rowReadTimes } = this.#state;
     const earlier = key === null ? undefined : buffer.find(key);

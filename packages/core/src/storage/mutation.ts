@@ -7,7 +7,7 @@ import { widestSchema } from "../arrow/index-types.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
 import { Table } from "../engine/table.ts";
-import { TableCommit } from "../engine/table-history.ts";
+import { type CommittedTable, TableCommit } from "../engine/table-history.ts";
 import { TableView } from "../engine/table-view.ts";
 import type { TableWrite } from "../engine/table-write.ts";
 import { definitionOf, type PlainValue, type Value } from "../engine/value.ts";
@@ -86,7 +86,7 @@ function wholeMutation(
 }
 
 /** All batches of a key have one schema, and new values may widen the index type of a dictionary (AV-24). */
-function keepsIndexTypes(base: Value, { rows, schema }: Table): boolean {
+function keepsIndexTypes(base: Value, { rows, schema }: CommittedTable): boolean {
   if (!rows.hasDictionaries) return true;
   if (!sameSchema(base.schema, schema)) return false;
   return sameSchema(widestSchema(schema), schema) || sameSchema(rows.toBatch().schema, schema);

@@ -13,8 +13,8 @@ export interface Stats {
   /** Open transactions whose reads are tracked. */
   readonly trackedTransactions: number;
   /**
-   * Range and row reads of committed transactions, and inserted keys, that the commits of open transactions are
-   * checked against.
+   * Range and row reads of committed transactions, and inserted keys, that the commits of open transactions
+   * are checked against.
    */
   readonly trackedRanges: number;
   /** Changes of rows that are kept for open transactions: the records in the undo logs of all tables. */

@@ -1,6 +1,6 @@
 /**
  * The operation of a transaction that has only changed rows of a table by its key. Each row has its own
- * policy, and conflicts by itself (RW-3, RW-4 in docs/internals/spec/isolation.md).
+ * policy, and conflicts separately (RW-3, RW-4 in docs/internals/spec/isolation.md).
  */
 import { Draft } from "../engine/draft.ts";
 import { rowsWithChanges } from "../engine/resolve-changes.ts";
@@ -84,8 +84,8 @@ export class BufferedRows {
 }
 
 /**
- * Applies the policy of a row that conflicts, and returns whether the transaction may go on. Like a deleted
- * key, a deleted row cannot be appended.
+ * Applies the policy of a row that conflicts, and returns whether the transaction may continue. Like a
+ * deleted key, a deleted row cannot be appended.
  */
 export function resolveRow(buffer: RowBuffer, row: PendingRow): boolean {
   if (row.onConflict === "ignore") buffer.ignore(row);

@@ -50,8 +50,8 @@ export function noteAllRows(state: TransactionState, version: Version<Value>): v
 }
 
 /**
- * Where the transaction records what it reads of a table now. The call itself records a read of the definition
- * (RW-2). Undefined if reads are not tracked.
+ * Where the transaction records what it reads of a table now. The call itself records a read of the
+ * definition (RW-2). Undefined if reads are not tracked.
  *
  * @param version points to the table
  */

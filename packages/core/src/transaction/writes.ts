@@ -42,7 +42,7 @@ export function put(
   setEntry(state, entry, former);
 }
 
-/** Protects a key from changes by other transactions. A key that the transaction writes is protected already. */
+/** Protects a key from changes by other transactions. A key that this one writes is protected already. */
 export function ensure(state: TransactionState, key: string): void {
   if (state.entry(key) !== undefined) return;
   readCommitted(state, key);

@@ -1,4 +1,4 @@
-/** Writes and reads the whole value of a key. A table keeps its key, its definition and its row ids (TH-13). */
+/** Writes and reads the whole value of a key. A table keeps its key, definition and row ids (TH-13). */
 import { declaredTable, type PlainValue, RowStore, Table, type Value } from "@khonsu/core/engine";
 import { decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
 import { chunksOf, fromChunks } from "@khonsu/core/values";

@@ -2,14 +2,14 @@
  * A cell is the value of one column in one row, with its exact bits, in a form that does not depend on the
  * column's encoding. Change records, undo records and indexes all hold cells.
  *
- * | Column                                         | Cell                                                     |
- * | ---------------------------------------------- | -------------------------------------------------------- |
- * | integer, date, time, boolean, half float       | the stored integer: a number if it is safe, or a bigint  |
- * | float                                          | a number; the bits of a NaN may be given as a bigint     |
- * | text, binary, decimal, interval                | a byte string: one character for each byte               |
- * | dictionary                                     | the cell of its value                                    |
- * | list, map, struct                              | an array; the bytes of the items if they have fixed width |
- * | union                                          | the position of the member, and its cell                 |
+ * | Column                                   | Cell                                                      |
+ * | ---------------------------------------- | --------------------------------------------------------- |
+ * | integer, date, time, boolean, half float | the stored integer: a number if it is safe, or a bigint   |
+ * | float                                    | a number; the bits of a NaN may be given as a bigint      |
+ * | text, binary, decimal, interval          | a byte string: one character for each byte                |
+ * | dictionary                               | the cell of its value                                     |
+ * | list, map, struct                        | an array; the bytes of the items if they have fixed width |
+ * | union                                    | the position of the member, and its cell                  |
  */
 import { bytesKey } from "../../arrow/key-value.ts";
 

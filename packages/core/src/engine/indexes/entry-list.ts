@@ -51,7 +51,7 @@ export class EntryList<T> {
     return true;
   }
 
-  /** The last block that begins before the bound, or else the first, and its first item that is not before it. */
+  /** The last block that begins before the bound, or else the first, and its first item not before it. */
   #seek(bound: Bound): [block: number, at: number] {
     const blocks = this.#blocks;
     const number = firstFailing(1, blocks.length, (i) => isBefore(blocks[i]![0]!.entry, bound)) - 1;

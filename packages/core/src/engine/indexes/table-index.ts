@@ -17,7 +17,7 @@ import type { IndexLayout } from "./index-layout.ts";
 
 const ROWS_PER_STEP = 8192;
 
-/** Returns the error for a row whose key another row has too, or whose key is null although it must not be. */
+/** Returns the error for a row with a duplicate key, or with a null key where none is allowed. */
 export type Violation = (index: TableIndex, cells: Cells) => Error;
 
 export class TableIndex implements KeyedRows, SortedRows {
@@ -174,7 +174,7 @@ export class TableIndex implements KeyedRows, SortedRows {
     return this.layout.sortValueOf(this.#rows.cell(rowId, this.layout.positions[part]!), part);
   }
 
-  /** The hash key of a range that fixes each column of a unique secondary index to a value; otherwise null. */
+  /** The hash key of a range that fixes each column of a unique secondary index; otherwise null. */
   #exactKeyOf({ low, high }: IndexRange): KeyValue | null {
     const { definition, width } = this.layout;
     if (!definition.unique || definition.name === "" || low.isAfter || !high.isAfter) return null;

@@ -249,7 +249,7 @@ export class RowStore implements Model {
     return this.#batch;
   }
 
-  /** All rows in at least one batch. Only chunks that have changed are copied, unless there are dictionaries. */
+  /** All rows in at least one batch. Only changed chunks are copied, unless there are dictionaries. */
   batches(): readonly RecordBatch[] {
     if (this.#batch !== undefined || this.hasDictionaries || this.numRows === 0) return [this.toBatch()];
     return this.chunkNumbers().map((number) => this.batchOfChunk(this.chunks[number]!));
