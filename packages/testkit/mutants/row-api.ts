@@ -30,8 +30,8 @@ const mutants: readonly Mutant[] = [
   {
     name: "rw-11-whole-write-ignores-row-reads",
     description: "Under read committed, a write of the whole table is not based on reads of its rows.",
-    file: core("row-api/row-writes.ts"),
-    search: "read = state.firstRowReads?.get(key) ?? ANY_COMMIT;",
+    file: core("transaction/writes.ts"),
+    search: "read = state.rowReadTimes?.get(key)?.first ?? ANY_COMMIT;",
     replace: "read = ANY_COMMIT;",
   },
   {

@@ -21,6 +21,13 @@ const mutants: readonly Mutant[] = [
     replace: "if (definition !== null) return rows;",
   },
   {
+    name: "tb-2-embedded-write-drops-definition",
+    description: "In an embedded store, `write` replaces the definition together with the rows.",
+    file: core("engine/draft.ts"),
+    search: "definition === undefined || definitionOf(rows) === definition",
+    replace: "definition !== null",
+  },
+  {
     name: "tb-3-upsert-erases-columns",
     description: "An upsert through a row type erases the columns that the row type lacks.",
     file: core("table-rules/table-writes.ts"),
@@ -33,6 +40,13 @@ const mutants: readonly Mutant[] = [
     file: core("table-index/table-indexes.ts"),
     search: 'if (typeof hash === "number") throw next.#duplicate(number, hash, table);',
     replace: 'if (typeof hash === "number") hash = built.hash;',
+  },
+  {
+    name: "tb-6-change-record-not-checked",
+    description: "A change record is not checked against a unique index.",
+    file: core("engine/resolve-changes.ts"),
+    search: "checkUnique(table, table.indexes[i]!, rows);",
+    replace: "continue;",
   },
   {
     name: "tb-6-nulls-collide",
@@ -56,11 +70,25 @@ const mutants: readonly Mutant[] = [
     replace: "if (values.includes(null) || changed !== undefined) continue;",
   },
   {
-    name: "tb-8-old-entry-not-touched",
+    name: "tb-8-leaving-row-overlooked",
     description: "A row that leaves a range does not conflict with its readers.",
-    file: core("row-api/index-names.ts"),
-    search: "for (const table of [base, result]) add(table, place);",
-    replace: "for (const table of [result]) add(table, place);",
+    file: core("engine/table-reads.ts"),
+    search: 'if (!table.log.scan(index, range, "before", asOf, false, report)) return false;',
+    replace: "",
+  },
+  {
+    name: "tb-8-entering-row-overlooked",
+    description: "A row that enters a range does not conflict with its readers.",
+    file: core("engine/table-reads.ts"),
+    search: 'if (!table.log.scan(index, range, "after", asOf, false, report)) return false;',
+    replace: "",
+  },
+  {
+    name: "tb-8-pivot-overlooks-range",
+    description: "A pivot overlooks a committed read of a range into which it moves a row.",
+    file: core("engine/table-write.ts"),
+    search: "return wasInRange || (cells !== undefined && index.layout.isInRange(range, cells, before));",
+    replace: "return wasInRange;",
   },
   {
     name: "tb-8-phantom-in-a-shard",
@@ -105,6 +133,13 @@ const mutants: readonly Mutant[] = [
     replace: "if (place < base.#places && !entries.has(place)) edit.remove(entry, place);",
   },
   {
+    name: "tb-11-embedded-entry-stays",
+    description: "In an embedded store, an updated row keeps its old index entry.",
+    file: core("engine/table.ts"),
+    search: "moved[i]!.remove(rowId, before);",
+    replace: "void i;",
+  },
+  {
     name: "tb-12-name-comes-back",
     description: "`defineTable` brings back a column that was renamed.",
     file: core("table-rules/table-change.ts"),
@@ -121,9 +156,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-13-changes-missed",
     description: "A new index misses the rows that were changed during its build.",
-    file: core("store/index-builds.ts"),
-    search: "if (place < this.table.places) this.changed?.add(place);",
-    replace: "if (place < 0) this.changed?.add(place);",
+    file: core("transaction/merge-operation.ts"),
+    search: "index.copyFrom(copy.indexes[i]!, changed);",
+    replace: "index.copyFrom(copy.indexes[i]!);",
   },
   {
     name: "tb-13-built-at-apply",

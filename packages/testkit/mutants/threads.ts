@@ -29,13 +29,6 @@ const mutants: readonly Mutant[] = [
     replace: "void stale;",
   },
   {
-    name: "th-3-replay-touches-no-rows",
-    description: "Open transactions do not learn which rows a replayed commit has changed.",
-    file: core("replication/replica-host.ts"),
-    search: "manager.isObserved ? namesTouchedBy(effects) : undefined",
-    replace: "undefined",
-  },
-  {
     name: "th-4-attachments-after-swap",
     description: "Attachments are sent after the swap, so a writer can die in between.",
     file: threads("log/shared-log.ts"),
@@ -121,25 +114,18 @@ const mutants: readonly Mutant[] = [
     replace: "if (timestamp > 0) return undefined;",
   },
   {
-    name: "th-13-passes-a-write",
-    description: "The shortcut passes a commit of a row that the transaction writes.",
-    file: threads("replica/row-commit.ts"),
-    search: "if (own?.find(key) !== undefined) return writeConflict(nameOfRow(table, key));",
+    name: "th-13-checkpoint-renumbers-rows",
+    description: "A replica numbers the rows of a checkpoint without the gaps of deleted rows.",
+    file: threads("codec/values.ts"),
+    search: "new Int32Array(reader.blob().buffer)",
+    replace: "new Int32Array(reader.blob().buffer).map((_, i) => i)",
+  },
+  {
+    name: "th-13-checkpoint-reuses-row-ids",
+    description: "After a checkpoint, a replica reuses the ids of the last rows that were deleted.",
+    file: threads("codec/values.ts"),
+    search: "rows.nextRowId = nextRowId;",
     replace: "",
-  },
-  {
-    name: "th-13-passes-a-read",
-    description: "The shortcut passes a commit of a row that the transaction has read.",
-    file: threads("replica/row-commit.ts"),
-    search: 'state.active.level === "serializable" ? state.rowReads : []',
-    replace: "state.rowReads.slice(0, 0)",
-  },
-  {
-    name: "th-13-skips-unique-indexes",
-    description: "The shortcut appends rows that a unique index has not checked.",
-    file: core("table/rows.ts"),
-    search: "return definition === undefined || !definition.indexes.some(({ unique }) => unique);",
-    replace: "return definition !== null;",
   },
 ];
 
@@ -160,7 +146,7 @@ export const threadsMutants: MutantSuite = {
   // The quick files come first.
   trial: vitestTrial(
     5,
-    { root: "threads", args: "races limits replicas" },
+    { root: "threads", args: "races limits replicas row-ids" },
     { root: "threads", args: "histories threads.test transaction-suite" },
   ),
   mutants,
