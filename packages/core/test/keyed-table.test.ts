@@ -398,3 +398,26 @@ test("under read committed, a transaction that has changed a row no longer sees 
   expect(parts.get(2)).toBeUndefined();
   expect(parts.page().rows).toEqual([{ id: 1, stock: 5 }]);
 });
+
+test("of two transactions that count the rows and insert one, only the first commits", async () => {
+  await using db = await airport(1, 2);
+  const [first, second] = [db.begin(), db.begin()];
+  for (const [i, tx] of [first, second].entries()) {
+    const flights = tx.table("flights", Flight);
+    flights.insert(flight(10 + i, flights.count()));
+  }
+  await first.commit();
+  await expect(second.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+});
+
+test("has and describeTable do not conflict with updates of rows", async () => {
+  await using db = await airport(1, 2);
+  const both = [db.begin(), db.begin()];
+  for (const [i, tx] of both.entries()) {
+    expect(tx.has("flights")).toBe(true);
+    expect(tx.describeTable("flights")).toMatchObject({ rowCount: 2 });
+    tx.table("flights", Flight).update(1 + i, { delay: 5 });
+  }
+  for (const tx of both) await tx.commit();
+  expect(await all(db)).toEqual([flight(1, 5), flight(2, 5)]);
+});
