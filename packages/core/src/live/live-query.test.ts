@@ -62,7 +62,7 @@ describe("LQ-1: a live query runs again only after a change of", () => {
     ],
     ["a full page", (tx) => items(tx).page({ limit: 2 }), put(3, 3), put(0, 3)],
   ];
-  // A commit wakes readers by a different path when it is the only open transaction (RW-10).
+  // A commit keeps no undo records when it is the only open transaction, but must still wake readers (RW-10).
   const bothWays = cases.flatMap(([name, ...rest]) =>
     [false, true].map((isBusy) => [name, isBusy, ...rest] as const),
   );

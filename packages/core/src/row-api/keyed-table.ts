@@ -224,7 +224,7 @@ export class KeyedTable<
   }
 
   /**
-   * Returns rows in primary key order. In a declared table the read conflicts only with changes in its range.
+   * Returns rows in primary key order. The read conflicts only with changes in its range.
    *
    * @example
    * ```ts

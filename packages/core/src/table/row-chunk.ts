@@ -6,7 +6,7 @@
  * So all versions of the table can share the chunk, and each reads it as of its own stamp (Neumann, Mühlbauer
  * and Kemper, SIGMOD 2015).
  *
- * - RW-16: the rows that a version reads never change.
+ * - The rows that a version reads never change.
  * - RW-17: a generation writes only to arrays that it has allocated, and that nothing else refers to.
  *   Exposing the columns or sharing them with another generation freezes them: the next write copies that
  *   column.

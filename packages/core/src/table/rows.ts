@@ -9,7 +9,7 @@
  *   pays for more than two chunks, and nothing runs in the background. Only a table with dictionaries is
  *   compacted as a whole, when one row in 32 of the table has changed: its chunks share the dictionaries.
  *
- * The rows of a version never change (RW-16). Only its caches do: its index, and its directory.
+ * The rows of a version never change. Only its caches do: its index, and its directory.
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";

@@ -97,7 +97,7 @@ export function compacting<T>(
 }
 
 /**
- * The directory from which the version with the new `stamp` starts (RW-18). That version will read all writes
+ * The directory from which the version with the new `stamp` starts. That version will read all writes
  * with lower stamps. If `before` is not the last version that was made, some belong to another branch,
  * such as a transaction that did not commit. Chunks with such writes get a generation without them.
  */
