@@ -4,10 +4,15 @@ import { KhonsuError } from "./errors.ts";
 /** @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with only known options */
 export function refuseUnknownOptions(method: string, options: unknown, known: readonly string[]): void {
   const isObject = typeof options === "object" && options !== null && !Array.isArray(options);
-  const unknown = isObject ? Object.keys(options).find((name) => !known.includes(name)) : undefined;
+  const unknown = isObject ? unknownIn(options, known) : undefined;
   if (isObject && unknown === undefined) return;
   const found = isObject ? `has no option ${JSON.stringify(unknown)}` : "takes an object of options";
   throw new KhonsuError("KHONSU_INVALID_OPTION", `${method} ${found}. Its options are ${known.join(", ")}`);
+}
+
+function unknownIn(options: object, known: readonly string[]): string | undefined {
+  for (const name in options) if (!known.includes(name) && Object.hasOwn(options, name)) return name;
+  return undefined;
 }
 
 const warned = new Set<string>();

@@ -3,9 +3,11 @@
  * upsert and for the values of dictionaries. Two values of one type are equal if and only if a `Map` finds
  * their primitives equal. So NaN equals NaN, and 0 equals -0.
  */
+
 import { type Data, type DataType, type Dictionary, Precision, Type, util, type Vector } from "apache-arrow";
 import { isBitSet } from "./bitmap.ts";
 import { layoutOf } from "./layout.ts";
+import { shortText } from "./short-text.ts";
 
 /**
  * Integers are numbers where they are safe, bigints otherwise; bytes are strings of one character per byte.
@@ -98,6 +100,10 @@ const CHARACTERS_A_CALL_MAX = 8192;
 const shortCodes = Array.from({ length: 65 }, (_, length) => Array.from({ length }, () => 0));
 
 export function bytesKey(bytes: Uint8Array, from: number, to: number): string {
+  return shortText(bytes, from, to - from, 256) ?? longerKey(bytes, from, to);
+}
+
+function longerKey(bytes: Uint8Array, from: number, to: number): string {
   if (to - from < shortCodes.length) {
     const codes = shortCodes[to - from]!;
     for (let i = 0; i < codes.length; i++) codes[i] = bytes[from + i]!;

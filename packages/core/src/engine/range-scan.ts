@@ -2,9 +2,11 @@
  * Reads a range of an index as one transaction sees it. The indexes give the rows that are unchanged since
  * its snapshot. The undo log gives the old versions of the others, and its buffer its own changes (TB-9).
  */
+
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table-index/index-range.ts";
 import { comparePrefixes } from "../table-index/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
+import type { TableIndex } from "./indexes/table-index.ts";
 import { OwnEntries } from "./own-entries.ts";
 import { entryOf, type Found, type TableReader } from "./table-reader.ts";
 import type { UndoRecord } from "./undo-log.ts";
@@ -12,15 +14,25 @@ import type { UndoRecord } from "./undo-log.ts";
 /** The rows of a query in order. @param index the number of its index */
 export function selectRows(reader: TableReader, index: number, query: IndexQuery): Found[] {
   const { table, snapshot, buffer } = reader;
-  const { limit, isReverse } = query;
-  const found: Found[] = [];
-  if (limit === 0) return found;
+  if (query.limit === 0) return [];
   const isChanged = table.log.lastChange > snapshot || buffer !== undefined;
-  table.indexes[index]!.scan(query, isReverse, (rowId) => {
-    if (!isChanged || isVisible(reader, rowId)) found.push(rowId);
-    return found.length < limit;
-  });
+  const key = table.indexes[index]!.exactKeyOf(query);
+  let found: Found[];
+  if (key === null) found = scanIndex(reader, table.indexes[index]!, query, isChanged);
+  else {
+    const rowId = table.indexes[index]!.find(key);
+    found = rowId >= 0 && (!isChanged || isVisible(reader, rowId)) ? [rowId] : [];
+  }
   return isChanged ? withChangedRows(reader, index, query, found) : found;
+}
+
+function scanIndex(reader: TableReader, index: TableIndex, query: IndexQuery, isChanged: boolean): Found[] {
+  const found: Found[] = [];
+  index.scan(query, query.isReverse, (rowId) => {
+    if (!isChanged || isVisible(reader, rowId)) found.push(rowId);
+    return found.length < query.limit;
+  });
+  return found;
 }
 
 function isVisible({ table, snapshot, buffer }: TableReader, rowId: number): boolean {

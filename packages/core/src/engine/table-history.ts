@@ -64,6 +64,8 @@ export class TableCommit implements Derivation {
   frozen: RowStore | undefined = undefined;
   /** Whether a view of this commit or an earlier one may need `next`. */
   isViewed = false;
+  /** Whether `release` has to be called. It is enough to cut the chain now and then. */
+  needsRelease = true;
 
   constructor(table: CommittedTable, oldRows: readonly OldRow[], addedFrom: number, hasNewOrder: boolean) {
     this.table = table;
@@ -94,6 +96,7 @@ export class TableCommit implements Derivation {
 }
 
 const NO_ROWS: readonly OldRow[] = [];
+const RELEASE_INTERVAL = 16;
 /** A chain is not cut before it has this many rows and commits. */
 const CHAIN_WEIGHT_MIN = 4096;
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
@@ -109,6 +112,7 @@ export interface FeedEntry {
 export class TableHistory {
   readonly #table: CommittedTable;
   #last: TableCommit | undefined = undefined;
+  #commits = 0;
   /** The size of the chain since its first view. */
   #chainWeight = 0;
   /** All commits after `#feedStart`. Undefined until a reader asks. */
@@ -140,6 +144,7 @@ export class TableHistory {
   changed(record: ChangeRecord, oldRows: readonly OldRow[], addedFrom: number): TableCommit {
     const table = this.#table;
     const commit = new TableCommit(table, oldRows, addedFrom, record.ordered !== undefined);
+    commit.needsRelease = oldRows.length > RELEASE_INTERVAL || ++this.#commits % RELEASE_INTERVAL === 0;
     const last = this.#last;
     if (last !== undefined) last.next = commit;
     this.#last = commit;

@@ -22,15 +22,12 @@ export class OpenTransactions<V> {
    */
   readCommittedCount = 0;
   readonly #snapshots: Snapshots<V>;
-  readonly #clock: () => number;
   readonly #writers = new ActiveWriters<V>();
   readonly #deferred = new DeferredReaders();
   #sequence = 0;
 
-  /** @param clock returns milliseconds, for the age of snapshots. */
-  constructor(snapshots: Snapshots<V>, clock: () => number) {
+  constructor(snapshots: Snapshots<V>) {
     this.#snapshots = snapshots;
-    this.#clock = clock;
   }
 
   /** The sequence number of the transaction that began last. */
@@ -44,7 +41,7 @@ export class OpenTransactions<V> {
   begin(level: IsolationLevel, isReadOnly: boolean, isTracked: boolean): ActiveTransaction<V> {
     const isSafe = isReadOnly && (level !== "serializable" || this.#writers.oldest === undefined);
     const isCertified = isTracked || !isSafe;
-    const snapshot = this.#snapshots.open(this.lastCommit, this.#clock, isCertified);
+    const snapshot = this.#snapshots.open(this.lastCommit, isCertified);
     const transaction = new ActiveTransaction<V>(++this.#sequence, level, isReadOnly, snapshot, isCertified);
     this.count++;
     if (transaction.reads !== undefined) this.trackedCount++;
@@ -66,7 +63,7 @@ export class OpenTransactions<V> {
     isWanted: () => boolean,
   ): Promise<ActiveTransaction<V> | undefined> {
     while (isWanted()) {
-      const snapshot = this.#snapshots.open(this.lastCommit, this.#clock, isTracked);
+      const snapshot = this.#snapshots.open(this.lastCommit, isTracked);
       if (this.#writers.oldest !== undefined) await this.#deferred.wait(this.#sequence);
       if (!snapshot.unsafe && isWanted()) {
         const sequence = ++this.#sequence;

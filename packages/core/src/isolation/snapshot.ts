@@ -13,8 +13,11 @@ import type { VersionStore } from "./version-store.ts";
 
 export class Snapshot<V> {
   readonly timestamp: CommitTimestamp;
-  /** In milliseconds, by the clock of the store. */
-  readonly openedAt: number;
+  /**
+   * In milliseconds, by the clock of the store. Reading the clock costs a tenth of a small transaction, so the
+   * store sets it only when it needs it.
+   */
+  openedAt: number | undefined = undefined;
   readers = 0;
   /** The number of readers that will be certified at commit. */
   certified = 0;
@@ -34,9 +37,8 @@ export class Snapshot<V> {
   /** Absent keys that the store drops once neither this snapshot nor an older one has certified readers. */
   absent: VersionChain<V>[] | undefined = undefined;
 
-  constructor(timestamp: CommitTimestamp, openedAt: number, older: Snapshot<V> | undefined) {
+  constructor(timestamp: CommitTimestamp, older: Snapshot<V> | undefined) {
     this.timestamp = timestamp;
-    this.openedAt = openedAt;
     this.older = older;
   }
 }
@@ -54,12 +56,12 @@ export class Snapshots<V> {
     this.#store = store;
   }
 
-  /** Opens a snapshot at `timestamp`, which no open snapshot exceeds. `clock` returns milliseconds. */
-  open(timestamp: CommitTimestamp, clock: () => number, isCertified: boolean): Snapshot<V> {
+  /** Opens a snapshot at `timestamp`, which no open snapshot exceeds. */
+  open(timestamp: CommitTimestamp, isCertified: boolean): Snapshot<V> {
     let snapshot = this.newest;
     if (snapshot === undefined || snapshot.timestamp !== timestamp) {
       const older = snapshot;
-      snapshot = new Snapshot<V>(timestamp, clock(), older);
+      snapshot = new Snapshot<V>(timestamp, older);
       if (older === undefined) this.oldest = snapshot;
       else older.newer = snapshot;
       this.newest = snapshot;

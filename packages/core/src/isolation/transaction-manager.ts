@@ -37,11 +37,10 @@ export class TransactionManager<V, P> {
   readonly #parking = new ParkingLot<V>();
   readonly #validation: WriteValidation<V, P>;
 
-  /** @param clock returns milliseconds, for the age of snapshots. */
-  constructor(store: VersionStore<V>, clock: () => number) {
+  constructor(store: VersionStore<V>) {
     this.store = store;
     this.snapshots = new Snapshots<V>(store);
-    this.transactions = new OpenTransactions<V>(this.snapshots, clock);
+    this.transactions = new OpenTransactions<V>(this.snapshots);
     this.reads = new TrackedReads<V>(store, this.transactions);
     this.rows = new RowTracker(this.snapshots, this.transactions);
     this.#validation = new WriteValidation<V, P>(store, this.ranges);

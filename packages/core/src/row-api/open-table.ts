@@ -122,7 +122,7 @@ export class OpenTable implements TableReader {
     const found = selectRows(this, index, query);
     if (reads === undefined || query.limit === 0) return found;
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
-    const isCut = found.length === query.limit && !table.indexes[index]!.isUniqueLookup(query);
+    const isCut = found.length === query.limit && table.indexes[index]!.exactKeyOf(query) === null;
     reads.addRange(isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query);
     const isReadCommitted = this.#state.active.level === "read-committed";
     for (let i = 0; (buffer !== undefined || isReadCommitted) && i < found.length; i++) {

@@ -78,8 +78,8 @@ export function checkUnique(open: OpenTable, key: KeyValue, cells: Cells, found:
     const index = table.indexes[number]!;
     const { layout } = index;
     if (!layout.definition.unique || !layout.isAffectedBy(cells)) continue;
-    const others = found === undefined ? cells : cellsOf(table, found);
-    const values = layout.entryOf(cells, others).slice(0, layout.width);
+    const others = found === undefined || layout.width === 1 ? cells : cellsOf(table, found);
+    const values = layout.entryOf(cells, others, layout.width);
     if (values.includes(null)) continue;
     const holder = open.select(number, firstWith(layout.definition.name, values))[0];
     if (holder !== undefined && !isSameKey(keyOf(table, holder), key))

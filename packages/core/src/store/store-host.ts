@@ -47,8 +47,7 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
   mergePolicy(DEFAULT_POLICY, options);
   checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
   const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
-  const clock = (options.runtime ?? systemRuntime).now;
-  const manager: Manager = new TransactionManager(store, clock);
+  const manager: Manager = new TransactionManager(store);
   let hasDefinitions = false;
   const place = (key: string, timestamp: CommitTimestamp, value: Value) => {
     hasDefinitions ||= definitionOf(value) !== undefined;
@@ -106,7 +105,13 @@ export class StoreHost implements TransactionHost {
     if (options.isolation !== undefined) checkIsolation(level);
     const policy = mergePolicy(this.#policy, options);
     const active = this.manager.transactions.begin(level, options.readOnly === true, isTracked);
+    if (!isManaged) this.noteAge(active);
     return this.stateOf(active, policy, isManaged);
+  }
+
+  /** Called for each transaction that may stay open while other code runs. */
+  noteAge({ snapshot }: ActiveTransaction<Value>): void {
+    snapshot.openedAt ??= this.runtime.now();
   }
 
   /**
@@ -144,6 +149,7 @@ export class StoreHost implements TransactionHost {
     const active = await this.ending.race(this.manager.transactions.beginDeferrable(isTracked, isGoingOn));
     if (active === undefined)
       throw this.stopped ?? new KhonsuError("KHONSU_ABORTED", "The transaction was aborted");
+    this.noteAge(active);
     return new TransactionState(this, active, mergePolicy(this.#policy, options), isManaged);
   }
 
@@ -156,6 +162,7 @@ export class StoreHost implements TransactionHost {
   /** Other transactions continue while the new indexes of this one are built (TB-13). */
   async #commitAfter(building: IndexBuild, state: TransactionState): Promise<CommitTimestamp> {
     state.status = "committing";
+    this.noteAge(state.active);
     try {
       await building(() => this.stopped === undefined);
       state.status = "open";
@@ -197,7 +204,7 @@ export class StoreHost implements TransactionHost {
       trackedRanges: manager.ranges.size + manager.rows.readSets,
       trackedRows: manager.rows.undoRecords,
       parkedTransactions: manager.parkedCount,
-      oldestSnapshotAge: oldest === undefined ? 0 : this.runtime.now() - oldest.openedAt,
+      oldestSnapshotAge: oldest?.openedAt === undefined ? 0 : this.runtime.now() - oldest.openedAt,
       lastCommit: manager.lastCommit,
       durable: this.publication.durable ?? manager.lastCommit,
       watchers: this.publication.watchers,

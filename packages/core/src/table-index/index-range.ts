@@ -1,4 +1,5 @@
 /** Ranges of an index, and their forms as conflict keys, cursors and messages. */
+import { bytesKey } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
 import { comparePrefixes, orderedText, type SortValue } from "./sort-value.ts";
 
@@ -83,7 +84,23 @@ function fromJson(values: unknown): SortValue[] {
 /** A cursor holds the entry of the last row, so it stays valid when that row is deleted (TB-9). */
 export function encodeCursor(index: string, entry: readonly SortValue[]): string {
   const json = JSON.stringify([encodeURIComponent(index), ...toJson(entry)]);
-  return btoa(json).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return base64Url(json);
+}
+
+const DIGITS = new TextEncoder().encode("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_");
+const digits = new Uint8Array(64);
+
+/** Without padding. For a short text, `btoa` alone costs as much as reading several rows. */
+function base64Url(bytes: string): string {
+  const length = Math.ceil((4 * bytes.length) / 3);
+  if (length > digits.length)
+    return btoa(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  for (let i = 0; i < length; i++) {
+    const at = (3 * i) >> 2;
+    const pair = (bytes.charCodeAt(at) << 8) | (at + 1 < bytes.length ? bytes.charCodeAt(at + 1) : 0);
+    digits[i] = DIGITS[(pair >> (10 - ((6 * i) & 7))) & 63]!;
+  }
+  return bytesKey(digits, 0, length);
 }
 
 /** @throws KhonsuError `KHONSU_INVALID_RANGE` unless it is a cursor of this index, with `length` values */

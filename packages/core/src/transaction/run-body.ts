@@ -19,13 +19,21 @@ export function runBody<T, R>(
   abort: AbortScope | undefined,
 ): BodyOutcome<R> | Promise<BodyOutcome<R>> {
   try {
-    const running = body(handle);
-    if (isPromise(running)) return awaitBody(state, running, abort);
-    const finishing = withOperations(state, running);
-    return finishing === undefined ? succeeded(state, running) : awaitBody(state, finishing, abort);
+    return outcomeOf(state, body(handle), abort);
   } catch (error) {
     return failed(state, error);
   }
+}
+
+/** @param running what the body has returned */
+export function outcomeOf<R>(
+  state: ScopedState,
+  running: R | Promise<R>,
+  abort: AbortScope | undefined,
+): BodyOutcome<R> | Promise<BodyOutcome<R>> {
+  if (isPromise(running)) return awaitBody(state, running, abort);
+  const finishing = withOperations(state, running);
+  return finishing === undefined ? succeeded(state, running) : awaitBody(state, finishing, abort);
 }
 
 async function awaitBody<R>(
@@ -33,6 +41,7 @@ async function awaitBody<R>(
   running: PromiseLike<R>,
   abort: AbortScope | undefined,
 ): Promise<BodyOutcome<R>> {
+  state.suspended();
   let failure: { readonly error: unknown } | undefined;
   const forget = abort?.listen((error) => {
     try {
@@ -69,7 +78,7 @@ function succeeded<R>(state: ScopedState, result: R): BodyOutcome<R> {
   return state.wantsRetry ? { kind: "waits" } : { kind: "done", result };
 }
 
-function failed<R>(state: ScopedState, error: unknown): BodyOutcome<R> {
+export function failed<R>(state: ScopedState, error: unknown): BodyOutcome<R> {
   if ((error === RETRY || state.wantsRetry) && state.closedBy === undefined) return { kind: "waits" };
   state.rollback(undefined);
   return { kind: "failed", error };

@@ -79,6 +79,9 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
    */
   protected abstract letGo(): void;
 
+  /** Called when the body has returned a promise. */
+  suspended(): void {}
+
   /** @throws KhonsuError unless the transaction is open and `scope` is the innermost open scope. */
   checkUsable(scope: number): void {
     if (this.status === "open" && this.scope === scope && this.host.stopped === undefined) return;
@@ -139,6 +142,11 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
    */
   finishOperations(): Promise<void> | undefined {
     return this.#operations?.finish();
+  }
+
+  /** Whether a body that has returned leaves nothing to wait for. @internal */
+  get isReadyToCommit(): boolean {
+    return this.status === "open" && !this.wantsRetry && this.#operations === undefined && this.scope === 0;
   }
 
   /** Savepoints keep their position among operations that are still waiting. */

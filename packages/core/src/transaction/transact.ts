@@ -10,7 +10,7 @@ import { checkTransactOptions, type TransactOptions } from "../store/options.ts"
 import type { Runtime } from "../store/runtime.ts";
 import { AbortScope } from "./abort-scope.ts";
 import { isPromise } from "./promise.ts";
-import { type BodyOutcome, runBody } from "./run-body.ts";
+import { type BodyOutcome, failed, outcomeOf, runBody } from "./run-body.ts";
 import type { ScopedState } from "./scoped-state.ts";
 
 /** The cause of a failed attempt that a retry may fix. */
@@ -99,18 +99,71 @@ function runAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
 ): Promise<R> {
   const begun = host.begin(options, false, undefined);
   if (isPromise(begun)) return run(host, body, options, undefined, { begun });
-  const outcome = runBody(begun, host.handleOf(begun), body, undefined);
-  if (isPromise(outcome) || outcome.kind !== "done")
-    return run(host, body, options, undefined, { begun, outcome });
-  const committing = tryCommit(host, begun);
-  if (committing instanceof CommitFailure) {
-    return run(host, body, options, undefined, { begun, outcome, failure: committing });
+  let running: R | Promise<R>;
+  try {
+    running = body(host.handleOf(begun));
+  } catch (error) {
+    return continueFailed(host, body, options, begun, error);
   }
-  if (!isPromise(committing)) return Promise.resolve(outcome.result);
-  return awaitCommit(host, body, options, begun, outcome, committing);
+  if (isPromise(running)) return commitAfterBody(host, body, options, begun, running);
+  return Promise.resolve(commitAtOnce(host, body, options, begun, running));
 }
 
-/** A separate function, because its closures would make every call of `runAtOnce` allocate a context. */
+/** This and `awaitCommit` are separate functions, because closures make each call allocate a context. */
+function commitAfterBody<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+  begun: S,
+  running: PromiseLike<R>,
+): Promise<R> {
+  begun.suspended();
+  return Promise.resolve(running).then(
+    (result) => commitAtOnce(host, body, options, begun, result),
+    (error) => continueFailed(host, body, options, begun, error),
+  );
+}
+
+function commitAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+  begun: S,
+  result: R,
+): R | Promise<R> {
+  if (!begun.isReadyToCommit) return continueUnfinished(host, body, options, begun, result);
+  const committing = tryCommit(host, begun);
+  if (typeof committing !== "object") return result;
+  const outcome = { kind: "done", result } as const;
+  if (committing instanceof CommitFailure)
+    return run(host, body, options, undefined, { begun, outcome, failure: committing });
+  return isPromise(committing) ? awaitCommit(host, body, options, begun, outcome, committing) : result;
+}
+
+function continueUnfinished<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+  begun: S,
+  result: R,
+): Promise<R> {
+  try {
+    return run(host, body, options, undefined, { begun, outcome: outcomeOf(begun, result, undefined) });
+  } catch (error) {
+    return continueFailed(host, body, options, begun, error);
+  }
+}
+
+function continueFailed<S extends ScopedState, T, O extends TransactOptions, R>(
+  host: TransactHost<S, T, O>,
+  body: (tx: T) => R | Promise<R>,
+  options: O,
+  begun: S,
+  error: unknown,
+): Promise<R> {
+  return run(host, body, options, undefined, { begun, outcome: failed(begun, error) });
+}
+
 function awaitCommit<S extends ScopedState, T, O extends TransactOptions, R>(
   host: TransactHost<S, T, O>,
   body: (tx: T) => R | Promise<R>,

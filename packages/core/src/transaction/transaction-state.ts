@@ -28,6 +28,7 @@ export interface TransactionHost extends ScopedHost {
    * Returns a promise only if the commit has to wait for the storage.
    */
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp>;
+  noteAge(transaction: ActiveTransaction<Value>): void;
   rolledBack(state: TransactionState): void;
 }
 
@@ -74,6 +75,10 @@ export class TransactionState extends ScopedState<TransactionHost> {
 
   entry(key: string): Entry | undefined {
     return this.writes.get(key);
+  }
+
+  override suspended(): void {
+    this.host.noteAge(this.active);
   }
 
   protected letGo(): void {

@@ -55,6 +55,8 @@ export class CommitHistory {
   #keys: string[] = new Array(CAPACITY_MIN).fill("");
   #values: (CommittedValue | undefined)[] = new Array(CAPACITY_MIN).fill(undefined);
   #timestamps = new Float64Array(CAPACITY_MIN);
+  /** Whether the value has to be released. The value itself has long left the CPU cache by then. */
+  #releases = new Uint8Array(CAPACITY_MIN);
 
   /** @param commitsMax how many commits are kept; may be 0. */
   constructor(commitsMax: number, lastCommit: CommitTimestamp) {
@@ -85,6 +87,7 @@ export class CommitHistory {
     if (this.#keys[at] !== key) this.#keys[at] = key;
     this.#values[at] = value;
     this.#timestamps[at] = timestamp;
+    this.#releases[at] = value instanceof TableCommit && value.needsRelease ? 1 : 0;
   }
 
   /** Oldest first. */
@@ -107,8 +110,7 @@ export class CommitHistory {
     const mask = this.#capacity - 1;
     const timestamp = this.#timestamps[this.#first]!;
     while (this.#size > 0 && this.#timestamps[this.#first] === timestamp) {
-      const value = this.#values[this.#first];
-      if (value instanceof TableCommit) value.release();
+      if (this.#releases[this.#first] === 1) (this.#values[this.#first] as TableCommit).release();
       this.#values[this.#first] = undefined;
       this.#first = (this.#first + 1) & mask;
       this.#size--;
@@ -121,13 +123,16 @@ export class CommitHistory {
     const order = Array.from({ length: this.#size }, (_, i) => (this.#first + i) & (this.#capacity - 1));
     const capacity = 2 * this.#capacity;
     const timestamps = new Float64Array(capacity);
+    const releases = new Uint8Array(capacity);
     for (const [to, from] of order.entries()) {
       timestamps[to] = this.#timestamps[from]!;
+      releases[to] = this.#releases[from]!;
     }
     const spare = capacity - order.length;
     this.#keys = [...order.map((at) => this.#keys[at]!), ...new Array<string>(spare).fill("")];
     this.#values = [...order.map((at) => this.#values[at]), ...new Array<undefined>(spare).fill(undefined)];
     this.#timestamps = timestamps;
+    this.#releases = releases;
     this.#capacity = capacity;
     this.#first = 0;
   }

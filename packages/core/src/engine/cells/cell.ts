@@ -11,7 +11,9 @@
  * | list, map, struct                        | an array; the bytes of the items if they have fixed width |
  * | union                                    | the position of the member, and its cell                  |
  */
+
 import { bytesKey } from "../../arrow/key-value.ts";
+import { shortText } from "../../arrow/short-text.ts";
 
 export type Cell = null | number | bigint | string | Uint8Array | readonly Cell[];
 
@@ -68,6 +70,10 @@ export function textOfCell(cell: string): string {
 
 /** Like `textOfCell` of `byteString`, without the string in between. */
 export function textOfBytes(bytes: Uint8Array, from: number, to: number): string {
+  return shortText(bytes, from, to - from, 128) ?? longerText(bytes, from, to);
+}
+
+function longerText(bytes: Uint8Array, from: number, to: number): string {
   let bits = to - from > LOOP_LENGTH_MAX ? 128 : 0;
   for (let i = from; i < to && bits < 128; i++) bits |= bytes[i]!;
   return bits < 128 ? bytesKey(bytes, from, to) : decoder.decode(bytes.subarray(from, to));

@@ -49,8 +49,9 @@ export class IndexLayout {
     return convert === undefined || cell === null ? (cell as KeyValue | null) : convert(cell);
   }
 
-  entryOf(cells: Cells, others: Cells = cells): SortValue[] {
-    const entry = new Array<SortValue>(this.positions.length);
+  /** @param length the number of values */
+  entryOf(cells: Cells, others: Cells = cells, length = this.positions.length): SortValue[] {
+    const entry = new Array<SortValue>(length);
     for (let part = 0; part < entry.length; part++)
       entry[part] = this.sortValueOf(this.#cell(cells, others, part), part);
     return entry;
@@ -66,6 +67,14 @@ export class IndexLayout {
   }
 
   isInRange(range: IndexRange, cells: Cells, others: Cells = cells): boolean {
+    // The first column decides for most rows.
+    const first = this.sortValueOf(this.#cell(cells, others, 0), 0);
+    const low = range.low.values[0];
+    const high = range.high.values[0];
+    if (typeof first === "number") {
+      if ((typeof low === "number" && first < low) || (typeof high === "number" && first > high))
+        return false;
+    } else if (typeof low === "string" && low === high && first !== low) return false;
     return !this.#isBefore(range.low, cells, others) && this.#isBefore(range.high, cells, others);
   }
 

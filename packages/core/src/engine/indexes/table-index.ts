@@ -89,25 +89,14 @@ export class TableIndex implements KeyedRows, SortedRows {
 
   /** Visits the rows in a range in order, until `visit` returns false. */
   scan(range: IndexRange, isReverse: boolean, visit: (rowId: number) => boolean): void {
-    const key = this.#exactKeyOf(range);
-    if (key === null) {
-      this.#orderedTree().scan(range, isReverse, visit);
-      return;
-    }
-    const rowId = this.find(key);
-    if (rowId >= 0) visit(rowId);
-  }
-
-  /** Whether the range fixes the values of a unique index, so that it has at most one row. */
-  isUniqueLookup(range: IndexRange): boolean {
-    return this.#exactKeyOf(range) !== null;
+    this.#orderedTree().scan(range, isReverse, visit);
   }
 
   count(range: IndexRange): number {
     const { low, high } = range;
     const isAll = low.values.length === 0 && !low.isAfter && high.values.length === 0 && high.isAfter;
     if (isAll) return this.#rows.numRows;
-    const key = this.#exactKeyOf(range);
+    const key = this.exactKeyOf(range);
     return key === null ? this.#orderedTree().count(range) : Number(this.find(key) >= 0);
   }
 
@@ -175,7 +164,7 @@ export class TableIndex implements KeyedRows, SortedRows {
   }
 
   /** The hash key of a range that fixes each column of a unique secondary index; otherwise null. */
-  #exactKeyOf({ low, high }: IndexRange): KeyValue | null {
+  exactKeyOf({ low, high }: IndexRange): KeyValue | null {
     const { definition, width } = this.layout;
     if (!definition.unique || definition.name === "" || low.isAfter || !high.isAfter) return null;
     const { values } = low;

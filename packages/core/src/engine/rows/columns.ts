@@ -177,33 +177,34 @@ const LARGE = -1;
 const NO_BYTES = new Uint8Array(0);
 
 class HeapColumn extends Column {
-  #starts: Int32Array;
-  #ends: Int32Array;
+  /** The start and end of each cell, side by side. In Arrow's offsets, the end of one is the start of the next. */
+  readonly #spans: Int32Array;
+  readonly #stride: 1 | 2;
   #heap: Uint8Array;
   #used = 0;
   /** The bytes of the heap that cells refer to. */
   #live = 0;
   #large: Map<number, Uint8Array> | undefined = undefined;
 
-  constructor(type: CellType, starts: Int32Array, ends: Int32Array, heap: Uint8Array) {
-    super(type, starts.length);
-    this.#starts = starts;
-    this.#ends = ends;
+  constructor(type: CellType, spans: Int32Array, stride: 1 | 2, heap: Uint8Array) {
+    super(type, stride === 1 ? spans.length - 1 : spans.length / 2);
+    this.#spans = spans;
+    this.#stride = stride;
     this.#heap = heap;
   }
 
   get(slot: number): Cell {
     if (this.isNull(slot)) return null;
-    const start = this.#starts[slot]!;
-    if (start !== LARGE) return this.decode(this.#heap, start, this.#ends[slot]!);
+    const start = this.#start(slot);
+    if (start !== LARGE) return this.decode(this.#heap, start, this.#end(slot));
     const bytes = this.#large!.get(slot)!;
     return this.decode(bytes, 0, bytes.length);
   }
 
   override text(slot: number): string | null {
     if (this.isNull(slot)) return null;
-    const start = this.#starts[slot]!;
-    if (start !== LARGE) return textOfBytes(this.#heap, start, this.#ends[slot]!);
+    const start = this.#start(slot);
+    if (start !== LARGE) return textOfBytes(this.#heap, start, this.#end(slot));
     const bytes = this.#large!.get(slot)!;
     return textOfBytes(bytes, 0, bytes.length);
   }
@@ -224,13 +225,13 @@ class HeapColumn extends Column {
     const copy = emptyColumn(this.type, capacity) as HeapColumn;
     let bytes = 0;
     for (let slot = 0; slot < size; slot++) {
-      const length = this.#ends[slot]! - this.#starts[slot]!;
+      const length = this.#end(slot) - this.#start(slot);
       if (length <= HEAP_CELL_BYTES_MAX) bytes += length;
     }
     copy.#heap = new Uint8Array(bytes + capacity);
     for (let slot = 0; slot < size; slot++) {
-      const start = this.#starts[slot]!;
-      if (start !== LARGE) copy.setBytes(slot, this.#heap, start, this.#ends[slot]!);
+      const start = this.#start(slot);
+      if (start !== LARGE) copy.setBytes(slot, this.#heap, start, this.#end(slot));
       else copy.#setLarge(slot, this.#large!.get(slot)!);
     }
     return copy.withValidityOf(this, size);
@@ -240,14 +241,14 @@ class HeapColumn extends Column {
     const { type } = this.type;
     if (!hasOffsets(type)) return super.toArrow(size);
     const lengths = Array.from({ length: size }, (_, slot) =>
-      this.#starts[slot] === LARGE ? this.#large!.get(slot)!.length : this.#ends[slot]! - this.#starts[slot]!,
+      this.#start(slot) === LARGE ? this.#large!.get(slot)!.length : this.#end(slot) - this.#start(slot),
     );
     const offsets = offsetsOf(type, lengths) as Int32Array;
     const values = new Uint8Array(offsets[size]!);
     for (let slot = 0; slot < size; slot++) {
-      const start = this.#starts[slot]!;
+      const start = this.#start(slot);
       if (start === LARGE) values.set(this.#large!.get(slot)!, offsets[slot]!);
-      else copyBytes(this.#heap, start, this.#ends[slot]!, values, offsets[slot]!);
+      else copyBytes(this.#heap, start, this.#end(slot), values, offsets[slot]!);
     }
     const { nulls, bitmap } = this.arrowValidity(size);
     return build(type, size, nulls, { offsets, values, bitmap });
@@ -263,6 +264,14 @@ class HeapColumn extends Column {
     else copyBytes(bytes, from, to, this.#heap, start);
   }
 
+  #start(slot: number): number {
+    return this.#spans[this.#stride * slot]!;
+  }
+
+  #end(slot: number): number {
+    return this.#spans[this.#stride * slot + 1]!;
+  }
+
   #setLarge(slot: number, bytes: Uint8Array): void {
     this.#allocate(slot, bytes.length);
     this.#large!.set(slot, bytes);
@@ -270,24 +279,24 @@ class HeapColumn extends Column {
 
   /** Frees the old bytes of a cell, and returns where the new ones go. */
   #allocate(slot: number, length: number): number {
-    let start = this.#starts[slot]!;
-    const oldLength = this.#ends[slot]! - start;
+    let start = this.#start(slot);
+    const oldLength = this.#end(slot) - start;
     if (start === LARGE) this.#large!.delete(slot);
     this.#live -= oldLength;
     if (length > HEAP_CELL_BYTES_MAX) {
       this.#large ??= new Map();
-      this.#starts[slot] = this.#ends[slot] = LARGE;
+      this.#spans[2 * slot] = this.#spans[2 * slot + 1] = LARGE;
       if (this.#isMostlyGarbage()) this.#compact(0);
       return LARGE;
     }
     if (length > oldLength || start === LARGE || this.#isMostlyGarbage()) {
-      this.#starts[slot] = this.#ends[slot] = 0;
+      this.#spans[2 * slot] = this.#spans[2 * slot + 1] = 0;
       if (this.#used + length > this.#heap.length || this.#isMostlyGarbage()) this.#compact(length);
       start = this.#used;
-      this.#starts[slot] = start;
+      this.#spans[2 * slot] = start;
       this.#used += length;
     }
-    this.#ends[slot] = start + length;
+    this.#spans[2 * slot + 1] = start + length;
     this.#live += length;
     return start;
   }
@@ -298,20 +307,20 @@ class HeapColumn extends Column {
   }
 
   #compact(room: number): void {
-    const [starts, ends, old] = [this.#starts, this.#ends, this.#heap];
+    const [spans, old] = [this.#spans, this.#heap];
     this.#heap = new Uint8Array(Math.ceil(1.5 * (this.#live + room)) + this.capacity);
     if (this.#used === this.#live) {
       this.#heap.set(old.subarray(0, this.#used));
       return;
     }
     let used = 0;
-    for (let slot = 0; slot < starts.length; slot++) {
-      const start = starts[slot]!;
+    for (let slot = 0; slot < this.capacity; slot++) {
+      const start = spans[2 * slot]!;
       if (start === LARGE) continue;
-      copyBytes(old, start, ends[slot]!, this.#heap, used);
-      starts[slot] = used;
-      used += ends[slot]! - start;
-      ends[slot] = used;
+      copyBytes(old, start, spans[2 * slot + 1]!, this.#heap, used);
+      spans[2 * slot] = used;
+      used += spans[2 * slot + 1]! - start;
+      spans[2 * slot + 1] = used;
     }
     this.#used = used;
   }
@@ -420,15 +429,14 @@ export function emptyColumn(type: CellType, capacity: number): Column {
   if (type.storage !== "bytes" && type.storage !== "encoded")
     return fixedColumn(type, newArray(type.type, capacity));
   const Heap = type.storage === "bytes" ? HeapColumn : EncodedColumn;
-  return new Heap(type, new Int32Array(capacity), new Int32Array(capacity), NO_BYTES);
+  return new Heap(type, new Int32Array(2 * capacity), 2, NO_BYTES);
 }
 
 /** A shared column over the buffers of `data`, which has rows. */
 export function columnOver(type: CellType, data: Data): Column {
   const { length, values, valueOffsets } = data;
   if (hasOffsets(type.type)) {
-    const ends = valueOffsets.subarray(1, length + 1);
-    return new HeapColumn(type, valueOffsets.subarray(0, length), ends, values ?? NO_BYTES).over(data);
+    return new HeapColumn(type, valueOffsets.subarray(0, length + 1), 1, values ?? NO_BYTES).over(data);
   }
   const isNumeric = type.storage === "integer" || type.storage === "float" || type.storage === "int64";
   if (isNumeric && !DataType.isBool(type.type))
