@@ -26,13 +26,42 @@ export function selectRows(reader: TableReader, index: number, query: IndexQuery
   return isChanged ? withChangedRows(reader, index, query, found) : found;
 }
 
+/** After this many hidden entries in a row, a scan looks for a way to skip more. */
+const HIDDEN_RUN_MIN = 16;
+
 function scanIndex(reader: TableReader, index: TableIndex, query: IndexQuery, isChanged: boolean): Found[] {
+  const { limit, isReverse } = query;
   const found: Found[] = [];
-  index.scan(query, query.isReverse, (rowId) => {
-    if (!isChanged || isVisible(reader, rowId)) found.push(rowId);
-    return found.length < query.limit;
-  });
-  return found;
+  let range: IndexRange = query;
+  let hidden = 0;
+  let firstHidden = -1;
+  let lastHidden = -1;
+  const visit = (rowId: number): boolean => {
+    if (!isChanged || isVisible(reader, rowId)) {
+      hidden = 0;
+      return found.push(rowId) < limit;
+    }
+    // Rows without a key have equal entries, so they cannot bound a run.
+    if (reader.table.primary.keyAt(rowId) === null) {
+      hidden = 0;
+      return true;
+    }
+    if (hidden++ === 0) firstHidden = rowId;
+    lastHidden = rowId;
+    return hidden % HIDDEN_RUN_MIN > 0;
+  };
+  for (;;) {
+    const before = lastHidden;
+    index.scan(range, isReverse, visit);
+    if (hidden === 0 || hidden % HIDDEN_RUN_MIN > 0 || lastHidden === before) return found;
+    const [first, last] = [index.entryAt(firstHidden), index.entryAt(lastHidden)];
+    const run = isReverse
+      ? reader.hiddenRunsOf(index).add(last, first)
+      : reader.hiddenRunsOf(index).add(first, last);
+    range = isReverse
+      ? { ...range, high: { values: run.low, isAfter: false } }
+      : { ...range, low: { values: run.high, isAfter: true } };
+  }
 }
 
 function isVisible({ table, snapshot, buffer }: TableReader, rowId: number): boolean {

@@ -72,6 +72,8 @@ export class RowBuffer {
   sources: readonly RecordBatch[] = NONE;
   /** Increases with each write and each rollback. */
   revision = 0;
+  /** Increases with each write that is undone. */
+  rollbacks = 0;
   inserts = 0;
   /** Whether the resolution of a conflict has dropped one of the rows. */
   hasIgnored = false;
@@ -133,7 +135,10 @@ export class RowBuffer {
 
   /** A separate method, because its closure would make each call of `write` allocate a context. */
   #undoLater(savepoints: Savepoints, row: PendingRow, earlier: PendingRow | undefined): void {
-    savepoints.onRollback(() => this.#replace(row, earlier));
+    savepoints.onRollback(() => {
+      this.rollbacks++;
+      this.#replace(row, earlier);
+    });
   }
 
   /** One of the two is defined. A row without a successor is the last. */
@@ -167,5 +172,6 @@ function follow(row: PendingRow, earlier: PendingRow): void {
         ? row.cells.map((cell) => cell ?? null)
         : withMissingCells(row.cells, earlier.cells);
   if (row.seenRowId < 0) row.seenRowId = earlier.seenRowId;
+  row.isReadBack = earlier.isReadBack;
   row.origin = earlier.origin ?? row.origin;
 }

@@ -6,13 +6,13 @@
  * separates are merged (Böttcher et al., VLDB 2019), so an idle reader costs one old copy per row (RW-18).
  */
 import type { KeyValue } from "../arrow/key-value.ts";
-import { LargeMap } from "../isolation/large-map.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import type { IndexRange } from "../table-index/index-range.ts";
 import { type Cells, withMissingCells } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
+import { RecordsByKey } from "./records-by-key.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
 /** A commit, and the state of the table before it. */
@@ -55,6 +55,7 @@ export class UndoRecord {
   /** The previous record with the same key. */
   older: UndoRecord | undefined = undefined;
   isNewest = true;
+  nextInBucket: UndoRecord | undefined = undefined;
 
   constructor(
     key: KeyValue | null,
@@ -99,7 +100,7 @@ export class UndoLog implements ExpiringLog {
   /** In commit order. Those before `#first` have expired. */
   #records: UndoRecord[] = [];
   #first = 0;
-  #newestByKey = new LargeMap<KeyValue, UndoRecord>();
+  #newestByKey = new RecordsByKey<UndoRecord>();
   #prunedAt = PRUNED_RECORDS_MIN;
   /** Two for each index. */
   #entries: (RecordEntries | undefined)[] | undefined = undefined;
@@ -116,9 +117,8 @@ export class UndoLog implements ExpiringLog {
     this.#records.push(record);
     this.lastChange = record.stamp.timestamp;
     if (record.key === null) return;
-    record.older = this.#newestByKey.get(record.key);
+    record.older = this.#newestByKey.set(record);
     if (record.older !== undefined) record.older.isNewest = false;
-    this.#newestByKey.set(record.key, record);
   }
 
   /** Called after the records of a commit were added. */
@@ -192,7 +192,7 @@ export class UndoLog implements ExpiringLog {
     for (; first < records.length && records[first]!.stamp.timestamp <= oldestSnapshot; first++) {
       const record = records[first]!;
       record.older = undefined;
-      if (record.isNewest && record.key !== null) this.#newestByKey.delete(record.key);
+      if (record.isNewest && record.key !== null) this.#newestByKey.delete(record);
     }
     this.#first = first;
     if (2 * first >= records.length) this.#keep(records.slice(first));
@@ -240,7 +240,7 @@ export class UndoLog implements ExpiringLog {
     /** The first record after each snapshot has the state of the table that it sees. */
     const firsts = new Set<UndoRecord>();
     let [next, snapshot] = [0, 0];
-    this.#newestByKey = new LargeMap();
+    this.#newestByKey = new RecordsByKey();
     for (const record of this.#records.slice(this.#first)) {
       const { key, stamp } = record;
       const passed = next;
@@ -257,14 +257,14 @@ export class UndoLog implements ExpiringLog {
         continue;
       }
       kept.push(record);
-      if (key !== null) this.#newestByKey.set(key, record);
+      if (key !== null) this.#newestByKey.set(record);
     }
     const isNeeded = (record: UndoRecord) =>
       (record.before ?? record.after) !== undefined ||
       firsts.has(record) ||
       record.stamp.timestamp > oldestCertified;
     this.#records = [];
-    this.#newestByKey = new LargeMap();
+    this.#newestByKey = new RecordsByKey();
     for (const record of kept.filter(isNeeded)) {
       record.isNewest = true;
       this.add(record);

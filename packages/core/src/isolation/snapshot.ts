@@ -12,7 +12,8 @@ import type { Version, VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
 
 export class Snapshot<V> {
-  readonly timestamp: CommitTimestamp;
+  /** It changes only when a closed snapshot is used again. */
+  timestamp: CommitTimestamp;
   /**
    * In milliseconds, by the clock of the store. Reading the clock costs a tenth of a small transaction, so the
    * store sets it only when it needs it.
@@ -27,7 +28,7 @@ export class Snapshot<V> {
    * the snapshot (Ports & Grittner 2012, §4.2).
    */
   unsafe = false;
-  older: Snapshot<V> | undefined;
+  older: Snapshot<V> | undefined = undefined;
   newer: Snapshot<V> | undefined = undefined;
   /** Neighbours among the snapshots with `certified > 0`. */
   olderCertified: Snapshot<V> | undefined = undefined;
@@ -37,9 +38,8 @@ export class Snapshot<V> {
   /** Absent keys that the store drops once neither this snapshot nor an older one has certified readers. */
   absent: VersionChain<V>[] | undefined = undefined;
 
-  constructor(timestamp: CommitTimestamp, older: Snapshot<V> | undefined) {
+  constructor(timestamp: CommitTimestamp) {
     this.timestamp = timestamp;
-    this.older = older;
   }
 }
 
@@ -51,6 +51,8 @@ export class Snapshots<V> {
   /** The number of overwritten versions that are kept. */
   supersededCount = 0;
   readonly #store: VersionStore<V>;
+  /** The snapshot that closed last. Reusing it also saves the write barriers of the lists that point to it. */
+  #spare: Snapshot<V> | undefined = undefined;
 
   constructor(store: VersionStore<V>) {
     this.#store = store;
@@ -61,7 +63,10 @@ export class Snapshots<V> {
     let snapshot = this.newest;
     if (snapshot === undefined || snapshot.timestamp !== timestamp) {
       const older = snapshot;
-      snapshot = new Snapshot<V>(timestamp, older);
+      snapshot = this.#spare ?? new Snapshot<V>(timestamp);
+      this.#spare = undefined;
+      snapshot.timestamp = timestamp;
+      snapshot.older = older;
       if (older === undefined) this.oldest = snapshot;
       else older.newer = snapshot;
       this.newest = snapshot;
@@ -82,6 +87,9 @@ export class Snapshots<V> {
     snapshot.older = undefined;
     snapshot.newer = undefined;
     if (snapshot.superseded !== undefined) this.#passOnSuperseded(snapshot.superseded, older);
+    snapshot.superseded = snapshot.openedAt = undefined;
+    snapshot.unsafe = false;
+    this.#spare = snapshot;
   }
 
   /** Whether no open snapshot sees `version`, which is the newest of its key. */

@@ -5,9 +5,12 @@
  * If the committed value is a table by that key, and the transaction has changed at most rows of it, reads
  * and writes conflict by row. Otherwise they read and write the whole key (RW-9).
  */
+
 import type { Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { HiddenRuns } from "../engine/hidden-runs.ts";
+import type { TableIndex } from "../engine/indexes/table-index.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { type Baselines, type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
@@ -140,6 +143,14 @@ export class OpenTable implements TableReader {
     if (reads !== undefined && range.low === FIRST && range.high === LAST) reads.hasCount = true;
     else reads?.addRange(range);
     return countRows(this, index, range);
+  }
+
+  hiddenRunsOf(index: TableIndex): HiddenRuns {
+    const state = this.#state;
+    state.hiddenRuns ??= new WeakMap();
+    const runs = state.hiddenRuns.get(index) ?? new HiddenRuns();
+    state.hiddenRuns.set(index, runs);
+    return runs.validFor(this.snapshot, this.buffer);
   }
 
   /** The id that `PendingRow.seenRowId` may have for a row that was found. */

@@ -48,30 +48,41 @@ export interface ScopedHost {
   readonly stopped: KhonsuError | undefined;
 }
 
+/** V8 constructs a subclass several times faster if its base class has no fields, so these are only declared. */
 export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
-  readonly host: H;
+  declare readonly host: H;
   /** Whether `transact` runs the transaction. If so, only `transact` commits it, and may retry its body. */
-  readonly isManaged: boolean;
+  declare readonly isManaged: boolean;
   abstract readonly isReadOnly: boolean;
   abstract readonly writes: UndoableWrites;
-  status: TransactionStatus = "open";
+  declare status: TransactionStatus;
   /** The reason for a rollback that the caller did not request. */
-  closedBy: KhonsuError | undefined = undefined;
-  commitTimestamp: CommitTimestamp | undefined = undefined;
+  declare closedBy: KhonsuError | undefined;
+  declare commitTimestamp: CommitTimestamp | undefined;
   /** The innermost open scope, whose handle may be used. */
-  scope = 0;
-  wantsRetry = false;
-  commitHooks: ((timestamp: CommitTimestamp) => void)[] | undefined = undefined;
-  rollbackHooks: (() => void)[] | undefined = undefined;
+  declare scope: number;
+  declare wantsRetry: boolean;
+  declare commitHooks: ((timestamp: CommitTimestamp) => void)[] | undefined;
+  declare rollbackHooks: (() => void)[] | undefined;
   /** Undefined before the first savepoint, because few transactions have one. */
-  #savepointsMade: Savepoint[] | undefined = undefined;
-  #lastScope = 0;
+  declare private savepointsMade: Savepoint[] | undefined;
+  declare private lastScope: number;
   /** Undefined in a transaction whose operations are all synchronous. */
-  #operations: OperationQueue | undefined = undefined;
+  declare private queue: OperationQueue | undefined;
 
   constructor(host: H, isManaged: boolean) {
     this.host = host;
     this.isManaged = isManaged;
+    this.status = "open";
+    this.closedBy = undefined;
+    this.commitTimestamp = undefined;
+    this.scope = 0;
+    this.wantsRetry = false;
+    this.commitHooks = undefined;
+    this.rollbackHooks = undefined;
+    this.savepointsMade = undefined;
+    this.lastScope = 0;
+    this.queue = undefined;
   }
 
   /**
@@ -117,8 +128,8 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
 
   /** @internal */
   get operations(): OperationQueue {
-    this.#operations ??= new OperationQueue();
-    return this.#operations;
+    this.queue ??= new OperationQueue();
+    return this.queue;
   }
 
   /**
@@ -141,28 +152,28 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
    * @internal
    */
   finishOperations(): Promise<void> | undefined {
-    return this.#operations?.finish();
+    return this.queue?.finish();
   }
 
   /** Whether a body that has returned leaves nothing to wait for. @internal */
   get isReadyToCommit(): boolean {
-    return this.status === "open" && !this.wantsRetry && this.#operations === undefined && this.scope === 0;
+    return this.status === "open" && !this.wantsRetry && this.queue === undefined && this.scope === 0;
   }
 
   /** Savepoints keep their position among operations that are still waiting. */
-  #inOrder(apply: () => void): void {
-    if (this.#operations === undefined) apply();
-    else this.#operations.write(apply);
+  private inOrder(apply: () => void): void {
+    if (this.queue === undefined) apply();
+    else this.queue.write(apply);
   }
 
-  get #savepoints(): Savepoint[] {
-    this.#savepointsMade ??= [];
-    return this.#savepointsMade;
+  private get savepoints(): Savepoint[] {
+    this.savepointsMade ??= [];
+    return this.savepointsMade;
   }
 
   enter(): Scope {
-    const scope: Scope = { id: ++this.#lastScope, outer: this.scope, start: this.#mark(undefined) };
-    this.#savepoints.push(scope.start);
+    const scope: Scope = { id: ++this.lastScope, outer: this.scope, start: this.mark(undefined) };
+    this.savepoints.push(scope.start);
     this.scope = scope.id;
     return scope;
   }
@@ -170,33 +181,33 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   /** Ends a scope and keeps its writes. */
   leave(scope: Scope): void {
     if (this.status !== "open") return;
-    this.#checkInnermost(scope);
+    this.checkInnermost(scope);
     this.scope = scope.outer;
-    this.#releaseFrom(this.#savepoints.lastIndexOf(scope.start));
+    this.releaseFrom(this.savepoints.lastIndexOf(scope.start));
   }
 
   /** Ends a scope and undoes its writes. */
   undo(scope: Scope): void {
     if (this.status !== "open") return;
-    this.#checkInnermost(scope);
+    this.checkInnermost(scope);
     this.scope = scope.outer;
-    this.#rollbackTo(scope.start);
-    this.#releaseFrom(this.#savepoints.lastIndexOf(scope.start));
+    this.rollbackTo(scope.start);
+    this.releaseFrom(this.savepoints.lastIndexOf(scope.start));
   }
 
   savepoint(name: string): void {
-    this.#savepoints.push(this.#mark(name));
+    this.savepoints.push(this.mark(name));
   }
 
   rollbackToSavepoint(name: string): void {
-    const index = this.#indexOf(name);
-    const savepoint = this.#savepoints[index]!;
-    this.#rollbackTo(savepoint);
-    this.#releaseFrom(index + 1);
+    const index = this.indexOf(name);
+    const savepoint = this.savepoints[index]!;
+    this.rollbackTo(savepoint);
+    this.releaseFrom(index + 1);
   }
 
   releaseSavepoint(name: string): void {
-    this.#releaseFrom(this.#indexOf(name));
+    this.releaseFrom(this.indexOf(name));
   }
 
   onCommit(hook: (timestamp: CommitTimestamp) => void): void {
@@ -229,33 +240,33 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     runHooks(hooks, (hook) => hook(), "The transaction was rolled back");
   }
 
-  #mark(name: string | undefined): Savepoint {
+  private mark(name: string | undefined): Savepoint {
     const savepoint = {
       name,
       mark: 0,
       commitHooks: this.commitHooks?.length ?? 0,
       rollbackHooks: this.rollbackHooks?.length ?? 0,
     };
-    this.#inOrder(() => {
+    this.inOrder(() => {
       savepoint.mark = this.writes.savepoint();
     });
     return savepoint;
   }
 
-  #rollbackTo(savepoint: Savepoint): void {
-    this.#inOrder(() => this.writes.rollbackTo(savepoint.mark));
+  private rollbackTo(savepoint: Savepoint): void {
+    this.inOrder(() => this.writes.rollbackTo(savepoint.mark));
     if (this.commitHooks !== undefined) this.commitHooks.length = savepoint.commitHooks;
     this.runRollbackHooks(savepoint.rollbackHooks);
   }
 
-  #releaseFrom(index: number): void {
-    for (const _ of this.#savepoints.splice(index)) this.#inOrder(() => this.writes.release());
+  private releaseFrom(index: number): void {
+    for (const _ of this.savepoints.splice(index)) this.inOrder(() => this.writes.release());
   }
 
   /** The position of the newest savepoint with this name in the innermost scope. */
-  #indexOf(name: string): number {
-    for (let i = this.#savepoints.length - 1; i >= 0; i--) {
-      const savepoint = this.#savepoints[i]!;
+  private indexOf(name: string): number {
+    for (let i = this.savepoints.length - 1; i >= 0; i--) {
+      const savepoint = this.savepoints[i]!;
       if (savepoint.name === name) return i;
       if (savepoint.name === undefined) break;
     }
@@ -265,7 +276,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     );
   }
 
-  #checkInnermost(scope: Scope): void {
+  private checkInnermost(scope: Scope): void {
     if (this.scope === scope.id) return;
     const error = new KhonsuError(
       "KHONSU_TRANSACTION_BUSY",

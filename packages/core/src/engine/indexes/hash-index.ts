@@ -86,7 +86,7 @@ const float = new Float64Array(1);
 const words = new Int32Array(float.buffer);
 
 /** Equal keys have equal hashes, also 0 and -0. A 32-bit integer is its own hash. */
-function hashOf(key: KeyValue): number {
+export function hashOf(key: KeyValue): number {
   if (typeof key === "number") {
     if ((key | 0) === key || Number.isNaN(key)) return key | 0;
     float[0] = key;

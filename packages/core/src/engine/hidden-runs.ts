@@ -1,0 +1,51 @@
+/**
+ * Runs of index entries that a reader does not see, because it has changed their rows or because later commits
+ * have. A reader that deletes the first row again and again would otherwise pass over all its deletions each time.
+ *
+ * A run stays hidden, since any entry that a later commit adds to it is hidden too.
+ */
+import { comparePrefixes, type SortValue } from "../table-index/sort-value.ts";
+import type { RowBuffer } from "./row-buffer.ts";
+
+type Entry = readonly SortValue[];
+
+/** Both entries are part of the run. */
+export interface Run {
+  readonly low: Entry;
+  readonly high: Entry;
+}
+
+export class HiddenRuns {
+  /** Ascending and disjoint. */
+  #runs: Run[] = [];
+  #snapshot = 0;
+  #buffer: RowBuffer | undefined = undefined;
+  #rollbacks = 0;
+
+  /** Forgets the runs if rows may have become visible. */
+  validFor(snapshot: number, buffer: RowBuffer | undefined): this {
+    const rollbacks = buffer?.rollbacks ?? 0;
+    if (snapshot !== this.#snapshot || buffer !== this.#buffer || rollbacks !== this.#rollbacks)
+      this.#runs = [];
+    [this.#snapshot, this.#buffer, this.#rollbacks] = [snapshot, buffer, rollbacks];
+    return this;
+  }
+
+  /** Adds a run, joins it with those that it overlaps, and returns the result. */
+  add(low: Entry, high: Entry): Run {
+    const runs = this.#runs;
+    let [first, end] = [0, runs.length];
+    while (first < end) {
+      const middle = (first + end) >>> 1;
+      if (comparePrefixes(runs[middle]!.high, low) < 0) first = middle + 1;
+      else end = middle;
+    }
+    while (end < runs.length && comparePrefixes(runs[end]!.low, high) <= 0) end++;
+    const run = {
+      low: end > first && comparePrefixes(runs[first]!.low, low) < 0 ? runs[first]!.low : low,
+      high: end > first && comparePrefixes(runs[end - 1]!.high, high) > 0 ? runs[end - 1]!.high : high,
+    };
+    runs.splice(first, end - first, run);
+    return run;
+  }
+}

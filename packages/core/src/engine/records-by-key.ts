@@ -1,0 +1,83 @@
+/**
+ * The newest undo record of each key, in a hash table whose buckets are linked through the records. A `Map`
+ * whose keys come and go rehashes often, and V8 links each old table to the next. Once one of them is in the old
+ * generation, all later ones and their records survive the young collections.
+ */
+import type { KeyValue } from "../arrow/key-value.ts";
+import { hashOf } from "./indexes/hash-index.ts";
+
+export interface KeyedRecord<R> {
+  readonly key: KeyValue | null;
+  /** Only `RecordsByKey` uses it. */
+  nextInBucket: R | undefined;
+}
+
+const BITS_MIN = 8;
+
+/** Each record that is passed to it has a key. */
+export class RecordsByKey<R extends KeyedRecord<R>> {
+  /** Allocated at the first record, since most tables never have one. */
+  #buckets: (R | undefined)[] = [];
+  #bits = 0;
+  #size = 0;
+
+  get(key: KeyValue): R | undefined {
+    let record = this.#size === 0 ? undefined : this.#buckets[this.#bucketOf(key)];
+    while (record !== undefined && record.key !== key && !Object.is(record.key, key))
+      record = record.nextInBucket;
+    return record;
+  }
+
+  /** Returns the record that it replaces. */
+  set(record: R): R | undefined {
+    if (this.#size >= this.#buckets.length) this.#resize(Math.max(BITS_MIN, this.#bits + 1));
+    const old = this.get(record.key!);
+    if (old !== undefined) this.#unlink(old);
+    this.#link(record);
+    return old;
+  }
+
+  /** The record must be in the table. */
+  delete(record: R): void {
+    this.#unlink(record);
+    if (this.#bits > BITS_MIN && 8 * this.#size < this.#buckets.length) this.#resize(this.#bits - 1);
+  }
+
+  #bucketOf(key: KeyValue): number {
+    return Math.imul(hashOf(key), 0x9e3779b1) >>> (32 - this.#bits);
+  }
+
+  #link(record: R): void {
+    const bucket = this.#bucketOf(record.key!);
+    record.nextInBucket = this.#buckets[bucket];
+    this.#buckets[bucket] = record;
+    this.#size++;
+  }
+
+  #unlink(record: R): void {
+    const bucket = this.#bucketOf(record.key!);
+    let before = this.#buckets[bucket]!;
+    if (before === record) {
+      this.#buckets[bucket] = record.nextInBucket;
+    } else {
+      while (before.nextInBucket !== record) before = before.nextInBucket!;
+      before.nextInBucket = record.nextInBucket;
+    }
+    record.nextInBucket = undefined;
+    this.#size--;
+  }
+
+  #resize(bits: number): void {
+    const old = this.#buckets;
+    this.#buckets = new Array<R | undefined>(2 ** bits).fill(undefined);
+    this.#bits = bits;
+    this.#size = 0;
+    for (let record of old) {
+      while (record !== undefined) {
+        const next = record.nextInBucket;
+        this.#link(record);
+        record = next;
+      }
+    }
+  }
+}

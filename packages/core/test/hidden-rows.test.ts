@@ -1,0 +1,81 @@
+/** Tests range reads over many rows that the transaction, or later commits, have changed. */
+import { Int32 } from "apache-arrow";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { UndoLog } from "../src/engine/undo-log.ts";
+import { Khonsu, rowType } from "../src/index.ts";
+
+const Job = rowType(
+  { id: new Int32(), due: new Int32() },
+  { key: "id", indexes: { byDue: { on: ["due"] } } },
+);
+const ROWS = 1000;
+
+async function jobs() {
+  const db = await Khonsu.open();
+  await db.transact((tx) => {
+    for (let id = 0; id < ROWS; id++) tx.table("jobs", Job).insert({ id, due: id });
+  });
+  return db;
+}
+
+/** Counts how often the visibility of a row is checked. */
+function countChecks() {
+  const spy = vi.spyOn(UndoLog.prototype, "newestAfter");
+  onTestFinished(() => spy.mockRestore());
+  return spy.mock.calls;
+}
+
+test.each([false, true])(
+  "emptying a queue checks a bounded number of rows per read; reverse: %s",
+  async (reverse) => {
+    await using db = await jobs();
+    using tx = db.begin();
+    const checks = countChecks();
+    for (let i = 0; i < ROWS; i++) {
+      const [job] = tx.table("jobs", Job).by("byDue").page({ limit: 1, reverse }).rows;
+      expect(job?.id).toBe(reverse ? ROWS - 1 - i : i);
+      tx.table("jobs", Job).delete(job!.id);
+    }
+    expect(tx.table("jobs", Job).by("byDue").page().rows).toEqual([]);
+    expect(checks.length).toBeLessThan(100 * ROWS);
+  },
+);
+
+test("an old snapshot pages through rows that have all moved", async () => {
+  await using db = await jobs();
+  using old = db.begin({ readOnly: true });
+  await db.transact((tx) => {
+    for (let id = 0; id < ROWS; id++) tx.table("jobs", Job).update(id, { due: 2 * ROWS - id });
+  });
+  const checks = countChecks();
+  for (let due = 0; due < ROWS; due++)
+    expect(
+      old
+        .table("jobs", Job)
+        .by("byDue")
+        .page({ from: [due], limit: 1 }).rows,
+    ).toEqual([{ id: due, due }]);
+  expect(checks.length).toBeLessThan(100 * ROWS);
+});
+
+test("rows that were skipped are seen again after a rollback to a savepoint", async () => {
+  await using db = await jobs();
+  using tx = db.begin();
+  const table = tx.table("jobs", Job);
+  table.deleteRange({ to: [40] });
+  tx.savepoint("half");
+  table.deleteRange({ to: [100] });
+  expect(table.page({ limit: 1 }).rows[0]?.id).toBe(100);
+  tx.rollbackTo("half");
+  expect(table.page({ limit: 1 }).rows[0]?.id).toBe(40);
+});
+
+test("a row that was read back cannot replace another commit, even if it is written again", async () => {
+  await using db = await jobs();
+  using tx = db.begin({ onConflict: "replace" });
+  const table = tx.table("jobs", Job);
+  table.upsert({ id: 1, due: 5 });
+  table.upsert({ id: 1, due: table.get(1)!.due + 1 });
+  await db.transact((other) => other.table("jobs", Job).update(1, { due: 9 }));
+  await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
+});
