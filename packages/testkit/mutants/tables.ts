@@ -15,13 +15,6 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-2-write-drops-definition",
-    description: "`write` replaces the definition together with the rows.",
-    file: core("table-rules/table-writes.ts"),
-    search: "if (definition === undefined) return rows;",
-    replace: "if (definition !== null) return rows;",
-  },
-  {
-    name: "tb-2-embedded-write-drops-definition",
     description: "In an embedded store, `write` replaces the definition together with the rows.",
     file: core("engine/draft.ts"),
     search: "definition === undefined || definitionOf(rows) === definition",

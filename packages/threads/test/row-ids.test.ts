@@ -75,7 +75,9 @@ test.each(["one thread", "the opener", "another member"])(
     const db = member ?? opener;
     await db.transact((tx) => tx.table("items", Item).update(9007, { price: 1 }));
     await db.transact((tx) => tx.table("items", Item).delete(1025));
-    await db.transact((tx) => tx.table("items", Item).insert({ id: 6, price: 2 }));
+    await db.transact((tx) => tx.table("items", Item).insert({ id: 6, price: 0 }));
+    // The change names the new row by its id, which must be the same in all replicas.
+    await db.transact((tx) => tx.table("items", Item).update(6, { price: 2 }));
     expected.set(9007, { id: 9007, price: 1 }).set(PLACES, { id: 6, price: 2 }).delete(1025);
     expect(storage.rows).toEqual(expected);
     expect(await db.transact((tx) => [...tx.table("items", Item).rows()])).toEqual([...expected.values()]);
