@@ -521,8 +521,8 @@ const rowsMutants: readonly Mutant[] = [
     name: "is-14-buffered-row-survives-rollback",
     description: "Rolling back to a savepoint keeps a buffered row.",
     file: source("engine/row-buffer.ts"),
-    search: "savepoints.onRollback(() => this.#replace(row, earlier));",
-    replace: "",
+    search: "this.#undoLater(savepoints, row, earlier);",
+    replace: "void earlier;",
   },
   {
     name: "rw-16-view-follows-commits",

@@ -1,6 +1,6 @@
 /**
- * Makes short strings from bytes. One call of `fromCharCode` with a fixed number of arguments is several times
- * faster than `apply`, a loop or a `TextDecoder`, so there is a case for each length.
+ * Makes short strings from bytes. One call of `fromCharCode` with a fixed number of arguments is several
+ * times faster than `apply`, a loop or a `TextDecoder`, so there is a case for each length.
  */
 
 const LENGTH_MAX = 32;

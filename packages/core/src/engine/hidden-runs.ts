@@ -1,6 +1,6 @@
 /**
- * Runs of index entries that a reader does not see, because it has changed their rows or because later commits
- * have. A reader that deletes the first row again and again would otherwise pass over all its deletions each time.
+ * Runs of index entries that a reader does not see, because it or a later commit has changed their rows. A
+ * reader that repeatedly deletes the first row would otherwise pass over all its deletions each time.
  *
  * A run stays hidden, since any entry that a later commit adds to it is hidden too.
  */

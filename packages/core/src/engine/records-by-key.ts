@@ -1,7 +1,7 @@
 /**
  * The newest undo record of each key, in a hash table whose buckets are linked through the records. A `Map`
- * whose keys come and go rehashes often, and V8 links each old table to the next. Once one of them is in the old
- * generation, all later ones and their records survive the young collections.
+ * whose keys come and go rehashes often, and V8 links each old table to the next. Once one of them is in the
+ * old generation, all later ones and their records survive the young collections.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { hashOf } from "./indexes/hash-index.ts";

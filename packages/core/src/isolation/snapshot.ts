@@ -15,8 +15,8 @@ export class Snapshot<V> {
   /** It changes only when a closed snapshot is used again. */
   timestamp: CommitTimestamp;
   /**
-   * In milliseconds, by the clock of the store. Reading the clock costs a tenth of a small transaction, so the
-   * store sets it only when it needs it.
+   * In milliseconds, by the clock of the store. Reading the clock costs a tenth of a small transaction, so
+   * the store sets it only when it needs it.
    */
   openedAt: number | undefined = undefined;
   readers = 0;
@@ -51,7 +51,7 @@ export class Snapshots<V> {
   /** The number of overwritten versions that are kept. */
   supersededCount = 0;
   readonly #store: VersionStore<V>;
-  /** The snapshot that closed last. Reusing it also saves the write barriers of the lists that point to it. */
+  /** The snapshot that closed last. Reusing it saves the write barriers of the lists that point to it. */
   #spare: Snapshot<V> | undefined = undefined;
 
   constructor(store: VersionStore<V>) {

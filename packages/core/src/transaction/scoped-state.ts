@@ -48,7 +48,7 @@ export interface ScopedHost {
   readonly stopped: KhonsuError | undefined;
 }
 
-/** V8 constructs a subclass several times faster if its base class has no fields, so these are only declared. */
+/** V8 constructs a subclass much faster if its base class has no fields, so these are only declared. */
 export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   declare readonly host: H;
   /** Whether `transact` runs the transaction. If so, only `transact` commits it, and may retry its body. */

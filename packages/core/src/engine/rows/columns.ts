@@ -177,7 +177,7 @@ const LARGE = -1;
 const NO_BYTES = new Uint8Array(0);
 
 class HeapColumn extends Column {
-  /** The start and end of each cell, side by side. In Arrow's offsets, the end of one is the start of the next. */
+  /** The start and end of each cell, side by side. In Arrow's offsets, one ends where the next starts. */
   readonly #spans: Int32Array;
   readonly #stride: 1 | 2;
   #heap: Uint8Array;
