@@ -5,17 +5,22 @@ import { type KeyRange, prefixRange } from "./isolation/predicate.ts";
 /** The longest key, in UTF-16 code units. */
 export const KEY_LENGTH_MAX = 4096;
 
+/** Most transactions use the same table as the one before. */
+let lastValidKey = "a";
+
 /**
  * @throws KhonsuError `KHONSU_INVALID_KEY` unless `key` is a well-formed string of 1 to {@link
  *   KEY_LENGTH_MAX} code units.
  */
 export function checkKey(key: unknown): asserts key is string {
   if (typeof key !== "string") throw invalidKey(`keys are strings, this is ${typeof key}`);
+  if (key === lastValidKey) return;
   if (key.length === 0) throw invalidKey("it is empty");
   if (key.length > KEY_LENGTH_MAX) {
     throw invalidKey(`it has ${key.length} code units, at most ${KEY_LENGTH_MAX} are allowed`);
   }
   if (!key.isWellFormed()) throw invalidKey(`it is not well-formed UTF-16: ${JSON.stringify(key)}`);
+  lastValidKey = key;
 }
 
 function invalidKey(why: string): KhonsuError {

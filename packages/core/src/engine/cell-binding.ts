@@ -61,6 +61,9 @@ export class CellBinding {
   readonly #decimals: readonly (Field | undefined)[];
   readonly #noCells: Cells;
   readonly #blank: Row;
+  /** Most updates change the same column as the one before. */
+  #lastName: string | undefined = undefined;
+  #lastNumber: number | undefined = undefined;
   #reader: RowReader<Column> | undefined = undefined;
   #rowsUntilCompiled = COMPILED_FROM_ROWS;
 
@@ -119,7 +122,11 @@ export class CellBinding {
   cellsOfChanges(changes: object, key: unknown, table: string): Cells {
     const cells = this.#noCells.slice();
     for (const name in changes) {
-      const number = this.#numberOfName.get(name);
+      if (name !== this.#lastName) {
+        this.#lastName = name;
+        this.#lastNumber = this.#numberOfName.get(name);
+      }
+      const number = this.#lastNumber;
       const value = (changes as Row)[name];
       if (number === undefined) this.type.checkNames(changes);
       else if (value === undefined) continue;

@@ -244,7 +244,8 @@ export class Table {
     for (let i = 0; i < before.length; i++) {
       if (cells[i] === undefined) continue;
       const old = chunk.columns[i]!.get(slot);
-      if (!Object.is(old, cells[i])) before[i] = old;
+      // Zero may change its sign.
+      if (old !== cells[i] || (old === 0 && !Object.is(old, cells[i]))) before[i] = old;
     }
     let moved: readonly TableIndex[] = NONE;
     for (let i = 1; i < indexes.length; i++)

@@ -19,7 +19,9 @@ export type IndexBuild = (isWanted: () => boolean) => Promise<void>;
 
 /** Undefined if the transaction has nothing to build before its commit. */
 export function indexBuildOf(state: TransactionState, runtime: Runtime): IndexBuild | undefined {
-  return state.writes.entries.some(isDefinitionOnly) ? buildOf(state, runtime) : undefined;
+  const { entries } = state.writes;
+  for (let i = 0; i < entries.length; i++) if (isDefinitionOnly(entries[i]!)) return buildOf(state, runtime);
+  return undefined;
 }
 
 function buildOf(state: TransactionState, runtime: Runtime): IndexBuild | undefined {

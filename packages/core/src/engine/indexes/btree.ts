@@ -169,10 +169,18 @@ export class BTree {
 
   /** Finds the first entry that is not before the probe, or the end of the leaf before it. */
   #seek(): void {
+    const prefixes = this.#prefixes;
+    const first = this.#probe[0]!;
+    const second = this.#probe[1]!;
     let node = this.#root;
     for (let level = this.#height; ; level--) {
       let low = (node << FANOUT_BITS) + (level > 0 ? 1 : 0);
       let high = (node << FANOUT_BITS) + this.#sizes[2 * node]!;
+      // In a linear search the CPU loads the cache lines of a node in parallel, and mispredicts one branch.
+      while (low < high && prefixes[2 * low]! < first) low++;
+      while (low < high && prefixes[2 * low] === first && prefixes[2 * low + 1]! < second) low++;
+      if (low < high && (prefixes[2 * low] !== first || prefixes[2 * low + 1] !== second)) high = low;
+      else if (low + 1 < high && !this.#isBefore(low + 1, level)) high = low + 1;
       while (low < high) {
         const middle = (low + high) >>> 1;
         if (this.#isBefore(middle, level)) low = middle + 1;
