@@ -11,7 +11,7 @@ import {
 } from "./compare.ts";
 import { silent } from "./progress.ts";
 import { coreCases } from "./suites/core.ts";
-import { rowsFrom } from "./suites/growth.ts";
+import { rowsFrom } from "./suites/key-growth.ts";
 
 const options = { suite: "test", rounds: 3, progress: silent };
 

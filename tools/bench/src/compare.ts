@@ -36,6 +36,8 @@ export interface Prepared {
    * operations.
    */
   warm?(): Promise<void>;
+  /** The clock that times `run`, in milliseconds. Default: real time. */
+  now?(): number;
   /** Finishes the background work of a call of `run`; this is not measured. */
   settle?(): Promise<void>;
   close?(): Promise<void> | void;
@@ -125,14 +127,15 @@ async function measure(
   const total = Math.ceil(wanted * (subject.share ?? 1));
   const slice = Math.min(total, each.slice ?? Math.max(1, Math.floor(each.operations / 100)));
   const own: number[] = [];
+  const now = () => prepared.now?.() ?? performance.now();
   let done = 0;
   let elapsed = 0;
   while (done < total) {
     const operations = Math.min(slice, total - done);
     const before = own.length;
-    const started = performance.now();
+    const started = now();
     await prepared.run(operations, own);
-    const milliseconds = performance.now() - started;
+    const milliseconds = now() - started;
     if (own.length === before) own.push((milliseconds * 1000) / operations);
     await prepared.settle?.();
     elapsed += milliseconds;

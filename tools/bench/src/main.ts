@@ -14,6 +14,7 @@ import { type Provenance, provenance } from "./report/provenance.ts";
 import { sameColumns } from "./report/results.ts";
 import { jsonRow, type Row, type SuiteResult } from "./report/row.ts";
 import { suites } from "./suites/index.ts";
+import { MIN_ROWS, ROW_GROUPS } from "./suites/rows.ts";
 import type { Suite } from "./suites/suite.ts";
 
 interface BenchOptions {
@@ -23,6 +24,8 @@ interface BenchOptions {
   readonly kills?: number;
   readonly minutes?: number;
   readonly standard?: boolean;
+  readonly only?: string;
+  readonly rows?: number;
 }
 
 const DOCS = fileURLToPath(new URL("../../../docs/benchmarks", import.meta.url));
@@ -31,6 +34,11 @@ function count(text: string): number {
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < 1) throw new InvalidArgumentError("a positive integer");
   return value;
+}
+
+function tableSize(text: string): number {
+  if (count(text) < MIN_ROWS) throw new InvalidArgumentError(`at least ${MIN_ROWS}`);
+  return count(text);
 }
 
 const program = new Command("bench")
@@ -42,7 +50,7 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--docs <directory>",
-      "directory for the chart and the data file (default: docs/benchmarks, or none with --quick)",
+      "directory for the chart and the data file (default: docs/benchmarks, or none with --quick, --only or --rows)",
     ),
   )
   .addOption(new Option("--quick", "run fewer rounds and operations; the figures are only indicative"))
@@ -52,6 +60,8 @@ const program = new Command("bench")
       "number of leader kills in failover (default: 100, or 5 with --quick)",
     ).argParser(count),
   )
+  .addOption(new Option("--only <group>", "rows: run one group of workloads").choices(ROW_GROUPS))
+  .addOption(new Option("--rows <count>", "rows: the size of the tables").argParser(tableSize))
   .addOption(new Option("--standard", "tpcc: use full-size warehouses, even with --quick"))
   .addOption(
     new Option(
@@ -86,15 +96,16 @@ async function run(name: string | undefined, options: BenchOptions): Promise<voi
 
 /** Runs a suite. If it fails, the others still run, and the exit code reports the failure. */
 async function runSuite(suite: string, { measure, goalsOf }: Suite, options: BenchOptions): Promise<Row[]> {
-  const { json, quick = false, docs, kills, standard = false } = options;
+  const { json, quick = false, docs, kills, standard = false, only, rows } = options;
   using progress = new BarProgress();
   const loadSince = await watchLoad();
   try {
-    const result = await measure({ quick, progress, kills, standard });
+    const result = await measure({ quick, progress, kills, standard, only, rows });
     const from = await provenance(commandOf(suite, options), await loadSince());
     const goals = goalsOf?.(result) ?? [];
     if (json !== "-") print(suite, result, from, goals);
-    const directory = docs ?? (quick ? undefined : DOCS);
+    const isPartial = suite === "rows" && (only !== undefined || rows !== undefined);
+    const directory = docs ?? (quick || isPartial ? undefined : DOCS);
     if (directory !== undefined) await keep(directory, suite, result, from);
     return result.rows.map(jsonRow);
   } catch (error) {
@@ -105,11 +116,13 @@ async function runSuite(suite: string, { measure, goalsOf }: Suite, options: Ben
 }
 
 /** The command that measures only this suite, with the options that apply to it. */
-function commandOf(suite: string, { quick, kills, standard }: BenchOptions): string {
+function commandOf(suite: string, { quick, kills, standard, only, rows }: BenchOptions): string {
   const words = ["npx -y pnpm@12 bench", suite];
   if (quick) words.push("--quick");
   if (kills !== undefined && suite === "failover") words.push("--kills", String(kills));
   if (standard && suite === "tpcc") words.push("--standard");
+  if (only !== undefined && suite === "rows") words.push("--only", only);
+  if (rows !== undefined && suite === "rows") words.push("--rows", String(rows));
   return words.join(" ");
 }
 

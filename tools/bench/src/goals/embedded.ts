@@ -1,6 +1,6 @@
 /**
- * The goals of the embedded store's suites: `core` and `durable` against their peers, `growth` against its
- * own small store.
+ * The goals of the embedded store's suites: `core` and `durable` against their peers, `growth` and
+ * `key-growth` against their own small stores.
  */
 import type { MeasuredRow } from "../report/row.ts";
 import { type Goal, type GoalsOf, ratioGoal, rowOf } from "./goal.ts";
@@ -14,6 +14,8 @@ const CORE_PEERS = [
 ] as const;
 /** A growth curve counts as flat up to this ratio. */
 const FLAT = 1.25;
+/** Ten times the size may cost a deeper tree and more cache misses. */
+const LOGARITHMIC = 1.5;
 const LIMIT = 1.3;
 
 /** The goal is for `transact`. The result of a manual transaction is shown beside it. */
@@ -48,8 +50,16 @@ function aheadOf(peer: MeasuredRow): Goal {
   return ratioGoal(goal, peer.ratio_to_khonsu, { atLeast: 1 });
 }
 
+export const growthGoals: GoalsOf = ({ details }) =>
+  details.flatMap((detail) =>
+    ["time", "memory"].map((what) => {
+      const goal = `${detail.dimension}, tenfold: ${what} ratio at most ${LOGARITHMIC}`;
+      return ratioGoal(goal, Number(detail[`${what} ratio`]), { atMost: LOGARITHMIC });
+    }),
+  );
+
 /** The first subject of a case has the smallest store, the last one the largest. */
-export const growthGoals: GoalsOf = ({ rows }) => {
+export const keyGrowthGoals: GoalsOf = ({ rows }) => {
   const byCase = Map.groupBy(rows, (row) => row.case);
   return [...byCase].flatMap(([name, own]): Goal[] => {
     const largest = own.at(-1)!;

@@ -4,7 +4,7 @@ import { madeUpRow } from "../report/made-up-row.ts";
 import type { MeasuredRow } from "../report/row.ts";
 import { caseName, IN_FLIGHT, SUBJECTS } from "../suites/cluster.ts";
 import { clusterGoals } from "./cluster.ts";
-import { coreGoals, durableGoals, growthGoals } from "./embedded.ts";
+import { coreGoals, durableGoals, keyGrowthGoals } from "./embedded.ts";
 import { failoverGoals } from "./failover.ts";
 
 /** @param ours Khonsu's operations per second in the case */
@@ -85,7 +85,7 @@ test("durable: the latency of fdatasync, and every peer at 256 callers except th
   ]);
 });
 
-test("growth: from the first subject of a case to the last, except for the reference Map", () => {
+test("key-growth: from the first subject of a case to the last, except for the reference Map", () => {
   const rows = [
     row("keys", "10,000 keys", 1000, 1000),
     row("keys", "100,000 keys", 10, 1000),
@@ -95,7 +95,7 @@ test("growth: from the first subject of a case to the last, except for the refer
     row("past commits", "none", 1000, 1000),
     row("past commits", "ten million", 990, 1000),
   ];
-  expect(growthGoals({ rows, details: [] }).map(({ figure, isMet }) => [figure, isMet])).toEqual([
+  expect(keyGrowthGoals({ rows, details: [] }).map(({ figure, isMet }) => [figure, isMet])).toEqual([
     ["2 ×", false],
     ["1.01 ×", true],
   ]);

@@ -1,4 +1,4 @@
-/** The rows of the suite `rows`, about 31 bytes each, and the stores that hold them as their peers. */
+/** Rows of about 31 bytes for the suites `rows` and `threads`, and the peers that hold them. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -119,36 +119,6 @@ export function lmdbFlights({ rows, changes, pick }: FlightOptions): Subject {
       };
     },
   };
-}
-
-/** Perspective takes a second to change a table of this many rows, so it skips the larger tables. */
-const PERSPECTIVE_ROWS_MAX = 100_000;
-
-/** Perspective's table with an index, and the view of a column that shows its changes. */
-export function perspectiveFlights({ rows, pick }: FlightOptions): Subject[] {
-  if (rows > PERSPECTIVE_ROWS_MAX) return [];
-  const prepare = async (): Promise<Prepared> => {
-    const { default: perspective } = await import("@finos/perspective");
-    const columns = { id: "integer", price: "float", name: "string", stock: "integer" };
-    const table = await perspective.table(columns, { index: "id" });
-    await table.update(Array.from({ length: rows }, (_, id) => ({ ...flightOf(id) })));
-    const view = await table.view({ columns: ["price"] });
-    const next = pick();
-    return {
-      run: async (operations) => {
-        for (let i = 0; i < operations; i++) {
-          const id = next();
-          const [row] = (await view.to_json({ start_row: id, end_row: id + 1 })) as { price: number }[];
-          await table.update([{ id, price: row!.price + 1 }]);
-        }
-      },
-      close: async () => {
-        await view.delete();
-        await table.delete();
-      },
-    };
-  };
-  return [{ name: "perspective, an indexed table and a view", share: rows > 1000 ? 2e-4 : 2e-3, prepare }];
 }
 
 /** A `Map` of objects without transactions: the upper limit for one thread. */

@@ -9,9 +9,10 @@ import { silent } from "../progress.ts";
 import { jsonRow, type MeasuredRow } from "../report/row.ts";
 import { durableCase } from "./durable.ts";
 import { failover } from "./failover.ts";
-import { growthCases } from "./growth.ts";
+import { keyGrowthCases } from "./key-growth.ts";
 import { memoryOver } from "./memory.ts";
-import { rowsCases } from "./rows.ts";
+import { twoRowsCases } from "./two-rows.ts";
+import { sumCase } from "./whole-table.ts";
 
 const FIGURES = ["ops_per_s", "p50_us", "p99_us", "rounds", "ratio_to_khonsu"] as const;
 
@@ -37,10 +38,10 @@ async function expectAllRun(suite: string, cases: readonly BenchCase[]): Promise
 }
 
 test("rows: Khonsu and each peer change rows, and whole reads follow", () =>
-  expectAllRun("rows", rowsCases([100, 1000], 0.001)));
+  expectAllRun("rows", [...twoRowsCases([100], 0.001), sumCase(1000, 1)]));
 
-test("growth: each case runs with a small and a large store", () =>
-  expectAllRun("growth", growthCases(0.001, 10_000)));
+test("key-growth: each case runs with a small and a large store", () =>
+  expectAllRun("key-growth", keyGrowthCases(0.001, 10_000)));
 
 test("durable: Khonsu, every peer and the limit commit, for one caller and for many", async () => {
   await expectAllRun("durable", [await durableCase(1, 10, 5), await durableCase(16, 32, 16)]);

@@ -2,7 +2,7 @@
 
 import { clusterGoals, clusterGrowthGoals } from "../goals/cluster.ts";
 import { splitGoals } from "../goals/dividing.ts";
-import { coreGoals, durableGoals, growthGoals } from "../goals/embedded.ts";
+import { coreGoals, durableGoals, growthGoals, keyGrowthGoals } from "../goals/embedded.ts";
 import { failoverGoals } from "../goals/failover.ts";
 import { filesGoals } from "../goals/files.ts";
 import { flightGoals } from "../goals/flight.ts";
@@ -25,6 +25,7 @@ import { files } from "./files.ts";
 import { flight } from "./flight.ts";
 import { growth } from "./growth.ts";
 import { hashRing } from "./hash-ring.ts";
+import { keyGrowth } from "./key-growth.ts";
 import { live } from "./live.ts";
 import { load } from "./load.ts";
 import { memory } from "./memory.ts";
@@ -54,10 +55,11 @@ const memoryOverCommits: Measure = async (options) => ({
 /** The suites in the order in which `all` runs them. The longest ones come last. */
 export const suites: Readonly<Record<string, Suite>> = {
   core: suite(core, 2, 0.3, coreGoals),
-  rows: suite(rows, 4, 1, rowsGoals),
+  rows: suite(rows, 2, 1, rowsGoals),
   live: suite(live, 1.5, 0.7, liveGoals),
   threads: suite(threads, 4, 2, threadsGoals),
-  growth: suite(growth, 3, 0.3, growthGoals),
+  growth: suite(growth, 0.7, 0.3, growthGoals),
+  "key-growth": suite(keyGrowth, 3, 0.3, keyGrowthGoals),
   memory: suite(memoryOverCommits, 1, 0.1),
   durable: suite(durable, 1, 0.4, durableGoals),
   arrow: suite(arrow, 4, 1),

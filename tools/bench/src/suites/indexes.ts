@@ -1,11 +1,10 @@
-/** A table with a unique and a secondary index, beside node:sqlite with the same indexes. */
+/** Building a unique and a secondary index, beside node:sqlite. */
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { DatabaseSync } from "node:sqlite";
 import { Khonsu, type RowOf, rowType } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "apache-arrow";
-import type { BenchCase, Subject } from "../compare.ts";
 import type { Detail } from "../report/row.ts";
-import { pickRows } from "../workload.ts";
+import { usedBytes } from "../used-bytes.ts";
 
 const COLUMNS = { id: new Int32(), customer: new Int32(), at: new Float64(), number: new Utf8() };
 const Plain = rowType(COLUMNS, { key: "id" });
@@ -24,13 +23,8 @@ function orderOf(id: number): OrderRow {
   return { id, customer: id % CUSTOMERS, at: id, number: `A-${Math.imul(id, 0x9e3779b1) >>> 0}` };
 }
 
-/** Each operation is one transaction. */
 interface Orders {
   addIndexes(): unknown;
-  find(number: string): unknown;
-  insert(row: OrderRow): unknown;
-  move(id: number, customer: number, number: string): unknown;
-  latest(customer: number): unknown;
   close(): Promise<void> | void;
 }
 
@@ -42,17 +36,6 @@ async function khonsuOrders(rows: number): Promise<Orders> {
   await db.transact((tx) => tx.defineTable("orders", Plain));
   return {
     addIndexes: () => db.transact((tx) => tx.defineTable("orders", Order)),
-    find: (number) => db.transact((tx) => tx.table("orders", Order).by("byNumber").get(number)),
-    insert: (row) => db.transact((tx) => tx.table("orders", Order).insert(row)),
-    move: (id, customer, number) =>
-      db.transact((tx) => tx.table("orders", Order).update(id, { customer, number })),
-    latest: (customer) =>
-      db.transact((tx) =>
-        tx
-          .table("orders", Order)
-          .by("byCustomer")
-          .page({ prefix: [customer], reverse: true, limit: 20 }),
-      ),
     close: () => db.close(),
   };
 }
@@ -61,19 +44,12 @@ async function sqliteOrders(rows: number): Promise<Orders> {
   const db = new DatabaseSync(":memory:");
   db.exec("CREATE TABLE orders (id INTEGER PRIMARY KEY, customer INTEGER, at REAL, number TEXT)");
   const add = db.prepare("INSERT INTO orders VALUES (?, ?, ?, ?)");
-  const find = db.prepare("SELECT * FROM orders WHERE number = ?");
-  const move = db.prepare("UPDATE orders SET customer = ?, number = ? WHERE id = ?");
-  const latest = db.prepare("SELECT * FROM orders WHERE customer = ? ORDER BY at DESC LIMIT 20");
   const insert = ({ id, customer, at, number }: OrderRow) => add.run(id, customer, at, number);
   db.exec("BEGIN");
   for (let id = 0; id < rows; id++) insert(orderOf(id));
   db.exec("COMMIT");
   return {
     addIndexes: () => db.exec(INDEXES),
-    find: (number) => find.get(number),
-    insert,
-    move: (id, customer, number) => move.run(customer, number, id),
-    latest: (customer) => latest.all(customer),
     close: () => db.close(),
   };
 }
@@ -83,45 +59,8 @@ const STORES = [
   ["node:sqlite in memory", sqliteOrders],
 ] as const;
 
-/** @param fresh an id that no row has had */
-type Operation = (orders: Orders, id: number, fresh: number) => unknown;
-
-const OPERATIONS: Readonly<Record<string, Operation>> = {
-  "get by a unique index": (orders, id) => orders.find(orderOf(id).number),
-  "insert with two indexes": (orders, _, fresh) => orders.insert(orderOf(fresh)),
-  "update with two indexes": (orders, id, fresh) => orders.move(id, fresh % CUSTOMERS, orderOf(fresh).number),
-  "insert, then a page of 20": async (orders, _, fresh) => {
-    await orders.insert(orderOf(fresh));
-    return orders.latest(fresh % CUSTOMERS);
-  },
-};
-
-export function indexCases(sizes: readonly number[], operations: number): BenchCase[] {
-  return Object.entries(OPERATIONS).flatMap(([name, operation]) =>
-    sizes.map((rows) => ({
-      name: `${name}, ${rows.toLocaleString("en-US")} rows`,
-      operations,
-      subjects: STORES.map(
-        ([subject, open]): Subject => ({
-          name: subject,
-          prepare: async () => {
-            const orders = await open(rows);
-            await orders.addIndexes();
-            const next = pickRows(rows);
-            let fresh = rows;
-            const run = async (count: number) => {
-              for (let i = 0; i < count; i++) await operation(orders, next(), fresh++);
-            };
-            return { run, close: () => orders.close() };
-          },
-        }),
-      ),
-    })),
-  );
-}
-
 /** The time and memory of building the two indexes, and the longest pause of the event loop meanwhile. */
-export async function indexBuilds(rows: number, usedBytes: () => Promise<number>): Promise<Detail[]> {
+export async function indexBuilds(rows: number): Promise<Detail[]> {
   const details: Detail[] = [];
   for (const [store, open] of STORES) {
     const orders = await open(rows);

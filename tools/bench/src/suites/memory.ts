@@ -3,11 +3,10 @@
  * point. A flat curve means that the store keeps nothing of past commits. During the second half a snapshot
  * is open. It may keep one version per key, but not more.
  */
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { BATCH } from "../one-row.ts";
 import type { Progress } from "../progress.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
+import { garbageCollector } from "../used-bytes.ts";
 import { pickKeys } from "../workload.ts";
 import { openFilled } from "./core.ts";
 import type { SuiteOptions } from "./suite.ts";
@@ -45,9 +44,4 @@ export async function memoryOver(commits: number, progress: Progress): Promise<S
   }
   await db.close();
   return { rows: [], details: rows };
-}
-
-export function garbageCollector(): () => void {
-  setFlagsFromString("--expose-gc");
-  return runInNewContext("gc") as () => void;
 }

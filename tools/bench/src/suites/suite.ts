@@ -12,6 +12,10 @@ export interface SuiteOptions {
   readonly kills?: number | undefined;
   /** Whether `tpcc` uses full warehouses even if quick. Default: quick runs use a tenth of the rows. */
   readonly standard?: boolean | undefined;
+  /** The group of workloads that `rows` runs. Default: all. */
+  readonly only?: string | undefined;
+  /** The size of the tables of `rows`. */
+  readonly rows?: number | undefined;
   readonly progress: Progress;
 }
 

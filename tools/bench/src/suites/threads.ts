@@ -8,8 +8,8 @@ import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import type { Counted } from "../threads/bench-thread.ts";
 import { stepsFor } from "../threads/compute.ts";
 import { ThreadGroup } from "../threads/thread-group.ts";
-import { rowsCases } from "./rows.ts";
 import type { SuiteOptions } from "./suite.ts";
+import { twoRowsCases } from "./two-rows.ts";
 
 const GROUPS = [
   { name: SUBJECTS.two, kind: "shared", threads: 2 },
@@ -111,9 +111,7 @@ export async function threads({ quick, progress }: SuiteOptions): Promise<SuiteR
   const plan = { rows: 100_000, rounds: quick ? 3 : 5, milliseconds: quick ? 300 : 500 };
   const numbers = await measureThreads({ ...plan, hasText: false });
   const text = await measureThreads({ ...plan, hasText: true });
-  const alone = rowsCases([1_000, 100_000, 1_000_000], quick ? 0.2 : 1).filter(({ name }) =>
-    /two rows of [\d,]+$/.test(name),
-  );
+  const alone = twoRowsCases([1_000, 100_000, 1_000_000], quick ? 0.2 : 1);
   const single = await compare(alone, { suite: "threads", rounds: plan.rounds, progress });
   return {
     rows: [...numbers.rows, ...text.rows, ...single],

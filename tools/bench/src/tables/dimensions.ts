@@ -1,0 +1,128 @@
+/** The ways in which the suite `growth` makes a store larger, each with the operation that could suffer. */
+import { Khonsu, type RowOf } from "@khonsu/core";
+import { pickRows } from "../workload.ts";
+import { khonsuOrders } from "./khonsu-orders.ts";
+import { INITIAL_TOTAL, layoutOf, type OrderType } from "./layouts.ts";
+import { Model } from "./model.ts";
+import type { Orders } from "./orders.ts";
+import { awaitedTransfers, expectRow } from "./row-workloads.ts";
+import { repeating, type Scenario } from "./scenario.ts";
+
+export interface Dimension {
+  /** The size of the small store. */
+  readonly size: number;
+  readonly unit: string;
+  /** Whether the data itself grows, so that the memory per unit is compared. */
+  readonly addsData?: boolean;
+  open(db: Khonsu, size: number, scale: number): Promise<Scenario>;
+}
+
+interface Loaded {
+  readonly orders: Orders;
+  readonly model: Model;
+  check(): Promise<void>;
+}
+
+const LAYOUT = layoutOf("everyday", true);
+const TABLE = "orders";
+/** The rows of a table whose size is not the dimension. */
+const ROWS = 20_000;
+const ROWS_OF_SMALL_TABLE = 100;
+
+async function load(db: Khonsu, rows: number, name = TABLE): Promise<Loaded> {
+  const orders = await khonsuOrders(db, name, LAYOUT);
+  const model = new Model(LAYOUT, Math.ceil(rows));
+  await model.load(orders);
+  return { orders, model, check: async () => model.check(await orders.all()) };
+}
+
+async function transfers(db: Khonsu, rows: number, writers: number): Promise<Scenario> {
+  const { orders, model, check } = await load(db, rows);
+  return { run: awaitedTransfers(writers).runOn(orders, model), check };
+}
+
+/** The consumer searches for the first row, which is slow if deleted rows are left in its way. */
+async function queue(db: Khonsu, history: number, scale: number): Promise<Scenario> {
+  const { model, check } = await load(db, ROWS * scale);
+  const rotate = () => {
+    const row = model.newRow() as RowOf<OrderType>;
+    return db.transact((tx) => {
+      const orders = tx.table(TABLE, LAYOUT.type);
+      const oldest = orders.page({ limit: 1 }).rows[0]!;
+      orders.delete(oldest.id);
+      orders.insert(row);
+      return oldest;
+    });
+  };
+  const run = repeating(1, () => model.removeOldest(), rotate, expectRow);
+  await run(history);
+  return { run, check };
+}
+
+/** A reader's age is counted in commits, since nothing happens to it between them. */
+function oldReader(measured: "writer" | "reader"): Dimension["open"] {
+  return async (db, commits, scale) => {
+    const writer = await transfers(db, ROWS * scale, 1);
+    const reader = db.begin({ readOnly: true });
+    const snapshot = reader.table(TABLE, LAYOUT.type);
+    const read = repeating(
+      1,
+      pickRows(Math.ceil(ROWS * scale)),
+      (id) => snapshot.get(id),
+      (row, id) => {
+        if (row?.total !== INITIAL_TOTAL) throw new Error(`Row ${id} has changed in the reader's snapshot`);
+      },
+    );
+    await read(1);
+    await writer.run(commits);
+    return {
+      run: measured === "writer" ? writer.run : read,
+      check: async () => {
+        await read(100);
+        reader.rollback();
+        await writer.check();
+      },
+    };
+  };
+}
+
+async function manyTables(db: Khonsu, count: number): Promise<Scenario> {
+  const tables: Loaded[] = [];
+  for (let i = 0; i < count; i++) tables.push(await load(db, ROWS_OF_SMALL_TABLE, `${TABLE}/${i}`));
+  return {
+    run: repeating(1, pickRows(count), (index) => {
+      const { orders, model } = tables[index]!;
+      const from = model.pick();
+      return orders.transferAwaiting(from, model.transferFrom(from));
+    }),
+    check: async () => {
+      for (const { check } of tables) await check();
+    },
+  };
+}
+
+export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
+  rows: { size: 50_000, unit: "rows", addsData: true, open: (db, rows) => transfers(db, rows, 1) },
+  history: { size: 100_000, unit: "rows inserted and deleted", open: queue },
+  "age of a reader, for a writer": { size: 100_000, unit: "commits", open: oldReader("writer") },
+  "age of a reader, for itself": { size: 50_000, unit: "commits", open: oldReader("reader") },
+  "concurrent writers": {
+    size: 16,
+    unit: "writers",
+    // Conflicts must stay rare, or retries would be measured.
+    open: (db, writers, scale) => transfers(db, 5 * ROWS * scale, writers),
+  },
+  tables: { size: 100, unit: "tables", addsData: true, open: manyTables },
+};
+
+export interface GrowthSpec {
+  readonly suite: "growth";
+  readonly dimension: string;
+  readonly size: number;
+  /** The factor for the rows of tables whose size is not the dimension. */
+  readonly scale: number;
+}
+
+export async function openGrowthScenario({ dimension, size, scale }: GrowthSpec): Promise<Scenario> {
+  return DIMENSIONS[dimension]!.open(await Khonsu.open(), size, scale);
+}
