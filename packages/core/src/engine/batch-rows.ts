@@ -7,8 +7,9 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
-import { describeKey, keyColumnIndex, keysReader } from "../table/key-column.ts";
+import { describeKey, duplicateKey, keyColumnIndex, keysReader } from "../table/key-column.ts";
 import { conformBatch } from "../table-rules/conform.ts";
+import { HashIndex } from "./indexes/hash-index.ts";
 import { PendingRow, type RowResolution } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
 
@@ -28,27 +29,47 @@ export function conformAppended(table: Table, batch: RecordBatch): RecordBatch {
 
 /** Whether a key occurs twice among the rows and those that a snapshot sees. */
 export function addsDuplicate(table: Table, batch: RecordBatch, snapshot: number): boolean {
-  const keys = new Set<KeyValue>();
-  return keysOf(table, conformAppended(table, batch)).some(
-    (key) => key !== null && (keys.size === keys.add(key).size || table.rowIdAt(key, snapshot) >= 0),
-  );
+  const keys = keysOf(conformAppended(table, batch), table.keyColumn, table.name);
+  return firstDuplicate(keys) >= 0 || keys.some((key) => key !== null && table.rowIdAt(key, snapshot) >= 0);
 }
 
-/** @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if two rows for a declared table have the same key */
-export function checkUniqueKeys(table: Table, batch: RecordBatch): void {
-  const keys = new Set<KeyValue>();
-  const duplicate = keysOf(table, batch).find((key) => key !== null && keys.size === keys.add(key).size);
-  if (duplicate !== undefined)
-    throw constraintViolated(
-      table.name,
-      PRIMARY_KEY,
-      describeKey(table.schema, table.keyColumns, duplicate!),
-    );
+/**
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`; `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same
+ * key, or `KHONSU_CONSTRAINT_VIOLATED` if they are for a declared table
+ */
+export function checkUniqueKeys(
+  batch: RecordBatch,
+  keyColumn: string,
+  name: string,
+  isDeclared: boolean,
+): void {
+  const keys = keysOf(batch, keyColumn, name);
+  const row = firstDuplicate(keys);
+  if (row < 0) return;
+  const columns = keyColumnIndex(batch.schema, keyColumn, name);
+  if (!isDeclared) throw duplicateKey(batch.schema, columns, keys[row]!, name);
+  throw constraintViolated(name, PRIMARY_KEY, describeKey(batch.schema, columns, keys[row]!));
 }
 
-function keysOf({ keyColumn, name }: Table, batch: RecordBatch): (KeyValue | null)[] {
+function keysOf(batch: RecordBatch, keyColumn: string, name: string): (KeyValue | null)[] {
   const keyAt = keysReader(batch.data.children, keyColumnIndex(batch.schema, keyColumn, name));
-  return Array.from({ length: batch.numRows }, (_, row) => keyAt(row));
+  const keys = new Array<KeyValue | null>(batch.numRows);
+  for (let row = 0; row < keys.length; row++) keys[row] = keyAt(row);
+  return keys;
+}
+
+/** The position of the first key that has occurred before, or -1. A `Set` takes several times as long. */
+function firstDuplicate(keys: readonly (KeyValue | null)[]): number {
+  if (keys.length < 2) return -1;
+  const seen = new HashIndex(keys.length);
+  const rows = { hasKey: (row: number, key: KeyValue) => keys[row] === key || Object.is(keys[row], key) };
+  for (let row = 0; row < keys.length; row++) {
+    const key = keys[row]!;
+    if (key === null) continue;
+    if (seen.find(key, rows) >= 0) return row;
+    seen.add(key, row);
+  }
+  return -1;
 }
 
 export interface BatchRows {
@@ -77,16 +98,15 @@ export function rowsOfBatch(
   const { names } = fitting.schema;
   const columns = fields.map(({ name }) => fitting.data.children[names.indexOf(name)]);
   const { types, ordered } = table.rows;
-  const keys = batch.numRows > 1 ? new Set<KeyValue>() : undefined;
-  const rows = Array.from({ length: batch.numRows }, (_, row) => {
+  const rows: PendingRow[] = [];
+  for (let row = 0; row < batch.numRows; row++) {
     const cells = table.noCells();
     for (let i = 0; i < cells.length; i++)
       if (columns[i] !== undefined) cells[i] = types[i]!.read(columns[i]!, row);
-    const key = table.primary.layout.keyOf(cells);
-    if (key !== null && keys !== undefined && keys.size === keys.add(key).size)
-      throw table.violation(table.primary, cells);
-    return new PendingRow(key, cells, -1, onConflict);
-  });
+    rows.push(new PendingRow(table.primary.layout.keyOf(cells), cells, -1, onConflict));
+  }
+  const duplicate = rows[firstDuplicate(rows.map(({ key }) => key))];
+  if (duplicate !== undefined) throw table.violation(table.primary, duplicate.cells!);
   const complete = () => fields.map(({ type }, i) => columns[i] ?? nullColumn(type, batch.numRows));
   return { rows, source: ordered && batchOfColumns(table.schema, complete()) };
 }

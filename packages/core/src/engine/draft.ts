@@ -198,8 +198,10 @@ function noteChanges(table: Table, changed: readonly OldRow[], hasNewOrder: bool
   const { derivation } = table;
   if (derivation === undefined) return;
   const { addedFrom } = derivation;
-  const byRowId = new Map([...derivation.oldRows, ...changed].map((old) => [old.rowId, old]));
-  const oldRows = [...byRowId.values()].filter(({ rowId }) => rowId < addedFrom);
+  let all = changed;
+  if (derivation.oldRows.length > 0)
+    all = [...new Map([...derivation.oldRows, ...changed].map((old) => [old.rowId, old])).values()];
+  const oldRows = all.filter(({ rowId }) => rowId < addedFrom);
   table.derivation = { oldRows, addedFrom, hasNewOrder: hasNewOrder || derivation.hasNewOrder };
 }
 
@@ -214,10 +216,8 @@ export function bufferOf(table: Table, batch: RecordBatch, keyColumn: string | u
   const fitting = keyColumn === undefined ? conformAppended(table, batch) : batch;
   const { rows, source } = rowsOfBatch(table, fitting, table.definition !== undefined, "fail");
   if (source !== undefined) buffer.addSource(source, NO_SAVEPOINTS);
-  for (const row of rows) {
-    if (keyColumn === undefined) row.origin = "append";
-    buffer.write(row, NO_SAVEPOINTS);
-  }
+  if (keyColumn === undefined) for (const row of rows) row.origin = "append";
+  buffer.fill(rows);
   return buffer;
 }
 

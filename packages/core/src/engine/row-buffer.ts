@@ -98,6 +98,7 @@ export class RowBuffer {
   }
 
   find(key: KeyValue): PendingRow | undefined {
+    if (this.#byKey === undefined && this.rows.length > SEARCHED_MAX) this.#hashRows();
     if (this.#byKey !== undefined) return this.#byKey.get(key);
     const { rows } = this;
     for (let i = 0; i < rows.length; i++) {
@@ -115,6 +116,13 @@ export class RowBuffer {
     if (row.origin === "insert") row.onConflict = "fail";
     this.#replace(earlier, row);
     if (savepoints.savepoints > 0) this.#undoLater(savepoints, row, earlier);
+  }
+
+  /** Like `write` of each row, for an empty buffer and rows with distinct keys. */
+  fill(rows: readonly PendingRow[]): void {
+    for (let i = 0; i < rows.length; i++) rows[i]!.position = i;
+    this.rows = rows;
+    this.revision++;
   }
 
   ignore(row: PendingRow): void {
@@ -149,9 +157,7 @@ export class RowBuffer {
     else (this.rows as PendingRow[])[position] = row;
     this.revision++;
     this.inserts += Number(row?.origin === "insert") - Number(old?.origin === "insert");
-    if (this.#byKey === undefined) {
-      if (this.rows.length > SEARCHED_MAX) this.#hashRows();
-    } else if (key !== null) {
+    if (this.#byKey !== undefined && key !== null) {
       if (row === undefined) this.#byKey.delete(key);
       else this.#byKey.set(key, row);
     }

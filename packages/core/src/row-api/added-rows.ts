@@ -7,7 +7,6 @@ import { Table } from "../engine/table.ts";
 import { definitionOf, isTableBy, type PlainValue } from "../engine/value.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey } from "../row-codec/composite-key.ts";
-import { appendRows } from "../table/stored-value.ts";
 import { keyMismatch, mergeRows } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
@@ -111,15 +110,13 @@ function addStep(
   const isPlain =
     start !== undefined && previous === undefined && !(start instanceof Table) && keyColumn === undefined;
   if (isPlain || former?.operation.kind === "delete") {
-    const value = isPlain
-      ? mergeRows(start, batch, undefined, key)
-      : appendRows(undefined, batch, keyColumn, key);
+    if (keyColumn !== undefined) checkUniqueKeys(batch, keyColumn, key, false);
+    const value = isPlain ? mergeRows(start, batch, undefined, key) : batch;
     continueWrite(state, key, { kind: "put", value: value as PlainValue }, policy, keyColumn !== undefined);
     return;
   }
   const declared = state.host.hasDefinitions ? definingValue(state, key) : undefined;
   const isDeclared = definitionOf(declared) !== undefined;
-  if (isDeclared && keyColumn !== undefined) checkUniqueKeys(declared as Table, batch);
   const steps = MergeOperation.adding(key, previous, batch, keyColumn, isDeclared);
   // All rows are the transaction's own, so nothing needs to wait for the commit.
   if (start !== undefined) steps.resultOver(start, state.snapshot);

@@ -5,7 +5,7 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
-import { addsDuplicate, isBulk } from "../engine/batch-rows.ts";
+import { addsDuplicate, checkUniqueKeys, isBulk } from "../engine/batch-rows.ts";
 import { bufferOf, Draft } from "../engine/draft.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
@@ -84,6 +84,7 @@ export class MergeOperation {
     keyColumn: string | undefined,
     isDeclared: boolean,
   ): MergeOperation {
+    if (keyColumn !== undefined) checkUniqueKeys(rows, keyColumn, key, isDeclared);
     const last = previous?.step;
     const areAppends =
       last !== undefined &&
@@ -92,7 +93,7 @@ export class MergeOperation {
       (last.keyColumn ?? keyColumn) === undefined;
     const earlier =
       areAppends && !isOwnStep(last.rows.schema, rows.schema, isDeclared) ? last.rows : undefined;
-    const step = { rows: appendRows(earlier, rows, keyColumn, key) as PlainValue, keyColumn };
+    const step = { rows: appendRows(earlier, rows, undefined, key) as PlainValue, keyColumn };
     return new MergeOperation(key, step, earlier === undefined ? previous : previous!.previous);
   }
 
