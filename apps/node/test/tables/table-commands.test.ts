@@ -75,6 +75,15 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     }
   });
 
+  test("put --upsert merges by the key of a program, and not by a column id beside it", async () => {
+    const schema = ["--schema", "id: int32, email: utf8"];
+    await must("put", "logins", file("home.csv", "id,email\n7,home@example.org\n"), ...schema);
+    await transact(async (tx) => tx.upsert("logins", (await tx.read("logins"))!, { keyColumn: "email" }));
+    await must("put", "logins", file("work.csv", "id,email\n7,work@example.org\n"), "--upsert");
+    expect(await described("logins")).toMatchObject({ key: ["email"], rowCount: 2 });
+    await must("delete", "logins");
+  });
+
   test("put declares a table with a composite key and indexes, which tables and describe show", async () => {
     await must(
       "put",

@@ -8,6 +8,7 @@ import {
   defineOf,
   definitionOf,
   emptyBatchOf,
+  isInferredKey,
   type LoadOptions,
   stageRows,
   type TableDefinition,
@@ -165,6 +166,8 @@ async function upsertKey(
   const table = batchTableOf(tx, key)!;
   const column = how.keyColumn ?? table.defaultKey;
   const head = await table.head();
-  const isKey = head?.definition !== undefined || head?.keyColumn === column;
+  const usesOwnKey =
+    how.keyColumn === undefined && head?.keyColumn !== undefined && !isInferredKey(head.keyColumn);
+  const isKey = usesOwnKey || head?.definition !== undefined || head?.keyColumn === column;
   return isKey || !column ? {} : { keyColumn: table.inferredKey(column) };
 }
