@@ -93,6 +93,8 @@ export function readOwn(state: TransactionState, entry: Entry): Contents | undef
   const base = readCommitted(state, entry.key)?.value;
   if (operation instanceof BufferedRows) return operation.contentsOver(base, state.snapshot);
   const value = (operation as MergeOperation).resultOver(base, state.snapshot);
+  // A whole read reports a duplicate in a new unique index, as the commit would.
+  if (value instanceof Table) value.verify();
   return value && contentsOf(value, state.snapshot);
 }
 
