@@ -3,6 +3,7 @@
  * names. The table applies it, and the write-ahead log and the log of the threads hold it as bytes, in the
  * format of docs/internals/spec/change-record.md.
  */
+import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { type Cell, type Cells, sizeOfCell } from "./cells/cell.ts";
@@ -18,18 +19,26 @@ export interface RowChange {
   readonly key: KeyValue | null | undefined;
 }
 
+/** New values of ordered dictionaries (AV-24). */
+export interface NewOrder {
+  /** The table's dictionaries afterwards. */
+  readonly values: OrderedValues;
+  /** The rows that bring the new values. Unlike `values`, they keep their dictionaries in an IPC stream. */
+  readonly batches: readonly RecordBatch[];
+}
+
 export class ChangeRecord {
   readonly changes: readonly RowChange[];
   /** The name of the table's key afterwards. */
   readonly keyColumn: string;
-  /** The table's ordered dictionaries afterwards; undefined if they stay. */
-  readonly ordered: OrderedValues | undefined;
+  /** Undefined if the table's ordered dictionaries stay. */
+  readonly ordered: NewOrder | undefined;
   /** An upper bound on the bytes or items that it adds to any buffer. */
   readonly size: number;
   /** False if it only deletes absent rows. */
   readonly hasEffect: boolean;
 
-  constructor(changes: readonly RowChange[], keyColumn: string, ordered: OrderedValues | undefined) {
+  constructor(changes: readonly RowChange[], keyColumn: string, ordered: NewOrder | undefined) {
     this.changes = changes;
     this.keyColumn = keyColumn;
     this.ordered = ordered;

@@ -5,7 +5,6 @@
  */
 
 export type { TableMutation } from "../storage/mutation.ts";
-export { OrderedValues } from "../table/ordered-values.ts";
 export type { Cell, Cells } from "./cells/cell.ts";
 export { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 export {

@@ -9,11 +9,10 @@ import { sameSchema } from "../arrow/same-schema.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
-import type { OrderedValues } from "../table/ordered-values.ts";
 import { conformColumn } from "../table-rules/conform.ts";
 import { checkCapacity } from "./capacity.ts";
 import type { Cells } from "./cells/cell.ts";
-import { ChangeRecord } from "./change-record.ts";
+import { ChangeRecord, type NewOrder } from "./change-record.ts";
 import type { TableIndex } from "./indexes/table-index.ts";
 import { PendingRow, type RowBuffer } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
@@ -63,7 +62,7 @@ export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: numbe
     if (rowId >= 0 && origin === "append") throw table.violation(table.primary, rows.row(rowId));
     if (rowId >= 0 || cells !== undefined) rows.restore(rowId < 0 ? rows.nextRowId : rowId, cells);
   }
-  rows.ordered = ordered ?? rows.ordered;
+  rows.ordered = ordered?.values ?? rows.ordered;
   return rows;
 }
 
@@ -113,18 +112,15 @@ function vacatedRows({ layout }: TableIndex, rows: readonly PendingRow[]): Set<n
 }
 
 /** The ordered dictionaries after the changes; undefined if they stay (AV-24). */
-function newOrderOf(
-  store: RowStore,
-  rows: readonly PendingRow[],
-  buffer: RowBuffer,
-): OrderedValues | undefined {
+function newOrderOf(store: RowStore, rows: readonly PendingRow[], buffer: RowBuffer): NewOrder | undefined {
   if (store.ordered === undefined) return undefined;
   const written = rows.flatMap(({ cells }) => (cells === undefined ? [] : [cells]));
   if (written.length === 0) return undefined;
   const columns = store.types.map((type, i) => type.build(written.map((cells) => cells[i] ?? null)));
   const sources = hasColumnsOf(buffer, store) ? buffer.sources : [];
-  const ordered = store.orderedWith([...sources, batchOfColumns(store.schema, columns)]);
-  return ordered === store.ordered ? undefined : ordered;
+  const batches = [...sources, batchOfColumns(store.schema, columns)];
+  const values = store.orderedWith(batches)!;
+  return values === store.ordered ? undefined : { values, batches };
 }
 
 /** The rows for a table that has replaced the one that the transaction saw. Columns match by name (TB-3). */

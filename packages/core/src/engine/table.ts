@@ -213,7 +213,7 @@ export class Table {
       waiters?.wake(undo);
     }
     if (hasDeleted) for (let i = 0; i < this.indexes.length; i++) this.indexes[i]!.compact();
-    if (record.ordered !== undefined) rows.ordered = record.ordered;
+    if (record.ordered !== undefined) rows.ordered = record.ordered.values;
     if (this.sizeBound !== undefined) this.sizeBound += record.size;
     this.keyColumn = record.keyColumn;
     if (mark !== undefined && record.hasEffect) this.timestamp = mark.timestamp;

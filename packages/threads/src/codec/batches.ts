@@ -35,6 +35,15 @@ export function readBatch(reader: Reader): RecordBatch {
   );
 }
 
+export function writeBatches(writer: Writer, batches: readonly RecordBatch[]): void {
+  writer.varint(batches.length);
+  for (const batch of batches) writeBatch(writer, batch);
+}
+
+export function readBatches(reader: Reader): RecordBatch[] {
+  return Array.from({ length: reader.varint() }, () => readBatch(reader));
+}
+
 /** The same rows, with their large columns in shared memory. */
 export function sharedBatch(batch: RecordBatch): RecordBatch {
   if (batch.data.byteLength < SHARED_BYTES_MIN) return batch;

@@ -6,7 +6,6 @@ import {
   encodeCells,
   encodeChanges,
   NO_SAVEPOINTS,
-  OrderedValues,
   PendingRow,
   RowBuffer,
   RowStore,
@@ -15,7 +14,7 @@ import {
 } from "@khonsu/core/engine";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
-import { readBatch, writeBatch } from "./batches.ts";
+import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
 const Flag = { keyColumn: 1, ordered: 2 } as const;
@@ -26,7 +25,7 @@ export function writeRecord(writer: Writer, { table, record }: TableWrite): void
   const hasNewKeyName = keyColumn !== table.keyColumn;
   writer.byte((hasNewKeyName ? Flag.keyColumn : 0) | (ordered === undefined ? 0 : Flag.ordered));
   if (hasNewKeyName) writer.text(keyColumn);
-  if (ordered !== undefined) writeBatch(writer, ordered.carrier);
+  if (ordered !== undefined) writeBatches(writer, ordered.batches);
   encodeChanges(writer, changes);
 }
 
@@ -34,7 +33,8 @@ export function writeRecord(writer: Writer, { table, record }: TableWrite): void
 export function readRecord(reader: Reader, table: Table): ChangeRecord {
   const flags = reader.byte();
   const keyColumn = (flags & Flag.keyColumn) === 0 ? table.keyColumn : reader.text();
-  const ordered = (flags & Flag.ordered) === 0 ? undefined : OrderedValues.ofCarrier(readBatch(reader));
+  const batches = (flags & Flag.ordered) === 0 ? undefined : readBatches(reader);
+  const ordered = batches && { values: table.rows.orderedWith(batches)!, batches };
   return new ChangeRecord(decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
 }
 
@@ -43,8 +43,7 @@ export function writeBuffer(writer: Writer, { keyColumn, schema, sources, rows }
   const kept = rows.filter(({ isIgnored }) => !isIgnored);
   writer.text(keyColumn);
   writeBatch(writer, emptyBatchOf(schema));
-  writer.varint(sources.length);
-  for (const source of sources) writeBatch(writer, source);
+  writeBatches(writer, sources);
   writer.varint(kept.length);
   for (const { key, cells, origin } of kept) {
     writer.byte(cells === undefined ? Pending.delete : origin === "append" ? Pending.append : Pending.put);
@@ -57,7 +56,7 @@ export function readBuffer(reader: Reader, name: string): RowBuffer {
   const keyColumn = reader.text();
   const table = new Table(name, new RowStore(readBatch(reader)), keyColumn, undefined);
   const buffer = new RowBuffer(table, keyColumn);
-  for (let left = reader.varint(); left > 0; left--) buffer.addSource(readBatch(reader), NO_SAVEPOINTS);
+  for (const source of readBatches(reader)) buffer.addSource(source, NO_SAVEPOINTS);
   for (let left = reader.varint(); left > 0; left--) {
     const kind = reader.byte();
     const key = reader.cell() as KeyValue | null;

@@ -2,14 +2,12 @@
 import { declaredTable, type PlainValue, RowStore, Table, type Value } from "@khonsu/core/engine";
 import { decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
 import { chunksOf, fromChunks } from "@khonsu/core/values";
-import { readBatch, writeBatch } from "./batches.ts";
+import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
 export function writeValue(writer: Writer, value: Value): void {
   if (!(value instanceof Table)) {
-    const chunks = chunksOf(value);
-    writer.varint(chunks.length);
-    for (const chunk of chunks) writeBatch(writer, chunk);
+    writeBatches(writer, chunksOf(value));
     return;
   }
   const { rows, keyColumn, definition } = value;
@@ -24,8 +22,8 @@ export function writeValue(writer: Writer, value: Value): void {
 
 /** The indexes of a table are built when they are first used. */
 export function readValue(reader: Reader, key: string): Value {
-  const chunks = reader.varint();
-  if (chunks > 0) return fromChunks(Array.from({ length: chunks }, () => readBatch(reader))) as PlainValue;
+  const chunks = readBatches(reader);
+  if (chunks.length > 0) return fromChunks(chunks) as PlainValue;
   const batch = readBatch(reader);
   const nextRowId = reader.varint();
   const rows = RowStore.over(
