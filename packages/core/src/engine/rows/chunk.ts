@@ -2,7 +2,7 @@
  * The rows of a table whose ids differ only in their lowest bits, the offset. Each row has a slot in the
  * columns. Slots equal offsets until a row is deleted.
  */
-import { type Data, Field } from "apache-arrow";
+import { type Data, Field, type RecordBatch } from "apache-arrow";
 import { gatherColumns } from "../../arrow/gather.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
@@ -20,6 +20,8 @@ const COMPACTED_SLOTS_MIN = 64;
 export class Chunk {
   readonly columns: Column[];
   numRows: number;
+  /** The rows as a whole read has returned them, until the next change. All columns are shared then. */
+  batch: RecordBatch | undefined = undefined;
   /** The number of slots, including those of deleted rows. */
   #size: number;
   /** How many slots the columns have that are not shared. */
@@ -73,6 +75,7 @@ export class Chunk {
     if (column.isShared) {
       column = column.copy(this.#size, this.#capacity);
       this.columns[position] = column;
+      this.batch = undefined;
     }
     column.set(slot, cell);
   }
@@ -90,6 +93,7 @@ export class Chunk {
     if (this.#slots !== undefined || offset !== slot) this.#assign(offset, slot);
     this.#size++;
     this.numRows++;
+    this.batch = undefined;
   }
 
   delete(offset: number): void {
@@ -98,6 +102,7 @@ export class Chunk {
     for (let i = 0; i < columns.length; i++) if (!columns[i]!.isShared) columns[i]!.release(slot);
     this.#assign(offset, -1);
     this.numRows--;
+    this.batch = undefined;
     if (this.#size >= COMPACTED_SLOTS_MIN && 4 * this.numRows < this.#size) this.compact();
   }
 
@@ -145,6 +150,7 @@ export class Chunk {
    * @param columns undefined for a column that stays, which requires a compact chunk
    */
   replaceColumns(columns: readonly (Data | undefined)[]): void {
+    this.batch = undefined;
     for (const [i, data] of columns.entries()) {
       if (data !== undefined) this.columns[i] = columnOver(this.columns[i]!.type, data);
     }

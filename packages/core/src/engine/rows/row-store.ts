@@ -252,7 +252,11 @@ export class RowStore implements Model {
   /** All rows in at least one batch. Only changed chunks are copied, unless there are dictionaries. */
   batches(): readonly RecordBatch[] {
     if (this.#batch !== undefined || this.hasDictionaries || this.numRows === 0) return [this.toBatch()];
-    return this.chunkNumbers().map((number) => this.batchOfChunk(this.chunks[number]!));
+    return this.chunkNumbers().map((number) => {
+      const chunk = this.chunks[number]!;
+      chunk.batch ??= this.batchOfChunk(chunk);
+      return chunk.batch;
+    });
   }
 
   /** The rows of a chunk that has some. Dictionaries hold only the values in use. */
