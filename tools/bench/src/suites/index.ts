@@ -55,7 +55,7 @@ const memoryOverCommits: Measure = async (options) => ({
 /** The suites in the order in which `all` runs them. The longest ones come last. */
 export const suites: Readonly<Record<string, Suite>> = {
   core: suite(core, 2, 0.3, coreGoals),
-  rows: suite(rows, 2, 1, rowsGoals),
+  rows: suite(rows, 4, 1, rowsGoals),
   live: suite(live, 1.5, 0.7, liveGoals),
   threads: suite(threads, 4, 2, threadsGoals),
   growth: suite(growth, 0.7, 0.3, growthGoals),
