@@ -6,7 +6,7 @@
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table-index/index-range.ts";
 import { comparePrefixes } from "../table-index/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
-import type { TableIndex } from "./indexes/table-index.ts";
+import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";
 import { entryOf, type Found, type TableReader } from "./table-reader.ts";
 import type { UndoRecord } from "./undo-log.ts";
@@ -29,7 +29,7 @@ export function selectRows(reader: TableReader, index: number, query: IndexQuery
 /** After this many hidden entries in a row, a scan looks for a way to skip more. */
 const HIDDEN_RUN_MIN = 16;
 
-function scanIndex(reader: TableReader, index: TableIndex, query: IndexQuery, isChanged: boolean): Found[] {
+function scanIndex(reader: TableReader, index: RowIndex, query: IndexQuery, isChanged: boolean): Found[] {
   const { limit, isReverse } = query;
   const found: Found[] = [];
   let range: IndexRange = query;

@@ -13,7 +13,7 @@ import { conformColumn } from "../table-rules/conform.ts";
 import { checkCapacity } from "./capacity.ts";
 import type { Cells } from "./cells/cell.ts";
 import { ChangeRecord, type NewOrder } from "./change-record.ts";
-import type { TableIndex } from "./indexes/table-index.ts";
+import type { RowIndex } from "./indexes/row-index.ts";
 import { PendingRow, type RowBuffer } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import type { Table } from "./table.ts";
@@ -85,7 +85,7 @@ function checkRow(table: Table, { key, rowId, cells, origin }: PendingRow, keyCo
 }
 
 /** TB-6, TB-7: the values are checked among the final rows, and against the rows that keep theirs. */
-function checkUnique(table: Table, index: TableIndex, rows: readonly PendingRow[]): void {
+function checkUnique(table: Table, index: RowIndex, rows: readonly PendingRow[]): void {
   const { layout } = index;
   let firstKey: KeyValue | undefined;
   let keys: Set<KeyValue> | undefined;
@@ -106,7 +106,7 @@ function checkUnique(table: Table, index: TableIndex, rows: readonly PendingRow[
   }
 }
 
-function vacatedRows({ layout }: TableIndex, rows: readonly PendingRow[]): Set<number> {
+function vacatedRows({ layout }: RowIndex, rows: readonly PendingRow[]): Set<number> {
   const leaving = rows.filter(({ cells }) => cells === undefined || layout.isAffectedBy(cells));
   return new Set(leaving.map(({ rowId }) => rowId));
 }

@@ -4,7 +4,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { SortValue } from "../table-index/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import type { HiddenRuns } from "./hidden-runs.ts";
-import type { TableIndex } from "./indexes/table-index.ts";
+import type { RowIndex } from "./indexes/row-index.ts";
 import type { PendingRow, RowBuffer } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
 
@@ -13,7 +13,7 @@ export interface TableReader {
   readonly snapshot: number;
   readonly buffer: RowBuffer | undefined;
   /** The same object for all reads of an index by one transaction. */
-  hiddenRunsOf(index: TableIndex): HiddenRuns;
+  hiddenRunsOf(index: RowIndex): HiddenRuns;
 }
 
 /** The id of a row that the table holds as the reader sees it, or else its cells. */

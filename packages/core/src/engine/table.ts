@@ -23,7 +23,7 @@ import type { CellBinding } from "./cell-binding.ts";
 import type { Cell, Cells } from "./cells/cell.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
-import { TableIndex } from "./indexes/table-index.ts";
+import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_BITS, CHUNK_ROWS, OFFSET_MASK } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { type Derivation, OldRow, TableHistory } from "./table-history.ts";
@@ -41,8 +41,8 @@ export class Table {
   keyColumn: string;
   readonly keyColumns: KeyColumns;
   /** The primary key, and then the indexes of the definition. */
-  readonly indexes: readonly TableIndex[];
-  readonly primary: TableIndex;
+  readonly indexes: readonly RowIndex[];
+  readonly primary: RowIndex;
   readonly log: UndoLog;
   readonly history: TableHistory;
   /** The last commit that changed rows in place; 0 if there is none. */
@@ -72,9 +72,9 @@ export class Table {
     const layouts = [{ name: "", on: key, unique: true }, ...(definition?.indexes ?? [])].map(
       (index) => new IndexLayout(schema, key, index),
     );
-    const violation = (index: TableIndex, cells: Cells) => this.violation(index, cells);
+    const violation = (index: RowIndex, cells: Cells) => this.violation(index, cells);
     this.indexes = layouts.map(
-      (layout, i) => new TableIndex(layout, rows, violation, i === 0 && definition !== undefined),
+      (layout, i) => new RowIndex(layout, rows, violation, i === 0 && definition !== undefined),
     );
     this.primary = this.indexes[0]!;
     this.log = new UndoLog(layouts);
@@ -99,7 +99,7 @@ export class Table {
   }
 
   /** The error for a row whose values another row has in a unique index, or whose primary key is null. */
-  violation({ layout }: TableIndex, cells: Cells, others: Cells = cells): Error {
+  violation({ layout }: RowIndex, cells: Cells, others: Cells = cells): Error {
     const { schema, keyColumns, name } = this;
     if (layout.definition.name !== "")
       return duplicateIn(
@@ -247,7 +247,7 @@ export class Table {
       // Zero may change its sign.
       if (old !== cells[i] || (old === 0 && !Object.is(old, cells[i]))) before[i] = old;
     }
-    let moved: readonly TableIndex[] = NONE;
+    let moved: readonly RowIndex[] = NONE;
     for (let i = 1; i < indexes.length; i++)
       if (indexes[i]!.layout.isAffectedBy(before)) moved = appended(moved, indexes[i]!);
     const read = needsEntries ? indexes : moved;

@@ -3,13 +3,13 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { IntervalTree } from "../isolation/interval-tree.ts";
 import { type IndexRange, orderedName } from "../table-index/index-range.ts";
 import type { Cells } from "./cells/cell.ts";
-import type { TableIndex } from "./indexes/table-index.ts";
+import type { RowIndex } from "./indexes/row-index.ts";
 import type { UndoRecord } from "./undo-log.ts";
 
 type Wake = () => void;
 
 interface AwaitedTable {
-  readonly indexes: readonly TableIndex[];
+  readonly indexes: readonly RowIndex[];
   waiters: TableWaiters | undefined;
 }
 

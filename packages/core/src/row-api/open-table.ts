@@ -10,7 +10,7 @@ import type { Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { HiddenRuns } from "../engine/hidden-runs.ts";
-import type { TableIndex } from "../engine/indexes/table-index.ts";
+import type { RowIndex } from "../engine/indexes/row-index.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { type Baselines, type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
@@ -145,7 +145,7 @@ export class OpenTable implements TableReader {
     return countRows(this, index, range);
   }
 
-  hiddenRunsOf(index: TableIndex): HiddenRuns {
+  hiddenRunsOf(index: RowIndex): HiddenRuns {
     const state = this.#state;
     state.hiddenRuns ??= new WeakMap();
     const runs = state.hiddenRuns.get(index) ?? new HiddenRuns();

@@ -5,7 +5,7 @@
 
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { HiddenRuns } from "../engine/hidden-runs.ts";
-import type { TableIndex } from "../engine/indexes/table-index.ts";
+import type { RowIndex } from "../engine/indexes/row-index.ts";
 import type { Value } from "../engine/value.ts";
 import type { ActiveTransaction } from "../isolation/active-transaction.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
@@ -50,7 +50,7 @@ export class TransactionState extends ScopedState<TransactionHost> {
   readonly active: ActiveTransaction<Value>;
   readonly policy: ConflictPolicy;
   readonly writes = new WriteSet<Value, ConflictPolicy>();
-  hiddenRuns: WeakMap<TableIndex, HiddenRuns> | undefined = undefined;
+  hiddenRuns: WeakMap<RowIndex, HiddenRuns> | undefined = undefined;
   /** By table. */
   rowReadTimes: Map<string, RowReadTimes> | undefined = undefined;
 

@@ -18,9 +18,9 @@ import type { IndexLayout } from "./index-layout.ts";
 const ROWS_PER_STEP = 8192;
 
 /** Returns the error for a row with a duplicate key, or with a null key where none is allowed. */
-export type Violation = (index: TableIndex, cells: Cells) => Error;
+export type Violation = (index: RowIndex, cells: Cells) => Error;
 
-export class TableIndex implements KeyedRows, SortedRows {
+export class RowIndex implements KeyedRows, SortedRows {
   readonly layout: IndexLayout;
   readonly #rows: RowStore;
   readonly #violation: Violation;
@@ -62,10 +62,10 @@ export class TableIndex implements KeyedRows, SortedRows {
    * @param changed the ids of the rows that differ
    * @throws the error of the violation
    */
-  copyFrom(source: TableIndex, changed: ReadonlySet<number> = new Set()): void {
+  copyFrom(source: RowIndex, changed: ReadonlySet<number> = new Set()): void {
     let entries = source;
     if (changed.size > 0) {
-      entries = new TableIndex(source.layout, source.#rows, source.#violation, false);
+      entries = new RowIndex(source.layout, source.#rows, source.#violation, false);
       entries.copyFrom(source);
       for (const rowId of changed) if (source.#rows.has(rowId)) entries.remove(rowId, source.cellsAt(rowId));
     }
