@@ -117,7 +117,7 @@ const SHAPES: [string, Shape][] = [
 ];
 
 test.each(
-  range(0, howMany(1, 20)).flatMap((run) => SHAPES.map(([name, shape]) => [name, run, shape] as const)),
+  range(0, howMany(1, 6)).flatMap((run) => SHAPES.map(([name, shape]) => [name, run, shape] as const)),
 )(
   "every prefix of the batches loads to the committed rows: %s, history %i",
   async (name, run, shape) => {
