@@ -421,3 +421,14 @@ test("has and describeTable do not conflict with updates of rows", async () => {
   for (const tx of both) await tx.commit();
   expect(await all(db)).toEqual([flight(1, 5), flight(2, 5)]);
 });
+
+test("an upsert by the working key still refuses rows that repeat the default key column", async () => {
+  const Login = rowType({ code: new Int32(), id: new Int32() }, { key: "code" });
+  await using db = await Khonsu.open();
+  await db.transact((tx) => tx.table("logins", Login).upsert({ code: 1, id: 7 }));
+  const upsert = (...codes: number[]) =>
+    db.transact((tx) => tx.upsert("logins", Login.toBatch(codes.map((code) => ({ code, id: 7 })))));
+  await expect(upsert(2, 3)).rejects.toMatchObject({ code: "KHONSU_KEY_COLUMN_DUPLICATE" });
+  await upsert(2);
+  expect(await db.transact((tx) => tx.table("logins", Login).count())).toBe(2);
+});

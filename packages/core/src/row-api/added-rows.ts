@@ -49,6 +49,10 @@ export function upsert(
   if (own !== undefined && !isInferredKey(own)) keyColumn = own;
   if (definition !== undefined && !isTableBy(defining, keyColumn))
     throw keyMismatch(key, definition.key, columnsOfKey(keyColumn));
+  // Rows that repeat the default key column are refused, since the caller may mean that column.
+  const mayMeanDefault = definition === undefined && keyColumn !== policy.keyColumn;
+  if (mayMeanDefault && batch.schema.names.includes(policy.keyColumn!))
+    checkUniqueKeys(batch, policy.keyColumn!, key, false);
   const kind = former?.operation.kind ?? "ensure";
   // A resolver function applies to the whole table.
   const isFew = batch.numRows <= ROW_WRITES_MAX && typeof policy.onConflict !== "function";
