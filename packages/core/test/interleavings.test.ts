@@ -190,7 +190,7 @@ class Tally {
 
   toString(): string {
     const header = [
-      "| rule | committed | refused | of these needlessly | schedules not serializable |",
+      "| Rule | Committed | Refused | Of these needlessly | Schedules not serializable |",
       "| --- | ---: | ---: | ---: | ---: |",
     ];
     const rows = [...this.#rows].map(([row, { committed, refused, needless, notSerializable }]) => {

@@ -174,8 +174,8 @@ export const MUTANTS: readonly Mutant[] = [
     find: `deciding: {
     unknown: ignore,
     prepared: ignore,
-    committed: hearOutcome,
-    aborted: hearOutcome`,
+    committed: onOutcome,
+    aborted: onOutcome`,
     replace: `deciding: {
     unknown: ignore,
     prepared: ignore,
