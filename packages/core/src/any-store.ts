@@ -19,6 +19,6 @@ export interface Store extends LiveStore<TransactionContext>, AsyncDisposable {
   /** Reports the commits that change the selected keys. A cluster orders only those of one shard. */
   watch(
     options?: KeySelection & { readonly signal?: AbortSignal | undefined },
-  ): AsyncIterableIterator<CommitEvent, void> & AsyncDisposable;
+  ): AsyncIterableIterator<CommitEvent> & AsyncDisposable;
   close(): Promise<void>;
 }

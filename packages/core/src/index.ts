@@ -47,9 +47,22 @@ export {
   type ValueOf,
   vector,
 } from "./row-codec/column-types.ts";
-export type { IndexValues, TableValues, TableValuesOf, Unchecked } from "./row-codec/index-values.ts";
+export type {
+  AnyLength,
+  BoundOf,
+  IndexValues,
+  IndexValuesOf,
+  Names,
+  Selecting,
+  TableValues,
+  TableValuesOf,
+  Unchecked,
+  ValuesOf,
+} from "./row-codec/index-values.ts";
 export { type Row, RowCodec } from "./row-codec/row-codec.ts";
 export {
+  type IndexColumns,
+  type IndexesOn,
   type IndexOptions,
   type RowOf,
   type RowOfColumns,

@@ -19,5 +19,5 @@ export {
   type RowKey,
 } from "./row-names.ts";
 export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
-export { Version, VersionChain } from "./version-chain.ts";
+export { type RowCommits, Version, VersionChain } from "./version-chain.ts";
 export { MemoryVersionStore, type VersionStore } from "./version-store.ts";

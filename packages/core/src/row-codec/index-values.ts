@@ -21,7 +21,7 @@ export interface TableValues {
 
 export type BoundOf<V extends IndexValues> = 0 extends 1 & V ? readonly unknown[] : V["bound"];
 
-type Names = readonly string[];
+export type Names = readonly string[];
 
 /** @typeParam On the columns of each index, by its name */
 export interface TableValuesOf<R, Key extends Names, On extends Readonly<Record<string, Names>>> {
@@ -32,16 +32,16 @@ export interface TableValuesOf<R, Key extends Names, On extends Readonly<Record<
 }
 
 /** @typeParam Ties the other key columns, which order equal entries and may follow in a bound */
-type IndexValuesOf<R, On extends Names, Ties> = number extends On["length"]
+export type IndexValuesOf<R, On extends Names, Ties> = number extends On["length"]
   ? IndexValues
   : Selecting<ValuesOf<R, On>, R[Ties & keyof R]>;
 
-type ValuesOf<R, On extends Names> = { readonly [P in keyof On]: R[On[P] & keyof R] };
+export type ValuesOf<R, On extends Names> = { readonly [P in keyof On]: R[On[P] & keyof R] };
 
-interface Selecting<Values extends readonly unknown[], Tie> {
+export interface Selecting<Values extends readonly unknown[], Tie> {
   readonly value: Values | AnyLength<Values[number]> | (Values["length"] extends 1 ? Values[0] : never);
   readonly bound: readonly [...Partial<Values>, ...Tie[]] | AnyLength<Values[number] | Tie>;
 }
 
 /** An array that is not a tuple, as TypeScript infers for a variable. The order of its values is unknown. */
-type AnyLength<T> = readonly T[] & { readonly 0?: never };
+export type AnyLength<T> = readonly T[] & { readonly 0?: never };

@@ -40,10 +40,10 @@ export interface RowTypeOptions<N extends string, K, I extends string> {
   readonly indexes?: Readonly<Record<I, IndexOptions<N>>> | undefined;
 }
 
-type IndexColumns = Readonly<Record<string, readonly string[]>>;
+export type IndexColumns = Readonly<Record<string, readonly string[]>>;
 
 /** Lets TypeScript infer the columns of each index. */
-interface IndexesOn<On extends IndexColumns> {
+export interface IndexesOn<On extends IndexColumns> {
   readonly indexes?: { readonly [N in keyof On]: { readonly on: On[N] } } | undefined;
 }
 

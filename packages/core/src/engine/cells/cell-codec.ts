@@ -24,7 +24,7 @@ const KEPT_BYTES_MAX = 1 << 20;
 const VARINT_BYTES_MAX = 5;
 
 export class ByteWriter {
-  bytes: Uint8Array<ArrayBuffer> = new Uint8Array(BYTES_MIN);
+  bytes: Uint8Array = new Uint8Array(BYTES_MIN);
   length = 0;
   #view = new DataView(this.bytes.buffer);
 
