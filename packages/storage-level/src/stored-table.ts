@@ -64,6 +64,10 @@ export class StoredTable {
     return this.#inChunks.rows > 0;
   }
 
+  get chunkBytes(): number {
+    return this.#inChunks.bytes;
+  }
+
   get hasRowRecords(): boolean {
     return this.#rows.size > 0;
   }

@@ -112,6 +112,7 @@ function writeChunks(stored: StoredTable, chunks: ReadonlySet<number>, write: Ta
   rest?.slice(0, count).forEach(writeNow);
   // SF-12: only a chunk with rows holds the order of ordered dictionaries, which the log relies on.
   while (!stored.hasRowsInChunks && log.oldestDirty !== undefined) writeNow(log.oldestDirty);
+  log.limitDebt(stored.chunkBytes);
   return rest !== undefined && rest.length <= count;
 }
 

@@ -110,6 +110,11 @@ export class TableLog {
     this.#credit -= cost;
   }
 
+  /** A table that has shrunk must not grow its log to pay for the chunks that it once had. */
+  limitDebt(chunkBytes: number): void {
+    this.#credit = Math.max(this.#credit, -chunkBytes);
+  }
+
   /** Removes and returns the oldest records, if no chunk lacks them. */
   trim(): LogRecord[] {
     const { records } = this;

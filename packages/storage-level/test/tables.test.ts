@@ -135,6 +135,22 @@ test("wide rows get small chunks, and deleting them one by one frees their space
   expect((await recordsIn(database)).bytes).toBeLessThan(500_000);
 });
 
+test("the log of a table that has shrunk is as short as that of a new one", async () => {
+  const database = countingDatabase();
+  await using db = await open(database);
+  const rows = Array.from({ length: 65 }, (_, id) => ({ id, price: 1, name: "x".repeat(20_000) }));
+  await db.transact((tx) => tx.write("items", Item.toBatch(rows)));
+  const update = async (times: number) => {
+    for (let price = 0; price < times; price++)
+      await db.transact((tx) => tx.table("items", Item).update(0, { price }));
+  };
+  // A checkpoint writes a wide chunk, and then all its other rows go in a commit that is not logged.
+  await update(130);
+  await db.transact((tx) => tx.table("items", Item).deleteRange({ from: [1] }));
+  await update(600);
+  expect((await recordsIn(database)).log).toBeLessThan(130);
+});
+
 test("many changes in one commit go straight to chunks, which replace mostly deleted segments", async () => {
   const database = countingDatabase();
   await using db = await open(database);

@@ -49,6 +49,13 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "debt-outlives-chunks",
+    description: "A table that has shrunk gets no checkpoint until its log has paid for its former chunks.",
+    file: source("table-directory.ts"),
+    search: "log.limitDebt(stored.chunkBytes);",
+    replace: "",
+  },
+  {
     name: "deleted-rows-weigh-nothing",
     description: "Deleting wide rows does not bring the checkpoint that frees their space.",
     file: source("table-log.ts"),
