@@ -41,6 +41,22 @@ test("an evicted member keeps its snapshots, ends its watches, and reloads", asy
   expect(await balances(db)).toEqual([700, 101]);
 });
 
+test.each(["read-committed", "repeatable-read", "serializable"] as const)(
+  "a %s commit that finds its member evicted rolls back",
+  async (isolation) => {
+    await using db = await SharedKhonsu.open(SMALL);
+    await createAccounts(db, 2);
+    await using slow = await SharedKhonsu.join(db.handle);
+    const tx = slow.begin({ isolation });
+    let rollbacks = 0;
+    tx.onRollback(() => void rollbacks++);
+    deposit(tx, 1, 1);
+    flood(db);
+    await expect(tx.commit()).rejects.toEqual(code("REPLICA_BEHIND"));
+    expect([rollbacks, slow.stats().openTransactions]).toEqual([1, 0]);
+  },
+);
+
 test("transact runs its body again if its member is evicted meanwhile", async () => {
   await using db = await SharedKhonsu.open(SMALL);
   await createAccounts(db, 2);

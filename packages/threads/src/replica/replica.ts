@@ -99,6 +99,16 @@ export class ThreadReplica extends ReplicaHost {
     return super.stats();
   }
 
+  /** Under read committed the log is replayed before the commit starts, which would leave it open. */
+  override commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
+    try {
+      return super.commit(state);
+    } catch (error) {
+      if (this.whenReady(error) !== undefined) state.rollback(undefined);
+      throw error;
+    }
+  }
+
   /** The opener closes the store for all members. Any other member only leaves it. */
   override close(): Promise<void> {
     this.#leaving ??= Promise.resolve().then(() => this.#leave());
