@@ -45,7 +45,12 @@ export {
   rangeRead,
 } from "./table-index/index-range.ts";
 export type { SortValue } from "./table-index/sort-value.ts";
-export { decodeTableChange, type EncodedChange, encodeTableChange } from "./table-rules/change-codec.ts";
+export {
+  decodeTableChange,
+  type EncodedChange,
+  encodeTableChange,
+  isStrictChange,
+} from "./table-rules/change-codec.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./table-rules/change-effects.ts";
 export { isOwnStep } from "./table-rules/conform.ts";
 export { finish, mergeInSteps, type Steps } from "./table-rules/merge-in-steps.ts";

@@ -54,7 +54,10 @@ export async function shardTransactions(
     tx.snapshot ?? (tx.isolation === "read-committed" && tx.reads.requests > 0 ? tx.observed : proposed);
   const writesByShard = new Map<number, Write[]>();
   for (const [shard, intents] of byShard) {
-    const made = intents.map((intent) => toWrite(tx, intent, shard));
+    const made = intents.map((intent) => {
+      const write = toWrite(tx, intent, shard);
+      return intent.policy.onConflict === "append" ? withOwnMergeKey(tx, write, shard) : write;
+    });
     const writes = made.some((write) => write instanceof Promise)
       ? await Promise.all(made)
       : (made as Write[]);
@@ -171,6 +174,23 @@ async function withClientKey(tx: ClusterState, write: WriteIntent): Promise<Writ
   // Asking for the version again would delay commits while a node is down for its upgrade.
   if (tx.knowsTables(key)) await tx.tables.peek(key);
   return { ...write, intent: withSettledKey(intent, ownKeyOf(tx.tables.seen(key))) };
+}
+
+/** TX-44: a put that names no key column is merged by the table's own key, if `append` resolves it. */
+async function withOwnMergeKey(
+  tx: ClusterState,
+  made: Write | Promise<Write>,
+  shard: number,
+): Promise<Write> {
+  const write = await made;
+  const { baseline, key, mergeBy: by, operation } = write;
+  if (operation.kind !== "put" || baseline === undefined || by?.isRequired !== false) return write;
+  // This asks the shard for its version, unless that is known.
+  await tx.takesRows(key);
+  if (reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION)
+    return { ...write, mergeBy: { ...by, isDefaultKey: true } };
+  if (tx.knowsTables(key)) await tx.tables.peek(key);
+  return { ...write, mergeBy: { ...by, keyColumn: ownKeyOf(tx.tables.seen(key)) ?? by.keyColumn } };
 }
 
 /** One resolution applies to a write of the whole key. It must not drop an `insert` or a definition. */

@@ -18,7 +18,7 @@ import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { RowError, type RowRules, ShardValue } from "./shard-value.ts";
-import { withOwnKey } from "./tables/own-key.ts";
+import { ownKeyOf, withOwnKey } from "./tables/own-key.ts";
 import { precomputing, resultOf } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import { fittingChanges, merged, replaced, type WriteRules, withRows } from "./tables/table-writes.ts";
@@ -301,7 +301,9 @@ function* written(
       return yield* merged(base, write, operation.steps, rules);
     case "put": {
       if (!isConflict || onConflict !== "append") return yield* replaced(base, write, operation);
-      const by = base?.definition === undefined ? mergeBy : { keyColumn: base.keyColumn!, isRequired: true };
+      const working = mergeBy?.isDefaultKey === true ? ownKeyOf(base) : undefined;
+      const own = base?.definition === undefined ? working : base.keyColumn;
+      const by = own === undefined ? mergeBy : { keyColumn: own, isRequired: true };
       return yield* withRows(base, operation.value, by, key, rules);
     }
   }

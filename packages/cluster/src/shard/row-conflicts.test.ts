@@ -46,6 +46,13 @@ test.each<[string, Operation | undefined, Operation[], Logins]>([
   expect(rowsAfter(first, others, TABLES_VERSION)).toEqual({ ...expected, c: undefined });
 });
 
+test("large upserts drop only the rows with their keys, even if they compact the table", () => {
+  const many = Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`user ${i}`, i]));
+  const upserts = [1, 2, 3, 4, 5, 6, 7].map((b) => merge(logins({ ...many, b }), "email"));
+  const { b, c } = rowsAfter(keyed, upserts, APPENDED_KEYS_VERSION);
+  expect({ b, c }).toEqual({ b: 7, c: 9 });
+});
+
 test.each<[string, Operation[]]>([
   ["a replacement", [put(logins({ a: 0 })), appended]],
   ["a deletion", [{ kind: "delete" }, appended]],

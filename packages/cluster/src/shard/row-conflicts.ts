@@ -134,7 +134,7 @@ function writtenSince(
  * else. A commit that creates the value counts as an append.
  */
 function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): KeyValue[] | undefined {
-  const chunks = older?.value === undefined ? value?.chunks() : value?.chunksBehind(older.value);
+  const chunks = older?.value === undefined ? value?.chunks() : value && chunksAdded(value, older.value);
   if (chunks === undefined || chunks.length === 0) return undefined;
   const changes: RowsChange[] = [];
   for (const bytes of chunks) {
@@ -151,6 +151,18 @@ function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): 
     if (isKhonsuError(error)) return undefined;
     throw error;
   }
+}
+
+/** The chunks that follow the rows of `older`, even if the commit has compacted those first. */
+function chunksAdded(value: ShardValue, older: ShardValue): readonly Uint8Array[] | undefined {
+  const behind = value.chunksBehind(older);
+  if (behind !== undefined) return behind;
+  const chunks = value.chunks();
+  const compacted = chunks.findIndex((bytes) => {
+    const chunk = readTableChunk(bytes);
+    return chunk?.kind !== "table" || chunk.hash !== older.hash;
+  });
+  return compacted > 0 ? chunks.slice(compacted) : undefined;
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { isStrictChange } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import type { RowsChange } from "./rows-change.ts";
 
@@ -87,6 +88,8 @@ export interface MergeBy {
   readonly keyColumn: string;
   /** Whether a missing column is an error. Otherwise all rows are added if one side lacks it. */
   readonly isRequired: boolean;
+  /** As in `MergeStep`. */
+  readonly isDefaultKey?: boolean | undefined;
 }
 
 /**
@@ -137,7 +140,7 @@ export const UPLOADS_VERSION = TABLES_VERSION;
 /** The feature version from which a definition may be strict, and so change the nullability of columns. */
 export const NULLABILITY_VERSION = 4;
 
-/** The feature version from which an upsert can leave the choice of its key column to the shard. */
+/** The feature version from which a write can leave the choice of its key column to the shard. */
 export const OWN_KEY_VERSION = NULLABILITY_VERSION;
 
 /** The feature version from which `ignore` keeps the rows that a concurrent append has not added. */
@@ -170,11 +173,22 @@ export function changesDefinition({ operation }: Write): boolean {
 
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
-  const hasDefaultKey = ({ operation }: Write): boolean =>
-    operation.kind === "merge"
-      ? operation.steps.some(({ isDefaultKey }) => isDefaultKey === true)
-      : operation.kind === "rows" && operation.isDefaultKey === true;
-  return transaction.writes.some(hasDefaultKey) ? OWN_KEY_VERSION : versionOf(transaction);
+  const { writes } = transaction;
+  if (writes.some(hasStrictChange)) return NULLABILITY_VERSION;
+  return writes.some(hasDefaultKey) ? OWN_KEY_VERSION : versionOf(transaction);
+}
+
+function hasDefaultKey({ mergeBy, operation }: Write): boolean {
+  if (operation.kind === "merge") return operation.steps.some(({ isDefaultKey }) => isDefaultKey === true);
+  return (operation.kind === "rows" ? operation : mergeBy)?.isDefaultKey === true;
+}
+
+/** The client has checked the version too, but its key may have moved to another shard since. */
+function hasStrictChange({ operation }: Write): boolean {
+  return (
+    operation.kind === "merge" &&
+    operation.steps.some(({ change }) => change !== undefined && isStrictChange(change))
+  );
 }
 
 /** The version in the encoding of the transaction. */

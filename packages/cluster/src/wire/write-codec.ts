@@ -133,7 +133,11 @@ const operations: Field<Operation> = union<Operation>({
   rows: nested(11, rows),
 });
 
-const keyColumn: Codec<MergeBy> = record("a key column", { keyColumn: string(1), isRequired: bool(2) });
+const keyColumn: Codec<MergeBy> = record("a key column", {
+  keyColumn: string(1),
+  isRequired: bool(2),
+  isDefaultKey: flag(3),
+});
 
 export const write: Codec<Write> = {
   write: (writer, { key, operation, onConflict, baseline, mergeBy, isConditional, definition }) => {

@@ -21,6 +21,12 @@ export function encodeTableChange(change: TableChange): EncodedChange {
   return { change: JSON.stringify(rest), rows };
 }
 
+/** Whether an encoded change is a strict definition (TB-14). Never throws. @internal */
+export function isStrictChange(change: string): boolean {
+  // Quotation marks within names are escaped, so only the property matches.
+  return change.includes('"isStrict":true');
+}
+
 /**
  * @internal
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless it is a result of `encodeTableChange`

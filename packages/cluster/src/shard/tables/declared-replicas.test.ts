@@ -19,11 +19,18 @@ import {
 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { howMany } from "../../../../../tools/properties/src/how-many.ts";
-import { change, merge, put, restored, TableLog } from "../../../test/table-log.ts";
+import { change, merge, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../state-hash.ts";
 import { ShardStateMachine } from "../state-machine.ts";
-import { LATEST_VERSION, type Operation, type ShardTransaction } from "../transaction.ts";
+import {
+  LATEST_VERSION,
+  NULLABILITY_VERSION,
+  type Operation,
+  requiredVersion,
+  type ShardTransaction,
+  TABLES_VERSION,
+} from "../transaction.ts";
 import { runTableQuery } from "./table-queries.ts";
 
 const CITY = new Dictionary(new Utf8(), new Int8(), 0);
@@ -46,6 +53,21 @@ function declaredLog(schema: Schema): TableLog {
   log.commit(redefine({ kind: "define", schema, key: ["id"], indexes: [BY_SEAT] }));
   return log;
 }
+
+test("TB-14: a strict definition needs the feature version that knows it", () => {
+  const versions = [true, undefined].map((isStrict) => {
+    const operation = redefine({
+      kind: "define",
+      schema: new Schema([]),
+      key: ["id"],
+      indexes: [],
+      isStrict,
+    });
+    const request: Partial<ShardTransaction> = { knowsTables: true, writes: [writeOf(operation)] };
+    return requiredVersion(request as ShardTransaction);
+  });
+  expect(versions).toEqual([NULLABILITY_VERSION, TABLES_VERSION]);
+});
 
 test("TX-41: the duplicate key that a refusal names does not depend on earlier refusals", () => {
   const log = declaredLog(tickets([1], [1]).schema);

@@ -75,3 +75,21 @@ test("an entry that leaves the key to the shard needs the feature version that d
   });
   expect(versions).toEqual([OWN_KEY_VERSION, OWN_KEY_VERSION, TABLES_VERSION]);
 });
+
+test.each([
+  [true, { a: 7, b: 7 }],
+  [undefined, { b: 7 }],
+])("a put that append resolves uses the working key only if it is marked: %s", (isDefaultKey, expected) => {
+  const log = logAfter(byRow({ a: 1 }));
+  const snapshot = log.machine.clock;
+  log.commit(byRow({ a: 7 }));
+  const operation = put(logins({ b: 7 }));
+  const mergeBy = { keyColumn: "id", isRequired: false, isDefaultKey };
+  const writes = [{ ...writeOf(operation), onConflict: "append", baseline: "snapshot", mergeBy } as const];
+  const { id } = log.prepare(operation, { snapshot, writes });
+  log.machine = restored(log.machine);
+  log.decide(id);
+  expect(loginsIn(log)).toEqual(expected);
+  const request: Partial<ShardTransaction> = { knowsTables: true, writes };
+  expect(requiredVersion(request as ShardTransaction)).toBe(isDefaultKey ? OWN_KEY_VERSION : TABLES_VERSION);
+});

@@ -1,4 +1,4 @@
-/** Chooses the key column of an upsert that names none (TX-44). */
+/** Chooses the key column of a write that names none (TX-44). */
 import { isInferredKey } from "@khonsu/core/tables";
 import type { Write } from "../transaction.ts";
 import type { Versions } from "../versions.ts";

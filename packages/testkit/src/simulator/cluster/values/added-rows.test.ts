@@ -122,3 +122,20 @@ test.each(["serializable", "repeatable-read"] as const)(
       }
     }),
 );
+
+test.each([3, LATEST_VERSION])(
+  "a write that append resolves goes by the table's key, at version %i",
+  (version) =>
+    withSession(version, async (session) => {
+      for (const key of ["working", "declared"]) {
+        if (key === "declared") await session.transact((tx) => tx.defineTable(key, Login));
+        await session.transact((tx) => byRow("a", 2)(tx, key));
+        const tx = session.begin({ onConflict: "append" });
+        await tx.has("settings");
+        tx.write(key, logins({ a: 1, c: 7 }));
+        await session.transact((other) => byRow("b", 7)(other, key));
+        await tx.commit();
+        expect(await session.transact((other) => read(other, key)), key).toEqual({ a: 1, b: 7, c: 7 });
+      }
+    }),
+);
