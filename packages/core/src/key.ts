@@ -41,7 +41,8 @@ export type KeySelection =
     };
 
 /**
- * @throws KhonsuError `KHONSU_INVALID_RANGE` if the selection contradicts itself or a bound is not a string.
+ * @throws KhonsuError `KHONSU_INVALID_RANGE` if the selection contradicts itself, a bound is not a string, or
+ *   it has the name of another store's bound, such as `start`.
  */
 export function toRange(selection: KeySelection): KeyRange {
   // A string or an array has none of the properties, and would select every key.
@@ -52,6 +53,8 @@ export function toRange(selection: KeySelection): KeyRange {
   for (const bound of [key, prefix, from, to]) {
     if (bound !== undefined && typeof bound !== "string") throw invalidRange("bounds are strings", selection);
   }
+  const foreign = FOREIGN_BOUNDS.find((name) => (selection as Record<string, unknown>)[name] !== undefined);
+  if (foreign !== undefined) throw unknownOption(foreign, ["key", "prefix", "from", "to"]);
   const forms = [key !== undefined, prefix !== undefined, from !== undefined || to !== undefined];
   if (forms.filter(Boolean).length > 1) throw invalidRange("give a key, a prefix, or from and to", selection);
   if (key !== undefined) return { low: key, high: key, isHighIncluded: true };
@@ -64,20 +67,21 @@ export function toRange(selection: KeySelection): KeyRange {
 const FOREIGN_BOUNDS: readonly string[] = ["start", "end", "gt", "gte", "lt", "lte", "after", "before"];
 
 /**
- * Ignoring a bound would select more keys than the caller means, or all of them.
+ * Ignoring a mistyped bound would select all keys.
  *
  * @param known the options of the method
- * @throws KhonsuError `KHONSU_INVALID_RANGE` for an unknown option that may be such a bound
+ * @throws KhonsuError `KHONSU_INVALID_RANGE` for an unknown option of a selection without bounds
  */
 export function refuseUnknownBounds(selection: KeySelection, known: readonly string[]): void {
   const { key, prefix, from, to } = selection;
-  const selectsAll = (key ?? prefix ?? from ?? to) === undefined;
-  for (const [name, value] of Object.entries(selection)) {
-    if (value === undefined || known.includes(name) || !(selectsAll || FOREIGN_BOUNDS.includes(name)))
-      continue;
-    const why = `there is no option ${JSON.stringify(name)}, only ${known.join(", ")}`;
-    throw new KhonsuError("KHONSU_INVALID_RANGE", `Cannot select keys: ${why}`);
-  }
+  if ((key ?? prefix ?? from ?? to) !== undefined) return;
+  for (const [name, value] of Object.entries(selection))
+    if (value !== undefined && !known.includes(name)) throw unknownOption(name, known);
+}
+
+function unknownOption(name: string, known: readonly string[]): KhonsuError {
+  const why = `there is no option ${JSON.stringify(name)}, only ${known.join(", ")}`;
+  return new KhonsuError("KHONSU_INVALID_RANGE", `Cannot select keys: ${why}`);
 }
 
 function isRecord(value: object): boolean {

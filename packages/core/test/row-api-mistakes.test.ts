@@ -141,3 +141,12 @@ test("a scan refuses unknown bounds, and only warns of other options beside a bo
     expect(scan({ prefix: "t", label: "report" })).toHaveLength(1);
     expect(warn).toHaveBeenCalledOnce();
   }));
+
+test("a watch refuses the bounds of other stores instead of following every key", async () => {
+  await using db = await Khonsu.open();
+  for (const options of [
+    { start: "a", end: "b" },
+    { from: "a", lt: "b" },
+  ] as object[])
+    expect(() => db.watch(options)).toThrow(expect.objectContaining({ code: "KHONSU_INVALID_RANGE" }));
+});
