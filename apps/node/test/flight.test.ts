@@ -94,6 +94,19 @@ test("SQL sees what Flight writes, in real transactions that report a conflict e
   expect(await select("select v from s.counters where id = 1")).toEqual([{ v: 1 }]);
 });
 
+test("a write gives UUIDs one spelling, and refuses other text", async () => {
+  await change("create table devices (id uuid primary key)", new Uint8Array(0));
+  const id = "abcdef00-0000-0000-0000-000000000001";
+  const add = (text: string) => put(tableFromArrays({ id: [text] }), { key: "devices", mode: "upsert" });
+  await add(id);
+  await add(id.toUpperCase());
+  expect(await refused(add("pump"))).toEqual([
+    Code.InvalidArgument,
+    expect.stringContaining("not valid UUID"),
+  ]);
+  expect(idOf(await get("devices"))).toEqual([id]);
+});
+
 test("a write and an ingest may exceed a message, and only an ingest that replaces drops the definition", async () => {
   const node = cluster.node(1);
   const id = Int32Array.from({ length: 700_000 }, (_, i) => i);

@@ -22,6 +22,14 @@ export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
 export { assertRowsFit, assertSchemaFits } from "./arrow/schema.ts";
+export {
+  canonicalUuid,
+  holdsText,
+  isJson,
+  LOGICAL_TYPE,
+  textTypeOf,
+  uuidOfDigits,
+} from "./arrow/text-types.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";

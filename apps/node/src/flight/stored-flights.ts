@@ -4,7 +4,8 @@
  */
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { orEmpty } from "@khonsu/core/tables";
-import { assertSchemaFits } from "@khonsu/core/values";
+import { assertSchemaFits, holdsText } from "@khonsu/core/values";
+import { checkingText } from "@khonsu/files/values";
 import {
   type Descriptor,
   type Flight,
@@ -16,6 +17,7 @@ import {
   type SentRows,
 } from "@khonsu/flight";
 import { type RecordBatch, Table } from "apache-arrow";
+import { keptColumns } from "../client/tables/kept-columns.ts";
 import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./flight-names.ts";
 
 export interface StoredFlightsOptions {
@@ -77,7 +79,12 @@ export class StoredFlights implements FlightSource {
     await call.authorizeWrite?.();
     const session = this.#options.session();
     const { signal } = call;
-    await using upload = await session.upload(key, orEmpty(sent.batches, sent.schema), { signal });
+    const adds = mode === "append" || mode === "upsert";
+    const table = sent.schema.fields.some(holdsText)
+      ? await session.transact((tx) => keptColumns(tx, key, adds), { readOnly: true, signal })
+      : undefined;
+    const batches = checkingText(orEmpty(sent.batches, sent.schema), table);
+    await using upload = await session.upload(key, batches, { signal });
     await session.transact(
       async (tx) => {
         await call.authorizeWrite?.();

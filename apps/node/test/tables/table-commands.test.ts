@@ -75,6 +75,25 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     }
   });
 
+  test("put and txn give UUIDs one spelling, and refuse text that is no UUID or no JSON", async () => {
+    const id = (last: number) => `abcdef00-0000-0000-0000-00000000000${last}`;
+    const rows = (key: string, doc = "[1]") => file("devices.csv", `id,doc\n${key},${doc}\n`);
+    const script = (verb: string, key: string) =>
+      file("devices.txt", `${verb} devices [{"id": "${key}", "doc": "[3]"}]\n`);
+    const refusal = async (...args: string[]) => (await run(...args)).stderr;
+    await must("put", "devices", lines);
+    await must("sql", "create or replace table devices (id uuid primary key, doc json)");
+    await must("put", "devices", rows(id(1).toUpperCase()));
+    await must("put", "devices", rows(id(1).toUpperCase(), "[2]"), "--upsert");
+    await must("txn", script("append", id(2).toUpperCase()));
+    expect(await refusal("put", "devices", rows(id(1).toUpperCase()), "--append")).toMatch(/CONSTRAINT/);
+    expect(await refusal("put", "devices", rows("pump"), "--append")).toMatch(/"pump" is not valid UUID/);
+    expect(await refusal("put", "devices", rows(id(3), "{"), "--append")).toMatch(/"{" is not valid JSON/);
+    expect(await refusal("txn", script("put", "pump"))).toMatch(/"pump" is not valid UUID/);
+    expect(await must("get", "devices", "--format", "csv")).toBe(`id,doc\n${id(1)},[2]\n${id(2)},[3]\n`);
+    await must("delete", "devices");
+  });
+
   test("put --upsert merges by the key of a program, and not by a column id beside it", async () => {
     const schema = ["--schema", "id: int32, email: utf8"];
     await must("put", "logins", file("home.csv", "id,email\n7,home@example.org\n"), ...schema);

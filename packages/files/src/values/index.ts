@@ -11,6 +11,7 @@ export {
   CellError as RowError,
 } from "./build-column.ts";
 export type { CellFormat, DateOrder } from "./cell-format.ts";
+export { checkingText, withCheckedText } from "./checked-text.ts";
 export { editDistance } from "./edit-distance.ts";
 export { type FitOptions, fitBatch, fitRows } from "./fit-batch.ts";
 export { commonMetadata, withoutRowNumbers } from "./metadata.ts";

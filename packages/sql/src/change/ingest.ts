@@ -1,7 +1,8 @@
 /** Stores a stream of rows as a table, in one transaction. */
+import { isKhonsuError } from "@khonsu/core";
 import { stageRows } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import { buildColumn, columnReaders } from "@khonsu/files/values";
+import { withCheckedText } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { keyInOtherCase } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
@@ -10,10 +11,8 @@ import { keyOf } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
-import { logicalTypeOf } from "../values/sql-type.ts";
-import { canonicalUuid, isJson } from "../values/text-types.ts";
 import type { SqlCall, Work } from "../work.ts";
-import { batchFromColumns, columnsAt, fitted } from "./fitted.ts";
+import { columnsAt, fitted } from "./fitted.ts";
 
 /** The table to write, and what to do if it exists or does not exist. */
 export interface IngestTarget {
@@ -51,7 +50,7 @@ export async function ingest(
     for await (const batch of batches) {
       const rows = toRecordBatch(batch);
       const isAdded = before !== undefined && target.ifPresent === "append";
-      yield isAdded ? withCheckedText(fitted(withNamesOf(before, rows), before)) : withCheckedText(rows);
+      yield checked(isAdded ? fitted(withNamesOf(before, rows), before) : rows);
     }
   }
   // Later statements of a transaction have to see the rows, so they stay in memory until its commit.
@@ -88,26 +87,11 @@ function withNamesOf({ fields }: Schema, rows: RecordBatch): RecordBatch {
 }
 
 /** The rows with their UUIDs in the stored form. @throws SqlError for text that is no UUID or no JSON */
-function withCheckedText(rows: RecordBatch): RecordBatch {
-  const { schema, data, numRows } = rows;
-  const types = schema.fields.map(logicalTypeOf);
-  if (!types.includes("UUID") && !types.includes("JSON")) return rows;
-  const readers = columnReaders(rows);
-  const children = schema.fields.map((field, i) => {
-    const type = types[i];
-    if (type !== "UUID" && type !== "JSON") return data.children[i]!;
-    const texts = Array.from({ length: numRows }, (_, row) => {
-      const text = readers[i]!(row) as string | null;
-      const checked =
-        text === null ? null : type === "UUID" ? canonicalUuid(text) : isJson(text) ? text : undefined;
-      if (checked !== undefined) return checked;
-      const value = JSON.stringify(text!.slice(0, 60));
-      throw new SqlError(
-        "KHONSU_SQL_INVALID",
-        `Column ${JSON.stringify(field.name)}: ${value} is not valid ${type}`,
-      );
-    });
-    return type === "UUID" ? buildColumn(field, texts) : data.children[i]!;
-  });
-  return batchFromColumns(schema.fields, children, numRows, schema.metadata);
+function checked(rows: RecordBatch): RecordBatch {
+  try {
+    return withCheckedText(rows, rows.schema);
+  } catch (error) {
+    if (!isKhonsuError(error, "KHONSU_INVALID_BATCH")) throw error;
+    throw new SqlError("KHONSU_SQL_INVALID", error.message, { cause: error });
+  }
 }

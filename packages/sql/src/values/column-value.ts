@@ -1,8 +1,9 @@
 /** Converts a constant to the value that a column stores, or is compared with. */
+
+import { canonicalUuid } from "@khonsu/core/values";
 import type { Field } from "apache-arrow";
 import { converted, type Scalar } from "./scalar.ts";
 import { logicalTypeOf } from "./sql-type.ts";
-import { canonicalUuid } from "./text-types.ts";
 
 /** As `converted`, and with the rules of the column's logical type. */
 export function columnValue(scalar: Scalar, field: Field): Scalar | undefined {

@@ -1,4 +1,6 @@
 /** Maps Arrow types to the types of the engine. `engine/process/result-type.ts` is the inverse. */
+
+import { LOGICAL_TYPE, textTypeOf } from "@khonsu/core/values";
 import {
   DataType,
   type Decimal,
@@ -15,10 +17,7 @@ import {
   Type,
 } from "apache-arrow";
 import { quotedName } from "../text/quote.ts";
-import { isText, valueTypeOf } from "./scalar.ts";
-
-/** Field metadata with an SQL type that the Arrow type alone does not imply. */
-export const LOGICAL_TYPE = "khonsu:type";
+import { valueTypeOf } from "./scalar.ts";
 
 export type LogicalTypeName = "UUID" | "JSON" | "HUGEINT";
 
@@ -33,13 +32,11 @@ const TIMESTAMPS = {
 const DECIMAL_DIGITS_MAX = 38;
 
 /** Metadata can come from any client, so it counts only where it matches the Arrow type. */
-export function logicalTypeOf({ type: stored, metadata }: Field): LogicalTypeName | undefined {
-  if (metadata.size === 0) return undefined;
-  const type = valueTypeOf(stored);
-  const name = metadata.get("ARROW:extension:name") === "arrow.json" ? "JSON" : metadata.get(LOGICAL_TYPE);
-  if (name === "UUID" || name === "JSON") return isText(type) ? name : undefined;
+export function logicalTypeOf(field: Field): LogicalTypeName | undefined {
+  if (field.metadata.size === 0) return undefined;
+  const type = valueTypeOf(field.type);
   const isInteger = DataType.isDecimal(type) && type.scale === 0 && type.bitWidth === 128;
-  return name === "HUGEINT" && isInteger ? name : undefined;
+  return isInteger && field.metadata.get(LOGICAL_TYPE) === "HUGEINT" ? "HUGEINT" : textTypeOf(field);
 }
 
 /** @returns undefined if the engine has no such type */

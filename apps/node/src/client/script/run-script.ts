@@ -2,12 +2,14 @@
 
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
+import { holdsText } from "@khonsu/core/values";
 import { printable, tableText } from "@khonsu/files/table";
-import { type Plain, rowsOf, toJson } from "@khonsu/files/values";
-import type { RecordBatch } from "apache-arrow";
+import { type Plain, rowsOf, toJson, withCheckedText } from "@khonsu/files/values";
+import type { RecordBatch, Schema } from "apache-arrow";
 import colors from "picocolors";
 import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
+import { keptColumns } from "../tables/kept-columns.ts";
 import { rowsFor } from "../write-rows.ts";
 import type { Expectation, Operation, Script } from "./operation.ts";
 
@@ -29,14 +31,36 @@ export async function runScript(
   script: Script,
   options: RunOptions,
 ): Promise<ScriptResult> {
+  const tables = await tablesOf(store, script);
   try {
-    return await runOnce(store, script, options, false);
+    return await runOnce(store, script, options, tables, false);
   } catch (error) {
     if (codeOf(error) !== "KHONSU_SCHEMA_MISMATCH") throw error;
   }
   // Reading keys for their column types makes transactions wait for each other. It happens only after an
   // attempt that failed because of the types.
-  return runOnce(store, script, options, true);
+  return runOnce(store, script, options, tables, true);
+}
+
+/** The columns that the rows of each operation have to fit, for the check of their text. */
+type Tables = ReadonlyMap<Operation, Schema | undefined>;
+
+async function tablesOf(store: StoreClient, script: Script): Promise<Tables> {
+  const [deleted, replaced] = [new Set<string>(), new Set<string>()];
+  const writes = script.flatMap((operation) => {
+    const { key, verb } = operation;
+    if (verb === "delete") deleted.add(key);
+    if (verb === "put") replaced.add(key);
+    const mayMatter =
+      "rows" in operation && !deleted.has(key) && operation.rows.schema.fields.some(holdsText);
+    return mayMatter ? { operation, adds: !replaced.has(key) } : [];
+  });
+  if (writes.length === 0) return new Map();
+  const schemas = await store.transact(
+    (tx) => Promise.all(writes.map(({ operation, adds }) => keptColumns(tx, operation.key, adds))),
+    { readOnly: true, isolation: "repeatable-read" },
+  );
+  return new Map(writes.map(({ operation }, i) => [operation, schemas[i]]));
 }
 
 /** @param fits whether added rows are converted to the key's column types */
@@ -44,6 +68,7 @@ async function runOnce(
   store: StoreClient,
   script: Script,
   { isolation, onConflict, format }: RunOptions,
+  tables: Tables,
   fits: boolean,
 ): Promise<ScriptResult> {
   const writes = script.some(({ verb }) => ["put", "append", "upsert", "delete"].includes(verb));
@@ -55,7 +80,8 @@ async function runOnce(
       });
       const lines: string[] = [];
       for (const operation of script) {
-        for (const found of await carryOut(tx, operation, fits)) lines.push(show(operation, found, format));
+        for (const found of await carryOut(tx, operation, tables.get(operation), fits))
+          lines.push(show(operation, found, format));
       }
       return lines;
     },
@@ -76,6 +102,7 @@ interface Found {
 async function carryOut(
   tx: TransactionContext,
   operation: Operation,
+  table: Schema | undefined,
   fits: boolean,
 ): Promise<readonly Found[]> {
   const { key } = operation;
@@ -85,14 +112,15 @@ async function carryOut(
     case "scan":
       return scan(tx, key);
     case "put":
-      tx.write(key, operation.rows);
+      tx.write(key, withCheckedText(operation.rows, table));
       return [];
     case "append":
-      tx.append(key, fits ? await rowsFor(tx, key, operation.rows, operation.input, true) : operation.rows);
+    case "upsert": {
+      const { input, rows, verb } = operation;
+      const fitting = fits ? await rowsFor(tx, key, rows, input, verb === "append") : rows;
+      tx[verb](key, withCheckedText(fitting, table));
       return [];
-    case "upsert":
-      tx.upsert(key, fits ? await rowsFor(tx, key, operation.rows, operation.input, false) : operation.rows);
-      return [];
+    }
     case "delete":
       tx.delete(key);
       return [];

@@ -12,15 +12,16 @@ import {
   type LoadOptions,
   stageRows,
   type TableDefinition,
-  transferOf,
 } from "@khonsu/core/tables";
 import { type BatchesInput, batchesInput } from "@khonsu/files";
 import { printable } from "@khonsu/files/printable";
+import { checkingText } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import type { InputFlags } from "../../commands/options.ts";
 import type { Phase, Progress } from "../../demo/progress.ts";
 import type { StoreClient } from "../store-client.ts";
+import { keptColumns } from "./kept-columns.ts";
 
 export interface LoadHow extends TableFlags, InputFlags {
   readonly append?: boolean | undefined;
@@ -41,8 +42,8 @@ export interface Loaded {
 const PROGRESS_BYTES_MIN = 2 ** 23;
 
 /**
- * Rows are converted to the types of an existing table if it keeps its columns. The table's types are fetched
- * only if the files' types do not fit, or if the files cannot be read again.
+ * Rows are converted to the types of an existing table if it keeps its columns, but only if the files' own
+ * types do not fit, or if the files cannot be read again.
  *
  * @param open is called once the first rows are read, so that a bad file creates no store
  */
@@ -68,13 +69,14 @@ export async function loadTable(
   try {
     const first = how.isReadOnce === true ? undefined : await rowsFor(undefined);
     await using store = await open();
+    const before = await keptSchema(store, key, how);
     try {
-      return await commit(store, key, first ?? (await rowsFor(await keptSchema(store, key, how))), how);
+      return await commit(store, key, first ?? (await rowsFor(before)), before, how);
     } catch (error) {
       if (first === undefined || codeOf(error) !== "KHONSU_SCHEMA_MISMATCH") throw error;
       const table = await keptSchema(store, key, how);
       if (table === undefined) throw error;
-      return await commit(store, key, await rowsFor(table), how);
+      return await commit(store, key, await rowsFor(table), table, how);
     }
   } finally {
     phase?.end();
@@ -121,17 +123,17 @@ function tableOptions(
 async function keptSchema(store: StoreClient, key: string, how: LoadHow): Promise<Schema | undefined> {
   const adds = how.append === true || how.upsert === true;
   if (!adds && how.primaryKey !== undefined) return undefined;
-  const [table] = await store.transact((tx) => transferOf(tx).listTables({ key }), { readOnly: true });
-  return adds || table?.definition !== undefined ? table?.schema : undefined;
+  return await store.transact((tx) => keptColumns(tx, key, adds), { readOnly: true });
 }
 
 async function commit(
   store: StoreClient,
   key: string,
   { batches, definition }: CheckedRows,
+  table: Schema | undefined,
   how: LoadHow,
 ): Promise<Loaded> {
-  const rows = await stageRows(store, key, batches);
+  const rows = await stageRows(store, key, checkingText(batches, table));
   const adds = how.append ? "append" : how.upsert ? "upsert" : undefined;
   const options: LoadOptions = {
     mode: adds ?? (definition === undefined ? "write" : "replace"),

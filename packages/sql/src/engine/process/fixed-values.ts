@@ -1,5 +1,6 @@
 /** The values of Arrow columns whose rows all have one width, as the engine stores them. */
 import duckdb, { type LogicalType } from "@duckdb/node-bindings";
+import { canonicalUuid } from "@khonsu/core/values";
 import {
   type Data,
   type DataType,
@@ -16,7 +17,6 @@ import {
   Type,
   Vector,
 } from "apache-arrow";
-import { canonicalUuid } from "../../values/text-types.ts";
 import { EngineFault } from "./fault.ts";
 import { microsOf } from "./micros.ts";
 

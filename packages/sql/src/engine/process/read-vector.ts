@@ -3,6 +3,7 @@
  * it.
  */
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
+import { uuidOfDigits } from "@khonsu/core/values";
 import {
   Type as ArrowType,
   type Data,
@@ -12,7 +13,6 @@ import {
   makeData,
   type Struct,
 } from "apache-arrow";
-import { uuidOfDigits } from "../../values/text-types.ts";
 import { gatherRows } from "./gather-rows.ts";
 import { readBytes } from "./read-bytes.ts";
 import { ENTRY_BYTES } from "./text-entry.ts";

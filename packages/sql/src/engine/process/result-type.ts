@@ -1,5 +1,6 @@
 /** Maps the types of the engine to Arrow types. `values/sql-type.ts` is the inverse. */
 import duckdb, { type LogicalType } from "@duckdb/node-bindings";
+import { LOGICAL_TYPE } from "@khonsu/core/values";
 import {
   Binary,
   Bool,
@@ -33,7 +34,7 @@ import {
   Uint64,
   Utf8,
 } from "apache-arrow";
-import { LOGICAL_TYPE, type LogicalTypeName } from "../../values/sql-type.ts";
+import type { LogicalTypeName } from "../../values/sql-type.ts";
 import { TypeUnsupported } from "./type-unsupported.ts";
 
 const { Type } = duckdb;

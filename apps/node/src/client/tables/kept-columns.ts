@@ -1,0 +1,19 @@
+/** Finds the columns that rows have to fit when they are written to a key. */
+import type { TransactionContext } from "@khonsu/core";
+import { transferOf } from "@khonsu/core/tables";
+import type { Schema } from "apache-arrow";
+
+/**
+ * The columns of the table, if the write keeps them.
+ *
+ * @param tx a transaction other than that of the write, which would otherwise conflict with every writer
+ * @param adds whether the write appends or upserts. Any other keeps only the columns of a declared table.
+ */
+export async function keptColumns(
+  tx: TransactionContext,
+  key: string,
+  adds: boolean,
+): Promise<Schema | undefined> {
+  const [table] = await transferOf(tx).listTables({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY });
+  return table?.schema;
+}
