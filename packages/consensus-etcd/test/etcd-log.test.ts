@@ -227,6 +227,29 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await expect(a.log.propose(command("late"))).rejects.toMatchObject({ code: "KHONSU_REPLICA_STOPPED" });
   });
 
+  test("a replica that is replaying leaves leadership to one that has finished (ET-12)", async () => {
+    const before = nodeOf(3);
+    await (await before.open()).log.propose(command("slow"));
+    await before.logs.close();
+    const { promise: replayed, resolve: finish } = Promise.withResolvers<void>();
+    const { promise: paused, resolve: onPause } = Promise.withResolvers<void>();
+    const prepare = () => {
+      onPause();
+      return replayed;
+    };
+    // Node 1 takes precedence over node 2.
+    const how = { self: voters[0]!, start: { kind: "restart" }, cluster } as const;
+    const opening = nodeOf(1).logs.open(0, Object.assign(new Recorder(), { prepare }), how);
+    opening.catch(() => {});
+    await paused;
+    const two = await nodeOf(2).open();
+    await expect
+      .poll(() => two.log.status().leader, { timeout: 10_000 })
+      .toBe(2)
+      .finally(finish);
+    expect((await opening).status().isLeader).toBe(false);
+  });
+
   test("a replica joins, becomes a voter once it has caught up, and stops when it is removed", async () => {
     const one = await nodeOf(1).open();
     await one.log.propose(command("before"));

@@ -43,6 +43,11 @@ export type Input =
    * once the change is decided.
    */
   | { readonly kind: "membershipRequested"; readonly change: MembershipChange }
+  /**
+   * The application needs a long time for the delivered entry `at`, and has applied none from there on.
+   * Without `at`, it has applied them all. A driver that applies entries on delivery never feeds it.
+   */
+  | { readonly kind: "paused"; readonly at: Slot | undefined }
   /** Requests a `takeCheckpoint` now, to replace one that the driver has ignored. */
   | { readonly kind: "checkpointRequested" }
   /**

@@ -25,6 +25,7 @@ function electionHandlers(
   return {
     ping: (from, { round, standing }) => {
       onStanding(roles, from, standing);
+      if (leadership.leader !== undefined) roles.transfer.onPing(from, standing, leadership.leader);
       const { configuration } = learner;
       election.onPing(standing, { ballot: leadership.ballot, configuration, promised: acceptor.promised });
       context.outbox.send(from, { kind: "pong", round, standing: leadership.standing });
@@ -41,7 +42,7 @@ function electionHandlers(
     },
     promise: (from, message) => leadership.onPromise(from, message),
     nack: (_from, message) => leadership.onNack(message),
-    takeOver: (_from, message) => leadership.onTakeOver(message),
+    takeOver: (from, message) => leadership.onTakeOver(from, message),
     retired: () => {
       admission.retire();
       leadership.resign();
@@ -137,7 +138,7 @@ function serviceHandlers(
 }
 
 function onLearn(roles: Roles, from: ReplicaId, message: MessageOf<"learn">): void {
-  const { acceptor, catchUp, context, images, leadership, learner } = roles;
+  const { acceptor, catchUp, context, images, leadership, learner, replay } = roles;
   catchUp.note(from, message.decided);
   catchUp.onAnswer(from);
   const { first, entries } = catchUp.missing(message);
@@ -147,6 +148,7 @@ function onLearn(roles: Roles, from: ReplicaId, message: MessageOf<"learn">): vo
   });
   context.outbox.record({ kind: "learned", first, entries });
   learner.decide(slotAfter(first, entries.length - 1));
+  replay.extend(learner.decided);
   learner.deliver();
   leadership.campaign?.touch();
   if (!catchUp.isBehind) images.stop();

@@ -29,7 +29,10 @@ export interface Standing {
   readonly promised: Ballot;
   /** Whether the sender is a leader that reaches a quorum, or hears from one. */
   readonly healthy: boolean;
-  /** Whether the sender could lead: it votes, its disk keeps up, and its last round reached a quorum. */
+  /**
+   * Whether the sender could lead: it votes, its disk keeps up, it is not replaying, and its last round
+   * reached a quorum.
+   */
   readonly electable: boolean;
   /**
    * Whether the sender's oldest outstanding write has taken longer than an election timeout, plus an

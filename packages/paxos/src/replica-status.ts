@@ -7,6 +7,7 @@ import type { BriefStatus, Role, Status } from "./status.ts";
 /** @param fencedBecause the reason why the replica is fenced; undefined if it is not */
 export function statusOf(roles: Roles, fencedBecause: string | undefined): Status {
   const { acceptor, checkpoints, context, election, images, leadership, learner, proposals, reads } = roles;
+  const { replay } = roles;
   const { leader } = leadership;
   const { progress } = images;
   const own = leader === undefined ? [] : [{ replica: context.self, through: leader.matchOf(context.self) }];
@@ -27,6 +28,8 @@ export function statusOf(roles: Roles, fencedBecause: string | undefined): Statu
     healthy: election.healthy,
     quorumConnected: election.quorumConnected,
     diskStalled: leadership.stalled,
+    replaying: replay.active,
+    recovering: replay.active || replay.isIncomplete || (progress?.checkpoint.slot ?? 0) > learner.applied,
     doubtful: acceptor.doubtful,
     writesOutstanding: context.outbox.writesOutstanding,
     proposalsQueued: leader?.queue.length ?? 0,
@@ -43,11 +46,12 @@ export function statusOf(roles: Roles, fencedBecause: string | undefined): Statu
   };
 }
 
-export function briefStatusOf({ leadership, learner }: Roles, isFenced: boolean): BriefStatus {
+export function briefStatusOf({ leadership, learner, replay }: Roles, isFenced: boolean): BriefStatus {
   return {
     leading: leadership.leader !== undefined && !isFenced,
     leader: leadership.known,
     applied: learner.applied,
+    replaying: replay.active,
   };
 }
 

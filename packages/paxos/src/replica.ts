@@ -104,7 +104,7 @@ export class Replica {
 
   /** Does the work at the end of every step, regardless of the input. */
   private finish(): void {
-    const { admission, chain, checkpoints, leadership, learner, reads } = this.roles;
+    const { admission, catchUp, chain, checkpoints, leadership, learner, reads, replay } = this.roles;
     leadership.giveWay();
     learner.deliver();
     chain.checkReplayed();
@@ -112,6 +112,7 @@ export class Replica {
     leadership.advance();
     reads.release(learner.applied);
     leadership.announce();
+    if (!replay.hasJoined && leadership.known !== undefined) replay.join(catchUp.target);
     this.recordDecided();
     checkpoints.assertOrder();
   }
@@ -152,11 +153,18 @@ export class Replica {
       const { leadership, membership } = this.roles;
       membership.request(change, leadership.leader, leadership.known);
     },
+    paused: ({ at }) => {
+      this.roles.replay.onPaused(at);
+      this.roles.leadership.onPaused();
+    },
     checkpointRequested: () => this.roles.learner.requestCheckpointAgain(),
     checkpointTaken: ({ slot, size, checksum }) => this.roles.checkpoints.onTaken(slot, size, checksum),
     chunkRead: ({ to, slot, offset, bytes }) => this.roles.checkpoints.onChunkRead(to, slot, offset, bytes),
     restored: ({ slot, preface }) => {
-      if (this.roles.learner.endRestore(slot, preface)) this.onConfigured();
+      const { learner, replay } = this.roles;
+      if (!learner.endRestore(slot, preface)) return;
+      replay.extend(learner.decided);
+      this.onConfigured();
     },
   };
 
@@ -238,7 +246,7 @@ export class Replica {
     return isSettled ? Math.max(1, election.endOfRound - context.now) : 1;
   }
 
-  /** The part of `status()` that callers need for every request. It has only three fields. */
+  /** The part of `status()` that callers need for every request. */
   brief(): BriefStatus {
     return briefStatusOf(this.roles, this.fence !== undefined);
   }

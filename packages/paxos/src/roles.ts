@@ -17,6 +17,7 @@ import { Admission } from "./replication/admission.ts";
 import { CatchUp } from "./replication/catch-up.ts";
 import type { Learner } from "./replication/learner.ts";
 import { Proposals } from "./replication/proposals.ts";
+import { Replay } from "./replication/replay.ts";
 import type { Parts } from "./startup.ts";
 
 export interface Roles {
@@ -31,6 +32,7 @@ export interface Roles {
   readonly confirmation: ReadConfirmation;
   readonly lease: Lease;
   readonly catchUp: CatchUp;
+  readonly replay: Replay;
   readonly images: CheckpointTransfer;
   readonly checkpoints: Checkpoints;
   readonly transfer: Transfer;
@@ -56,6 +58,7 @@ export function assembleRoles(parts: Parts, recovered: Recovered): Roles {
     confirmation: new ReadConfirmation(context, learner, reads, lease),
     lease,
     catchUp: new CatchUp(context, learner),
+    replay: new Replay(learner, context.log.last),
     images: new CheckpointTransfer(context, recovered.staged),
     transfer,
     membership: new MembershipChanges(context, learner, transfer),

@@ -46,6 +46,10 @@ export interface Status {
    * Whether the oldest outstanding write is older than an election timeout, plus an allowance for its size.
    */
   readonly diskStalled: boolean;
+  /** Whether the application is working through a backlog of entries, or restoring a checkpoint (PX-23). */
+  readonly replaying: boolean;
+  /** Whether it is replaying, or has yet to receive a checkpoint or the entries from before its start. */
+  readonly recovering: boolean;
   /** Slots whose accepted entry is damaged and not repaired yet. */
   readonly doubtful: readonly Slot[];
   readonly writesOutstanding: number;
@@ -64,7 +68,7 @@ export interface Status {
 }
 
 /** The part of a status that callers need for every request. */
-export interface BriefStatus extends Pick<Status, "leader" | "applied"> {
+export interface BriefStatus extends Pick<Status, "leader" | "applied" | "replaying"> {
   /** Whether the role is "leader". */
   readonly leading: boolean;
 }

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import {
   type AcceptorStorage,
   type Configuration,
@@ -23,6 +23,10 @@ class World implements DriverClock {
   readonly fenced: PaxosError[] = [];
 
   readonly stalls = new Map<ReplicaId, Promise<void>>();
+  /** The applications of these replicas pause before each command, until `resume` is called. */
+  readonly slow = new Set<ReplicaId>();
+  private readonly pauses = new Map<ReplicaId, () => void>();
+  isLost: (envelope: Envelope) => boolean = () => false;
   onSend: (envelope: Envelope) => void = () => {};
   /** This many messages take longer than a tick to send. */
   slowSends = 0;
@@ -56,6 +60,8 @@ class World implements DriverClock {
       transport: { send: (envelope) => this.send(envelope) },
       stateMachine: {
         apply: (_slot, command) => log.push(Buffer.from(command).toString()),
+        prepare: () =>
+          this.slow.has(self) ? new Promise((resolve) => this.pauses.set(self, resolve)) : undefined,
         save: () => [Buffer.from(JSON.stringify(log))],
         restore: (checkpointData) => {
           log = JSON.parse(Buffer.from(checkpointData).toString());
@@ -66,6 +72,40 @@ class World implements DriverClock {
     });
     this.drivers.set(self, driver);
     return driver;
+  }
+
+  /** Lets a paused application apply one command, or all from now on. */
+  async resume(self: ReplicaId, commands: "one" | "all"): Promise<void> {
+    if (commands === "all") this.slow.delete(self);
+    this.pauses.get(self)?.();
+    await this.pass(1);
+  }
+
+  async stop(self: ReplicaId): Promise<void> {
+    await this.drivers.get(self)?.close();
+    this.drivers.delete(self);
+  }
+
+  async restartSlowly(self: ReplicaId, options: Partial<ReplicaOptions> = {}): Promise<Driver> {
+    await this.stop(self);
+    this.slow.add(self);
+    return this.open(self, { kind: "restart" }, options);
+  }
+
+  private sequence = 0;
+  async commit(commands: number): Promise<void> {
+    for (let i = 0; i < commands; i++) {
+      this.leader
+        .propose({ client: 1, sequence: ++this.sequence, command: Buffer.from("x") })
+        .catch(() => {});
+      await this.pass(1);
+    }
+  }
+
+  /** The leader, then the followers. */
+  get ids(): [ReplicaId, ReplicaId, ReplicaId] {
+    const { replica } = this.leader.status();
+    return [replica, ...IDS.filter((id) => id !== replica)] as [ReplicaId, ReplicaId, ReplicaId];
   }
 
   /** A storage that writes nothing while its replica's disk stalls. */
@@ -80,6 +120,7 @@ class World implements DriverClock {
 
   private send(envelope: Envelope): void {
     this.onSend(envelope);
+    if (this.isLost(envelope)) return;
     if (this.slowSends > 0) {
       this.slowSends--;
       this.time += 120;
@@ -260,3 +301,99 @@ test.each([1, 2, 3, 4])(
     expect([...times]).toEqual([3750, 4000, 4250]);
   },
 );
+
+describe("PX-23 a replica that is replaying", () => {
+  test.each(["its disk", "a peer"])("entries from %s votes, but is not elected", async (source) => {
+    const world = await threeDrivers();
+    const [leader, slow, other] = world.ids;
+    if (source === "a peer") await world.stop(slow);
+    await world.commit(5);
+    // It would win otherwise.
+    const driver = await world.restartSlowly(slow, { priority: 9 });
+    expect(driver.brief().replaying).toBe(source === "its disk");
+    await world.pass(20);
+    expect(driver.status()).toMatchObject({ replaying: true, recovering: true });
+    await world.stop(leader);
+    await world.pass(40);
+    expect(world.ids[0]).toBe(other);
+    await world.commit(1);
+    expect(world.logs.get(other)).toHaveLength(6);
+    await world.resume(slow, "all");
+    expect(driver.status()).toMatchObject({ replaying: false, recovering: false });
+  });
+
+  test("declines a transfer at once, and accepts one afterwards", async () => {
+    const world = await threeDrivers();
+    const [leader, slow] = world.ids;
+    await world.commit(5);
+    await world.restartSlowly(slow);
+    await world.pass(20);
+    let code: string | undefined;
+    world.leader.transferLeadership(slow).catch((error: RefusedError) => (code = error.code));
+    await world.pass(1);
+    expect([code, world.ids[0]]).toEqual(["KHONSU_TRANSFER_TARGET_BEHIND", leader]);
+    await world.resume(slow, "all");
+    const transferred = world.leader.transferLeadership(slow);
+    await world.pass(2);
+    await transferred;
+  });
+
+  test("gives up a campaign in which it has fetched a backlog", async () => {
+    const world = await threeDrivers({ batchEntriesMax: 1 });
+    const [leader, slow] = world.ids;
+    await world.stop(slow);
+    await world.commit(5);
+    await world.stop(leader);
+    await world.pass(30);
+    // The replica learns of its gap only as a candidate.
+    let isCandidate = false;
+    world.isLost = ({ from, message }) => {
+      isCandidate ||= from === slow && message.kind === "prepare";
+      return !isCandidate && (message.kind === "fetch" || message.kind === "prepare");
+    };
+    await world.restartSlowly(slow, { priority: 9, batchEntriesMax: 1 });
+    await world.pass(100);
+    expect(isCandidate).toBe(true);
+    expect(world.ids[0]).not.toBe(slow);
+  });
+
+  test("leads once it has finished, if all replicas have restarted", async () => {
+    const world = await threeDrivers();
+    await world.commit(5);
+    for (const id of IDS) await world.restartSlowly(id);
+    await world.pass(100);
+    expect(() => world.leader).toThrow("nobody leads");
+    await world.resume(IDS[1]!, "all");
+    await world.pass(40);
+    await world.commit(1);
+    expect(world.logs.get(IDS[1]!)).toHaveLength(6);
+  });
+
+  test("includes what was decided meanwhile, but finishes under a load that never lets it rest", async () => {
+    const world = await threeDrivers();
+    const [, slow] = world.ids;
+    await world.commit(2);
+    const driver = await world.restartSlowly(slow);
+    await world.pass(20);
+    await world.commit(3);
+    const replaying: boolean[] = [];
+    for (let i = 0; i < 8; i++) {
+      await world.commit(1);
+      await world.resume(slow, "one");
+      replaying.push(driver.brief().replaying);
+    }
+    expect(replaying).toEqual([true, true, true, true, true, false, false, false]);
+  });
+
+  test("is not one that pauses at a new command together with the others", async () => {
+    const world = await threeDrivers();
+    const [, follower] = world.ids;
+    for (const id of IDS) world.slow.add(id);
+    await world.commit(2);
+    await world.pass(20);
+    for (const driver of world.drivers.values()) expect(driver.status().recovering).toBe(false);
+    const transferred = world.leader.transferLeadership(follower);
+    await world.pass(2);
+    await transferred;
+  });
+});

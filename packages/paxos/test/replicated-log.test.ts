@@ -173,7 +173,12 @@ test("leadership is transferred, and the status reflects it", async () => {
   expect(world.leader.describe().replica).toBe(to);
   for (const log of world.logs.values()) {
     const { applied, role } = log.describe();
-    expect(log.status()).toEqual({ isLeader: role === "leader", leader: IDS.indexOf(to) + 1, applied });
+    expect(log.status()).toEqual({
+      isLeader: role === "leader",
+      leader: IDS.indexOf(to) + 1,
+      applied,
+      isReplaying: false,
+    });
   }
 });
 

@@ -25,6 +25,7 @@ import type {
 import { VERSION } from "./version.ts";
 
 const UNITS_PER_MILLISECOND = 2048;
+const JOINING: ReadonlySet<string> = new Set(["learner", "outsider"]);
 
 /** The parts that a status is built from. */
 export interface StatusSources {
@@ -178,6 +179,9 @@ function problemsOf(
     if (failure instanceof Error) problems.push(`shard ${shard} could not be opened: ${failure.message}`);
   }
   const open = shards.filter(({ here }) => here?.fencedBecause === null);
+  // Nothing depends on a replica that is being added, so it does not take the node out of service.
+  const replaying = open.filter(({ here }) => here!.recovering && !JOINING.has(here!.role));
+  if (replaying.length > 0) problems.push(`the log of ${list(replaying)} is still being replayed`);
   // A leader that is partitioned from its followers does not notice that on its own.
   const isLost = ({ replicas }: ShardStatusReport): boolean =>
     groups.needsMajority && 2 * replicas.filter(isReached).length <= replicas.length;

@@ -160,6 +160,8 @@ export interface HostedShardStatus {
   readonly checkpoint: number;
   /** How many decided entries are not applied here. */
   readonly lag: number;
+  /** Whether the replica is still replaying its log or catching up, as after a restart. */
+  readonly recovering?: boolean;
   /**
    * On the leader: how many entries each other replica is behind those accepted here. Empty on other
    * replicas.

@@ -95,6 +95,7 @@ function troublesOf({ heard, lag, leads, replicas, spare, voting }: Findings): s
     if (here.fencedBecause !== null) troubles.push(`fenced on ${node}: ${here.fencedBecause}`);
     else if (here.fetching !== null) troubles.push(`${node} fetches an image${shareOf(here.fetching)}`);
     else if (!voting.includes(node)) troubles.push(`${node} does not vote yet`);
+    else if (here.recovering) troubles.push(`${node} replays its log`);
     troubles.push(...leaderFindings(node, here));
   }
   const silent = replicas.filter(

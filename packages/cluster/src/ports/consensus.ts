@@ -52,6 +52,11 @@ export interface ConsensusStatus {
   readonly leader: number | undefined;
   /** The index of the last command that this replica has applied. */
   readonly applied: number;
+  /**
+   * Whether the replica is applying a backlog, as after a restart. It must end without the help of other
+   * replicas. Default: false.
+   */
+  readonly isReplaying?: boolean;
 }
 
 export interface Consensus {

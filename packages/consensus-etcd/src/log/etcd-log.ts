@@ -112,6 +112,7 @@ export class EtcdLog implements Consensus {
     }
     log.#fence.check();
     log.#isOpen = true;
+    log.#leadership.consider();
     return log;
   }
 
@@ -166,8 +167,9 @@ export class EtcdLog implements Consensus {
     this.#leadership = new EtcdLeadership({
       ...options,
       self: how.self,
-      // Groups start with different voters, so that their leaders are spread across nodes.
-      candidates: () => rotated(this.#membership.current.voters, group),
+      // Groups start with different voters, so that their leaders are spread across nodes. ET-12: a replica
+      // is open once it has replayed its log.
+      candidates: () => (this.#isOpen ? rotated(this.#membership.current.voters, group) : []),
     });
     this.admin = {
       membership: () => this.#membership.current,

@@ -24,14 +24,15 @@ export interface ApplyQueueOptions {
 export class ApplyQueue {
   private readonly options: ApplyQueueOptions;
   private waiting: OrderedEffect[] = [];
-  private isPaused = false;
+  /** The slot of the command that the application is preparing; undefined if there is none. */
+  pausedAt: Slot | undefined;
 
   constructor(options: ApplyQueueOptions) {
     this.options = options;
   }
 
   push(effect: OrderedEffect): void {
-    if (this.isPaused) this.waiting.push(effect);
+    if (this.pausedAt !== undefined) this.waiting.push(effect);
     else if (effect.kind === "decided") this.applyFrom(effect, 0, false);
     else this.options.carryOut(effect);
   }
@@ -45,7 +46,7 @@ export class ApplyQueue {
       const isToPrepare = entry.kind === "command" && !(isPrepared && i === from);
       const preparing = isToPrepare ? options.stateMachine.prepare?.(entry.command) : undefined;
       if (preparing !== undefined) {
-        this.isPaused = true;
+        this.pausedAt = slot;
         preparing.then(() => options.resume(() => this.continueAt(effect, i)), options.fail);
         return;
       }
@@ -56,7 +57,7 @@ export class ApplyQueue {
   private continueAt(effect: EffectOf<"decided">, from: number): void {
     const { waiting } = this;
     this.waiting = [];
-    this.isPaused = false;
+    this.pausedAt = undefined;
     this.applyFrom(effect, from, true);
     for (const each of waiting) this.push(each);
   }

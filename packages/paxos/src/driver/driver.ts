@@ -82,6 +82,8 @@ export class Driver {
   private readonly applying: ApplyQueue;
   /** The last slot that the application has. During a pause the replica has delivered later ones. */
   private applied: Slot;
+  /** The pause of the application as the replica knows it. */
+  private pausedAt: Slot | undefined;
 
   /** Recovers the disk, restores the application from it and starts the replica. */
   static async open(options: DriverOptions): Promise<Driver> {
@@ -136,6 +138,7 @@ export class Driver {
   private begin(): void {
     this.carryOut(this.replica.start());
     this.ticks.start();
+    this.run();
   }
 
   /** Handles a message for this replica. The caller passes in every incoming message. */
@@ -273,7 +276,7 @@ export class Driver {
     this.running = true;
     try {
       first?.();
-      for (let input = this.inputs.shift(); input !== undefined; input = this.inputs.shift()) {
+      for (let input = this.nextInput(); input !== undefined; input = this.nextInput()) {
         this.carryOut(this.replica.step(input));
       }
     } catch (error) {
@@ -281,6 +284,13 @@ export class Driver {
     } finally {
       this.running = false;
     }
+  }
+
+  /** A pause comes first, because a waiting input could otherwise make a replaying replica the leader. */
+  private nextInput(): Input | undefined {
+    if (this.pausedAt === this.applying.pausedAt) return this.inputs.shift();
+    this.pausedAt = this.applying.pausedAt;
+    return { kind: "paused", at: this.pausedAt };
   }
 
   /**

@@ -39,6 +39,8 @@ export interface ReplicatedLogStatus {
   /** The node of the leader, if it is known. */
   readonly leader: number | undefined;
   readonly applied: number;
+  /** Whether the application is working through a backlog of entries, or restoring a checkpoint. */
+  readonly isReplaying?: boolean;
 }
 
 const PROPOSE_MS = 5000;
@@ -166,8 +168,9 @@ export class ReplicatedLog {
   }
 
   status(): ReplicatedLogStatus {
-    const { applied, leader, leading } = this.#driver.brief();
-    return { isLeader: leading, leader: leader === undefined ? undefined : nodeOf(leader), applied };
+    const { applied, leader, leading, replaying } = this.#driver.brief();
+    const node = leader === undefined ? undefined : nodeOf(leader);
+    return { isLeader: leading, leader: node, applied, isReplaying: replaying };
   }
 
   /** The complete status, for operators and metrics. */

@@ -10,6 +10,7 @@ import type { Lease } from "../reads/lease.ts";
 import type { Acceptor } from "../replication/acceptor.ts";
 import type { Admission } from "../replication/admission.ts";
 import type { Learner } from "../replication/learner.ts";
+import type { Replay } from "../replication/replay.ts";
 import type { LeaderElection } from "./leader-election.ts";
 
 export interface EligibilityRoles {
@@ -19,6 +20,7 @@ export interface EligibilityRoles {
   readonly admission: Admission;
   readonly election: LeaderElection;
   readonly lease: Lease;
+  readonly replay: Replay;
 }
 
 /** A disk that writes less than this per election timeout is considered stalled. */
@@ -43,19 +45,17 @@ export class Eligibility {
     return context.now - oldestWrite.issuedAt > timeouts * context.options.electionTimeoutTicks;
   }
 
-  /** Whether this replica may vote, was not removed, and has granted no lease to another leader. */
+  /** Whether this replica is fit to lead, was not removed, and has granted no lease to another leader. */
   get mayLead(): boolean {
     const { admission, lease } = this.roles;
-    return this.mayVote && !admission.retired && !lease.forbids(this.nextBallot);
+    return this.isFit && !admission.retired && !lease.forbids(this.nextBallot);
   }
 
-  /**
-   * Whether this replica is an admitted voter, its disk keeps up, and no checkpoint is replacing its state.
-   */
-  get mayVote(): boolean {
-    const { admission, context, learner } = this.roles;
+  /** Whether this replica is an admitted voter, its disk keeps up, and it is not replaying (PX-23). */
+  get isFit(): boolean {
+    const { admission, context, learner, replay } = this.roles;
     const votes = isVoter(learner.configuration, context.self);
-    return votes && admission.admitted && !this.stalled && !learner.restoring;
+    return votes && admission.admitted && !this.stalled && !replay.active;
   }
 
   /** The ballot that this replica would campaign with. */

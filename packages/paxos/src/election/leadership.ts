@@ -23,6 +23,7 @@ import type { CatchUp } from "../replication/catch-up.ts";
 import type { Learner } from "../replication/learner.ts";
 import { Leader } from "../replication/phase-2-leader.ts";
 import type { Proposals } from "../replication/proposals.ts";
+import type { Replay } from "../replication/replay.ts";
 import { Campaign } from "./campaign.ts";
 import { Eligibility } from "./eligibility.ts";
 import type { LeaderElection } from "./leader-election.ts";
@@ -41,6 +42,7 @@ export interface LeadershipRoles {
   readonly lease: Lease;
   readonly transfer: Transfer;
   readonly catchUp: CatchUp;
+  readonly replay: Replay;
   readonly images: CheckpointTransfer;
 }
 
@@ -128,13 +130,21 @@ export class Leadership {
 
   /**
    * The leader transfers leadership to this replica, which campaigns immediately if it has flushed all of the
-   * leader's entries (PX-19).
+   * leader's entries (PX-19). A replaying replica declines with a heartbeat, so that the leader need not wait
+   * for its timeout (PX-23).
    */
-  onTakeOver({ ballot, through }: MessageOf<"takeOver">): void {
-    const { acceptor, learner } = this.roles;
+  onTakeOver(from: ReplicaId, { ballot, through }: MessageOf<"takeOver">): void {
+    const { acceptor, election, learner, replay } = this.roles;
     const follows = compareBallots(ballot, acceptor.promised) === 0 && this.ballot.round === 0;
     const flushed = Math.max(acceptor.through, learner.decided) >= through;
-    if (follows && flushed && this.eligibility.mayVote) this.begin(true);
+    if (follows && flushed && this.eligibility.isFit) this.begin(true);
+    else if (replay.active)
+      this.context.outbox.send(from, { kind: "ping", round: election.round, standing: this.standing });
+  }
+
+  /** PX-23: a candidate that has fetched a backlog leaves the election to those that have applied it. */
+  onPaused(): void {
+    if (this.ownCampaign !== undefined && this.roles.replay.active) this.resign();
   }
 
   onTick(): void {

@@ -3,15 +3,17 @@
  *
  * The leader stops taking proposals from its queue, and waits until the target has durably accepted all
  * entries in flight. Then it tells the target to campaign immediately. A lagging target is rejected right
- * away. If the target does not take over within half an election timeout, the leader aborts the transfer and
- * continues to lead.
+ * away. If the target declines, or does not take over within half an election timeout, the leader aborts the
+ * transfer and continues to lead.
  */
 
+import { sameBallot } from "../ballot.ts";
 import type { Context } from "../context.ts";
 import { type RefusalCode, refusal } from "../errors.ts";
 import type { Slot } from "../log/slot.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import { isVoter } from "../membership/membership.ts";
+import type { Standing } from "../message.ts";
 import type { Lease } from "../reads/lease.ts";
 import { cannotServe } from "../reads/read-confirmation.ts";
 import { formatReplica, type ReplicaId } from "../replica-id.ts";
@@ -100,9 +102,19 @@ export class Transfer {
     const { pending } = this;
     if (pending === undefined) return;
     if (this.context.now - pending.since < this.context.options.electionTimeoutTicks / 2) return;
+    this.abort(leader, pending.to, "it did not take over in time");
+  }
+
+  /** PX-23: the target declines with a heartbeat in which it still follows this leader and cannot lead. */
+  onPing(from: ReplicaId, { electable, promised }: Standing, leader: Leader): void {
+    if (this.pending?.to !== from || !this.pending.isRequested) return;
+    if (!electable && sameBallot(promised, leader.ballot)) this.abort(leader, from, "it cannot lead yet");
+  }
+
+  private abort(leader: Leader, to: ReplicaId, reason: string): void {
     this.pending = undefined;
     leader.hold(false);
-    this.refuse(pending.to, "KHONSU_TRANSFER_TARGET_BEHIND", "it did not take over in time");
+    this.refuse(to, "KHONSU_TRANSFER_TARGET_BEHIND", reason);
   }
 
   /** Ends the transfer, because the leadership has ended. */

@@ -81,6 +81,7 @@ export class EtcdGroups implements HostedGroups {
       trimmed,
       checkpoint,
       lag: 0,
+      recovering: fetching !== undefined,
       followers: [],
       queued,
       inFlight,

@@ -18,6 +18,7 @@ export interface GroupReport
     | "inFlight"
     | "lag"
     | "queued"
+    | "recovering"
     | "role"
     | "trimmed"
   > {

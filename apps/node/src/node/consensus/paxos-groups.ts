@@ -132,6 +132,7 @@ export class PaxosGroups implements HostedGroups {
       trimmed,
       checkpoint,
       lag: decided - applied,
+      recovering: status.recovering,
       followers: others.map(({ replica, through }) => ({
         node: nodeOf(replica),
         lag: Math.max(0, status.last - through),
