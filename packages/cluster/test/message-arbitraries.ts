@@ -61,6 +61,18 @@ const lockRequest = fc.record({
   read: fc.array(key, { maxLength: 3 }),
 });
 
+const few = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 2 });
+
+const assumed = fc.record({ id, committedAt: timestamp.map((each) => each || undefined) });
+
+const rescueFacts = fc.record({
+  clock: timestamp,
+  hasMajority: fc.boolean(),
+  prepared: few(fc.record({ id, timestamp, participants: few(shard), keys: few(key) })),
+  outcomes: few(fc.record({ id, kind: fc.constantFrom("committed", "aborted", "expired"), timestamp })),
+  shared: few(fc.record({ shard, knownFrom: timestamp, commits: few(timestamp) })),
+});
+
 export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
   fc.record({ kind: fc.constant("commit" as const), request: commitRequest }),
   fc.record({
@@ -74,6 +86,17 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
       keys: fc.array(key, { maxLength: 3 }),
       ranges: fc.array(rangeRequest, { maxLength: 2 }),
       rows: rowsReads,
+    }),
+    edition,
+  }),
+  fc.record({
+    kind: fc.constant("read" as const),
+    time: fc.record({ kind: fc.constant("exact" as const), timestamp }),
+    isFresh: fc.boolean(),
+    request: fc.record({
+      keys: few(key),
+      ranges: few(rangeRequest),
+      assumed: fc.array(assumed, { minLength: 1, maxLength: 2 }),
     }),
     edition,
   }),
@@ -91,6 +114,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     kind: fc.constant("reach" as const),
     since: timestamp,
     cut: fc.array(timestamp, { maxLength: 3 }),
+    rescue: fc.option(fc.record({ ids: few(id) }), { nil: undefined }),
     edition,
   }),
   fc.record({
@@ -194,6 +218,7 @@ export const shardResponse: fc.Arbitrary<ShardResponse> = fc.oneof(
     upTo: timestamp,
     ageMs: fc.nat(),
     takenUpTo: timestamp.map((each) => each || undefined),
+    rescue: fc.option(rescueFacts, { nil: undefined }),
   }),
   fc.record({ kind: fc.constant("moved" as const), layout }),
   fc.record({

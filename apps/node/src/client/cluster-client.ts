@@ -40,7 +40,7 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
     transact: (body, { onAge, ...options } = {}) => {
       const telling = async (tx: ClusterTransaction) => {
         const result = await body(tx);
-        if (tx.age !== undefined) onAge?.(tx.age);
+        if (tx.age !== undefined) onAge?.(tx.age, tx.rescueReport);
         return result;
       };
       const work = client.transact(onAge === undefined ? body : telling, options);

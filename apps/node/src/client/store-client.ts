@@ -2,6 +2,7 @@
  * The interface between commands and their store, which is a cluster or an embedded store in a directory.
  * Both run the same transactions, so a command need not know which one it uses.
  */
+import type { ClusterTransaction } from "@khonsu/cluster";
 import type {
   CommitTimestamp,
   IsolationLevel,
@@ -11,6 +12,8 @@ import type {
 } from "@khonsu/core";
 import type { UploadingStore } from "@khonsu/core/tables";
 import type { RecordBatch } from "apache-arrow";
+
+export type RescueReport = NonNullable<ClusterTransaction["rescueReport"]>;
 
 export interface ClientTransactOptions {
   readonly signal?: AbortSignal | undefined;
@@ -24,8 +27,10 @@ export interface ClientTransactOptions {
   readonly consistency?: "snapshot" | "available" | undefined;
   /** With "available": how old the data may be, in milliseconds. Default: no limit. */
   readonly maxAge?: number | undefined;
+  /** With "available": reads the newest state of each shard, and passes a report to `onAge`. */
+  readonly isRescue?: boolean | undefined;
   /** With "available" in a cluster: called with the age of the data, in milliseconds, once it was read. */
-  readonly onAge?: ((ageMs: number) => void) | undefined;
+  readonly onAge?: ((ageMs: number, report?: RescueReport) => void) | undefined;
 }
 
 /** The changes of one commit to the watched keys. In a cluster an event has the changes in one shard. */

@@ -21,11 +21,16 @@ export type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.t
 export {
   type CommitRequest,
   type DigestRequest,
+  type KnownOutcome,
+  type PreparedSummary,
   type ReadTime,
+  type RescueFacts,
+  type RescueRequest,
   type ServedResponse,
   type ShardEpoch,
   type ShardRequest,
   type ShardResponse,
+  type SharedWith,
   WATCH_TIMEOUT_MS,
 } from "./messages.ts";
 export type { KeyPlacement, KeyTable, Placement } from "./placement.ts";

@@ -1,5 +1,5 @@
 /** The requests to a shard's replica, and its responses. Every request may be resent. */
-import type { Request } from "@khonsu/2pc";
+import type { Request, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { AdvisoryLockRequest } from "../locks/advisory-locks.ts";
 import type { ChangesResult } from "../shard/changes.ts";
@@ -31,6 +31,46 @@ export type ReadTime =
  */
 export type ShardEpoch = number | undefined;
 
+/** TX-47: asks for the facts that a rescue needs. */
+export interface RescueRequest {
+  /** The transactions whose outcomes are wanted. */
+  readonly ids: readonly TransactionId[];
+}
+
+export interface RescueFacts {
+  readonly clock: CommitTimestamp;
+  /** Whether the replica's last read barrier passed. */
+  readonly hasMajority: boolean;
+  readonly prepared: readonly PreparedSummary[];
+  /** Of the requested transactions that have ended here. */
+  readonly outcomes: readonly KnownOutcome[];
+  /** For each shard that is read at a lower timestamp than this one. */
+  readonly shared: readonly SharedWith[];
+}
+
+export interface PreparedSummary {
+  readonly id: TransactionId;
+  readonly timestamp: CommitTimestamp;
+  readonly participants: readonly number[];
+  /** The keys that it writes in this shard. */
+  readonly keys: readonly string[];
+}
+
+export interface KnownOutcome {
+  readonly id: TransactionId;
+  readonly kind: "committed" | "aborted" | "expired";
+  /** 0 unless it is committed. */
+  readonly timestamp: CommitTimestamp;
+}
+
+/** The commits that also involve `shard`, between the timestamps at which the two shards are read. */
+export interface SharedWith {
+  readonly shard: number;
+  /** No commit above this is missing from `commits`. */
+  readonly knownFrom: CommitTimestamp;
+  readonly commits: readonly CommitTimestamp[];
+}
+
 export type ShardRequest =
   /** A step of two-phase commit. All but an inquiry go through the shard's log. */
   | { readonly kind: "commit"; readonly request: CommitRequest }
@@ -53,6 +93,7 @@ export type ShardRequest =
       readonly since: CommitTimestamp;
       /** The timestamps at which the shards are read, by shard. Empty in the first request. */
       readonly cut: readonly CommitTimestamp[];
+      readonly rescue?: RescueRequest | undefined;
       readonly edition?: ShardEpoch;
     }
   /** Requests the newest versions of keys that a transaction writes and has not read. */
@@ -152,6 +193,8 @@ export type ShardResponse =
        * All commits that came from other shards are at or below this (SH-14). Undefined if there are none.
        */
       readonly takenUpTo?: CommitTimestamp | undefined;
+      /** Only if it was requested. */
+      readonly rescue?: RescueFacts | undefined;
     }
   | { readonly kind: "identities"; readonly identities: readonly PointRead[] }
   /** `clock` is set only after `awaitChange`: the reads are current at that time too. */

@@ -43,13 +43,17 @@ export class SharedCommits {
     }
   }
 
+  with(shard: number): Readonly<Shared> {
+    return this.#byShard.get(shard) ?? { commits: [], knownFrom: this.#knownFrom };
+  }
+
   /**
    * The latest timestamp up to `upTo` at which this shard shows no part of a commit that is above the
    * timestamp at which `shard` is read.
    */
   latestWith(shard: number, readAt: CommitTimestamp, upTo: CommitTimestamp): CommitTimestamp {
     if (readAt >= upTo) return upTo;
-    const { commits, knownFrom } = this.#byShard.get(shard) ?? { commits: [], knownFrom: this.#knownFrom };
+    const { commits, knownFrom } = this.with(shard);
     if (knownFrom > readAt) return readAt;
     let latest = upTo;
     for (const timestamp of commits) {

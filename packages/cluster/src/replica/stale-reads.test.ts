@@ -17,14 +17,14 @@ function openReplica() {
   const runtime = new ManualRuntime();
   const log = new ShardLog(0, () => {});
   const clock = new HybridClock(() => EPOCH_MS + runtime.now());
-  const others: { barrier: Barrier } = { barrier: "passes" };
+  const others: { barrier: Barrier; isReplaying: boolean } = { barrier: "passes", isReplaying: false };
   const consensus: Consensus = {
     propose: async (command) => log.apply(1, command),
     readBarrier: () => {
       if (others.barrier === "hangs") return new Promise(() => {});
       return others.barrier === "fails" ? Promise.reject(new Error("no majority")) : Promise.resolve();
     },
-    status: () => ({ isLeader: false, leader: 2, applied: 1 }),
+    status: () => ({ isLeader: false, leader: 2, applied: 1, isReplaying: others.isReplaying }),
   };
   const advance = async (timestamp: CommitTimestamp) => {
     log.apply(1, encodeCommand({ kind: "advance", timestamp }));
@@ -79,4 +79,11 @@ test("after a restart without a quorum, the age is derived from the log, unless 
   expect((await reach()).answer).toMatchObject({ kind: "unavailable" });
   await advance(at(-3000));
   expect((await reach()).answer).toEqual({ kind: "reach", upTo: at(-3000), ageMs: 4000 });
+});
+
+test("TX-46: a replica that is replaying refuses at once, so that the next one is asked", async () => {
+  const { others, reach } = openReplica();
+  await reach(at(0));
+  Object.assign(others, { barrier: "hangs", isReplaying: true });
+  expect(await reach()).toMatchObject({ answer: { kind: "unavailable" }, took: 0 });
 });

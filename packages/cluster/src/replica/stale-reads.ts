@@ -11,6 +11,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Consensus } from "../ports/consensus.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
+import { rescueFacts } from "./rescue-facts.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 export interface StaleReadsOptions {
@@ -41,10 +42,18 @@ export class StaleReads {
     this.#options = options;
   }
 
-  async reach({ since, cut, edition = 0 }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardResponse> {
+  async reach({
+    since,
+    cut,
+    edition = 0,
+    rescue,
+  }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardResponse> {
+    const { consensus, log, clock } = this.#options;
+    const isReplaying = () => consensus.status().isReplaying === true;
     // A transaction's later requests only reconcile the timestamps with each other.
-    if (cut.length === 0) await this.#meetOthers(since, edition);
-    const { log, clock } = this.#options;
+    if (cut.length === 0 && !isReplaying()) await this.#meetOthers(since, edition);
+    // TX-46: the state may be far older than the data that this replica holds.
+    if (isReplaying()) return { kind: "unavailable", message: "this replica is still replaying its log" };
     const { machine, shared, takenUpTo } = log;
     const refusal = machine.shifting.refuse(edition);
     if (refusal?.kind === "moved") return refusal;
@@ -58,7 +67,9 @@ export class StaleReads {
     }
     // Commits above the safe timestamp are hidden, although they are here.
     const ageMs = upTo < machine.clock ? Math.max(age, clock.since(upTo)) : age;
-    return { kind: "reach", upTo, ageMs: Math.ceil(ageMs), takenUpTo };
+    const hasMajority = this.#completeAt !== undefined && !this.#isAlone;
+    const facts = rescue && rescueFacts(log, rescue.ids, cut, hasMajority);
+    return { kind: "reach", upTo, ageMs: Math.ceil(ageMs), takenUpTo, rescue: facts };
   }
 
   /** Lets the replica catch up, and advance to `since`, if that takes no longer than `WAIT_MS`. */

@@ -24,6 +24,7 @@ import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
 import { type Part, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
+import { type RescueSnapshot, takeRescueSnapshot } from "./rescue-snapshot.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { reportedVersion, versionOfOwner } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
@@ -68,6 +69,7 @@ export interface ClusterStateOptions {
   readonly consistency: Consistency;
   /** How old the data of an "available" transaction may be, in milliseconds. Default: no limit. */
   readonly maxAgeMs: number | undefined;
+  readonly isRescue?: boolean;
   readonly isReadOnly: boolean;
   readonly policy: ConflictPolicy;
   /** The snapshot is at or above this timestamp, which the session has seen. */
@@ -107,6 +109,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The stale snapshot of an "available" transaction, which its first read takes. */
   #taking: Promise<StaleSnapshot> | undefined = undefined;
   cut: StaleSnapshot | undefined = undefined;
+  /** The same as `cut`, in a rescue. */
+  rescue: RescueSnapshot | undefined = undefined;
+  readonly #isRescue: boolean;
   readonly #maxAgeMs: number | undefined;
   /** The times of the first and the last read, by the runtime's clock. */
   #firstReadAt: number | undefined = undefined;
@@ -126,6 +131,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.#certifiesReads = options.certifiesReads;
     this.#since = options.since;
     this.#maxAgeMs = options.maxAgeMs;
+    this.#isRescue = options.isRescue === true;
   }
 
   /**
@@ -238,18 +244,35 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
-    this.#taking ??= takeStaleSnapshot(this.host.shards, this.host.seen, this.#maxAgeMs);
+    this.#lastReadAt = this.host.runtime.now();
+    this.#taking ??= this.#isRescue
+      ? this.#takeRescue()
+      : takeStaleSnapshot(this.host.shards, this.host.seen, this.#maxAgeMs);
     this.cut = await this.#taking;
     // The client may have learned of a key migration while it took the snapshot.
     if ((part.edition ?? 0) < (this.cut.keys?.editionOf(part.shard) ?? 0)) throw new KeysMoved();
     try {
-      return await this.#ask(part, request, { kind: "exact", timestamp: timeIn(this.cut, part) });
+      const time = { kind: "exact", timestamp: timeIn(this.cut, part) } as const;
+      const { rescue } = this;
+      if (rescue === undefined) return await this.#ask(part, request, time);
+      const response = await this.#ask(part, { ...request, assumed: rescue.assumed.get(part.shard) }, time);
+      rescue.report.noteAnswer(part.shard, response);
+      return response;
     } catch (error) {
       // The keys may be in a shard that the snapshot does not cover. If nothing has been read yet, a new
       // snapshot is taken.
       if (error instanceof KeysMoved && this.reads.shards().length === 0) this.#taking = undefined;
       throw error;
     }
+  }
+
+  /** A rescue may take long, while the shards that have a majority still collect garbage. */
+  async #takeRescue(): Promise<StaleSnapshot> {
+    const { runtime, shards } = this.host;
+    this.rescue = await takeRescueSnapshot(shards, this.#maxAgeMs);
+    const only = this.rescue.report.shards.filter((each) => each.hasMajority).map(({ shard }) => shard);
+    renewLease({ shards, runtime, only, snapshot: this.rescue.latest, lastReadAt: () => this.#readingAt() });
+    return this.rescue;
   }
 
   /** The timestamp at which the transaction has read `shard`. */
@@ -446,8 +469,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.#isRenewed || snapshot === undefined) return;
     if (this.#lastReadAt - this.#firstReadAt < RENEWED_FROM_MS) return;
     this.#isRenewed = true;
-    const isOver = (): boolean => this.status !== "open" && this.status !== "committing";
-    renewLease({ shards, runtime, snapshot, lastReadAt: () => (isOver() ? undefined : this.#lastReadAt) });
+    renewLease({ shards, runtime, snapshot, lastReadAt: () => this.#readingAt() });
+  }
+
+  /** The time of the last read; undefined once the transaction has ended. */
+  #readingAt(): number | undefined {
+    return this.status === "open" || this.status === "committing" ? this.#lastReadAt : undefined;
   }
 
   async #ask({ edition, shard }: Part, request: ReadRequest, time = this.#time()): Promise<ReadResponse> {

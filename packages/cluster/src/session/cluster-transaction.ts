@@ -48,6 +48,7 @@ import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
+import type { RescueReport } from "./rescue-report.ts";
 import { addRows, queueUpsert } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
 import { changeRows, ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
@@ -95,6 +96,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   get age(): number | undefined {
     return this.#state.cut?.ageMs;
+  }
+
+  /** In a rescue, once it has read: the commits that it shows only in part. @internal */
+  get rescueReport(): RescueReport | undefined {
+    return this.#state.rescue?.report;
   }
 
   get ignoredKeys(): readonly string[] {

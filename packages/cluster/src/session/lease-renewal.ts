@@ -26,17 +26,19 @@ export interface RenewalOptions {
   readonly shards: ShardAccess;
   readonly runtime: Runtime;
   readonly snapshot: CommitTimestamp;
+  /** The shards that get the lease. Default: all. */
+  readonly only?: readonly number[];
   /** The time of the last read, by the runtime's clock; undefined once the transaction has ended. */
   readonly lastReadAt: () => number | undefined;
 }
 
 /** Renews the lease until the transaction has ended or a shard has lost the snapshot. */
-export function renewLease({ lastReadAt, runtime, shards, snapshot }: RenewalOptions): void {
+export function renewLease({ lastReadAt, only, runtime, shards, snapshot }: RenewalOptions): void {
   let isLost = false;
   const renew = (): void => {
     const readAt = lastReadAt();
     if (isLost || readAt === undefined || runtime.now() - readAt > IDLE_MS) return;
-    for (const shard of shardsWithKeys(shards.placement)) {
+    for (const shard of only ?? shardsWithKeys(shards.placement)) {
       tell(shards, shard, snapshot).then((isKept) => {
         isLost ||= !isKept;
       });

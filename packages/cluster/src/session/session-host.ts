@@ -50,6 +50,11 @@ export interface ClusterTransactionOptions extends TransactionOptions {
    * this, in milliseconds. Default: no limit.
    */
   readonly maxAge?: number | undefined;
+  /**
+   * With `consistency: "available"`: keys and ranges are read from the newest state of each shard, even if
+   * that splits commits (TX-47). @internal
+   */
+  readonly isRescue?: boolean | undefined;
 }
 
 /** How old a snapshot may be when a transaction with `consistency: "snapshot"` takes it, in milliseconds. */
@@ -111,6 +116,7 @@ export class SessionHost implements ClusterHost, CommitHost {
       isolation,
       consistency,
       maxAgeMs: maxAge,
+      isRescue: options.isRescue === true,
       isReadOnly: readOnly || consistency !== "strict",
       policy: mergePolicy(DEFAULT_POLICY, options),
       observed: this.observed,

@@ -5,7 +5,7 @@
 
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
-import type { ServedResponse } from "../ports/messages.ts";
+import type { ServedResponse, ShardRequest } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { type Part, shardsWithKeys } from "./parts.ts";
@@ -35,7 +35,7 @@ const ROUNDS_MAX = 8;
 export async function takeStaleSnapshot(
   shards: ShardAccess,
   seen: SeenTimes,
-  maxAgeMs = Number.POSITIVE_INFINITY,
+  maxAgeMs?: number,
 ): Promise<StaleSnapshot> {
   const { keys, shardCount } = shards.placement;
   const all = Array.from({ length: shardCount }, (_, shard) => seen.of(shard));
@@ -55,15 +55,24 @@ export async function takeStaleSnapshot(
     );
   }
   if (shards.placement.keys !== keys) return takeStaleSnapshot(shards, seen, maxAgeMs);
+  const ageMs = checkedAge(responses, maxAgeMs);
+  const shard = responses.findIndex(isBehind);
+  if (shard !== -1)
+    throw tooOld(`is older than what this session has seen of shard ${shard}`, { ageMs, shard });
+  return { times: responses.map((response) => response?.upTo), ageMs, keys };
+}
+
+/** The age of the oldest response. @throws ClusterError as `takeStaleSnapshot` */
+export function checkedAge(
+  responses: readonly ({ readonly ageMs: number } | undefined)[],
+  maxAgeMs = Number.POSITIVE_INFINITY,
+): number {
   if (responses.every((response) => response === undefined)) throw unavailable("any shard");
   const ageMs = Math.max(...responses.map((response) => response?.ageMs ?? 0));
   if (ageMs > maxAgeMs) {
     throw tooOld(`is ${ageMs} ms old, and ${maxAgeMs} ms are allowed`, { ageMs, maxAgeMs });
   }
-  const shard = responses.findIndex(isBehind);
-  if (shard !== -1)
-    throw tooOld(`is older than what this session has seen of shard ${shard}`, { ageMs, shard });
-  return { times: responses.map((response) => response?.upTo), ageMs, keys };
+  return ageMs;
 }
 
 /** The responses of all shards with keys, once their timestamps are mutually consistent. */
@@ -77,7 +86,9 @@ async function commonSafeTimestamp(
   for (let round = 1; ; round++) {
     const isAsked = (shard: number) => (round === 1 ? owners.has(shard) : responses[shard] !== undefined);
     responses = await Promise.all(
-      since.map((each, shard) => (isAsked(shard) ? fetchSafeTimestamp(shards, shard, each, cut) : undefined)),
+      since.map((each, shard) =>
+        isAsked(shard) ? fetchSafeTimestamp(shards, shard, { since: each, cut }) : undefined,
+      ),
     );
     const next = responses.map((response) => response?.upTo ?? TIMESTAMP_MAX);
     const lowest = lowestIn(responses);
@@ -109,15 +120,15 @@ export function timeIn({ keys, times }: StaleSnapshot, { edition, shard }: Part)
   return time;
 }
 
-async function fetchSafeTimestamp(
+/** Undefined if no replica of the shard responds. */
+export async function fetchSafeTimestamp(
   shards: ShardAccess,
   shard: number,
-  since: CommitTimestamp,
-  cut: readonly CommitTimestamp[],
+  request: Omit<Extract<ShardRequest, { kind: "reach" }>, "kind" | "edition">,
 ): Promise<SafeTimestampResponse | undefined> {
   try {
     const edition = shards.placement.keys?.editionOf(shard);
-    const response = await shards.ask(shard, { kind: "reach", since, cut, edition });
+    const response = await shards.ask(shard, { kind: "reach", ...request, edition });
     if (response.kind === "reach") return response;
     if (response.kind === "moved") {
       shards.placement.learn?.(response.layout);
@@ -128,7 +139,10 @@ async function fetchSafeTimestamp(
     if (!(error instanceof ClusterError)) throw error;
     if (error.code === "KHONSU_UNAVAILABLE") return undefined;
     if (error.code !== "KHONSU_REQUEST_MALFORMED") throw error;
-    const message = 'Cannot read: the node is of a version without consistency "available"';
+    const message =
+      request.rescue === undefined
+        ? 'Cannot read: the node is of a version without consistency "available"'
+        : "Cannot read: the shards no longer keep a common state, and the node is of a version that needs one. Upgrade the node, or stop it and read its directory";
     throw new ClusterError(error.code, message, { cause: error });
   }
 }

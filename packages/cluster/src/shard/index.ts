@@ -20,6 +20,7 @@ export {
   readNewest,
 } from "./read.ts";
 export type { Refusal } from "./refusal.ts";
+export type { AssumedOutcome } from "./rescue.ts";
 export type { DroppedRows } from "./row-conflicts.ts";
 export type { RowsChange } from "./rows-change.ts";
 export { ShardValue } from "./shard-value.ts";

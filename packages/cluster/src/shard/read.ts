@@ -9,6 +9,7 @@ import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation"
 import type { KeyValue } from "@khonsu/core/values";
 import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./blockers.ts";
 import { readFootprint } from "./footprint.ts";
+import { type AssumedOutcome, AssumedOutcomes } from "./rescue.ts";
 import { unchangedSince } from "./row-conflicts.ts";
 import type { ShardMigration } from "./shard-migration.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
@@ -24,6 +25,8 @@ export interface ReadRequest {
   readonly ranges: readonly RangeRequest[];
   /** Undefined: none. */
   readonly rows?: readonly RowsRead[] | undefined;
+  /** TX-47: for keys and ranges at an exact timestamp, the prepared transactions that do not block. */
+  readonly assumed?: readonly AssumedOutcome[] | undefined;
 }
 
 /** Why a state cannot serve a request for keys (SH-1). */
@@ -99,7 +102,10 @@ export function readAt(
   if (refusal !== undefined) return refusal;
   const counts = (prepared: Prepared) =>
     prepared.timestamp <= timestamp && !isHarmlessAt(homeResponse(prepared.id), timestamp);
-  return readVisible(shard, timestamp, request, counts);
+  if (request.assumed === undefined) return readVisible(shard, timestamp, request, counts);
+  const assumed = new AssumedOutcomes(shard, timestamp, request.assumed);
+  if (assumed.isContradicted) return { kind: "snapshot-too-old", floor: versions.floor };
+  return readVisible(shard, timestamp, request, (each) => !assumed.has(each.id) && counts(each), assumed);
 }
 
 /**
@@ -189,10 +195,11 @@ function readVisible(
   at: CommitTimestamp,
   { keys, ranges, rows }: ReadRequest,
   counts: (prepared: Prepared) => boolean,
+  assumed?: AssumedOutcomes,
 ): ReadResult {
-  const read = ranges.map((range) => readRange(shard, range, at));
+  const read = ranges.map((range) => readRange(shard, range, at, assumed));
   const covered = read.map((result) => result.covered);
-  const entries = keys.map((key) => toEntry(shard, key, shard.versions.at(key, at)));
+  const entries = keys.map((key) => assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, at)));
   const holders = preparedOn(shard, { reads: entries, ranges: covered, rows }, counts);
   if (holders.length > 0) return { kind: "blocked", holders };
   return { kind: "read", at, entries, ranges: read, rows: rows?.map((each) => findIn(shard, each, at)) };
@@ -203,19 +210,21 @@ function readRange(
   shard: ShardStateMachine,
   { range, isReverse, limit, bytesMax, summariesFrom }: RangeRequest,
   timestamp: CommitTimestamp,
+  assumed: AssumedOutcomes | undefined,
 ): RangeResult {
   if (!(limit >= 1)) throw new RangeError(`A limit must be 1 or more, but is ${limit}`);
   if (summariesFrom !== undefined) {
     const all = { range, isReverse, limit, bytesMax: Number.POSITIVE_INFINITY };
-    const { entries, covered, isCut } = readRange(shard, all, timestamp);
+    const { entries, covered, isCut } = readRange(shard, all, timestamp, assumed);
     const listed = entries.filter(({ value }) => isListed(value!, summariesFrom));
     const summaries = listed.map(({ key, value }) => ({ key, ...summaryOf(value!) }));
     return { entries: [], covered, isCut, summaries };
   }
   const entries: ReadEntry[] = [];
   let bytes = 0;
-  for (const { key } of shard.versions.chainsIn(range, isReverse)) {
-    const entry = toEntry(shard, key, shard.versions.at(key, timestamp));
+  const stored = shard.versions.chainsIn(range, isReverse);
+  for (const { key } of assumed?.keysIn(stored, range, isReverse) ?? stored) {
+    const entry = assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, timestamp));
     if (entry.value === undefined) continue;
     if (entries.length === limit || (bytes >= bytesMax && entries.length > 0)) {
       const last = entries.at(-1)!.key;

@@ -224,6 +224,11 @@ export class ShardStateMachine {
     return this.#prepared.get(id);
   }
 
+  /** @internal */
+  allPrepared(): Iterable<Prepared> {
+    return this.#prepared.values();
+  }
+
   /**
    * The prepared transactions, and the commits decided here that a participant has not acknowledged yet.
    * @internal

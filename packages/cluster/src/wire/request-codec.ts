@@ -14,6 +14,7 @@ import type {
 } from "../ports/messages.ts";
 import type { MigrationCommand } from "../shard/command.ts";
 import type { RangeRequest } from "../shard/read.ts";
+import type { AssumedOutcome } from "../shard/rescue.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import {
@@ -49,6 +50,7 @@ import {
   rising,
   writeTexts,
 } from "./fields.ts";
+import { assumedOutcome, rescueRequest } from "./rescue-codec.ts";
 import { response } from "./response-codec.ts";
 import { rowsRead, some } from "./row-codec.ts";
 import { pointRead, range, transactionId } from "./transaction-codec.ts";
@@ -146,6 +148,7 @@ const read: Codec<Kind<"read">> = {
     for (const each of request.ranges) writeNested(writer, 5, rangeRequest, each);
     writer.uint(6, edition ?? 0);
     for (const each of request.rows ?? []) writeNested(writer, 7, rowsRead, each);
+    for (const each of request.assumed ?? []) writeNested(writer, 8, assumedOutcome, each);
   },
   read: (reader) => {
     let seen = 0;
@@ -156,11 +159,15 @@ const read: Codec<Kind<"read">> = {
     const keys: string[] = [];
     const ranges: RangeRequest[] = [];
     const rows: RowsRead[] = [];
+    let assumed: AssumedOutcome[] | undefined;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field === 4) keys.push(checkKey(reader.string()));
       else if (field === 5) ranges.push(reader.nested(rangeRequest.read));
       else if (field === 7) rows.push(reader.nested(rowsRead.read));
-      else {
+      else if (field === 8) {
+        assumed ??= [];
+        assumed.push(reader.nested(assumedOutcome.read));
+      } else {
         seen = once(reader, seen, field, "a read");
         if (field === 1) time = reader.uint();
         else if (field === 2) timestamp = reader.uint();
@@ -172,7 +179,10 @@ const read: Codec<Kind<"read">> = {
     const kind = TIMES[time];
     if (kind === undefined) throw malformed(`the time of a read is ${time}`);
     const at = { kind, timestamp: timestamp as CommitTimestamp };
-    const request = rows.length === 0 ? { keys, ranges } : { keys, ranges, rows };
+    if (assumed !== undefined && (kind !== "exact" || rows.length > 0))
+      throw malformed("only keys and ranges at an exact timestamp can be read with assumed outcomes");
+    const plain = rows.length === 0 ? { keys, ranges } : { keys, ranges, rows };
+    const request = assumed === undefined ? plain : { keys, ranges, assumed };
     const message = { kind: "read", time: at, isFresh, request } as const;
     return edition === 0 ? message : { ...message, edition };
   },
@@ -189,6 +199,7 @@ const reach: Codec<Kind<"reach">> = record("a safe timestamp request", {
   since: uint(1),
   cut: uints(2),
   edition: optional(uint32(3)),
+  rescue: omitted(optional(nested(4, rescueRequest))),
 } as Fields<Kind<"reach">>);
 
 const changes: Codec<Kind<"changes">> = record("a request for changes", {

@@ -17,6 +17,7 @@ import {
   type Fields,
   list,
   nested,
+  omitted,
   oneOf,
   optional,
   presentString,
@@ -31,6 +32,7 @@ import {
 import { checkKey, key, malformed, once, presentTimestamp, text } from "./fields.ts";
 import { keyLayout, migrationState } from "./migration-codec.ts";
 import { outcome, refusal } from "./outcome-codec.ts";
+import { rescueFacts } from "./rescue-codec.ts";
 import { foundRows, some } from "./row-codec.ts";
 import { commitment, pointRead, range } from "./transaction-codec.ts";
 import { uploadResponse } from "./upload-codec.ts";
@@ -198,6 +200,7 @@ const reach: Codec<Kind<"reach">> = record("a safe timestamp", {
   upTo: uint(1),
   ageMs: uint(2),
   takenUpTo: optional(uint<CommitTimestamp>(3)),
+  rescue: omitted(optional(nested(4, rescueFacts))),
 });
 
 const migration: Codec<Kind<"shifting">> = record("the progress of key migrations", {

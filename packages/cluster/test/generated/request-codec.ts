@@ -43,6 +43,10 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
         ranges: what.ranges.map(fromRangeRequest),
         edition,
         rows: what.rows?.map(fromRowsRead) ?? [],
+        assumed: (what.assumed ?? []).map(({ id, committedAt = 0 }) => ({
+          id: fromId(id),
+          committedAt: BigInt(committedAt),
+        })),
       };
       return { case: "read", value: create(pb.ReadRequestSchema, fields) };
     }
@@ -54,6 +58,7 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
       const fields = {
         since: BigInt(request.since),
         cut: request.cut.map(BigInt),
+        ...(request.rescue && { rescue: { ids: request.rescue.ids.map(fromId) } }),
         edition: request.edition ?? 0,
       };
       return { case: "reach", value: create(pb.ReachRequestSchema, fields) };

@@ -3,7 +3,7 @@
  * those of `src/wire`.
  */
 import { create } from "@bufbuild/protobuf";
-import type { ShardResponse } from "../../src/ports/messages.ts";
+import type { RescueFacts, ShardResponse } from "../../src/ports/messages.ts";
 import type { ChangedKey, ChangeSet } from "../../src/shard/changes.ts";
 import type { RangeResult, ReadEntry } from "../../src/shard/read.ts";
 import type { ShardValue } from "../../src/shard/shard-value.ts";
@@ -13,7 +13,7 @@ import { fromText } from "../../src/wire/generated-messages.ts";
 import * as pb from "../gen/khonsu/shard/v1/request_pb.ts";
 import { fromLayout, fromMigrationState } from "./migration-codec.ts";
 import { fromOutcome, fromRefusal } from "./outcome-codec.ts";
-import { fromCommitment, fromRange, fromRead, fromRowsChange } from "./transaction-codec.ts";
+import { fromCommitment, fromId, fromRange, fromRead, fromRowsChange } from "./transaction-codec.ts";
 import { fromUploadResponse } from "./upload-codec.ts";
 
 type Kind<K extends ShardResponse["kind"]> = Extract<ShardResponse, { kind: K }>;
@@ -52,6 +52,7 @@ export function fromResponse(response: ShardResponse): pb.ShardAnswer["answer"] 
         upTo: BigInt(response.upTo),
         ageMs: BigInt(response.ageMs),
         takenUpTo: BigInt(response.takenUpTo ?? 0),
+        ...(response.rescue && { rescue: fromRescueFacts(response.rescue) }),
       };
       return { case: "reach", value: create(pb.ReachAnswerSchema, fields) };
     }
@@ -130,4 +131,28 @@ function fromChangedKey({ key, rows = [], value }: ChangedKey): pb.ChangedKey {
 
 function fromValue(value: ShardValue): pb.Value {
   return create(pb.ValueSchema, { chunks: [...value.rows()] });
+}
+
+function fromRescueFacts({ clock, hasMajority, outcomes, prepared, shared }: RescueFacts): pb.RescueFacts {
+  const { ABORTED, COMMITTED, EXPIRED } = pb.KnownOutcome_Kind;
+  return create(pb.RescueFactsSchema, {
+    clock: BigInt(clock),
+    hasMajority,
+    prepared: prepared.map(({ id, keys, participants, timestamp }) => ({
+      id: fromId(id),
+      timestamp: BigInt(timestamp),
+      participants: [...participants],
+      keys: keys.map(fromText),
+    })),
+    outcomes: outcomes.map(({ id, kind, timestamp }) => ({
+      id: fromId(id),
+      kind: { committed: COMMITTED, aborted: ABORTED, expired: EXPIRED }[kind],
+      timestamp: BigInt(timestamp),
+    })),
+    shared: shared.map(({ commits, knownFrom, shard }) => ({
+      shard,
+      knownFrom: BigInt(knownFrom),
+      commits: commits.map(BigInt),
+    })),
+  });
 }

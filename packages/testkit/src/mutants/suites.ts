@@ -8,6 +8,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   comparison: async () => (await import("../../mutants/comparison.ts")).comparisonMutants,
   core: async () => (await import("../../mutants/core.ts")).coreMutants,
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
+  recovery: async () => (await import("../../mutants/recovery.ts")).recoveryMutants,
   "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
   migrations: async () => (await import("../../mutants/migrations.ts")).migrationsMutants,

@@ -1,8 +1,17 @@
 /** Lets `backup` and `export` read without a majority, and reports the data that their result may lack. */
+import { codeOf } from "@khonsu/core/errors";
+import { printable } from "@khonsu/files/printable";
 import type { ConsistencyFlags } from "../../commands/flags/consistency-flags.ts";
-import type { StoreClient } from "../store-client.ts";
+import type { RescueReport, StoreClient } from "../store-client.ts";
+import { missingText, rescueLines } from "./rescue-text.ts";
 
-/** Runs `copy` on the store, with the consistency of the flags in all of its transactions. */
+/** The first attempt reads a state with whole commits only. The others are rescues. */
+const ATTEMPTS_MAX = 4;
+
+/**
+ * Runs `copy` on the store, with the consistency of the flags in all of its transactions. The bodies of these
+ * must be able to start again.
+ */
 export async function copyWith<R>(
   store: StoreClient,
   { consistency, maxAge }: ConsistencyFlags,
@@ -10,22 +19,28 @@ export async function copyWith<R>(
 ): Promise<R> {
   if (consistency !== "available" && store.isPartial !== true) return copy(store);
   let oldestMs: number | undefined;
-  const onAge = (ageMs: number) => {
-    oldestMs = Math.max(oldestMs ?? 0, ageMs);
+  const began = Date.now();
+  const reports: RescueReport[] = [];
+  const onAge = (ageMs: number, report?: RescueReport) => {
+    if (report === undefined) oldestMs = Math.max(oldestMs ?? 0, ageMs);
+    else reports.push(report);
   };
   // `settled` needs a majority.
   const { settled: _, ...rest } = store;
-  const result = await copy({
-    ...rest,
-    transact: (body, options) =>
-      store.transact(body, { ...options, consistency: "available", maxAge, onAge }),
-  });
-  if (oldestMs !== undefined) {
-    const time = new Date(Date.now() - oldestMs).toISOString();
-    const age = `${(oldestMs / 1000).toFixed(1)} s ago`;
-    process.stderr.write(
-      `as of ${age}: commits after ${time} may be missing, and none is partially included\n`,
-    );
-  }
+  const transact: StoreClient["transact"] = async (body, options) => {
+    for (let attempt = 1; ; attempt++) {
+      const isRescue = attempt > 1 || reports.length > 0;
+      try {
+        return await store.transact(body, { ...options, consistency: "available", maxAge, onAge, isRescue });
+      } catch (error) {
+        if (codeOf(error) !== "KHONSU_SNAPSHOT_TOO_OLD" || attempt === ATTEMPTS_MAX) throw error;
+      }
+    }
+  };
+  const result = await copy({ ...rest, transact });
+  const whole =
+    oldestMs === undefined ? [] : [`${missingText(oldestMs, began)}, and none is partially included`];
+  const lines = reports.length === 0 ? whole : rescueLines(reports, began);
+  for (const line of lines) process.stderr.write(`${printable(line)}\n`);
   return result;
 }

@@ -15,6 +15,7 @@ import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import { copyStore } from "../store-copy.ts";
 import { groupsIn, replayLog } from "./replay-log.ts";
+import { shardList } from "./rescue-text.ts";
 
 /** @throws CommandError if the node runs, keeps its logs in etcd, or has no readable shard */
 export async function openNodeFolder(folder: string): Promise<StoreClient> {
@@ -70,14 +71,12 @@ function notesOn({ failures, missingShards, node, shards }: StoppedNode): string
   ];
   const elsewhere = "Read them from the folder of another node";
   if (missingShards === undefined)
-    notes.push(`the node has ${listed(shards)}. THE KEYS OF ANY OTHER SHARD ARE MISSING. ${elsewhere}`);
+    notes.push(`the node has ${shardList(shards)}. THE KEYS OF ANY OTHER SHARD ARE MISSING. ${elsewhere}`);
   else if (missingShards.length > 0)
-    notes.push(`THE KEYS OF ${listed(missingShards).toUpperCase()} ARE MISSING on this node. ${elsewhere}`);
+    notes.push(
+      `THE KEYS OF ${shardList(missingShards).toUpperCase()} ARE MISSING on this node. ${elsewhere}`,
+    );
   return notes;
-}
-
-function listed(shards: readonly number[]): string {
-  return `${shards.length === 1 ? "shard" : "shards"} ${shards.join(", ")}`;
 }
 
 function storeOver({ session }: StoppedNode, close: () => Promise<void>): StoreClient {
@@ -85,13 +84,13 @@ function storeOver({ session }: StoppedNode, close: () => Promise<void>): StoreC
   return {
     isPartial: true,
     begin: () => session.begin(available),
-    transact: (body, { maxAge, onAge, signal } = {}) => {
+    transact: (body, { isRescue, maxAge, onAge, signal } = {}) => {
       const telling = async (tx: ClusterTransaction) => {
         const result = await body(tx);
-        if (tx.age !== undefined) onAge?.(tx.age);
+        if (tx.age !== undefined) onAge?.(tx.age, tx.rescueReport);
         return result;
       };
-      return session.transact(telling, { ...available, maxAge, signal, maxRetries: 0 });
+      return session.transact(telling, { ...available, isRescue, maxAge, signal, maxRetries: 0 });
     },
     watch: () => {
       throw new CommandError("A stopped node has no changes to watch", { code: "KHONSU_INVALID_OPTION" });

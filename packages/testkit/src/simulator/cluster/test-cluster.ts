@@ -117,6 +117,8 @@ export class TestCluster {
    * The first failed check. The code under test may catch what a check throws, so the failure is kept here.
    */
   failure: SimulationFailure | undefined;
+  /** How much longer a replica takes for each expensive entry, in milliseconds. */
+  prepareMs = 0;
   /** Called when a replica is fenced, after the problem is recorded. */
   onFenced: (node: number, code: string) => void = () => {};
 
@@ -374,7 +376,11 @@ export class TestCluster {
             if (group !== DIRECTORY_GROUP) this.#migrationChecks.applied((application as ShardLog).machine);
             return applied;
           }),
-        prepare: (command) => application.prepare?.(command),
+        prepare: (command) => {
+          const preparing = application.prepare?.(command);
+          if (this.prepareMs === 0) return preparing;
+          return preparing?.then(() => new Promise((resolve) => process.schedule(this.prepareMs, resolve)));
+        },
         save: () => watch.save(),
         restore: (checkpointData) => this.observe(() => watch.restore(checkpointData)),
         restoreFrom: async (pieces) => {

@@ -75,6 +75,7 @@ export class RequestValidator {
         return;
       case "reach":
         atMost("shards", asked.cut.length, SHARDS_MAX);
+        atMost("transactions", asked.rescue?.ids.length ?? 0, this.#limits.transactionKeysMax);
         return;
       case "turn":
         // An advisory lock request names keys of any shard and reads none of them.
@@ -131,12 +132,13 @@ export class RequestValidator {
 
   #checkRead(
     shard: number,
-    { keys, ranges, rows = [] }: Extract<ShardRequest, { kind: "read" }>["request"],
+    { assumed = [], keys, ranges, rows = [] }: Extract<ShardRequest, { kind: "read" }>["request"],
     epoch: number | undefined,
   ): void {
     const { readKeysMax, readRangesMax, pageKeysMax, pageBytesMax } = this.#limits;
     atMost("keys", keys.length + rowCount(rows), readKeysMax);
     atMost("ranges", ranges.length, readRangesMax);
+    atMost("transactions", assumed.length, this.#limits.transactionKeysMax);
     // Each duplicate would add another copy of the value to the response.
     if (keys.length > 1 && new Set(keys).size < keys.length) refuse("it reads a key twice");
     this.#checkKeys(

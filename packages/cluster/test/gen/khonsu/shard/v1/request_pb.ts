@@ -21,7 +21,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file khonsu/shard/v1/request.proto.
  */
 export const file_khonsu_shard_v1_request: GenFile = /*@__PURE__*/
-  fileDesc("Ch1raG9uc3Uvc2hhcmQvdjEvcmVxdWVzdC5wcm90bxIPa2hvbnN1LnNoYXJkLnYxIpkFCgxTaGFyZFJlcXVlc3QSKQoHY29tbWFuZBgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5FbnRyeUgAEjEKB2lucXVpcmUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZEgAEiwKBHJlYWQYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhZFJlcXVlc3RIABI4CgppZGVudGl0aWVzGAQgASgLMiIua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNSZXF1ZXN0SAASLwoIdmFsaWRhdGUYBSABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEjIKB2NoYW5nZXMYBiABKAsyHy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlc1JlcXVlc3RIABIzCgxhd2FpdF9jaGFuZ2UYByABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEiwKBHR1cm4YCCABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHVyblJlcXVlc3RIABIuCgVwaWVjZRgJIAEoCzIdLmtob25zdS5zaGFyZC52MS5QaWVjZVJlcXVlc3RIABIuCgVyZWFjaBgKIAEoCzIdLmtob25zdS5zaGFyZC52MS5SZWFjaFJlcXVlc3RIABIuCgVzaGlmdBgLIAEoCzIdLmtob25zdS5zaGFyZC52MS5TaGlmdFJlcXVlc3RIABIuCgVydWxlcxgMIAEoCzIdLmtob25zdS5zaGFyZC52MS5SdWxlc1JlcXVlc3RIABIwCgZ1cGxvYWQYFCABKAsyHi5raG9uc3Uuc2hhcmQudjEuVXBsb2FkUmVxdWVzdEgAQgkKB3JlcXVlc3QidgoMUnVsZXNSZXF1ZXN0Eg8KB29mX25vZGUYASABKAgSFAoHZWRpdGlvbhgCIAEoBEgAiAEBEhUKCGF0X2xlYXN0GAMgASgESAGIAQESDwoHcGFzc2l2ZRgEIAEoCEIKCghfZWRpdGlvbkILCglfYXRfbGVhc3QiZwoMU2hpZnRSZXF1ZXN0EicKB2NvbW1hbmQYASABKAsyFi5raG9uc3Uuc2hhcmQudjEuRW50cnkSLgoGZGlnZXN0GAIgASgLMh4ua2hvbnN1LnNoYXJkLnYxLkRpZ2VzdFJlcXVlc3QiHgoNRGlnZXN0UmVxdWVzdBINCgVzaGlmdBgBIAEoDSIsCgxQaWVjZVJlcXVlc3QSDgoGYW5zd2VyGAEgASgEEgwKBGZyb20YAiABKAQizwEKC1JlYWRSZXF1ZXN0EicKBHRpbWUYASABKA4yGS5raG9uc3Uuc2hhcmQudjEuUmVhZFRpbWUSEQoJdGltZXN0YW1wGAIgASgEEg0KBWZyZXNoGAMgASgIEgwKBGtleXMYBCADKAwSLQoGcmFuZ2VzGAUgAygLMh0ua2hvbnN1LnNoYXJkLnYxLlJhbmdlUmVxdWVzdBIPCgdlZGl0aW9uGAYgASgNEicKBHJvd3MYByADKAsyGS5raG9uc3Uuc2hhcmQudjEuUm93c1JlYWQimwEKDFJhbmdlUmVxdWVzdBIoCgVyYW5nZRgBIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZRIPCgdyZXZlcnNlGAIgASgIEg0KBWxpbWl0GAMgASgNEhEKCWJ5dGVzX21heBgEIAEoBBIbCg5zdW1tYXJpZXNfZnJvbRgFIAEoBEgAiAEBQhEKD19zdW1tYXJpZXNfZnJvbSI7CgxSZWFjaFJlcXVlc3QSDQoFc2luY2UYASABKAQSCwoDY3V0GAIgAygEEg8KB2VkaXRpb24YAyABKA0iMgoRSWRlbnRpdGllc1JlcXVlc3QSDAoEa2V5cxgBIAMoDBIPCgdlZGl0aW9uGAIgASgNIq4BCgpWYWxpZGF0aW9uEhAKCHNuYXBzaG90GAEgASgEEikKBXJlYWRzGAIgAygLMhoua2hvbnN1LnNoYXJkLnYxLlBvaW50UmVhZBIpCgZyYW5nZXMYAyADKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USDwoHZWRpdGlvbhgEIAEoDRInCgRyb3dzGAUgAygLMhkua2hvbnN1LnNoYXJkLnYxLlJvd3NSZWFkIqUBCg5DaGFuZ2VzUmVxdWVzdBISCgVhZnRlchgBIAEoBEgAiAEBEigKBXJhbmdlGAIgASgLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg8KB2VkaXRpb24YAyABKA0SFgoJdG9sZF9mcm9tGAQgASgESAGIAQESFAoMa25vd3NfdGFibGVzGAUgASgIQggKBl9hZnRlckIMCgpfdG9sZF9mcm9tIkoKC1R1cm5SZXF1ZXN0Eg0KBXRva2VuGAEgASgEEg0KBXNpbmNlGAIgASgEEg8KB3dyaXR0ZW4YAyADKAwSDAoEcmVhZBgEIAMoDCLDBQoLU2hhcmRBbnN3ZXISLwoGc3RhdHVzGAEgASgLMh0ua2hvbnN1LnNoYXJkLnYxLlN0YXR1c0Fuc3dlckgAEisKBHJlYWQYAiABKAsyGy5raG9uc3Uuc2hhcmQudjEuUmVhZEFuc3dlckgAEhoKEHNuYXBzaG90X3Rvb19vbGQYAyABKARIABIxCgdjaGFuZ2VzGAQgASgLMh4ua2hvbnN1LnNoYXJkLnYxLkNoYW5nZXNBbnN3ZXJIABI3CgppZGVudGl0aWVzGAUgASgLMiEua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNBbnN3ZXJIABInCgV2YWxpZBgGIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWxpZEgAEhIKCG91dGRhdGVkGAcgASgESAASFQoLdW5hdmFpbGFibGUYCCABKAlIABIUCgpjbG9ja19za2V3GAkgASgESAASKwoEdHVybhgKIAEoCzIbLmtob25zdS5zaGFyZC52MS5UdXJuQW5zd2VySAASKwoEaGVsZBgLIAEoCzIbLmtob25zdS5zaGFyZC52MS5IZWxkQW5zd2VySAASDwoFcGllY2UYDCABKAxIABItCgVyZWFjaBgNIAEoCzIcLmtob25zdS5zaGFyZC52MS5SZWFjaEFuc3dlckgAEisKBW1vdmVkGA4gASgLMhoua2hvbnN1LnNoYXJkLnYxLktleUxheW91dEgAEjMKCHNoaWZ0aW5nGA8gASgLMh8ua2hvbnN1LnNoYXJkLnYxLlNoaWZ0aW5nQW5zd2VySAASLQoFcnVsZXMYECABKAsyHC5raG9uc3Uuc2hhcmQudjEuUnVsZXNBbnN3ZXJIABIvCgZ1cGxvYWQYFCABKAsyHS5raG9uc3Uuc2hhcmQudjEuVXBsb2FkQW5zd2VySABCCAoGYW5zd2VyIh4KC1J1bGVzQW5zd2VyEg8KB3ZlcnNpb24YASABKAQicAoOU2hpZnRpbmdBbnN3ZXISDwoHZWRpdGlvbhgBIAEoDRItCgVzdGF0ZRgCIAEoCzIeLmtob25zdS5zaGFyZC52MS5TaGlmdGluZ1N0YXRlEhMKBmRpZ2VzdBgDIAEoDUgAiAEBQgkKB19kaWdlc3QiKwoKSGVsZEFuc3dlchIOCgZudW1iZXIYASABKAQSDQoFYnl0ZXMYAiABKAQi3wEKDFN0YXR1c0Fuc3dlchINCgVjbG9jaxgBIAEoBBIrCgd1bmtub3duGAIgASgLMhgua2hvbnN1LnNoYXJkLnYxLlVua25vd25IABIvCghwcmVwYXJlZBgDIAEoCzIbLmtob25zdS5zaGFyZC52MS5Db21taXRtZW50SAASKwoHb3V0Y29tZRgEIAEoCzIYLmtob25zdS5zaGFyZC52MS5PdXRjb21lSAASKwoHcmVmdXNlZBgFIAEoCzIYLmtob25zdS5zaGFyZC52MS5SZWZ1c2FsSABCCAoGc3RhdHVzIkEKC1JlYWNoQW5zd2VyEg0KBXVwX3RvGAEgASgEEg4KBmFnZV9tcxgCIAEoBBITCgt0YWtlbl91cF90bxgDIAEoBCIdCgpUdXJuQW5zd2VyEg8KB2dyYW50ZWQYASABKAgiCQoHVW5rbm93biIlCgVWYWxpZBISCgVjbG9jaxgBIAEoBEgAiAEBQggKBl9jbG9jayKtAQoKUmVhZEFuc3dlchIKCgJhdBgBIAEoBBIOCgZuZXdlc3QYAiABKAgSKwoHZW50cmllcxgDIAMoCzIaLmtob25zdS5zaGFyZC52MS5SZWFkRW50cnkSLAoGcmFuZ2VzGAQgAygLMhwua2hvbnN1LnNoYXJkLnYxLlJhbmdlUmVzdWx0EigKBHJvd3MYBSADKAsyGi5raG9uc3Uuc2hhcmQudjEuRm91bmRSb3dzIuoBCglGb3VuZFJvd3MSCwoDa2V5GAEgASgMEg8KB3ZlcnNpb24YAiABKAQSDQoFc2luY2UYAyABKAQSEgoFZm91bmQYBCABKAxIAIgBARIXCgpkZWZpbml0aW9uGAUgASgMSAGIAQESFwoKa2V5X2NvbHVtbhgGIAEoDEgCiAEBEhIKBWNvdW50GAcgASgESAOIAQESFgoJcG9zaXRpb25zGAggASgMSASIAQFCCAoGX2ZvdW5kQg0KC19kZWZpbml0aW9uQg0KC19rZXlfY29sdW1uQggKBl9jb3VudEIMCgpfcG9zaXRpb25zIlAKCVJlYWRFbnRyeRILCgNrZXkYASABKAwSDwoHdmVyc2lvbhgCIAEoBBIlCgV2YWx1ZRgDIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWx1ZSIXCgVWYWx1ZRIOCgZjaHVua3MYASADKAwivAEKC1JhbmdlUmVzdWx0EisKB2VudHJpZXMYASADKAsyGi5raG9uc3Uuc2hhcmQudjEuUmVhZEVudHJ5EioKB2NvdmVyZWQYAiABKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USCwoDY3V0GAMgASgIEhUKDWhhc19zdW1tYXJpZXMYBCABKAgSMAoJc3VtbWFyaWVzGAUgAygLMh0ua2hvbnN1LnNoYXJkLnYxLlZhbHVlU3VtbWFyeSJxCgxWYWx1ZVN1bW1hcnkSCwoDa2V5GAEgASgMEgwKBHJvd3MYAiABKAQSDQoFYnl0ZXMYAyABKAQSFwoKZGVmaW5pdGlvbhgEIAEoDEgAiAEBEg8KB2NvbHVtbnMYBSABKAxCDQoLX2RlZmluaXRpb24iQgoQSWRlbnRpdGllc0Fuc3dlchIuCgppZGVudGl0aWVzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLlBvaW50UmVhZCJLCg1DaGFuZ2VzQW5zd2VyEisKB2NvbW1pdHMYASADKAsyGi5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlU2V0Eg0KBXVwX3RvGAIgASgEIkwKCUNoYW5nZVNldBIRCgl0aW1lc3RhbXAYASABKAQSLAoHY2hhbmdlcxgCIAMoCzIbLmtob25zdS5zaGFyZC52MS5DaGFuZ2VkS2V5ImsKCkNoYW5nZWRLZXkSCwoDa2V5GAEgASgMEiUKBXZhbHVlGAIgASgLMhYua2hvbnN1LnNoYXJkLnYxLlZhbHVlEikKBHJvd3MYAyADKAsyGy5raG9uc3Uuc2hhcmQudjEuUm93c0NoYW5nZSpoCghSZWFkVGltZRIZChVSRUFEX1RJTUVfVU5TUEVDSUZJRUQQABITCg9SRUFEX1RJTUVfRVhBQ1QQARIWChJSRUFEX1RJTUVfQVRfTEVBU1QQAhIUChBSRUFEX1RJTUVfTkVXRVNUEANiBnByb3RvMw", [file_khonsu_shard_v1_entry, file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
+  fileDesc("Ch1raG9uc3Uvc2hhcmQvdjEvcmVxdWVzdC5wcm90bxIPa2hvbnN1LnNoYXJkLnYxIpkFCgxTaGFyZFJlcXVlc3QSKQoHY29tbWFuZBgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5FbnRyeUgAEjEKB2lucXVpcmUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZEgAEiwKBHJlYWQYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhZFJlcXVlc3RIABI4CgppZGVudGl0aWVzGAQgASgLMiIua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNSZXF1ZXN0SAASLwoIdmFsaWRhdGUYBSABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEjIKB2NoYW5nZXMYBiABKAsyHy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlc1JlcXVlc3RIABIzCgxhd2FpdF9jaGFuZ2UYByABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEiwKBHR1cm4YCCABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHVyblJlcXVlc3RIABIuCgVwaWVjZRgJIAEoCzIdLmtob25zdS5zaGFyZC52MS5QaWVjZVJlcXVlc3RIABIuCgVyZWFjaBgKIAEoCzIdLmtob25zdS5zaGFyZC52MS5SZWFjaFJlcXVlc3RIABIuCgVzaGlmdBgLIAEoCzIdLmtob25zdS5zaGFyZC52MS5TaGlmdFJlcXVlc3RIABIuCgVydWxlcxgMIAEoCzIdLmtob25zdS5zaGFyZC52MS5SdWxlc1JlcXVlc3RIABIwCgZ1cGxvYWQYFCABKAsyHi5raG9uc3Uuc2hhcmQudjEuVXBsb2FkUmVxdWVzdEgAQgkKB3JlcXVlc3QidgoMUnVsZXNSZXF1ZXN0Eg8KB29mX25vZGUYASABKAgSFAoHZWRpdGlvbhgCIAEoBEgAiAEBEhUKCGF0X2xlYXN0GAMgASgESAGIAQESDwoHcGFzc2l2ZRgEIAEoCEIKCghfZWRpdGlvbkILCglfYXRfbGVhc3QiZwoMU2hpZnRSZXF1ZXN0EicKB2NvbW1hbmQYASABKAsyFi5raG9uc3Uuc2hhcmQudjEuRW50cnkSLgoGZGlnZXN0GAIgASgLMh4ua2hvbnN1LnNoYXJkLnYxLkRpZ2VzdFJlcXVlc3QiHgoNRGlnZXN0UmVxdWVzdBINCgVzaGlmdBgBIAEoDSIsCgxQaWVjZVJlcXVlc3QSDgoGYW5zd2VyGAEgASgEEgwKBGZyb20YAiABKAQigQIKC1JlYWRSZXF1ZXN0EicKBHRpbWUYASABKA4yGS5raG9uc3Uuc2hhcmQudjEuUmVhZFRpbWUSEQoJdGltZXN0YW1wGAIgASgEEg0KBWZyZXNoGAMgASgIEgwKBGtleXMYBCADKAwSLQoGcmFuZ2VzGAUgAygLMh0ua2hvbnN1LnNoYXJkLnYxLlJhbmdlUmVxdWVzdBIPCgdlZGl0aW9uGAYgASgNEicKBHJvd3MYByADKAsyGS5raG9uc3Uuc2hhcmQudjEuUm93c1JlYWQSMAoHYXNzdW1lZBgIIAMoCzIfLmtob25zdS5zaGFyZC52MS5Bc3N1bWVkT3V0Y29tZSJSCg5Bc3N1bWVkT3V0Y29tZRIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEhQKDGNvbW1pdHRlZF9hdBgCIAEoBCKbAQoMUmFuZ2VSZXF1ZXN0EigKBXJhbmdlGAEgASgLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg8KB3JldmVyc2UYAiABKAgSDQoFbGltaXQYAyABKA0SEQoJYnl0ZXNfbWF4GAQgASgEEhsKDnN1bW1hcmllc19mcm9tGAUgASgESACIAQFCEQoPX3N1bW1hcmllc19mcm9tImsKDFJlYWNoUmVxdWVzdBINCgVzaW5jZRgBIAEoBBILCgNjdXQYAiADKAQSDwoHZWRpdGlvbhgDIAEoDRIuCgZyZXNjdWUYBCABKAsyHi5raG9uc3Uuc2hhcmQudjEuUmVzY3VlUmVxdWVzdCI8Cg1SZXNjdWVSZXF1ZXN0EisKA2lkcxgBIAMoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkIjIKEUlkZW50aXRpZXNSZXF1ZXN0EgwKBGtleXMYASADKAwSDwoHZWRpdGlvbhgCIAEoDSKuAQoKVmFsaWRhdGlvbhIQCghzbmFwc2hvdBgBIAEoBBIpCgVyZWFkcxgCIAMoCzIaLmtob25zdS5zaGFyZC52MS5Qb2ludFJlYWQSKQoGcmFuZ2VzGAMgAygLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg8KB2VkaXRpb24YBCABKA0SJwoEcm93cxgFIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZCKlAQoOQ2hhbmdlc1JlcXVlc3QSEgoFYWZ0ZXIYASABKARIAIgBARIoCgVyYW5nZRgCIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZRIPCgdlZGl0aW9uGAMgASgNEhYKCXRvbGRfZnJvbRgEIAEoBEgBiAEBEhQKDGtub3dzX3RhYmxlcxgFIAEoCEIICgZfYWZ0ZXJCDAoKX3RvbGRfZnJvbSJKCgtUdXJuUmVxdWVzdBINCgV0b2tlbhgBIAEoBBINCgVzaW5jZRgCIAEoBBIPCgd3cml0dGVuGAMgAygMEgwKBHJlYWQYBCADKAwiwwUKC1NoYXJkQW5zd2VyEi8KBnN0YXR1cxgBIAEoCzIdLmtob25zdS5zaGFyZC52MS5TdGF0dXNBbnN3ZXJIABIrCgRyZWFkGAIgASgLMhsua2hvbnN1LnNoYXJkLnYxLlJlYWRBbnN3ZXJIABIaChBzbmFwc2hvdF90b29fb2xkGAMgASgESAASMQoHY2hhbmdlcxgEIAEoCzIeLmtob25zdS5zaGFyZC52MS5DaGFuZ2VzQW5zd2VySAASNwoKaWRlbnRpdGllcxgFIAEoCzIhLmtob25zdS5zaGFyZC52MS5JZGVudGl0aWVzQW5zd2VySAASJwoFdmFsaWQYBiABKAsyFi5raG9uc3Uuc2hhcmQudjEuVmFsaWRIABISCghvdXRkYXRlZBgHIAEoBEgAEhUKC3VuYXZhaWxhYmxlGAggASgJSAASFAoKY2xvY2tfc2tldxgJIAEoBEgAEisKBHR1cm4YCiABKAsyGy5raG9uc3Uuc2hhcmQudjEuVHVybkFuc3dlckgAEisKBGhlbGQYCyABKAsyGy5raG9uc3Uuc2hhcmQudjEuSGVsZEFuc3dlckgAEg8KBXBpZWNlGAwgASgMSAASLQoFcmVhY2gYDSABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhY2hBbnN3ZXJIABIrCgVtb3ZlZBgOIAEoCzIaLmtob25zdS5zaGFyZC52MS5LZXlMYXlvdXRIABIzCghzaGlmdGluZxgPIAEoCzIfLmtob25zdS5zaGFyZC52MS5TaGlmdGluZ0Fuc3dlckgAEi0KBXJ1bGVzGBAgASgLMhwua2hvbnN1LnNoYXJkLnYxLlJ1bGVzQW5zd2VySAASLwoGdXBsb2FkGBQgASgLMh0ua2hvbnN1LnNoYXJkLnYxLlVwbG9hZEFuc3dlckgAQggKBmFuc3dlciIeCgtSdWxlc0Fuc3dlchIPCgd2ZXJzaW9uGAEgASgEInAKDlNoaWZ0aW5nQW5zd2VyEg8KB2VkaXRpb24YASABKA0SLQoFc3RhdGUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuU2hpZnRpbmdTdGF0ZRITCgZkaWdlc3QYAyABKA1IAIgBAUIJCgdfZGlnZXN0IisKCkhlbGRBbnN3ZXISDgoGbnVtYmVyGAEgASgEEg0KBWJ5dGVzGAIgASgEIt8BCgxTdGF0dXNBbnN3ZXISDQoFY2xvY2sYASABKAQSKwoHdW5rbm93bhgCIAEoCzIYLmtob25zdS5zaGFyZC52MS5Vbmtub3duSAASLwoIcHJlcGFyZWQYAyABKAsyGy5raG9uc3Uuc2hhcmQudjEuQ29tbWl0bWVudEgAEisKB291dGNvbWUYBCABKAsyGC5raG9uc3Uuc2hhcmQudjEuT3V0Y29tZUgAEisKB3JlZnVzZWQYBSABKAsyGC5raG9uc3Uuc2hhcmQudjEuUmVmdXNhbEgAQggKBnN0YXR1cyJvCgtSZWFjaEFuc3dlchINCgV1cF90bxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSEwoLdGFrZW5fdXBfdG8YAyABKAQSLAoGcmVzY3VlGAQgASgLMhwua2hvbnN1LnNoYXJkLnYxLlJlc2N1ZUZhY3RzIsQBCgtSZXNjdWVGYWN0cxINCgVjbG9jaxgBIAEoBBIUCgxoYXNfbWFqb3JpdHkYAiABKAgSMgoIcHJlcGFyZWQYAyADKAsyIC5raG9uc3Uuc2hhcmQudjEuUHJlcGFyZWRTdW1tYXJ5Ei8KCG91dGNvbWVzGAQgAygLMh0ua2hvbnN1LnNoYXJkLnYxLktub3duT3V0Y29tZRIrCgZzaGFyZWQYBSADKAsyGy5raG9uc3Uuc2hhcmQudjEuU2hhcmVkV2l0aCJ0Cg9QcmVwYXJlZFN1bW1hcnkSKgoCaWQYASABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZBIRCgl0aW1lc3RhbXAYAiABKAQSFAoMcGFydGljaXBhbnRzGAMgAygNEgwKBGtleXMYBCADKAwi1QEKDEtub3duT3V0Y29tZRIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEjAKBGtpbmQYAiABKA4yIi5raG9uc3Uuc2hhcmQudjEuS25vd25PdXRjb21lLktpbmQSEQoJdGltZXN0YW1wGAMgASgEIlQKBEtpbmQSFAoQS0lORF9VTlNQRUNJRklFRBAAEhIKDktJTkRfQ09NTUlUVEVEEAESEAoMS0lORF9BQk9SVEVEEAISEAoMS0lORF9FWFBJUkVEEAMiQAoKU2hhcmVkV2l0aBINCgVzaGFyZBgBIAEoDRISCgprbm93bl9mcm9tGAIgASgEEg8KB2NvbW1pdHMYAyADKAQiHQoKVHVybkFuc3dlchIPCgdncmFudGVkGAEgASgIIgkKB1Vua25vd24iJQoFVmFsaWQSEgoFY2xvY2sYASABKARIAIgBAUIICgZfY2xvY2sirQEKClJlYWRBbnN3ZXISCgoCYXQYASABKAQSDgoGbmV3ZXN0GAIgASgIEisKB2VudHJpZXMYAyADKAsyGi5raG9uc3Uuc2hhcmQudjEuUmVhZEVudHJ5EiwKBnJhbmdlcxgEIAMoCzIcLmtob25zdS5zaGFyZC52MS5SYW5nZVJlc3VsdBIoCgRyb3dzGAUgAygLMhoua2hvbnN1LnNoYXJkLnYxLkZvdW5kUm93cyLqAQoJRm91bmRSb3dzEgsKA2tleRgBIAEoDBIPCgd2ZXJzaW9uGAIgASgEEg0KBXNpbmNlGAMgASgEEhIKBWZvdW5kGAQgASgMSACIAQESFwoKZGVmaW5pdGlvbhgFIAEoDEgBiAEBEhcKCmtleV9jb2x1bW4YBiABKAxIAogBARISCgVjb3VudBgHIAEoBEgDiAEBEhYKCXBvc2l0aW9ucxgIIAEoDEgEiAEBQggKBl9mb3VuZEINCgtfZGVmaW5pdGlvbkINCgtfa2V5X2NvbHVtbkIICgZfY291bnRCDAoKX3Bvc2l0aW9ucyJQCglSZWFkRW50cnkSCwoDa2V5GAEgASgMEg8KB3ZlcnNpb24YAiABKAQSJQoFdmFsdWUYAyABKAsyFi5raG9uc3Uuc2hhcmQudjEuVmFsdWUiFwoFVmFsdWUSDgoGY2h1bmtzGAEgAygMIrwBCgtSYW5nZVJlc3VsdBIrCgdlbnRyaWVzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLlJlYWRFbnRyeRIqCgdjb3ZlcmVkGAIgASgLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEgsKA2N1dBgDIAEoCBIVCg1oYXNfc3VtbWFyaWVzGAQgASgIEjAKCXN1bW1hcmllcxgFIAMoCzIdLmtob25zdS5zaGFyZC52MS5WYWx1ZVN1bW1hcnkicQoMVmFsdWVTdW1tYXJ5EgsKA2tleRgBIAEoDBIMCgRyb3dzGAIgASgEEg0KBWJ5dGVzGAMgASgEEhcKCmRlZmluaXRpb24YBCABKAxIAIgBARIPCgdjb2x1bW5zGAUgASgMQg0KC19kZWZpbml0aW9uIkIKEElkZW50aXRpZXNBbnN3ZXISLgoKaWRlbnRpdGllcxgBIAMoCzIaLmtob25zdS5zaGFyZC52MS5Qb2ludFJlYWQiSwoNQ2hhbmdlc0Fuc3dlchIrCgdjb21taXRzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLkNoYW5nZVNldBINCgV1cF90bxgCIAEoBCJMCglDaGFuZ2VTZXQSEQoJdGltZXN0YW1wGAEgASgEEiwKB2NoYW5nZXMYAiADKAsyGy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlZEtleSJrCgpDaGFuZ2VkS2V5EgsKA2tleRgBIAEoDBIlCgV2YWx1ZRgCIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWx1ZRIpCgRyb3dzGAMgAygLMhsua2hvbnN1LnNoYXJkLnYxLlJvd3NDaGFuZ2UqaAoIUmVhZFRpbWUSGQoVUkVBRF9USU1FX1VOU1BFQ0lGSUVEEAASEwoPUkVBRF9USU1FX0VYQUNUEAESFgoSUkVBRF9USU1FX0FUX0xFQVNUEAISFAoQUkVBRF9USU1FX05FV0VTVBADYgZwcm90bzM", [file_khonsu_shard_v1_entry, file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
 
 /**
  * @generated from message khonsu.shard.v1.ShardRequest
@@ -279,6 +279,13 @@ export type ReadRequest = Message<"khonsu.shard.v1.ReadRequest"> & {
    * @generated from field: repeated khonsu.shard.v1.RowsRead rows = 7;
    */
   rows: RowsRead[];
+
+  /**
+   * For a rescue, with an exact time and without `rows`: the prepared transactions that do not block the read.
+   *
+   * @generated from field: repeated khonsu.shard.v1.AssumedOutcome assumed = 8;
+   */
+  assumed: AssumedOutcome[];
 };
 
 /**
@@ -287,6 +294,30 @@ export type ReadRequest = Message<"khonsu.shard.v1.ReadRequest"> & {
  */
 export const ReadRequestSchema: GenMessage<ReadRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 5);
+
+/**
+ * @generated from message khonsu.shard.v1.AssumedOutcome
+ */
+export type AssumedOutcome = Message<"khonsu.shard.v1.AssumedOutcome"> & {
+  /**
+   * @generated from field: khonsu.shard.v1.TransactionId id = 1;
+   */
+  id?: TransactionId | undefined;
+
+  /**
+   * 0: its writes are left out.
+   *
+   * @generated from field: uint64 committed_at = 2;
+   */
+  committedAt: bigint;
+};
+
+/**
+ * Describes the message khonsu.shard.v1.AssumedOutcome.
+ * Use `create(AssumedOutcomeSchema)` to create a new message.
+ */
+export const AssumedOutcomeSchema: GenMessage<AssumedOutcome> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_request, 6);
 
 /**
  * @generated from message khonsu.shard.v1.RangeRequest
@@ -329,7 +360,7 @@ export type RangeRequest = Message<"khonsu.shard.v1.RangeRequest"> & {
  * Use `create(RangeRequestSchema)` to create a new message.
  */
 export const RangeRequestSchema: GenMessage<RangeRequest> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 6);
+  messageDesc(file_khonsu_shard_v1_request, 7);
 
 /**
  * Requests the replica's safe timestamp, up to which it can be read without other replicas.
@@ -355,6 +386,13 @@ export type ReachRequest = Message<"khonsu.shard.v1.ReachRequest"> & {
    * @generated from field: uint32 edition = 3;
    */
   edition: number;
+
+  /**
+   * Requests `ReachAnswer.rescue`. Earlier releases refuse it.
+   *
+   * @generated from field: khonsu.shard.v1.RescueRequest rescue = 4;
+   */
+  rescue?: RescueRequest | undefined;
 };
 
 /**
@@ -362,7 +400,26 @@ export type ReachRequest = Message<"khonsu.shard.v1.ReachRequest"> & {
  * Use `create(ReachRequestSchema)` to create a new message.
  */
 export const ReachRequestSchema: GenMessage<ReachRequest> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 7);
+  messageDesc(file_khonsu_shard_v1_request, 8);
+
+/**
+ * @generated from message khonsu.shard.v1.RescueRequest
+ */
+export type RescueRequest = Message<"khonsu.shard.v1.RescueRequest"> & {
+  /**
+   * The transactions whose outcomes are wanted.
+   *
+   * @generated from field: repeated khonsu.shard.v1.TransactionId ids = 1;
+   */
+  ids: TransactionId[];
+};
+
+/**
+ * Describes the message khonsu.shard.v1.RescueRequest.
+ * Use `create(RescueRequestSchema)` to create a new message.
+ */
+export const RescueRequestSchema: GenMessage<RescueRequest> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_request, 9);
 
 /**
  * @generated from message khonsu.shard.v1.IdentitiesRequest
@@ -384,7 +441,7 @@ export type IdentitiesRequest = Message<"khonsu.shard.v1.IdentitiesRequest"> & {
  * Use `create(IdentitiesRequestSchema)` to create a new message.
  */
 export const IdentitiesRequestSchema: GenMessage<IdentitiesRequest> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 8);
+  messageDesc(file_khonsu_shard_v1_request, 10);
 
 /**
  * @generated from message khonsu.shard.v1.Validation
@@ -421,7 +478,7 @@ export type Validation = Message<"khonsu.shard.v1.Validation"> & {
  * Use `create(ValidationSchema)` to create a new message.
  */
 export const ValidationSchema: GenMessage<Validation> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 9);
+  messageDesc(file_khonsu_shard_v1_request, 11);
 
 /**
  * @generated from message khonsu.shard.v1.ChangesRequest
@@ -465,7 +522,7 @@ export type ChangesRequest = Message<"khonsu.shard.v1.ChangesRequest"> & {
  * Use `create(ChangesRequestSchema)` to create a new message.
  */
 export const ChangesRequestSchema: GenMessage<ChangesRequest> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 10);
+  messageDesc(file_khonsu_shard_v1_request, 12);
 
 /**
  * Requests an advisory lock on keys, which is only a hint and affects no outcome. Without keys, it releases
@@ -508,7 +565,7 @@ export type TurnRequest = Message<"khonsu.shard.v1.TurnRequest"> & {
  * Use `create(TurnRequestSchema)` to create a new message.
  */
 export const TurnRequestSchema: GenMessage<TurnRequest> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 11);
+  messageDesc(file_khonsu_shard_v1_request, 13);
 
 /**
  * @generated from message khonsu.shard.v1.ShardAnswer
@@ -641,7 +698,7 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
  * Use `create(ShardAnswerSchema)` to create a new message.
  */
 export const ShardAnswerSchema: GenMessage<ShardAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 12);
+  messageDesc(file_khonsu_shard_v1_request, 14);
 
 /**
  * @generated from message khonsu.shard.v1.RulesAnswer
@@ -658,7 +715,7 @@ export type RulesAnswer = Message<"khonsu.shard.v1.RulesAnswer"> & {
  * Use `create(RulesAnswerSchema)` to create a new message.
  */
 export const RulesAnswerSchema: GenMessage<RulesAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 13);
+  messageDesc(file_khonsu_shard_v1_request, 15);
 
 /**
  * @generated from message khonsu.shard.v1.ShiftingAnswer
@@ -690,7 +747,7 @@ export type ShiftingAnswer = Message<"khonsu.shard.v1.ShiftingAnswer"> & {
  * Use `create(ShiftingAnswerSchema)` to create a new message.
  */
 export const ShiftingAnswerSchema: GenMessage<ShiftingAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 14);
+  messageDesc(file_khonsu_shard_v1_request, 16);
 
 /**
  * @generated from message khonsu.shard.v1.HeldAnswer
@@ -712,7 +769,7 @@ export type HeldAnswer = Message<"khonsu.shard.v1.HeldAnswer"> & {
  * Use `create(HeldAnswerSchema)` to create a new message.
  */
 export const HeldAnswerSchema: GenMessage<HeldAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 15);
+  messageDesc(file_khonsu_shard_v1_request, 17);
 
 /**
  * @generated from message khonsu.shard.v1.StatusAnswer
@@ -758,7 +815,7 @@ export type StatusAnswer = Message<"khonsu.shard.v1.StatusAnswer"> & {
  * Use `create(StatusAnswerSchema)` to create a new message.
  */
 export const StatusAnswerSchema: GenMessage<StatusAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 16);
+  messageDesc(file_khonsu_shard_v1_request, 18);
 
 /**
  * @generated from message khonsu.shard.v1.ReachAnswer
@@ -782,6 +839,11 @@ export type ReachAnswer = Message<"khonsu.shard.v1.ReachAnswer"> & {
    * @generated from field: uint64 taken_up_to = 3;
    */
   takenUpTo: bigint;
+
+  /**
+   * @generated from field: khonsu.shard.v1.RescueFacts rescue = 4;
+   */
+  rescue?: RescueFacts | undefined;
 };
 
 /**
@@ -789,7 +851,180 @@ export type ReachAnswer = Message<"khonsu.shard.v1.ReachAnswer"> & {
  * Use `create(ReachAnswerSchema)` to create a new message.
  */
 export const ReachAnswerSchema: GenMessage<ReachAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 17);
+  messageDesc(file_khonsu_shard_v1_request, 19);
+
+/**
+ * @generated from message khonsu.shard.v1.RescueFacts
+ */
+export type RescueFacts = Message<"khonsu.shard.v1.RescueFacts"> & {
+  /**
+   * @generated from field: uint64 clock = 1;
+   */
+  clock: bigint;
+
+  /**
+   * Whether the replica's last read barrier passed.
+   *
+   * @generated from field: bool has_majority = 2;
+   */
+  hasMajority: boolean;
+
+  /**
+   * @generated from field: repeated khonsu.shard.v1.PreparedSummary prepared = 3;
+   */
+  prepared: PreparedSummary[];
+
+  /**
+   * Of the requested transactions that have ended here.
+   *
+   * @generated from field: repeated khonsu.shard.v1.KnownOutcome outcomes = 4;
+   */
+  outcomes: KnownOutcome[];
+
+  /**
+   * For each shard that is read at a lower timestamp than this one.
+   *
+   * @generated from field: repeated khonsu.shard.v1.SharedWith shared = 5;
+   */
+  shared: SharedWith[];
+};
+
+/**
+ * Describes the message khonsu.shard.v1.RescueFacts.
+ * Use `create(RescueFactsSchema)` to create a new message.
+ */
+export const RescueFactsSchema: GenMessage<RescueFacts> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_request, 20);
+
+/**
+ * @generated from message khonsu.shard.v1.PreparedSummary
+ */
+export type PreparedSummary = Message<"khonsu.shard.v1.PreparedSummary"> & {
+  /**
+   * @generated from field: khonsu.shard.v1.TransactionId id = 1;
+   */
+  id?: TransactionId | undefined;
+
+  /**
+   * @generated from field: uint64 timestamp = 2;
+   */
+  timestamp: bigint;
+
+  /**
+   * @generated from field: repeated uint32 participants = 3;
+   */
+  participants: number[];
+
+  /**
+   * The keys that it writes in this shard.
+   *
+   * @generated from field: repeated bytes keys = 4;
+   */
+  keys: Uint8Array[];
+};
+
+/**
+ * Describes the message khonsu.shard.v1.PreparedSummary.
+ * Use `create(PreparedSummarySchema)` to create a new message.
+ */
+export const PreparedSummarySchema: GenMessage<PreparedSummary> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_request, 21);
+
+/**
+ * @generated from message khonsu.shard.v1.KnownOutcome
+ */
+export type KnownOutcome = Message<"khonsu.shard.v1.KnownOutcome"> & {
+  /**
+   * @generated from field: khonsu.shard.v1.TransactionId id = 1;
+   */
+  id?: TransactionId | undefined;
+
+  /**
+   * @generated from field: khonsu.shard.v1.KnownOutcome.Kind kind = 2;
+   */
+  kind: KnownOutcome_Kind;
+
+  /**
+   * 0 unless it is committed.
+   *
+   * @generated from field: uint64 timestamp = 3;
+   */
+  timestamp: bigint;
+};
+
+/**
+ * Describes the message khonsu.shard.v1.KnownOutcome.
+ * Use `create(KnownOutcomeSchema)` to create a new message.
+ */
+export const KnownOutcomeSchema: GenMessage<KnownOutcome> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_request, 22);
+
+/**
+ * @generated from enum khonsu.shard.v1.KnownOutcome.Kind
+ */
+export const KnownOutcome_Kind = {
+  /**
+   * @generated from enum value: KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * @generated from enum value: KIND_COMMITTED = 1;
+   */
+  COMMITTED: 1,
+
+  /**
+   * @generated from enum value: KIND_ABORTED = 2;
+   */
+  ABORTED: 2,
+
+  /**
+   * @generated from enum value: KIND_EXPIRED = 3;
+   */
+  EXPIRED: 3,
+} as const;
+
+/**
+ * @generated from enum khonsu.shard.v1.KnownOutcome.Kind
+ */
+export type KnownOutcome_Kind = (typeof KnownOutcome_Kind)[keyof typeof KnownOutcome_Kind] | UnknownEnum;
+
+/**
+ * Describes the enum khonsu.shard.v1.KnownOutcome.Kind.
+ */
+export const KnownOutcome_KindSchema: GenEnum<KnownOutcome_Kind> = /*@__PURE__*/
+  enumDesc(file_khonsu_shard_v1_request, 22, 0);
+
+/**
+ * The commits that also involve `shard`, between the timestamps at which the two shards are read.
+ *
+ * @generated from message khonsu.shard.v1.SharedWith
+ */
+export type SharedWith = Message<"khonsu.shard.v1.SharedWith"> & {
+  /**
+   * @generated from field: uint32 shard = 1;
+   */
+  shard: number;
+
+  /**
+   * No commit above this is missing from `commits`.
+   *
+   * @generated from field: uint64 known_from = 2;
+   */
+  knownFrom: bigint;
+
+  /**
+   * @generated from field: repeated uint64 commits = 3;
+   */
+  commits: bigint[];
+};
+
+/**
+ * Describes the message khonsu.shard.v1.SharedWith.
+ * Use `create(SharedWithSchema)` to create a new message.
+ */
+export const SharedWithSchema: GenMessage<SharedWith> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_request, 23);
 
 /**
  * @generated from message khonsu.shard.v1.TurnAnswer
@@ -808,7 +1043,7 @@ export type TurnAnswer = Message<"khonsu.shard.v1.TurnAnswer"> & {
  * Use `create(TurnAnswerSchema)` to create a new message.
  */
 export const TurnAnswerSchema: GenMessage<TurnAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 18);
+  messageDesc(file_khonsu_shard_v1_request, 24);
 
 /**
  * @generated from message khonsu.shard.v1.Unknown
@@ -821,7 +1056,7 @@ export type Unknown = Message<"khonsu.shard.v1.Unknown"> & {
  * Use `create(UnknownSchema)` to create a new message.
  */
 export const UnknownSchema: GenMessage<Unknown> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 19);
+  messageDesc(file_khonsu_shard_v1_request, 25);
 
 /**
  * @generated from message khonsu.shard.v1.Valid
@@ -840,7 +1075,7 @@ export type Valid = Message<"khonsu.shard.v1.Valid"> & {
  * Use `create(ValidSchema)` to create a new message.
  */
 export const ValidSchema: GenMessage<Valid> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 20);
+  messageDesc(file_khonsu_shard_v1_request, 26);
 
 /**
  * @generated from message khonsu.shard.v1.ReadAnswer
@@ -881,7 +1116,7 @@ export type ReadAnswer = Message<"khonsu.shard.v1.ReadAnswer"> & {
  * Use `create(ReadAnswerSchema)` to create a new message.
  */
 export const ReadAnswerSchema: GenMessage<ReadAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 21);
+  messageDesc(file_khonsu_shard_v1_request, 27);
 
 /**
  * @generated from message khonsu.shard.v1.FoundRows
@@ -943,7 +1178,7 @@ export type FoundRows = Message<"khonsu.shard.v1.FoundRows"> & {
  * Use `create(FoundRowsSchema)` to create a new message.
  */
 export const FoundRowsSchema: GenMessage<FoundRows> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 22);
+  messageDesc(file_khonsu_shard_v1_request, 28);
 
 /**
  * @generated from message khonsu.shard.v1.ReadEntry
@@ -974,7 +1209,7 @@ export type ReadEntry = Message<"khonsu.shard.v1.ReadEntry"> & {
  * Use `create(ReadEntrySchema)` to create a new message.
  */
 export const ReadEntrySchema: GenMessage<ReadEntry> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 23);
+  messageDesc(file_khonsu_shard_v1_request, 29);
 
 /**
  * Arrow IPC, one chunk or more.
@@ -993,7 +1228,7 @@ export type Value = Message<"khonsu.shard.v1.Value"> & {
  * Use `create(ValueSchema)` to create a new message.
  */
 export const ValueSchema: GenMessage<Value> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 24);
+  messageDesc(file_khonsu_shard_v1_request, 30);
 
 /**
  * @generated from message khonsu.shard.v1.RangeResult
@@ -1032,7 +1267,7 @@ export type RangeResult = Message<"khonsu.shard.v1.RangeResult"> & {
  * Use `create(RangeResultSchema)` to create a new message.
  */
 export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 25);
+  messageDesc(file_khonsu_shard_v1_request, 31);
 
 /**
  * @generated from message khonsu.shard.v1.ValueSummary
@@ -1071,7 +1306,7 @@ export type ValueSummary = Message<"khonsu.shard.v1.ValueSummary"> & {
  * Use `create(ValueSummarySchema)` to create a new message.
  */
 export const ValueSummarySchema: GenMessage<ValueSummary> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 26);
+  messageDesc(file_khonsu_shard_v1_request, 32);
 
 /**
  * @generated from message khonsu.shard.v1.IdentitiesAnswer
@@ -1088,7 +1323,7 @@ export type IdentitiesAnswer = Message<"khonsu.shard.v1.IdentitiesAnswer"> & {
  * Use `create(IdentitiesAnswerSchema)` to create a new message.
  */
 export const IdentitiesAnswerSchema: GenMessage<IdentitiesAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 27);
+  messageDesc(file_khonsu_shard_v1_request, 33);
 
 /**
  * @generated from message khonsu.shard.v1.ChangesAnswer
@@ -1110,7 +1345,7 @@ export type ChangesAnswer = Message<"khonsu.shard.v1.ChangesAnswer"> & {
  * Use `create(ChangesAnswerSchema)` to create a new message.
  */
 export const ChangesAnswerSchema: GenMessage<ChangesAnswer> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 28);
+  messageDesc(file_khonsu_shard_v1_request, 34);
 
 /**
  * @generated from message khonsu.shard.v1.ChangeSet
@@ -1132,7 +1367,7 @@ export type ChangeSet = Message<"khonsu.shard.v1.ChangeSet"> & {
  * Use `create(ChangeSetSchema)` to create a new message.
  */
 export const ChangeSetSchema: GenMessage<ChangeSet> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 29);
+  messageDesc(file_khonsu_shard_v1_request, 35);
 
 /**
  * @generated from message khonsu.shard.v1.ChangedKey
@@ -1162,7 +1397,7 @@ export type ChangedKey = Message<"khonsu.shard.v1.ChangedKey"> & {
  * Use `create(ChangedKeySchema)` to create a new message.
  */
 export const ChangedKeySchema: GenMessage<ChangedKey> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_request, 30);
+  messageDesc(file_khonsu_shard_v1_request, 36);
 
 /**
  * @generated from enum khonsu.shard.v1.ReadTime

@@ -1,0 +1,43 @@
+/** What a replica tells a rescue about the commits that it shares with other shards (TX-47, TX-48). */
+import type { TransactionId } from "@khonsu/2pc";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { KnownOutcome, RescueFacts, SharedWith } from "../ports/messages.ts";
+import type { ShardLog } from "./shard-log.ts";
+
+/** @param cut the timestamps at which the shards are read; empty until they are chosen */
+export function rescueFacts(
+  log: ShardLog,
+  ids: readonly TransactionId[],
+  cut: readonly CommitTimestamp[],
+  hasMajority: boolean,
+): RescueFacts {
+  const { machine } = log;
+  const prepared = Array.from(machine.allPrepared(), ({ id, installs, participants, timestamp }) => ({
+    id,
+    timestamp,
+    participants,
+    keys: installs.map(({ key }) => key),
+  }));
+  const outcomes = ids.flatMap((id): KnownOutcome[] => {
+    const status = machine.statusOf(id);
+    if (status.kind === "committed") return [{ id, kind: "committed", timestamp: status.value.timestamp }];
+    if (status.kind !== "aborted" && status.kind !== "expired") return [];
+    return [{ id, kind: status.kind, timestamp: 0 as CommitTimestamp }];
+  });
+  return { clock: machine.clock, hasMajority, prepared, outcomes, shared: sharedAbove(log, cut) };
+}
+
+function sharedAbove(log: ShardLog, cut: readonly CommitTimestamp[]): SharedWith[] {
+  const upTo = cut[log.shard];
+  if (upTo === undefined) return [];
+  return cut.flatMap((readAt, shard) => {
+    if (readAt >= upTo) return [];
+    const { commits, knownFrom } = log.shared.with(shard);
+    return {
+      shard,
+      // SH-14: it is unknown which shards share the commits that a key migration has brought.
+      knownFrom: Math.max(knownFrom, log.takenUpTo ?? 0) as CommitTimestamp,
+      commits: commits.filter((timestamp) => timestamp > readAt && timestamp <= upTo),
+    };
+  });
+}

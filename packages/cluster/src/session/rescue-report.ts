@@ -1,0 +1,99 @@
+/** TX-48: the commits of which a rescue shows only a part, or may do so. All others are whole or absent. */
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { PreparedSummary, SharedWith } from "../ports/messages.ts";
+import type { AssumedOutcome } from "../shard/rescue.ts";
+import type { ReadResponse } from "./first-reads.ts";
+
+export interface RescuedShard {
+  readonly shard: number;
+  readonly readAt: CommitTimestamp;
+  readonly ageMs: number;
+  readonly hasMajority: boolean;
+  readonly shared: readonly SharedWith[];
+  /** `isForgotten`: no participant knows the outcome, and one may have known it. */
+  readonly prepared: readonly (PreparedSummary & AssumedOutcome & { readonly isForgotten: boolean })[];
+}
+
+/** A commit that never reached the surviving replica of some participants. */
+interface PartialCommit {
+  readonly timestamp: CommitTimestamp;
+  readonly presentIn: Set<number>;
+  readonly missingIn: Set<number>;
+  /** The keys read so far whose version has its timestamp. Another commit may have the same one. */
+  readonly keys: Set<string>;
+}
+
+/** `shard` lacks its part of any commit in this period that it shares with `other`, which has no record. */
+interface UncheckedPeriod {
+  readonly shard: number;
+  readonly other: number;
+  readonly after: CommitTimestamp;
+  readonly upTo: CommitTimestamp;
+}
+
+/** The writes of a prepared transaction that are left out, although another shard may have committed it. */
+interface DoubtfulWrites {
+  readonly shard: number;
+  readonly timestamp: CommitTimestamp;
+  readonly keys: readonly string[];
+}
+
+/** @internal */
+export class RescueReport {
+  readonly shards: readonly Pick<RescuedShard, "shard" | "ageMs" | "hasMajority">[];
+  readonly unchecked: UncheckedPeriod[] = [];
+  readonly doubtful: DoubtfulWrites[] = [];
+  readonly #partial = new Map<CommitTimestamp, PartialCommit>();
+
+  constructor(shards: readonly RescuedShard[]) {
+    this.shards = shards;
+    const byShard = new Map(shards.map((each) => [each.shard, each]));
+    for (const ahead of shards) {
+      for (const shared of ahead.shared) this.#compare(ahead, byShard.get(shared.shard)!, shared);
+    }
+    // TX-17: a commit is forgotten only after every participant has applied it, as a current replica has.
+    for (const { prepared, shard } of shards.filter(({ hasMajority }) => !hasMajority)) {
+      for (const { isForgotten, keys, timestamp } of prepared)
+        if (isForgotten && keys.length > 0) this.doubtful.push({ shard, timestamp, keys });
+    }
+  }
+
+  get partial(): PartialCommit[] {
+    return [...this.#partial.values()].sort((a, b) => a.timestamp - b.timestamp);
+  }
+
+  /** Finds the keys of partial commits in a response. */
+  noteAnswer(shard: number, { entries, ranges }: ReadResponse): void {
+    for (const { key, version } of entries.concat(...ranges.map((range) => range.entries))) {
+      const commit = this.#partial.get(version);
+      if (commit?.presentIn.has(shard)) commit.keys.add(key);
+    }
+  }
+
+  /** A commit above the timestamp of `behind` is there only if it is prepared and counts as committed. */
+  #compare(ahead: RescuedShard, behind: RescuedShard, { commits, knownFrom }: SharedWith): void {
+    if (knownFrom > behind.readAt) {
+      const upTo = Math.min(knownFrom, ahead.readAt) as CommitTimestamp;
+      this.unchecked.push({ shard: behind.shard, other: ahead.shard, after: behind.readAt, upTo });
+    }
+    const completed = behind.prepared
+      .filter(({ participants }) => participants.includes(ahead.shard))
+      .map(({ committedAt }) => committedAt);
+    for (const timestamp of commits) {
+      // Two commits may have the same timestamp, so each completed one is matched once.
+      const match = completed.indexOf(timestamp);
+      if (match >= 0) completed.splice(match, 1);
+      else this.#notePartial(timestamp, ahead.shard, behind.shard);
+    }
+  }
+
+  #notePartial(timestamp: CommitTimestamp, presentIn: number, missingIn: number): void {
+    let commit = this.#partial.get(timestamp);
+    if (commit === undefined) {
+      commit = { timestamp, presentIn: new Set(), missingIn: new Set(), keys: new Set() };
+      this.#partial.set(timestamp, commit);
+    }
+    commit.presentIn.add(presentIn);
+    commit.missingIn.add(missingIn);
+  }
+}

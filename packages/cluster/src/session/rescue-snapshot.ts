@@ -1,0 +1,96 @@
+/**
+ * The snapshot of a rescue, used when the timestamps of TX-34 are below a GC threshold. It has the
+ * newest state of every shard (TX-47), and a report of the commits that this splits (TX-48).
+ */
+import { type TransactionId, TransactionMap } from "@khonsu/2pc";
+import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import { ClusterError } from "../errors.ts";
+import type { KnownOutcome, PreparedSummary, RescueFacts } from "../ports/messages.ts";
+import type { ShardAccess } from "../ports/shard-access.ts";
+import type { AssumedOutcome } from "../shard/rescue.ts";
+import { shardsWithKeys } from "./parts.ts";
+import { type RescuedShard, RescueReport } from "./rescue-report.ts";
+import { checkedAge, fetchSafeTimestamp, type StaleSnapshot } from "./stale-snapshot.ts";
+
+export interface RescueSnapshot extends StaleSnapshot {
+  /** The timestamp of the shards that have a majority. */
+  readonly latest: CommitTimestamp;
+  /** By shard. */
+  readonly assumed: ReadonlyMap<number, readonly AssumedOutcome[]>;
+  readonly report: RescueReport;
+}
+
+type Answer = RescueFacts & { readonly shard: number; readonly ageMs: number };
+
+/** How often a shard with a majority is asked to advance its clock. After that it is read as it is. */
+const ADVANCES_MAX = 8;
+
+/**
+ * @throws ClusterError as `takeStaleSnapshot`; `KHONSU_SNAPSHOT_TOO_OLD` if the replicas that respond change
+ */
+export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number): Promise<RescueSnapshot> {
+  const { keys, shardCount } = shards.placement;
+  let answers = await ask(shards, shardsWithKeys(shards.placement), BEFORE_ANY, []);
+  const reached = () => answers.map(({ shard }) => shard);
+  const latest = Math.max(0, ...answers.map(({ clock }) => clock)) as CommitTimestamp;
+  const isBehind = ({ clock, hasMajority }: Answer) => hasMajority && clock < latest;
+  for (let round = 0; round < ADVANCES_MAX && answers.some(isBehind); round++)
+    answers = await ask(shards, reached(), latest, []);
+  const times = Array.from<CommitTimestamp | undefined>({ length: shardCount });
+  for (const { shard, clock } of answers) times[shard] = Math.min(clock, latest) as CommitTimestamp;
+
+  // The outcomes are looked up last. A home that has reached `latest` commits nothing more at or below it.
+  const undecided = ({ prepared, shard }: Answer) =>
+    prepared.filter((each) => each.timestamp <= times[shard]!);
+  const cut = times.map((time) => time ?? TIMESTAMP_MAX);
+  const details = await ask(shards, reached(), latest, cut, answers.flatMap(undecided));
+  if (shards.placement.keys !== keys) return takeRescueSnapshot(shards, maxAgeMs);
+  const ageMs = checkedAge(answers, maxAgeMs);
+  if (details.length < answers.length || details.some(({ clock, shard }) => clock < times[shard]!)) {
+    const message = "Cannot read: a replica stopped responding while the snapshot was taken";
+    throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
+  }
+
+  const outcomes = bestOutcomes(details);
+  const rescued = answers.map(
+    (answer, i): RescuedShard => ({
+      ...answer,
+      readAt: times[answer.shard]!,
+      shared: details[i]!.shared,
+      prepared: undecided(answer).map((each) => {
+        const outcome = outcomes.get(each.id);
+        const isIncluded = outcome?.kind === "committed" && outcome.timestamp <= latest;
+        const committedAt = isIncluded ? outcome.timestamp : undefined;
+        return { ...each, committedAt, isForgotten: outcome?.kind === "expired" };
+      }),
+    }),
+  );
+  const assumed = new Map(rescued.map(({ shard, prepared }) => [shard, prepared]));
+  return { times, ageMs, keys, latest, assumed, report: new RescueReport(rescued) };
+}
+
+/** A participant that remembers the outcome outranks one that has forgotten it. */
+function bestOutcomes(answers: readonly Answer[]): TransactionMap<KnownOutcome> {
+  const best = new TransactionMap<KnownOutcome>();
+  for (const outcome of answers.flatMap(({ outcomes }) => outcomes))
+    if ((best.get(outcome.id)?.kind ?? "expired") === "expired") best.set(outcome.id, outcome);
+  return best;
+}
+
+/** The responses of those `asked` that can be reached, in order. */
+async function ask(
+  shards: ShardAccess,
+  asked: readonly number[],
+  since: CommitTimestamp,
+  cut: readonly CommitTimestamp[],
+  undecided: readonly PreparedSummary[] = [],
+): Promise<Answer[]> {
+  const answers = asked.map(async (shard) => {
+    const ids: TransactionId[] = undecided
+      .filter((each) => each.participants.includes(shard))
+      .map(({ id }) => id);
+    const response = await fetchSafeTimestamp(shards, shard, { since, cut, rescue: { ids } });
+    return response?.rescue === undefined ? [] : [{ ...response.rescue, shard, ageMs: response.ageMs }];
+  });
+  return (await Promise.all(answers)).flat();
+}

@@ -1,0 +1,84 @@
+// Bugs in rescues and in the handling of replicas that replay their log. `pnpm mutants recovery` shows that
+// the tests notice each one.
+
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
+
+const cluster = (file: string) => `packages/cluster/src/${file}`;
+const paxos = (file: string) => `packages/paxos/src/${file}`;
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "px-23-elected",
+    description: "A replica that is replaying may lead.",
+    file: paxos("election/eligibility.ts"),
+    search: "!replay.active",
+    replace: "!(replay.active && learner.restoring)",
+  },
+  {
+    name: "px-23-fetched",
+    description: "A candidate that has fetched a backlog continues.",
+    file: paxos("replica.ts"),
+    search: "this.roles.leadership.onPaused();",
+    replace: "",
+  },
+  {
+    name: "px-23-endless",
+    description: "A replay lasts until the application has nothing to do.",
+    file: paxos("replication/replay.ts"),
+    search: " && decided - at < this.accumulated",
+    replace: "",
+  },
+  {
+    name: "tx-46-served",
+    description: "A replica that is replaying serves stale reads.",
+    file: cluster("replica/stale-reads.ts"),
+    search: "consensus.status().isReplaying === true",
+    replace: "false",
+  },
+  {
+    name: "tx-47-not-completed",
+    description: "A rescue leaves out prepared writes that another shard has committed.",
+    file: cluster("shard/rescue.ts"),
+    search: "} else if (committedAt !== undefined) {",
+    replace: "} else if (committedAt === 0) {",
+  },
+  {
+    name: "tx-47-prepared-rows",
+    description: "A completed row change hides the changes that were committed since its prepare.",
+    file: cluster("shard/rescue.ts"),
+    search: "changes === undefined ? whole :",
+    replace: "whole !== undefined ? whole :",
+  },
+  {
+    name: "tx-47-no-lease",
+    description: "The working shards purge the snapshot of a rescue.",
+    file: cluster("session/lease-renewal.ts"),
+    search: "only ?? ",
+    replace: "only?.slice(0, 0) ?? ",
+  },
+  {
+    name: "tx-48-partial-unreported",
+    description: "A commit that a survivor never received is not reported.",
+    file: cluster("session/rescue-report.ts"),
+    search: "if (match >= 0) completed",
+    replace: "if (match >= -1) completed",
+  },
+  {
+    name: "tx-48-completed-reported",
+    description: "A commit that the rescue has completed is reported as partial.",
+    file: cluster("session/rescue-report.ts"),
+    search: "completed.indexOf(timestamp)",
+    replace: "-1",
+  },
+];
+
+export const recoveryMutants: MutantSuite = {
+  packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
+  trial: vitestTrial(
+    5,
+    { root: "paxos", args: "-t PX-23 test/driver" },
+    { root: "cluster", args: "rescue" },
+    { root: "testkit", args: "cluster/rescue" },
+  ),
+  mutants,
+};

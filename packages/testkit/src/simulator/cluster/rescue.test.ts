@@ -1,0 +1,177 @@
+/** Tests rescues long after some shards have lost their majority, and stale reads during a replay. */
+import type { ClusterTransaction } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { describe, expect, test } from "vitest";
+import { batch, inCluster } from "./in-cluster.ts";
+import type { TestCluster } from "./test-cluster.ts";
+
+const Row = rowType({ id: new Int32() }, { key: "id" });
+const RETENTION = { snapshotMs: 1000, outcomeMs: 4000, everyMs: 250 };
+const FOUR = { nodes: 4, shards: 4, retention: RETENTION, checkpointEntries: 5000 };
+const SHARDS = [0, 1, 2, 3];
+
+function keyIn({ placement }: TestCluster, shard: number, stem: string): string {
+  for (let n = 0; ; n++) if (placement.shardOf(`${stem}/${n}`) === shard) return `${stem}/${n}`;
+}
+
+/** Two nodes without which some shards have a majority and others have none. */
+function disaster({ placement }: TestCluster) {
+  const lostWith = (nodes: number[]) =>
+    SHARDS.filter((shard) => nodes.every((node) => placement.replicasOf(shard).includes(node)));
+  const pairs = [1, 2, 3].flatMap((a) => [2, 3, 4].filter((b) => b > a).map((b) => [a, b]));
+  const nodes = pairs.find((pair) => [1, 2].includes(lostWith(pair).length))!;
+  const lost = lostWith(nodes);
+  const survivor = placement.replicasOf(lost[0]!).find((node) => !nodes.includes(node))!;
+  return { nodes, lost, survivor, working: SHARDS.filter((shard) => !lost.includes(shard)) };
+}
+
+/** The ids of all rows, by key. */
+async function idsIn(tx: ClusterTransaction): Promise<Map<string, number[]>> {
+  const found = new Map<string, number[]>();
+  for await (const [key, rows] of tx.scan()) found.set(key, [...rows.getChild("id")!]);
+  return found;
+}
+
+function rescue(cluster: TestCluster, node: number, before?: (tx: ClusterTransaction) => Promise<void>) {
+  const body = async (tx: ClusterTransaction) => {
+    await before?.(tx);
+    return { found: await idsIn(tx), report: tx.rescueReport! };
+  };
+  const session = cluster.node(node).session();
+  return cluster.runtime.settle(session.transact(body, { consistency: "available", isRescue: true }));
+}
+
+/** Writes in all shards until the disaster and in vain afterwards, then waits until outcomes have expired. */
+async function loseMajorities(cluster: TestCluster, lagMs: number) {
+  const { runtime } = cluster;
+  const { lost, nodes, survivor, working } = disaster(cluster);
+  const session = cluster.node(survivor).session();
+  const tables = SHARDS.map((shard) => keyIn(cluster, shard, "table"));
+  await runtime.settle(
+    session.transact(async (tx) => {
+      for (const table of tables) await tx.defineTable(table, Row);
+    }),
+  );
+  const commits: { id: number; shards: number[]; isAcknowledged: boolean }[] = [];
+  let isStopped = false;
+  const work = async (node: number) => {
+    const own = cluster.node(node).session();
+    while (!isStopped) {
+      const first = runtime.choices.integer(0, 3);
+      const shards = [first, (first + runtime.choices.integer(1, 3)) % 4];
+      const commit = { id: commits.length, shards, isAcknowledged: false };
+      commits.push(commit);
+      const write = (tx: ClusterTransaction) => {
+        for (const shard of shards) {
+          tx.write(keyIn(cluster, shard, `commit/${commit.id}`), batch(1));
+          tx.table(tables[shard]!, Row).upsert({ id: commit.id });
+        }
+      };
+      await own.transact(write, { timeout: 200, maxRetries: 0 }).then(
+        () => (commit.isAcknowledged = true),
+        () => runtime.sleep(20),
+      );
+    }
+  };
+  for (const node of [1, 2, 3, 4, 1, 2, 3, 4]) void work(node);
+  await runtime.elapse(30);
+  // The survivor misses the last entries of the shards that it follows.
+  cluster.isolate(survivor);
+  await runtime.elapse(lagMs);
+  for (const node of nodes) cluster.crash(node);
+  cluster.heal();
+  await runtime.elapse(100);
+  isStopped = true;
+  await runtime.elapse(3000);
+  const late = working.map((shard) => keyIn(cluster, shard, "late"));
+  for (const key of late) await runtime.settle(session.transact((tx) => tx.write(key, batch(1))));
+  await runtime.elapse(6000);
+  return { commits, late, lost, survivor, tables, working };
+}
+
+describe("TX-47, TX-48: a rescue after the others have collected garbage", () => {
+  test.each([
+    [2, 3, 5000],
+    [19, 20, 5000],
+    [24, 8, 10],
+  ])(
+    "reports every partial commit (seed %i, lag %i ms, checkpoints at %i)",
+    (seed, lagMs, checkpointEntries) =>
+      inCluster({ ...FOUR, seed, checkpointEntries }, async (cluster) => {
+        const { commits, late, lost, survivor, tables, working } = await loseMajorities(cluster, lagMs);
+        if (checkpointEntries === 10) {
+          for (const node of cluster.ids.filter((id) => cluster.isRunning(id))) void cluster.start(node);
+          await cluster.runtime.elapse(3000);
+        }
+        const stale = cluster.node(survivor).session().transact(idsIn, { consistency: "available" });
+        await expect(cluster.runtime.settle(stale)).rejects.toMatchObject({
+          code: "KHONSU_SNAPSHOT_TOO_OLD",
+        });
+
+        const { found, report } = await rescue(cluster, survivor);
+        expect(late.filter((key) => !found.has(key))).toEqual([]);
+        expect(report.shards.filter((each) => !each.hasMajority).map(({ shard }) => shard)).toEqual(lost);
+        const named = new Set(report.partial.flatMap(({ keys }) => [...keys]));
+        const doubtful = new Set(report.doubtful.flatMap(({ keys }) => keys));
+        if (checkpointEntries > 10) expect(report.unchecked).toEqual([]);
+        const split = new Set<string>();
+        for (const { id, isAcknowledged, shards } of commits) {
+          const keyOf = (shard: number) => keyIn(cluster, shard, `commit/${id}`);
+          const present = shards.filter((shard) => found.has(keyOf(shard)));
+          expect(shards.filter((shard) => found.get(tables[shard]!)!.includes(id))).toEqual(present);
+          if (isAcknowledged && shards.every((shard) => working.includes(shard)))
+            expect(present).toEqual(shards);
+          if (present.length !== 1) continue;
+          split.add(keyOf(present[0]!));
+          const missing = shards.find((shard) => shard !== present[0])!;
+          const isReported =
+            named.has(keyOf(present[0]!)) ||
+            doubtful.has(keyOf(missing)) ||
+            report.unchecked.some(({ other, shard }) => shard === missing && other === present[0]);
+          expect([id, lost.includes(missing), isReported]).toEqual([id, true, true]);
+        }
+        // A whole commit may have the same timestamp, so one of the keys must show the report to be true.
+        expect(report.partial.filter(({ keys }) => ![...keys].some((key) => split.has(key)))).toEqual([]);
+      }),
+  );
+
+  test("keeps its snapshot while the working shards continue", () =>
+    inCluster(FOUR, async (cluster) => {
+      const { nodes, survivor, working } = disaster(cluster);
+      const session = cluster.node(survivor).session();
+      const write = (key: string) => session.transact((tx) => tx.write(key, batch(1)));
+      const keys = SHARDS.map((shard) => keyIn(cluster, shard, "first"));
+      for (const key of keys) await cluster.runtime.settle(write(key));
+      await cluster.runtime.elapse(1000);
+      for (const node of nodes) cluster.crash(node);
+      await cluster.runtime.elapse(3000);
+      const { found } = await rescue(cluster, survivor, async (tx) => {
+        await tx.read(keys[0]!);
+        for (let n = 0; n < 6; n++) {
+          await write(keyIn(cluster, working[0]!, `later/${n}`));
+          await cluster.runtime.sleep(500);
+        }
+      });
+      expect([...found.keys()]).toEqual(keys.toSorted());
+    }));
+});
+
+test("TX-46: a restarted survivor serves no stale read before it has replayed its log", () =>
+  inCluster({ shards: 1, restores: 0 }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = cluster.node(1).session();
+    await runtime.settle(session.transact((tx) => tx.write("first", batch(1))));
+    await runtime.settle(session.transact((tx) => tx.defineTable("first", { key: "id" })));
+    await runtime.settle(session.transact((tx) => tx.write("second", batch(1))));
+    await runtime.elapse(2000);
+    cluster.close();
+    cluster.prepareMs = 5000;
+    void cluster.start(3);
+    await runtime.elapse(1000);
+    const read = () =>
+      runtime.settle(cluster.node(3).session().transact(idsIn, { consistency: "available" }));
+    await expect(read()).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+    await runtime.elapse(5000);
+    expect([...(await read()).keys()]).toEqual(["first", "second"]);
+  }));
