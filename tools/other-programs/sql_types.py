@@ -69,6 +69,19 @@ with dbapi.connect("grpc://127.0.0.1:50052", autocommit=True) as node, node.curs
     cursor.execute("select ? * 2", pa.record_batch([[3, 4]], ["n"]))
     assert cursor.fetchall() == [(6,), (8,)]
 
+    # docs/flight.md: the driver itself refuses values that are bound without `prepare`.
+    for is_prepared in (False, True):
+        with node.cursor() as other:
+            statement = other.adbc_statement
+            statement.set_sql_query("insert into typed (i) values (?)")
+            if is_prepared:
+                statement.prepare()
+            statement.bind(pa.record_batch([[3]], ["i"]))
+            try:
+                assert statement.execute_update() == 1
+            except dbapi.ProgrammingError as error:
+                assert not is_prepared and "[Flight SQL Statement]" in str(error), error
+
     objects = node.adbc_get_objects(table_name_filter="typed").read_all().to_pylist()
     (table,) = [table for each in objects for schema in each["catalog_db_schemas"] for table in schema["db_schema_tables"]]
     assert [column["column_name"] for column in table["table_columns"]] == ["i", "v"]
