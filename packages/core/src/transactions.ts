@@ -3,6 +3,7 @@
  * that embedded and cluster transactions share: the retry loop, scopes, and option validation.
  */
 
+export { refuseUnknownBounds } from "./key.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";
 export { rowOf } from "./row-api/row-access.ts";

@@ -142,11 +142,13 @@ test("a scan refuses unknown bounds, and only warns of other options beside a bo
     expect(warn).toHaveBeenCalledOnce();
   }));
 
-test("a watch refuses the bounds of other stores instead of following every key", async () => {
+test("a watch refuses unknown bounds instead of following every key", async () => {
   await using db = await Khonsu.open();
   for (const options of [
     { start: "a", end: "b" },
+    { prefx: "a", bufferCommits: 5 },
     { from: "a", lt: "b" },
   ] as object[])
     expect(() => db.watch(options)).toThrow(expect.objectContaining({ code: "KHONSU_INVALID_RANGE" }));
+  db.watch({ fromTimestamp: 0 as never, bufferCommits: 5, signal: new AbortController().signal });
 });

@@ -71,6 +71,16 @@ test.each([
   }),
 );
 
+test("a watch refuses a mistyped bound instead of following every key", () =>
+  inWorld(async (_, session) => {
+    const watch = (options: object) => session.watch(options);
+    expect(() => watch({ prefx: "a" })).toThrow(expect.objectContaining({ code: "KHONSU_INVALID_RANGE" }));
+    const all = watch({ bufferCommits: 5, signal: new AbortController().signal });
+    await all.started;
+    await all.return();
+    await watch({ resume: all.position }).return();
+  }));
+
 test("a watch reports the rows that were appended to a table with a key", () =>
   inWorld(async (_, session) => {
     await session.transact((tx) => tx.table("accounts", Account).upsert({ id: 1, balance: 1 }));

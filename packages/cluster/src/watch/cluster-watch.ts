@@ -8,6 +8,7 @@
  */
 import { type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { refuseUnknownBounds } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../errors.ts";
@@ -29,6 +30,9 @@ export type ClusterWatchOptions = KeySelection &
   WatchStart & {
     readonly signal?: AbortSignal | undefined;
   };
+
+/** `bufferCommits` has no effect here, but programs pass the same options to every kind of store. */
+const WATCH_OPTIONS = ["key", "prefix", "from", "to", "fromTimestamp", "resume", "bufferCommits", "signal"];
 
 export interface ClusterChange {
   readonly key: string;
@@ -84,6 +88,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   constructor(access: ShardAccess, options: ClusterWatchOptions, runtime?: Runtime) {
     this.#access = access;
     this.#range = toRange(options);
+    refuseUnknownBounds(options, WATCH_OPTIONS);
     this.#runtime = runtime;
     const cursors = cursorsOf(access.placement, this.#range, options);
     this.#aborted = whenAborted(options.signal);

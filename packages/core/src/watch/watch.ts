@@ -5,7 +5,7 @@
 
 import { KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
-import { type KeySelection, toRange } from "../key.ts";
+import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { CommitHistory, type Committed, committedOf, committedValueOf } from "./commit-history.ts";
 import { type Watch, Watcher } from "./watcher.ts";
@@ -63,6 +63,8 @@ export class WatchHub {
    * `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
   watch(options: WatchOptions, after = BEFORE_ANY): Watch {
+    const range = toRange(options);
+    refuseUnknownBounds(options, ["key", "prefix", "from", "to", "fromTimestamp", "bufferCommits", "signal"]);
     const { fromTimestamp, bufferCommits = 1024, signal } = options;
     if (!Number.isSafeInteger(bufferCommits) || bufferCommits < 1) {
       throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits must be at least 1: ${bufferCommits}`);
@@ -74,7 +76,7 @@ export class WatchHub {
       this.#watchers.delete(ended);
       signal?.removeEventListener("abort", abort);
     };
-    const watcher = new Watcher(toRange(options), fromTimestamp ?? after, bufferCommits, onEnd);
+    const watcher = new Watcher(range, fromTimestamp ?? after, bufferCommits, onEnd);
     this.#watchers.add(watcher);
     if (fromTimestamp !== undefined) this.#replay(watcher);
     if (signal?.aborted) abort();
