@@ -24,6 +24,7 @@ export {
   isSameKeyName,
   keyNameAfter,
   keyNameOf,
+  ownKeyOf,
   plainKeyName,
 } from "./row-codec/composite-key.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";

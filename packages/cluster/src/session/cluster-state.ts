@@ -6,6 +6,7 @@
 
 import { checkKey, type IsolationLevel, KhonsuError, type Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { ownKeyOf } from "@khonsu/core/tables";
 import { type ConflictPolicy, type RowChange, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
 import { type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
@@ -15,7 +16,6 @@ import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import { decodeRows } from "../shard/rows-change.ts";
 import type { Moved } from "../shard/shard-migration.ts";
-import { ownKeyOf } from "../shard/tables/own-key.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";

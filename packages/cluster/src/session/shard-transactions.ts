@@ -1,7 +1,6 @@
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { definitionOf, encodeDefinition } from "@khonsu/core/tables";
+import { definitionOf, encodeDefinition, ownKeyOf } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
-import { ownKeyOf } from "../shard/tables/own-key.ts";
 import {
   type Baseline,
   byCodeUnits,

@@ -1,20 +1,27 @@
 /**
  * Checks the offsets and indices in each row of a batch: offsets must not decrease, and indices must be
  * within their dictionary or child. The cost is linear in the number of rows, so it is only for batches from
- * untrusted sources, after `checkBatch`.
+ * untrusted sources and those whose cells are read (AV-3), after `checkBatch`.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Union } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { childTypes, type Layout, layoutOf, strideOf } from "./layout.ts";
 
+/** Checking fewer rows again costs less than remembering their batch. */
+const REMEMBERED_ROWS_MIN = 256;
+const checked = new WeakSet<RecordBatch>();
+
 /** @throws KhonsuError `KHONSU_INVALID_BATCH` @internal */
 export function checkRows(batch: RecordBatch): void {
+  const isLarge = batch.numRows >= REMEMBERED_ROWS_MIN;
+  if (isLarge && checked.has(batch)) return;
   const { fields } = batch.schema;
   for (let i = 0; i < fields.length; i++) {
     const { name, type } = fields[i]!;
     if (type.typeId === Type.Int || type.typeId === Type.Float) continue;
     checkData(batch.data.children[i]!, type, `column ${JSON.stringify(name)}`);
   }
+  if (isLarge) checked.add(batch);
 }
 
 function checkData(data: Data, type: DataType, name: string): void {
@@ -91,7 +98,7 @@ function checkIndices(data: Data, name: string): void {
   const indices = data.values as ArrayLike<number | bigint>;
   for (let i = 0; i < data.length; i++) {
     const index = Number(indices[i]);
-    if (data.getValid(i) && !(index >= 0 && index < size)) {
+    if (!(index >= 0 && index < size) && data.getValid(i)) {
       throw invalid(`row ${i} of ${name} has the index ${index} in a dictionary of ${size} values`);
     }
   }

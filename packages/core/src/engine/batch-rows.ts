@@ -7,7 +7,8 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
-import { describeKey, duplicateKey, keyColumnIndex, keysReader } from "../table/key-column.ts";
+import { describeKey, duplicateKey, keyColumnIndex } from "../table/key-column.ts";
+import { keysIn } from "../table/rows-by-key.ts";
 import { conformBatch } from "../table-rules/conform.ts";
 import { HashIndex } from "./indexes/hash-index.ts";
 import { PendingRow, type RowResolution } from "./row-buffer.ts";
@@ -29,13 +30,13 @@ export function conformAppended(table: Table, batch: RecordBatch): RecordBatch {
 
 /** Whether a key occurs twice among the rows and those that a snapshot sees. */
 export function addsDuplicate(table: Table, batch: RecordBatch, snapshot: number): boolean {
-  const keys = keysOf(conformAppended(table, batch), table.keyColumn, table.name);
+  const keys = keysIn(conformAppended(table, batch), table.keyColumn, table.name);
   return firstDuplicate(keys) >= 0 || keys.some((key) => key !== null && table.rowIdAt(key, snapshot) >= 0);
 }
 
 /**
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`; `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same
- * key, or `KHONSU_CONSTRAINT_VIOLATED` if they are for a declared table
+ * @throws KhonsuError `KHONSU_INVALID_BATCH`, `KHONSU_KEY_COLUMN_MISSING`; `KHONSU_KEY_COLUMN_DUPLICATE` if
+ * two rows have the same key, or `KHONSU_CONSTRAINT_VIOLATED` if they are for a declared table
  */
 export function checkUniqueKeys(
   batch: RecordBatch,
@@ -43,19 +44,13 @@ export function checkUniqueKeys(
   name: string,
   isDeclared: boolean,
 ): void {
-  const keys = keysOf(batch, keyColumn, name);
+  checkRows(batch);
+  const keys = keysIn(batch, keyColumn, name);
   const row = firstDuplicate(keys);
   if (row < 0) return;
   const columns = keyColumnIndex(batch.schema, keyColumn, name);
   if (!isDeclared) throw duplicateKey(batch.schema, columns, keys[row]!, name);
   throw constraintViolated(name, PRIMARY_KEY, describeKey(batch.schema, columns, keys[row]!));
-}
-
-function keysOf(batch: RecordBatch, keyColumn: string, name: string): (KeyValue | null)[] {
-  const keyAt = keysReader(batch.data.children, keyColumnIndex(batch.schema, keyColumn, name));
-  const keys = new Array<KeyValue | null>(batch.numRows);
-  for (let row = 0; row < keys.length; row++) keys[row] = keyAt(row);
-  return keys;
 }
 
 /** The position of the first key that has occurred before, or -1. A `Set` takes several times as long. */
@@ -80,6 +75,7 @@ export interface BatchRows {
 
 /**
  * @param isPartial whether the batch may lack columns, which then keep their values
+ * @param areDistinct whether the rows have passed `checkUniqueKeys`
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; as `Table.violation` if two of the rows have the same key
  */
 export function rowsOfBatch(
@@ -87,6 +83,7 @@ export function rowsOfBatch(
   batch: RecordBatch,
   isPartial: boolean,
   onConflict: RowResolution,
+  areDistinct = false,
 ): BatchRows {
   const { fields } = table.schema;
   let fitting = batch;
@@ -105,7 +102,7 @@ export function rowsOfBatch(
       if (columns[i] !== undefined) cells[i] = types[i]!.read(columns[i]!, row);
     rows.push(new PendingRow(table.primary.layout.keyOf(cells), cells, -1, onConflict));
   }
-  const duplicate = rows[firstDuplicate(rows.map(({ key }) => key))];
+  const duplicate = areDistinct ? undefined : rows[firstDuplicate(rows.map(({ key }) => key))];
   if (duplicate !== undefined) throw table.violation(table.primary, duplicate.cells!);
   const complete = () => fields.map(({ type }, i) => columns[i] ?? nullColumn(type, batch.numRows));
   return { rows, source: ordered && batchOfColumns(table.schema, complete()) };

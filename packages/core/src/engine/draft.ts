@@ -5,6 +5,7 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { checkRows } from "../arrow/check-rows.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
@@ -52,7 +53,7 @@ export class Draft {
   }
 
   /**
-   * Appends rows, or upserts them by a key column.
+   * Appends rows, or upserts them by a key column in which they have passed `checkUniqueKeys`.
    *
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`,
    * `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_UNSUPPORTED_TYPE`
@@ -121,7 +122,7 @@ export class Draft {
       areNew = key === null || table.primary.find(key) < 0;
     }
     if (areNew) this.#append(table, batch);
-    else this.#apply(table, bufferOf(table, batch, keyColumn));
+    else this.#apply(table, bufferOf(table, batch, keyColumn, true));
   }
 
   #addColumns(table: Table, batch: RecordBatch): void {
@@ -208,13 +209,19 @@ function noteChanges(table: Table, changed: readonly OldRow[], hasNewOrder: bool
 /**
  * The rows of an upsert, or of an append if there is no key column, as changes of a table.
  *
+ * @param areDistinct as for `rowsOfBatch`
  * @throws KhonsuError as `rowsOfBatch`
  */
-export function bufferOf(table: Table, batch: RecordBatch, keyColumn: string | undefined): RowBuffer {
+export function bufferOf(
+  table: Table,
+  batch: RecordBatch,
+  keyColumn: string | undefined,
+  areDistinct = false,
+): RowBuffer {
   const buffer = new RowBuffer(table, keyColumn ?? table.keyColumn);
   if (keyColumn !== undefined) keyColumnIndex(batch.schema, keyColumn, table.name);
   const fitting = keyColumn === undefined ? conformAppended(table, batch) : batch;
-  const { rows, source } = rowsOfBatch(table, fitting, table.definition !== undefined, "fail");
+  const { rows, source } = rowsOfBatch(table, fitting, table.definition !== undefined, "fail", areDistinct);
   if (source !== undefined) buffer.addSource(source, NO_SAVEPOINTS);
   if (keyColumn === undefined) for (const row of rows) row.origin = "append";
   buffer.fill(rows);
@@ -253,11 +260,13 @@ export function declaredTable(rows: RowStore, definition: TableDefinition, name:
 /**
  * The result of `write`: the new rows, under the definition of `base` if it has one (TB-2).
  *
- * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_CONSTRAINT_VIOLATED`
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_INVALID_BATCH`
  */
 export function replaceRows(base: Value | undefined, rows: Value, name: string): Value {
   const definition = definitionOf(base);
   if (definition === undefined || definitionOf(rows) === definition) return rows;
-  const batch = conformWhole(base!.schema, batchOfValue(rows, NEWEST), name);
+  const given = batchOfValue(rows, NEWEST);
+  checkRows(given);
+  const batch = conformWhole(base!.schema, given, name);
   return declaredTable(RowStore.over(batch), definition, name).verify();
 }

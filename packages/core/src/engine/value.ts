@@ -1,5 +1,6 @@
 /** The value of a key in an embedded store: a batch, a list of chunks, or a table that changes in place. */
 import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
+import { checkRows } from "../arrow/check-rows.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
 import type { ChunkedValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
@@ -56,13 +57,15 @@ const tablesOfBatch = new WeakMap<RecordBatch, Table>();
  * The value as a table by a key column, for reading. A batch gives the same table each time, so that it is
  * indexed once.
  *
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`, `KHONSU_INVALID_BATCH`
  */
 export function tableBy(value: Value, keyColumn: string, name: string, snapshot: number): Table {
   if (isTableBy(value, keyColumn)) return value;
   const batch = batchOfValue(value, snapshot);
   let table = tablesOfBatch.get(batch);
   if (table === undefined || table.name !== name || table.keyColumn !== keyColumn) {
+    // Cells are read without a check of their bounds (AV-3).
+    if (!(value instanceof Table)) checkRows(batch);
     table = new Table(name, RowStore.over(batch), keyColumn, undefined);
     tablesOfBatch.set(batch, table);
   }

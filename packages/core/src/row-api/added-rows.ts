@@ -6,7 +6,7 @@ import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { definitionOf, isTableBy, type PlainValue } from "../engine/value.ts";
 import { isKhonsuError } from "../errors.ts";
-import { columnsOfKey, isInferredKey } from "../row-codec/composite-key.ts";
+import { columnsOfKey, isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { keyMismatch, mergeRows } from "../table-rules/table-writes.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
@@ -39,14 +39,11 @@ export function upsert(
   const former = state.entry(key);
   const defining = definingValue(state, key);
   const definition = definitionOf(defining);
-  let keyColumn = policy.keyColumn!;
-  // The default key column does not apply to a table that a program has given a key.
+  // The default key column does not apply to a table that a program has given a key (TX-44).
   const own = policy.isKeyColumnRequired
     ? undefined
-    : definition === undefined
-      ? workingKeyOf(state, key)
-      : (defining as Table).keyColumn;
-  if (own !== undefined && !isInferredKey(own)) keyColumn = own;
+    : ownKeyOf(definition === undefined ? { keyColumn: lastKeyOf(state, key) } : (defining as Table));
+  const keyColumn = own ?? policy.keyColumn!;
   if (definition !== undefined && !isTableBy(defining, keyColumn))
     throw keyMismatch(key, definition.key, columnsOfKey(keyColumn));
   // Rows that repeat the default key column are refused, since the caller may mean that column.
@@ -69,6 +66,15 @@ export function upsert(
   const isByRow = (isFew && policy.onConflict === "ignore") || (kind !== "ensure" && kind !== "delete");
   if (!isByRow || !tryRows(state, key, batch, policy, keyColumn, false))
     addStep(state, key, batch, policy, keyColumn);
+}
+
+/** Like `workingKeyOf`, but the upserts of the transaction that are still batches count too. */
+function lastKeyOf(state: TransactionState, key: string): string | undefined {
+  for (let steps = stepsOf(state.entry(key)); steps !== undefined; steps = steps.previous) {
+    if ("change" in steps.step) break;
+    if (steps.step.keyColumn !== undefined) return steps.step.keyColumn;
+  }
+  return workingKeyOf(state, key);
 }
 
 /** Returns false if the rows have to become a step. The commit then reports any mismatch. */
@@ -121,7 +127,8 @@ function addStep(
   }
   const declared = state.host.hasDefinitions ? definingValue(state, key) : undefined;
   const isDeclared = definitionOf(declared) !== undefined;
-  const steps = MergeOperation.adding(key, previous, batch, keyColumn, isDeclared);
+  const isDefaultKey = keyColumn !== undefined && !policy.isKeyColumnRequired;
+  const steps = MergeOperation.adding(key, previous, { rows: batch, keyColumn, isDefaultKey }, isDeclared);
   // All rows are the transaction's own, so nothing needs to wait for the commit.
   if (start !== undefined) steps.resultOver(start, state.snapshot);
   continueWrite(

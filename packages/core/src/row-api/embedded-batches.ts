@@ -2,11 +2,12 @@
 import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { rowsOfBatch } from "../engine/batch-rows.ts";
-import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
+import { PendingRow, RowBuffer, type RowResolution } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { differenceAfter } from "../engine/table-difference.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { batchOfContents, definitionOf, type Value } from "../engine/value.ts";
+import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { rowPolicy } from "../store/options.ts";
 import { DELETED } from "../table/changed-row.ts";
 import { differenceSince, type TableVersion } from "../table-rules/table-difference.ts";
@@ -38,14 +39,14 @@ export function readHead(state: TransactionState, name: string): TableHead | und
     !steps.onlyRows
   ) {
     entry!.isReadBack = true;
-    value = steps.resultOver(startOf(entry) ?? readCommitted(state, name)?.value, state.snapshot);
-    return (
-      value && {
-        schema: value.schema,
-        definition,
-        keyColumn: value instanceof Table ? value.keyColumn : undefined,
-      }
-    );
+    // The last buffer still grows, so each call would apply all its rows again. It can change only the key.
+    const buffer = steps.step instanceof RowBuffer ? steps.step : undefined;
+    const below = buffer === undefined ? steps : steps.previous!;
+    value = below.resultOver(startOf(entry) ?? readCommitted(state, name)?.value, state.snapshot);
+    const former = value instanceof Table ? value.keyColumn : undefined;
+    const keyColumn = buffer === undefined ? former : keyNameAfter(former, buffer.keyColumn);
+    const schema = (value ?? buffer)?.schema;
+    return schema && { schema, definition, keyColumn };
   }
   if (value === undefined && entry?.operation.kind !== "delete") readCommitted(state, name);
   const schema = value?.schema ?? steps?.onlyRows?.schema;

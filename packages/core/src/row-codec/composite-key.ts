@@ -31,6 +31,12 @@ export function isInferredKey(keyName: string): boolean {
   return keyName.startsWith(INFERRED);
 }
 
+/** The primary or working key of a table. An inferred key does not count, since no program has chosen it. */
+export function ownKeyOf(table: { readonly keyColumn: string | undefined } | undefined): string | undefined {
+  const name = table?.keyColumn;
+  return name === undefined || isInferredKey(name) ? undefined : name;
+}
+
 export function plainKeyName(keyName: string): string {
   return isInferredKey(keyName) ? keyName.slice(INFERRED.length) : keyName;
 }

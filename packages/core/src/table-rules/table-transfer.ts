@@ -3,6 +3,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { checkRows } from "../arrow/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { KhonsuError } from "../errors.ts";
 import type { TableDefinition } from "../table/definition.ts";
@@ -69,8 +70,11 @@ export function loadRows(
   rows: RecordBatch,
   { mode = "write", definition, ...options }: LoadOptions,
 ): void {
-  if (mode === "replace") transferOf(tx).replaceTable(key, rows, definition, options);
-  else if (mode === "write" || mode === "append" || mode === "upsert") tx[mode](key, rows, options);
+  if (mode === "replace") {
+    const batch = toRecordBatch(rows);
+    if (definition !== undefined) checkRows(batch);
+    transferOf(tx).replaceTable(key, batch, definition, options);
+  } else if (mode === "write" || mode === "append" || mode === "upsert") tx[mode](key, rows, options);
   else
     throw new KhonsuError(
       "KHONSU_INVALID_OPTION",

@@ -9,12 +9,13 @@ import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { replaceRows } from "../engine/draft.ts";
-import type { Table } from "../engine/table.ts";
+import { Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import { batchOfValue, definitionOf, isTableBy, NEWEST, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Operation } from "../isolation/write-set.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
+import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { resolveRow } from "./buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
@@ -41,11 +42,8 @@ export function resolveConflict(
   // A delete has no rows that could be merged.
   if (operation.kind !== "put") return { kind: "abort" };
   const rows = batchOfValue(operation.value, NEWEST);
-  const keyColumn =
-    definitionOf(committed) === undefined
-      ? keyColumnFor(policy, committed, rows)
-      : (committed as Table).keyColumn;
-  return write(MergeOperation.adding(key, undefined, rows, keyColumn, false));
+  const keyColumn = keyColumnFor(policy, committed, rows);
+  return write(MergeOperation.adding(key, undefined, { rows, keyColumn }, false));
 }
 
 /** Gives values that were written whole the definition that their key has at the commit (TB-2). */
@@ -85,15 +83,17 @@ function isSameRow(key: KeyValue, seen: Table, snapshot: number, committed: Tabl
   );
 }
 
-/** The key column; undefined if it is only the default and one side lacks the column. */
+/** The column by which `append` merges (TX-44); undefined if the policy names none and one side lacks it. */
 function keyColumnFor(
   policy: ConflictPolicy,
   committed: Value | undefined,
   value: Value,
 ): string | undefined {
-  const { keyColumn, isKeyColumnRequired } = policy;
-  if (keyColumn === undefined || isKeyColumnRequired) return keyColumn;
-  const has = (side: Value) => side.schema.fields.some((field) => field.name === keyColumn);
+  const table = committed instanceof Table ? committed : undefined;
+  if (table?.definition !== undefined) return table.keyColumn;
+  if (policy.keyColumn === undefined || policy.isKeyColumnRequired) return policy.keyColumn;
+  const keyColumn = ownKeyOf(table) ?? policy.keyColumn;
+  const has = (side: Value) => columnsOfKey(keyColumn).every((name) => side.schema.names.includes(name));
   return has(value) && (committed === undefined || has(committed)) ? keyColumn : undefined;
 }
 

@@ -12,15 +12,17 @@ import { Table } from "../engine/table.ts";
 import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
 import { NEWEST, type PlainValue, type Value } from "../engine/value.ts";
 import type { Outcome } from "../isolation/write-set.ts";
-import { isInferredKey } from "../row-codec/composite-key.ts";
+import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { appendRows, toBatch } from "../table/stored-value.ts";
 import { isOwnStep } from "../table-rules/conform.ts";
 import type { TableChange } from "../table-rules/table-change.ts";
 
 export interface AddedRows {
   readonly rows: PlainValue;
-  /** Undefined for an append. */
+  /** Undefined for an append. Otherwise no two of the rows have the same key. */
   readonly keyColumn: string | undefined;
+  /** Whether the caller named no key column, so that the key of the table replaces `keyColumn` (TX-44). */
+  readonly isDefaultKey?: boolean;
 }
 
 export type MergeStep = AddedRows | RowBuffer | { readonly change: TableChange };
@@ -80,8 +82,7 @@ export class MergeOperation {
   static adding(
     key: string,
     previous: MergeOperation | undefined,
-    rows: RecordBatch,
-    keyColumn: string | undefined,
+    { rows, keyColumn, isDefaultKey = false }: AddedRows & { readonly rows: RecordBatch },
     isDeclared: boolean,
   ): MergeOperation {
     if (keyColumn !== undefined) checkUniqueKeys(rows, keyColumn, key, isDeclared);
@@ -93,7 +94,7 @@ export class MergeOperation {
       (last.keyColumn ?? keyColumn) === undefined;
     const earlier =
       areAppends && !isOwnStep(last.rows.schema, rows.schema, isDeclared) ? last.rows : undefined;
-    const step = { rows: appendRows(earlier, rows, undefined, key) as PlainValue, keyColumn };
+    const step = { rows: appendRows(earlier, rows, undefined, key) as PlainValue, keyColumn, isDefaultKey };
     return new MergeOperation(key, step, earlier === undefined ? previous : previous!.previous);
   }
 
@@ -136,7 +137,7 @@ export class MergeOperation {
     for (const step of pending.reverse()) {
       if (step instanceof RowBuffer) draft.change(step);
       else if ("change" in step) draft.define(step.change);
-      else draft.add(step.rows, step.keyColumn);
+      else draft.add(step.rows, keyColumnOver(step, draft.value));
     }
     this.#result = { base, changedAt, revision: this.#revision, value: draft.value };
     return draft.value;
@@ -181,7 +182,7 @@ export class MergeOperation {
       addsDuplicate(table, batch, snapshot)
     )
       return undefined;
-    return bufferOf(table, batch, step.keyColumn);
+    return bufferOf(table, batch, step.keyColumn, step.keyColumn !== undefined);
   }
 
   get #revision(): number {
@@ -216,6 +217,19 @@ export class OwnValue {
     const value = this.steps.resultOver(this.start, NEWEST)!;
     return value instanceof Table ? value.verify() : value;
   }
+}
+
+/**
+ * Another commit may have given the table its key after the rows were added.
+ *
+ * @throws KhonsuError as `checkUniqueKeys`
+ */
+function keyColumnOver(step: AddedRows, value: Value | undefined): string | undefined {
+  const { rows, keyColumn, isDefaultKey } = step;
+  if (isDefaultKey !== true || !(value instanceof Table)) return keyColumn;
+  const own = ownKeyOf(value) ?? keyColumn!;
+  if (own !== keyColumn) checkUniqueKeys(toBatch(rows), own, value.name, value.definition !== undefined);
+  return own;
 }
 
 function adoptIndexes(table: Table, { base, copy, snapshot }: PrebuiltIndexes): void {

@@ -1,10 +1,9 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
-import { keyNameAfter, type TableHead, upsertsOf } from "@khonsu/core/tables";
+import { keyNameAfter, ownKeyOf, type TableHead, upsertsOf } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { appendRows } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import { ownKeyOf } from "../../shard/tables/own-key.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { defaultKeyStep, mayChangeRows, stepsOf, withRows } from "../write-buffer.ts";
 import { changeRows, seenOwnHead } from "./own-tables.ts";

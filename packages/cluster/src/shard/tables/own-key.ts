@@ -1,13 +1,7 @@
 /** Chooses the key column of a write that names none (TX-44). */
-import { isInferredKey } from "@khonsu/core/tables";
+import { ownKeyOf } from "@khonsu/core/tables";
 import type { Write } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
-
-/** The primary or working key of a table. An inferred key does not count, since no program has chosen it. */
-export function ownKeyOf(table: { readonly keyColumn: string | undefined } | undefined): string | undefined {
-  const name = table?.keyColumn;
-  return name === undefined || isInferredKey(name) ? undefined : name;
-}
 
 /**
  * A row-level write with the key column that applies, so that its conflicts, locks and changes name the same

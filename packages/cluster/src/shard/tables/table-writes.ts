@@ -14,6 +14,7 @@ import {
   emptyBatchOf,
   isInferredKey,
   mergeRows,
+  ownKeyOf,
   type Steps,
   tableBy,
 } from "@khonsu/core/tables";
@@ -38,7 +39,6 @@ import {
   type Write,
 } from "../transaction.ts";
 import { tableOfChunks } from "./chunked-table.ts";
-import { ownKeyOf } from "./own-key.ts";
 
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
