@@ -432,3 +432,20 @@ test("an upsert by the working key still refuses rows that repeat the default ke
   await upsert(2);
   expect(await db.transact((tx) => tx.table("logins", Login).count())).toBe(2);
 });
+
+test("IS-5: a transaction whose resolved deletion finds no row is still ordered at its commit", async () => {
+  const db = await Khonsu.open({ onConflict: "replace" });
+  for (const name of ["flights", "other"])
+    await db.transact((tx) => tx.table(name, Flight).upsert(flight(1)));
+  const [first, dropper, deleter] = [db.begin(), db.begin(), db.begin()];
+  first.table("flights", Flight).get(1);
+  first.table("other", Flight).update(1, { delay: 5 });
+  dropper.read("flights");
+  dropper.delete("flights");
+  deleter.table("other", Flight).get(1);
+  deleter.table("flights", Flight).delete(1);
+  await dropper.commit();
+  await deleter.commit();
+  // It would have to precede the dropper, and follow the deleter, which follows the dropper.
+  await expect(first.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+});

@@ -125,9 +125,9 @@ export class TransactionManager<V, P> {
   ): CommitTimestamp | undefined {
     let mark: CommitMark | undefined;
     try {
-      const hasInstalls = this.#validation.validate(transaction, writes, resolve);
+      const needsTimestamp = this.#validation.validate(transaction, writes, resolve);
       // The deletion of an absent row changes nothing, but conflicts with the other open transactions (RW-3).
-      if (!hasInstalls && (this.transactions.count === 1 || !writes.some(hasRows))) {
+      if (!needsTimestamp && (this.transactions.count === 1 || !writes.some(hasRows))) {
         this.commitReadOnly(transaction);
         // This commit has no timestamp, and is ordered between the last commit and the next one.
         for (const entry of writes) this.#recordEnsure(entry, (this.lastCommit + 0.5) as CommitTimestamp);

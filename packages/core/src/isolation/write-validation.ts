@@ -47,7 +47,9 @@ export class WriteValidation<V, P> {
   }
 
   /**
-   * Computes the result of each write, and returns whether there is any to install.
+   * Computes the result of each write, and returns whether the transaction needs a commit timestamp: it has a
+   * write to install, or one that follows a concurrent commit. Even if that write then changes nothing, the
+   * transaction is not ordered at its snapshot (IS-5).
    *
    * @throws CommitConflict `KHONSU_WRITE_CONFLICT`, `KHONSU_SERIALIZATION_FAILURE`; KhonsuError
    * `KHONSU_VERSION_MISMATCH`, `KHONSU_TRANSACTION_BUSY`; any error of a merge or a resolver.
@@ -84,7 +86,7 @@ export class WriteValidation<V, P> {
       const outdated = firstOutdatedRead(transaction, this.#ranges);
       if (outdated !== undefined) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
     }
-    return hasInstalls;
+    return hasInstalls || (hasResolved && transaction.level === "serializable");
   }
 
   /**
