@@ -74,8 +74,10 @@ export class Draft {
     if (before === undefined && buffer.rows.every(({ cells, isIgnored }) => cells === undefined || isIgnored))
       return;
     this.value ??= emptyBatchOf(buffer.schema);
-    if (!this.#apply(this.#tableBy(buffer.keyColumn, buffer.rows.length), buffer))
-      [this.value, this.#own] = [before, own];
+    const keyColumn = own?.keyColumn;
+    if (this.#apply(this.#tableBy(buffer.keyColumn, buffer.rows.length), buffer)) return;
+    [this.value, this.#own] = [before, own];
+    if (own !== undefined) own.keyColumn = keyColumn!;
   }
 
   /** New indexes are not built. @throws KhonsuError as `planTableChange` */

@@ -5,8 +5,7 @@
 
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { sameSchema } from "../arrow/same-schema.ts";
-import { columnMismatch } from "../arrow/schema.ts";
+import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
 import { conformColumn } from "../table-rules/conform.ts";
@@ -46,7 +45,7 @@ export function resolveChanges(buffer: RowBuffer, table: Table): ChangeRecord {
 }
 
 function hasColumnsOf({ schema }: RowBuffer, rows: RowStore): boolean {
-  return schema === rows.schema || sameSchema(schema, rows.schema);
+  return doRowsFit(rows.schema, schema);
 }
 
 function isKept({ isIgnored }: PendingRow): boolean {

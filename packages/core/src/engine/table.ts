@@ -215,7 +215,8 @@ export class Table {
     if (hasDeleted) for (let i = 0; i < this.indexes.length; i++) this.indexes[i]!.compact();
     if (record.ordered !== undefined) rows.ordered = record.ordered.values;
     if (this.sizeBound !== undefined) this.sizeBound += record.size;
-    this.keyColumn = record.keyColumn;
+    // Storages and checkpoints learn only of commits with an effect.
+    if (record.hasEffect) this.keyColumn = record.keyColumn;
     if (mark !== undefined && record.hasEffect) this.timestamp = mark.timestamp;
     if (tracker !== undefined) this.log.committed(tracker);
     return oldRows;

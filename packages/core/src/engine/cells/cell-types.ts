@@ -95,16 +95,20 @@ function dictionaryCells(type: Dictionary): CellType {
 
 function listCells(type: DataType, item: CellType): CellType {
   const size = DataType.isFixedSizeList(type) ? (type as FixedSizeList).listSize : undefined;
-  const isNumeric = !DataType.isBool(item.type) && ["integer", "float", "int64"].includes(item.storage);
+  // A cell may come from a list of the same values in another encoding (TB-3).
+  let plain = item;
+  while (DataType.isDictionary(plain.type)) plain = cellTypeOf(plain.type.dictionary);
+  const takesBytes = !DataType.isBool(plain.type) && ["integer", "float", "int64"].includes(plain.storage);
+  const isNumeric = takesBytes && plain === item;
   /** Numbers without a null, such as those of an embedding, are copied as bytes. */
-  const width = isNumeric ? newArray(item.type, 0).BYTES_PER_ELEMENT : 0;
+  const width = takesBytes ? newArray(plain.type, 0).BYTES_PER_ELEMENT : 0;
   const lengthOf = (cell: Cell): number => {
     if (cell === null) return size ?? 0;
     return cell instanceof Uint8Array ? cell.length / width : (cell as readonly Cell[]).length;
   };
   const numbersOf = (cells: readonly (Uint8Array | null)[]): Data => {
     const values = newArray(
-      item.type,
+      plain.type,
       cells.reduce((sum, cell) => sum + lengthOf(cell), 0),
     );
     const bytes = asBytes(values);
@@ -113,12 +117,12 @@ function listCells(type: DataType, item: CellType): CellType {
       if (cell !== null) bytes.set(cell, at);
       at += lengthOf(cell) * width;
     }
-    return build(item.type, values.length, 0, { values });
+    return build(plain.type, values.length, 0, { values });
   };
   const itemsOf = (cell: Cell): readonly Cell[] => {
     if (cell === null) return new Array<Cell>(size ?? 0).fill(null);
     return cell instanceof Uint8Array
-      ? readRange(item, numbersOf([cell]), 0, lengthOf(cell))
+      ? readRange(plain, numbersOf([cell]), 0, lengthOf(cell))
       : (cell as Cell[]);
   };
   return {
@@ -143,7 +147,7 @@ function listCells(type: DataType, item: CellType): CellType {
     accepts: (cell) => {
       const areItems =
         cell instanceof Uint8Array
-          ? isNumeric && cell.length % width === 0
+          ? takesBytes && cell.length % width === 0
           : Array.isArray(cell) && cell.every((each) => each === null || item.accepts(each));
       return areItems && (size === undefined || lengthOf(cell as Cell) === size);
     },
