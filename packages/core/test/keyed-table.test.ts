@@ -449,3 +449,46 @@ test("IS-5: a transaction whose resolved deletion finds no row is still ordered 
   // It would have to precede the dropper, and follow the deleter, which follows the dropper.
   await expect(first.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
 });
+
+test("the thousandth write and read of a large table behave like the first", async () => {
+  await using db = await Khonsu.open();
+  const Wide = rowType(
+    { gate: optional(new Utf8()), extra: optional(new Int32()), id: new Int32(), delay: new Int16() },
+    { key: "id" },
+  );
+  // It has its columns in another order, lacks one of the table, and has one that the table lacks.
+  const Other = rowType(
+    { id: new Int32(), delay: new Int16(), gate: optional(new Utf8()), remark: optional(new Utf8()) },
+    { key: "id" },
+  );
+  await db.transact((tx) => tx.defineTable("t", Wide));
+  const exercise = (id: number) =>
+    db.transact((tx) => {
+      const rows = tx.table("t", Other);
+      const any = rows as unknown as { insert(row: object): void; update(id: number, row: object): boolean };
+      const codes = [
+        () => any.insert({ id, delay: 0.5 }),
+        () => any.insert({ id, delay: 1, gates: "A" }),
+        () => any.insert({ id, delay: 1, gate: "A", remark: "late" }),
+        () => any.insert({ id, delay: 1 }),
+        () => any.update(id, { gate: "Ä1", delay: undefined }),
+        () => any.update(id, { delay: 2, id }),
+        () => any.update(id, { delay: 3, id: id + 1 }),
+        () => any.update(id, { delay: 4, gates: "A" }),
+        () => any.update(id, { delay: null }),
+        () => any.update(id, { remark: "late" }),
+      ].map(code);
+      return { codes, row: { ...tx.table("t", Wide).get(id), id: 0 } };
+    });
+  const first = await exercise(0);
+  expect(first.row).toEqual({ id: 0, delay: 2, gate: "Ä1", extra: null });
+  expect(first.codes.filter((each) => each === undefined)).toHaveLength(3);
+  await db.transact((tx) => {
+    for (let id = 1; id <= 5000; id++) tx.table("t", Other).insert({ ...flight(id, id % 100), remark: null });
+  });
+  expect(await exercise(5001)).toEqual(first);
+  const { rows } = await db.transact((tx) => tx.table("t", Other).page({ from: [1], limit: 5000 }));
+  expect(rows).toEqual(
+    Array.from({ length: 5000 }, (_, i) => ({ ...flight(i + 1, (i + 1) % 100), remark: null })),
+  );
+});

@@ -38,7 +38,7 @@ const mutants: readonly Mutant[] = [
     name: "tb-6-change-record-not-checked",
     description: "A change record is not checked against a unique index.",
     file: core("engine/resolve-changes.ts"),
-    search: "checkUnique(table, table.indexes[i]!, rows);",
+    search: "checkUnique(table, table.indexes[uniqueIndexes[i]!]!, rows);",
     replace: "continue;",
   },
   {

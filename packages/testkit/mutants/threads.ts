@@ -82,8 +82,8 @@ const mutants: readonly Mutant[] = [
     name: "th-8-begin-does-not-replay",
     description: "A transaction misses commits that other threads have acknowledged.",
     file: core("replication/replica-host.ts"),
-    search: "this.catchUp();\n    return super.begin(",
-    replace: "return super.begin(",
+    search: "this.catchUp();\n    return super.admit(",
+    replace: "return super.admit(",
   },
   {
     name: "th-8-no-poll",

@@ -69,7 +69,11 @@ export class ClusterAttempts
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     const { hasConflicted = false } = this.#last ?? {};
-    return hasConflicted ? this.#beginWithLock(options, abort) : this.#begin(options);
+    try {
+      return hasConflicted ? this.#beginWithLock(options, abort) : this.#begin(options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   #begin(options: ClusterTransactOptions): ClusterState {

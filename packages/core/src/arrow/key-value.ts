@@ -14,6 +14,10 @@ import { shortText } from "./short-text.ts";
  */
 export type KeyValue = number | bigint | string | boolean;
 
+export function isSameKey(a: KeyValue | null | undefined, b: KeyValue): boolean {
+  return a === b || (Number.isNaN(a) && Number.isNaN(b));
+}
+
 /** The value of a row, or null if the row is null. */
 export type KeyReader = (row: number) => KeyValue | null;
 

@@ -3,7 +3,7 @@
 import { type RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
@@ -57,7 +57,7 @@ export function checkUniqueKeys(
 function firstDuplicate(keys: readonly (KeyValue | null)[]): number {
   if (keys.length < 2) return -1;
   const seen = new HashIndex(keys.length);
-  const rows = { hasKey: (row: number, key: KeyValue) => keys[row] === key || Object.is(keys[row], key) };
+  const rows = { hasKey: (row: number, key: KeyValue) => isSameKey(keys[row], key) };
   for (let row = 0; row < keys.length; row++) {
     const key = keys[row]!;
     if (key === null) continue;

@@ -22,9 +22,12 @@ export function measureSize(rows: RowStore): number {
 
 /** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows would not fit after the changes */
 export function checkCapacity(table: MeasuredTable, record: ChangeRecord): void {
-  if (record.size === 0) return;
-  table.sizeBound ??= measureSize(table.rows);
-  if (table.sizeBound + record.size <= OFFSET_MAX) return;
+  if (record.size === 0 || (table.sizeBound !== undefined && table.sizeBound + record.size <= OFFSET_MAX))
+    return;
+  checkMeasured(table, record);
+}
+
+function checkMeasured(table: MeasuredTable, record: ChangeRecord): void {
   // The bound includes rows that were replaced or deleted, so the rows themselves may fit.
   table.sizeBound = measureSize(table.rows);
   if (table.sizeBound + record.size <= OFFSET_MAX) return;

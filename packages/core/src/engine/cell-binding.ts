@@ -1,24 +1,31 @@
 /** Converts between the rows of a row type and the cells of a table. Columns match by name (TB-3). */
 
 import { DataType, type Field, type Schema, TimeUnit } from "apache-arrow";
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { checkKeyUnchanged } from "../row-api/row-changes.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { checkDigits } from "../row-codec/decimal-digits.ts";
-import { compileRowReader, type RowReader } from "../row-codec/row-makers.ts";
+import {
+  type CellWriter,
+  compileCellWriter,
+  compileRowReader,
+  type RowReader,
+} from "../row-codec/row-makers.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import type { Cell, CellRow, Cells } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
 import { type CellConverter, converterOf } from "./cells/plain-values.ts";
-import { CHUNK_BITS, OFFSET_MASK } from "./rows/chunk.ts";
 import type { Column } from "./rows/columns.ts";
-import type { RowStore } from "./rows/row-store.ts";
+import { prefetched, type RowStore } from "./rows/row-store.ts";
 
 type Row = Record<string, unknown>;
 
-/** Compiling costs as much as a few hundred rows, so it is skipped for bindings that read fewer. */
+/** Compiling costs as much as a few hundred rows, so it is skipped for bindings that read or write fewer. */
 const COMPILED_FROM_ROWS = 256;
+
+/** So many rows are requested together. */
+const PREFETCHED_ROWS = 32;
 
 const bindings = new WeakMap<SomeRowType, WeakMap<Schema, CellBinding>>();
 
@@ -61,11 +68,12 @@ export class CellBinding {
   readonly #decimals: readonly (Field | undefined)[];
   readonly #noCells: Cells;
   readonly #blank: Row;
-  /** Most updates change the same column as the one before. */
-  #lastName: string | undefined = undefined;
-  #lastNumber: number | undefined = undefined;
   #reader: RowReader<Column> | undefined = undefined;
   #rowsUntilCompiled = COMPILED_FROM_ROWS;
+  #writer: CellWriter<Cell> | undefined = undefined;
+  #writesUntilCompiled = COMPILED_FROM_ROWS;
+  /** Converts a key to its cell, if that is all that the key needs. */
+  readonly #toPlainKey: CellConverter["toCell"] | undefined;
 
   constructor(type: SomeRowType, schema: Schema) {
     type.bind(schema);
@@ -80,6 +88,8 @@ export class CellBinding {
     this.#keyNumbers = type.keyColumns.map((name) => names.indexOf(name));
     this.#isKey = names.map((_, i) => this.#keyNumbers.includes(i));
     this.#toKeyPart = this.#keyNumbers.map((i) => cellTypeOf(type.schema.fields[i]!.type).toKey);
+    const isPlainKey = !type.isKeyArray && this.#toKeyPart[0] === undefined;
+    this.#toPlainKey = isPlainKey ? this.#converters[this.#keyNumbers[0]!]!.toCell : undefined;
     this.#decimals = names.map((name) => type.decimals.find((field) => field.name === name));
     this.#noCells = fields.map(() => undefined);
     this.#blank = Object.fromEntries(names.map((name) => [name, null]));
@@ -87,6 +97,10 @@ export class CellBinding {
 
   /** The key as the table compares it. @throws KhonsuError `KHONSU_INVALID_BATCH` */
   keyOf(key: unknown): KeyValue {
+    return this.#toPlainKey === undefined ? this.#joinedKey(key) : (this.#toPlainKey(key, "") as KeyValue);
+  }
+
+  #joinedKey(key: unknown): KeyValue {
     const { length } = this.#keyNumbers;
     if (!this.type.isKeyArray) return this.#keyPart(0, key);
     if (length === 1 || !Array.isArray(key) || key.length !== length) return this.type.keyFrom(key);
@@ -103,8 +117,12 @@ export class CellBinding {
    * `KHONSU_SCHEMA_MISMATCH` for one that only the table refuses
    */
   cellsOfRow(row: object, table: string): Cells {
+    return this.#writer?.ofRow(row, table) ?? this.#cellsOfRowByLoop(row, table);
+  }
+
+  #cellsOfRowByLoop(row: object, table: string): Cells {
     const names = this.#names;
-    const cells = this.#noCells.slice();
+    const cells = this.#startCells();
     let next = 0;
     // A loop over the properties reads them without a lookup by name.
     for (const name in row) {
@@ -120,13 +138,13 @@ export class CellBinding {
 
   /** The cells that an `update` assigns. @throws KhonsuError as `cellsOfRow`, and for another key */
   cellsOfChanges(changes: object, key: unknown, table: string): Cells {
-    const cells = this.#noCells.slice();
+    return this.#writer?.ofChanges(changes, table) ?? this.#cellsOfChangesByLoop(changes, key, table);
+  }
+
+  #cellsOfChangesByLoop(changes: object, key: unknown, table: string): Cells {
+    const cells = this.#startCells();
     for (const name in changes) {
-      if (name !== this.#lastName) {
-        this.#lastName = name;
-        this.#lastNumber = this.#numberOfName.get(name);
-      }
-      const number = this.#lastNumber;
+      const number = this.#numberOfName.get(name);
       const value = (changes as Row)[name];
       if (number === undefined) this.type.checkNames(changes);
       else if (value === undefined) continue;
@@ -152,10 +170,33 @@ export class CellBinding {
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` for a null in a column that is not optional
    */
   rowOf(rows: RowStore, found: number | CellRow): Row {
-    if (typeof found === "number" && this.#reader !== undefined) {
-      const chunk = rows.chunks[found >>> CHUNK_BITS]!;
-      return this.#reader(chunk.columns, chunk.slotOf(found & OFFSET_MASK));
+    const reader = this.#reader;
+    if (typeof found !== "number" || reader === undefined) return this.#rowByLoop(rows, found);
+    const chunk = rows.chunkOf(found);
+    const slot = chunk.slotOf(found);
+    if (rows.needsPrefetch)
+      prefetched[0] = reader.prefetch(chunk.columns, slot) | reader.prefetchHeap(chunk.columns, slot);
+    return reader.read(chunk.columns, slot);
+  }
+
+  /** Like `rowOf` of each. */
+  rowsOf(rows: RowStore, found: readonly (number | CellRow)[]): Row[] {
+    const result = new Array<Row>(found.length);
+    for (let i = 0; i < found.length; i++) {
+      const reader = this.#reader;
+      const row = found[i]!;
+      if (typeof row !== "number" || reader === undefined) {
+        result[i] = this.#rowByLoop(rows, row);
+        continue;
+      }
+      if (i % PREFETCHED_ROWS === 0 && rows.needsPrefetch) prefetchRows(reader, rows, found, i);
+      const chunk = rows.chunkOf(row);
+      result[i] = reader.read(chunk.columns, chunk.slotOf(row));
     }
+    return result;
+  }
+
+  #rowByLoop(rows: RowStore, found: number | CellRow): Row {
     if (this.#rowsUntilCompiled > 0 && --this.#rowsUntilCompiled === 0) {
       const readers = this.#converters.map(({ read }) => read);
       this.#reader = compileRowReader(this.#names, this.#positions, readers);
@@ -181,6 +222,20 @@ export class CellBinding {
     });
   }
 
+  #startCells(): (Cell | undefined)[] {
+    if (this.#writesUntilCompiled > 0 && --this.#writesUntilCompiled === 0) {
+      const converters = this.#names.map((_, i) =>
+        this.#decimals[i] === undefined && this.#positions[i]! >= 0
+          ? this.#converters[i]!.toCell
+          : (value: unknown, table: string) => this.#checkedCell(i, value, table),
+      );
+      const sources = this.#noCells.map((_, position) => this.#positions.indexOf(position));
+      const isChangeable = this.#isKey.map((isKey) => !isKey);
+      this.#writer = compileCellWriter(this.#names, sources, isChangeable, converters);
+    }
+    return this.#noCells.slice();
+  }
+
   #isPartOfKey(key: unknown, number: number, value: unknown): boolean {
     const part = this.#keyNumbers.indexOf(number);
     const own = this.keyOf(key);
@@ -188,7 +243,7 @@ export class CellBinding {
       this.#keyNumbers.length === 1
         ? this.#keyPart(0, value)
         : this.keyOf((key as unknown[]).with(part, value));
-    return changed === own || Object.is(changed, own);
+    return isSameKey(changed, own);
   }
 
   #keyPart(part: number, value: unknown): KeyValue {
@@ -198,12 +253,38 @@ export class CellBinding {
   }
 
   #convert(cells: (Cell | undefined)[], number: number, value: unknown, table: string): void {
+    const cell = this.#checkedCell(number, value, table);
+    const position = this.#positions[number]!;
+    if (position >= 0) cells[position] = cell;
+  }
+
+  #checkedCell(number: number, value: unknown, table: string): Cell {
     const cell = this.#converters[number]!.toCell(value, table);
     const decimal = this.#decimals[number];
     if (decimal !== undefined)
       checkDigits([decimal], { [decimal.name]: this.type.storedValue(number, value) });
-    const position = this.#positions[number]!;
-    if (position >= 0) cells[position] = cell;
-    else if (cell !== null) throw columnMismatch(table, undefined, this.type.schema.fields[number]);
+    if (this.#positions[number]! < 0 && cell !== null)
+      throw columnMismatch(table, undefined, this.type.schema.fields[number]);
+    return cell;
   }
+}
+
+function prefetchRows(
+  reader: RowReader<Column>,
+  rows: RowStore,
+  found: readonly (number | CellRow)[],
+  start: number,
+): void {
+  const end = Math.min(found.length, start + PREFETCHED_ROWS);
+  let bits = 0;
+  for (let round = 0; round < 2; round++) {
+    for (let i = start; i < end; i++) {
+      const rowId = found[i];
+      if (typeof rowId !== "number") continue;
+      const chunk = rows.chunkOf(rowId);
+      const slot = chunk.slotOf(rowId);
+      bits |= round === 0 ? reader.prefetch(chunk.columns, slot) : reader.prefetchHeap(chunk.columns, slot);
+    }
+  }
+  prefetched[0] = bits;
 }

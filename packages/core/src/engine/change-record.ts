@@ -6,7 +6,7 @@
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import { type Cell, type Cells, sizeOfCell } from "./cells/cell.ts";
+import type { Cell, Cells } from "./cells/cell.ts";
 import type { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
@@ -27,7 +27,7 @@ export interface NewOrder {
   readonly batches: readonly RecordBatch[];
 }
 
-export class ChangeRecord {
+export interface ChangeRecord {
   readonly changes: readonly RowChange[];
   /** The name of the table's key afterwards. */
   readonly keyColumn: string;
@@ -37,21 +37,6 @@ export class ChangeRecord {
   readonly size: number;
   /** False if it only deletes absent rows. */
   readonly hasEffect: boolean;
-
-  constructor(changes: readonly RowChange[], keyColumn: string, ordered: NewOrder | undefined) {
-    this.changes = changes;
-    this.keyColumn = keyColumn;
-    this.ordered = ordered;
-    let size = 0;
-    let hasEffect = false;
-    for (let i = 0; i < changes.length; i++) {
-      const { rowId, cells } = changes[i]!;
-      hasEffect ||= rowId >= 0 || cells !== undefined;
-      for (let j = 0; cells !== undefined && j < cells.length; j++) size += sizeOfCell(cells[j]);
-    }
-    this.size = size;
-    this.hasEffect = hasEffect;
-  }
 }
 
 const FORMAT = 1;

@@ -20,7 +20,7 @@ import { resolveChanges } from "./resolve-changes.ts";
 import { NO_SAVEPOINTS, RowBuffer } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
-import type { Derivation, OldRow } from "./table-history.ts";
+import { type Derivation, type OldRow, oldRowsUpTo } from "./table-history.ts";
 import {
   batchesOfContents,
   batchOfValue,
@@ -136,7 +136,7 @@ export class Draft {
   /** Returns whether any row has changed. */
   #apply(table: Table, buffer: RowBuffer): boolean {
     const record = resolveChanges(buffer, table);
-    noteChanges(table, table.apply(record), record.ordered !== undefined);
+    noteChanges(table, oldRowsUpTo(table.apply(record)), record.ordered !== undefined);
     return record.hasEffect;
   }
 

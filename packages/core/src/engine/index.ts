@@ -8,7 +8,7 @@ export type { TableMutation } from "../storage/mutation.ts";
 export type { Cell, Cells } from "./cells/cell.ts";
 export { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 export {
-  ChangeRecord,
+  type ChangeRecord,
   checkCells,
   decodeCells,
   decodeChanges,
@@ -22,5 +22,5 @@ export { NO_SAVEPOINTS, PendingRow, RowBuffer } from "./row-buffer.ts";
 export { RowStore } from "./rows/row-store.ts";
 export { Table } from "./table.ts";
 export { storedChunkRowsFor, TableView } from "./table-view.ts";
-export type { TableWrite } from "./table-write.ts";
+export { TableWrite } from "./table-write.ts";
 export type { PlainValue, Value } from "./value.ts";

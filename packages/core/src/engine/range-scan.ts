@@ -3,6 +3,7 @@
  * its snapshot. The undo log gives the old versions of the others, and its buffer its own changes (TB-9).
  */
 
+import type { KeyValue } from "../arrow/key-value.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table-index/index-range.ts";
 import { comparePrefixes } from "../table-index/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
@@ -11,12 +12,21 @@ import { OwnEntries } from "./own-entries.ts";
 import { entryOf, type Found, type TableReader } from "./table-reader.ts";
 import type { UndoRecord } from "./undo-log.ts";
 
-/** The rows of a query in order. @param index the number of its index */
-export function selectRows(reader: TableReader, index: number, query: IndexQuery): Found[] {
+/**
+ * The rows of a query in order.
+ *
+ * @param index the number of its index
+ * @param key the result of `RowIndex.exactKeyOf`
+ */
+export function selectRows(
+  reader: TableReader,
+  index: number,
+  query: IndexQuery,
+  key: KeyValue | null,
+): Found[] {
   const { table, snapshot, buffer } = reader;
   if (query.limit === 0) return [];
   const isChanged = table.log.lastChange > snapshot || buffer !== undefined;
-  const key = table.indexes[index]!.exactKeyOf(query);
   let found: Found[];
   if (key === null) found = scanIndex(reader, table.indexes[index]!, query, isChanged);
   else {

@@ -3,7 +3,7 @@
  * whose keys come and go rehashes often, and V8 links each old table to the next. Once one of them is in the
  * old generation, all later ones and their records survive the young collections.
  */
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { hashOf } from "./indexes/hash-index.ts";
 
 export interface KeyedRecord<R> {
@@ -23,8 +23,7 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
 
   get(key: KeyValue): R | undefined {
     let record = this.#size === 0 ? undefined : this.#buckets[this.#bucketOf(key)];
-    while (record !== undefined && record.key !== key && !Object.is(record.key, key))
-      record = record.nextInBucket;
+    while (record !== undefined && !isSameKey(record.key, key)) record = record.nextInBucket;
     return record;
   }
 

@@ -7,15 +7,33 @@ import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
-import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
+import type { Outcome } from "../isolation/write-set.ts";
+import { isInferredKey, isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
 import { conformColumn } from "../table-rules/conform.ts";
 import { checkCapacity } from "./capacity.ts";
 import type { Cells } from "./cells/cell.ts";
-import { ChangeRecord, type NewOrder } from "./change-record.ts";
+import type { NewOrder } from "./change-record.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { PendingRow, type RowBuffer } from "./row-buffer.ts";
-import type { RowStore } from "./rows/row-store.ts";
+import { ROW_IDS_MAX, type RowStore } from "./rows/row-store.ts";
 import type { Table } from "./table.ts";
+import { TableWrite } from "./table-write.ts";
+import type { Value } from "./value.ts";
+
+export function canChangeInPlace(table: Table, keyColumn: string, rows: number): boolean {
+  return (
+    table.rows.nextRowId + rows <= ROW_IDS_MAX &&
+    (table.keyColumn === keyColumn || isSameKeyName(table.keyColumn, keyColumn))
+  );
+}
+
+/** Makes the rows of a buffer the outcome of a write. @throws as `resolveChanges` */
+export function writeInPlace(outcome: Outcome<Value>, table: Table, buffer: RowBuffer): void {
+  const record = resolveChanges(buffer, table);
+  outcome.result = table;
+  if (record.changes.length > 0) outcome.rows = record;
+  if (!record.hasEffect) outcome.isDropped = true;
+}
 
 /**
  * The record for the newest state of a table with the key of the buffer.
@@ -23,23 +41,26 @@ import type { Table } from "./table.ts";
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_KEY_COLUMN_DUPLICATE`, `KHONSU_SCHEMA_MISMATCH`,
  * `KHONSU_UNSUPPORTED_TYPE`; CommitConflict if the transaction relied on a row that has come or gone
  */
-export function resolveChanges(buffer: RowBuffer, table: Table): ChangeRecord {
+export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   let { rows } = buffer;
   if (buffer.hasIgnored) rows = rows.filter(isKept);
-  if (!hasColumnsOf(buffer, table.rows)) rows = convertRows(rows, buffer.table, table);
+  if (table !== buffer.table && !hasColumnsOf(buffer, table.rows))
+    rows = convertRows(rows, buffer.table, table);
   const keyColumn =
     buffer.keyColumn === table.keyColumn ? table.keyColumn : keyNameAfter(table.keyColumn, buffer.keyColumn);
+  const isSameTable = table === buffer.table;
+  const hasLostRows = table.rows.deletions !== buffer.deletionsSeen;
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!;
     // A row id is never reused, and the key of a row never changes.
-    const isKnown = row.seenRowId >= 0 && table === buffer.table && table.rows.has(row.seenRowId);
+    const isKnown = row.seenRowId >= 0 && isSameTable && (!hasLostRows || table.rows.has(row.seenRowId));
     row.rowId = isKnown ? row.seenRowId : row.key === null ? -1 : table.primary.find(row.key);
-    checkRow(table, row, keyColumn);
+    if (!isKnown || row.origin === "append") checkRow(table, row, keyColumn);
   }
-  for (let i = 1; i < table.indexes.length; i++) {
-    if (table.indexes[i]!.layout.definition.unique) checkUnique(table, table.indexes[i]!, rows);
-  }
-  const record = new ChangeRecord(rows, keyColumn, newOrderOf(table.rows, rows, buffer));
+  const { uniqueIndexes } = table;
+  for (let i = 0; i < uniqueIndexes.length; i++) checkUnique(table, table.indexes[uniqueIndexes[i]!]!, rows);
+  const ordered = table.rows.ordered === undefined ? undefined : newOrderOf(table.rows, rows, buffer);
+  const record = new TableWrite(table, rows, keyColumn, ordered);
   checkCapacity(table, record);
   return record;
 }

@@ -3,7 +3,7 @@
  * writes. The table changes only when the transaction commits.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import { LargeMap } from "../isolation/large-map.ts";
 import { isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
@@ -30,28 +30,34 @@ export interface Baselines {
 }
 
 export class PendingRow implements RowChange {
-  readonly key: KeyValue | null;
+  declare readonly key: KeyValue | null;
   /** Undefined for a deletion. An existing row keeps the missing cells, and a new one gets nulls. */
-  cells: Cells | undefined;
+  declare cells: Cells | undefined;
   /** The id under which the transaction has found the row in the table of its buffer, or -1. */
-  seenRowId: number;
+  declare seenRowId: number;
   /** Set by `resolveChanges`. */
-  rowId = -1;
-  onConflict: RowResolution;
+  declare rowId: number;
+  declare onConflict: RowResolution;
   /** "insert": no conflict resolution applies to it (TB-6). "append": the commit refuses an existing key. */
-  origin: "insert" | "append" | undefined = undefined;
+  declare origin: "insert" | "append" | "other";
   /** Whether the transaction has read the row after this write. */
-  isReadBack = false;
+  declare isReadBack: boolean;
   /** Whether the resolution of a conflict has dropped the change. */
-  isIgnored = false;
-  baselines: Baselines | undefined = undefined;
-  position = 0;
+  declare isIgnored: boolean;
+  declare baselines: Baselines | undefined;
+  declare position: number;
 
   constructor(key: KeyValue | null, cells: Cells | undefined, seenRowId: number, onConflict: RowResolution) {
     this.key = key;
     this.cells = cells;
     this.seenRowId = seenRowId;
     this.onConflict = onConflict;
+    this.rowId = -1;
+    this.origin = "other";
+    this.isReadBack = false;
+    this.isIgnored = false;
+    this.baselines = undefined;
+    this.position = 0;
   }
 }
 
@@ -65,25 +71,38 @@ const SEARCHED_MAX = 8;
 
 export class RowBuffer {
   /** The table that the transaction saw. The cells have the positions of its columns. */
-  readonly table: Table;
-  keyColumn: string;
-  rows: readonly PendingRow[] = NONE;
+  declare readonly table: Table;
+  /** `RowStore.deletions` of the table when the buffer was made. */
+  declare readonly deletionsSeen: number;
+  declare keyColumn: string;
+  declare rows: readonly PendingRow[];
   /** The batches that rows came from, if their ordered dictionaries matter (AV-24). */
-  sources: readonly RecordBatch[] = NONE;
+  declare sources: readonly RecordBatch[];
   /** Increases with each write and each rollback. */
-  revision = 0;
+  declare revision: number;
   /** Increases with each write that is undone. */
-  rollbacks = 0;
-  inserts = 0;
+  declare rollbacks: number;
+  declare inserts: number;
   /** Whether the resolution of a conflict has dropped one of the rows. */
-  hasIgnored = false;
+  declare hasIgnored: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */
-  entries: (BufferIndex | undefined)[] | undefined = undefined;
-  #byKey: LargeMap<KeyValue, PendingRow> | undefined = undefined;
+  declare entries: (BufferIndex | undefined)[] | undefined;
+  declare private byKey: LargeMap<KeyValue, PendingRow> | undefined;
 
-  constructor(table: Table, keyColumn: string) {
+  /** @param first a row that no savepoint will take back without the whole buffer */
+  constructor(table: Table, keyColumn: string, first?: PendingRow) {
     this.table = table;
+    this.deletionsSeen = table.rows.deletions;
     this.keyColumn = keyColumn;
+    this.rows = first === undefined ? NONE : [first];
+    this.sources = NONE;
+    this.revision = 0;
+    this.rollbacks = 0;
+    this.inserts = 0;
+    this.hasIgnored = false;
+    this.entries = undefined;
+    this.byKey = undefined;
+    if (first !== undefined && first.origin === "insert") this.countInsert(first);
   }
 
   get schema(): Schema {
@@ -98,24 +117,31 @@ export class RowBuffer {
   }
 
   find(key: KeyValue): PendingRow | undefined {
-    if (this.#byKey === undefined && this.rows.length > SEARCHED_MAX) this.#hashRows();
-    if (this.#byKey !== undefined) return this.#byKey.get(key);
+    if (this.byKey === undefined && this.rows.length > SEARCHED_MAX) this.hashRows();
+    if (this.byKey !== undefined) return this.byKey.get(key);
     const { rows } = this;
     for (let i = 0; i < rows.length; i++) {
       const row = rows[i]!;
-      if (row.key === key || (Number.isNaN(key) && Number.isNaN(row.key))) return row;
+      if (isSameKey(row.key, key)) return row;
     }
     return undefined;
   }
 
   /** Adds a change, and combines it with an earlier one of the same row. */
   write(row: PendingRow, savepoints: Savepoints): void {
-    const earlier = row.key === null || this.rows.length === 0 ? undefined : this.find(row.key);
-    row.position = earlier === undefined ? this.rows.length : earlier.position;
-    if (earlier !== undefined) follow(row, earlier);
-    if (row.origin === "insert") row.onConflict = "fail";
-    this.#replace(earlier, row);
-    if (savepoints.savepoints > 0) this.#undoLater(savepoints, row, earlier);
+    const { rows } = this;
+    const earlier = row.key === null || rows.length === 0 ? undefined : this.find(row.key);
+    if (earlier === undefined) {
+      row.position = rows.length;
+      this.rows = appended(rows, row);
+    } else {
+      follow(row, earlier);
+      (rows as PendingRow[])[row.position] = row;
+      if (earlier.origin === "insert") this.inserts--;
+    }
+    if (row.origin === "insert") this.countInsert(row);
+    this.changed(row.key, row.position, row);
+    if (savepoints.savepoints > 0) this.undoLater(savepoints, row, earlier);
   }
 
   /** Like `write` of each row, for an empty buffer and rows with distinct keys. */
@@ -142,31 +168,37 @@ export class RowBuffer {
   }
 
   /** A separate method, because its closure would make each call of `write` allocate a context. */
-  #undoLater(savepoints: Savepoints, row: PendingRow, earlier: PendingRow | undefined): void {
+  private undoLater(savepoints: Savepoints, row: PendingRow, earlier: PendingRow | undefined): void {
     savepoints.onRollback(() => {
       this.rollbacks++;
-      this.#replace(row, earlier);
+      if (earlier === undefined) (this.rows as PendingRow[]).pop();
+      else (this.rows as PendingRow[])[row.position] = earlier;
+      this.inserts += Number(earlier?.origin === "insert") - Number(row.origin === "insert");
+      this.changed(row.key, row.position, earlier);
     });
   }
 
-  /** One of the two is defined. A row without a successor is the last. */
-  #replace(old: PendingRow | undefined, row: PendingRow | undefined): void {
-    const { key, position } = (row ?? old)!;
-    if (old === undefined) this.rows = appended(this.rows, row!);
-    else if (row === undefined) (this.rows as PendingRow[]).pop();
-    else (this.rows as PendingRow[])[position] = row;
+  private countInsert(row: PendingRow): void {
+    row.onConflict = "fail";
+    this.inserts++;
+  }
+
+  private changed(key: KeyValue | null, position: number, row: PendingRow | undefined): void {
     this.revision++;
-    this.inserts += Number(row?.origin === "insert") - Number(old?.origin === "insert");
-    if (this.#byKey !== undefined && key !== null) {
-      if (row === undefined) this.#byKey.delete(key);
-      else this.#byKey.set(key, row);
+    if (this.byKey !== undefined || this.entries !== undefined) this.reindex(key, position, row);
+  }
+
+  private reindex(key: KeyValue | null, position: number, row: PendingRow | undefined): void {
+    if (this.byKey !== undefined && key !== null) {
+      if (row === undefined) this.byKey.delete(key);
+      else this.byKey.set(key, row);
     }
     if (this.entries !== undefined) for (const entries of this.entries) entries?.invalidate(position);
   }
 
-  #hashRows(): void {
-    this.#byKey = new LargeMap();
-    for (const row of this.rows) if (row.key !== null) this.#byKey.set(row.key, row);
+  private hashRows(): void {
+    this.byKey = new LargeMap();
+    for (const row of this.rows) if (row.key !== null) this.byKey.set(row.key, row);
   }
 }
 
@@ -177,7 +209,8 @@ function follow(row: PendingRow, earlier: PendingRow): void {
       earlier.cells === undefined
         ? row.cells.map((cell) => cell ?? null)
         : withMissingCells(row.cells, earlier.cells);
+  row.position = earlier.position;
   if (row.seenRowId < 0) row.seenRowId = earlier.seenRowId;
   row.isReadBack = earlier.isReadBack;
-  row.origin = earlier.origin ?? row.origin;
+  if (earlier.origin !== "other") row.origin = earlier.origin;
 }

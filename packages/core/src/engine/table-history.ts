@@ -10,22 +10,51 @@ import type { Schema } from "apache-arrow";
 import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import type { Cells } from "./cells/cell.ts";
+import type { Cell, Cells } from "./cells/cell.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
-/** A row before a commit updated or deleted it. */
+/**
+ * A row before a commit updated or deleted it. The last 1,024 commits survive each young collection, so they
+ * have few objects: their rows form a list, and an update of one cell has no array.
+ */
 export class OldRow {
-  readonly rowId: number;
-  /** At least those that have changed. All of a deleted row. */
-  readonly cells: Cells;
-  readonly isDeleted: boolean;
+  declare readonly rowId: number;
+  /** The row that the commit has changed before this one. */
+  declare readonly previous: OldRow | undefined;
+  /** The position of the only cell, `SEVERAL` or `DELETED`. */
+  declare private readonly position: number;
+  declare private readonly value: Cell | Cells;
 
-  constructor(rowId: number, cells: Cells, isDeleted: boolean) {
+  constructor(rowId: number, position: number, value: Cell | Cells, previous: OldRow | undefined) {
     this.rowId = rowId;
-    this.cells = cells;
-    this.isDeleted = isDeleted;
+    this.previous = previous;
+    this.position = position;
+    this.value = value;
   }
+
+  get isDeleted(): boolean {
+    return this.position === DELETED;
+  }
+
+  /** At least those that have changed. All of a deleted row. */
+  cellsOf(columns: number): Cells {
+    if (this.position < 0) return this.value as Cells;
+    return Array.from({ length: columns }, (_, i) =>
+      i === this.position ? (this.value as Cell) : undefined,
+    );
+  }
+}
+
+/** In place of a position, for an update of any other number of cells, and for a deletion. */
+export const SEVERAL = -1;
+export const DELETED = -2;
+
+/** In the order of their changes. */
+export function oldRowsUpTo(last: OldRow | undefined): OldRow[] {
+  const rows: OldRow[] = [];
+  for (let row = last; row !== undefined; row = row.previous) rows.push(row);
+  return rows.reverse();
 }
 
 /** How a table differs from an earlier state with the same columns and row ids. */
@@ -51,30 +80,45 @@ export interface CommittedTable {
 
 /** A commit to a table, and the state after it. */
 export class TableCommit implements Derivation {
-  readonly table: CommittedTable;
-  oldRows: readonly OldRow[];
+  declare readonly table: CommittedTable;
+  /** The last of a list, unless the table was derived. */
+  declare private old: OldRow | readonly OldRow[] | undefined;
   /** -1 if the whole table is new. */
-  readonly addedFrom: number;
-  readonly hasNewOrder: boolean;
-  readonly nextRowId: number;
-  readonly numRows: number;
-  readonly ordered: OrderedValues | undefined;
-  next: TableCommit | undefined = undefined;
+  declare readonly addedFrom: number;
+  declare readonly hasNewOrder: boolean;
+  declare readonly nextRowId: number;
+  declare readonly numRows: number;
+  declare readonly ordered: OrderedValues | undefined;
+  declare next: TableCommit | undefined;
   /** The rows after this commit, if the chain ends here. */
-  frozen: RowStore | undefined = undefined;
+  declare frozen: RowStore | undefined;
   /** Whether a view of this commit or an earlier one may need `next`. */
-  isViewed = false;
+  declare isViewed: boolean;
   /** Whether `release` has to be called. It is enough to cut the chain now and then. */
-  needsRelease = true;
+  declare needsRelease: boolean;
 
-  constructor(table: CommittedTable, oldRows: readonly OldRow[], addedFrom: number, hasNewOrder: boolean) {
+  constructor(
+    table: CommittedTable,
+    old: OldRow | readonly OldRow[] | undefined,
+    addedFrom: number,
+    hasNewOrder: boolean,
+  ) {
     this.table = table;
-    this.oldRows = oldRows;
+    this.old = old;
     this.addedFrom = addedFrom;
     this.hasNewOrder = hasNewOrder;
+    this.next = undefined;
+    this.frozen = undefined;
+    this.isViewed = false;
+    this.needsRelease = true;
     this.nextRowId = table.rows.nextRowId;
     this.numRows = table.rows.numRows;
     this.ordered = table.rows.ordered;
+  }
+
+  get oldRows(): readonly OldRow[] {
+    const { old } = this;
+    return old === undefined || old instanceof OldRow ? oldRowsUpTo(old) : old;
   }
 
   /** Called before a view is made. */
@@ -91,12 +135,11 @@ export class TableCommit implements Derivation {
   release(): void {
     if (this.isViewed) return;
     this.next = undefined;
-    this.oldRows = NO_ROWS;
+    this.old = undefined;
   }
 }
 
-const NO_ROWS: readonly OldRow[] = [];
-const RELEASE_INTERVAL = 16;
+const RELEASE_INTERVAL = 128;
 /** A chain is not cut before it has this many rows and commits. */
 const CHAIN_WEIGHT_MIN = 4096;
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
@@ -131,7 +174,7 @@ export class TableHistory {
    */
   installed(isDerived: boolean): TableCommit {
     const {
-      oldRows = NO_ROWS,
+      oldRows,
       addedFrom = -1,
       hasNewOrder = false,
     } = (isDerived ? this.#table.derivation : undefined) ?? {};
@@ -141,14 +184,17 @@ export class TableHistory {
   }
 
   /** The commit that has just applied a record. */
-  changed(record: ChangeRecord, oldRows: readonly OldRow[], addedFrom: number): TableCommit {
+  changed(record: ChangeRecord, lastOld: OldRow | undefined, addedFrom: number): TableCommit {
     const table = this.#table;
-    const commit = new TableCommit(table, oldRows, addedFrom, record.ordered !== undefined);
-    commit.needsRelease = oldRows.length > RELEASE_INTERVAL || ++this.#commits % RELEASE_INTERVAL === 0;
+    const commit = new TableCommit(table, lastOld, addedFrom, record.ordered !== undefined);
+    if (record.changes.length < RELEASE_INTERVAL && ++this.#commits % RELEASE_INTERVAL > 0)
+      commit.needsRelease = false;
     const last = this.#last;
-    if (last !== undefined) last.next = commit;
     this.#last = commit;
-    if (last?.isViewed === true) this.#extendChain(commit, record);
+    if (last !== undefined) {
+      last.next = commit;
+      if (last.isViewed) this.#extendChain(commit, record);
+    }
     if (this.#feed !== undefined) this.#extendFeed(this.#feed, commit);
     return commit;
   }

@@ -16,18 +16,26 @@ const DEDUPLICATED_KEYS_MIN = 1024;
 /** A transaction that reads more rows by key counts as reading the whole table. */
 const KEYS_MAX = 2 ** 22;
 
+interface KeyList {
+  keys: KeyValue[];
+  deduplicatedAt: number;
+}
+
 export class TableReads implements RowReads {
-  readonly table: Table;
-  readonly version: Version<unknown>;
-  readonly asOf: number;
-  readonly next: RowReads | undefined;
-  keys: readonly KeyValue[] = NONE;
-  ranges: readonly IndexRange[] = NONE;
-  hasAllRows = false;
-  hasCount = false;
+  declare readonly table: Table;
+  declare readonly version: Version<unknown>;
+  declare readonly asOf: number;
+  declare readonly next: RowReads | undefined;
+  declare stamp: number;
+  declare ranges: readonly IndexRange[];
+  declare hasAllRows: boolean;
+  declare hasCount: boolean;
   /** The keys that had been overwritten by the commit. A later writer does not overwrite what was read. */
-  overwrittenKeys: Set<KeyValue> | undefined = undefined;
-  #deduplicatedAt = DEDUPLICATED_KEYS_MIN;
+  declare overwrittenKeys: Set<KeyValue> | undefined;
+  /** Most transactions read one or two rows, which need no list. */
+  declare private firstKey: KeyValue | undefined;
+  declare private secondKey: KeyValue | undefined;
+  declare private moreKeys: KeyList | undefined;
 
   /** @param version the version of the key that points to the table */
   constructor(table: Table, version: Version<unknown>, asOf: number, next: RowReads | undefined) {
@@ -35,22 +43,50 @@ export class TableReads implements RowReads {
     this.version = version;
     this.asOf = asOf;
     this.next = next;
+    this.stamp = 0;
+    this.ranges = NONE;
+    this.hasAllRows = false;
+    this.hasCount = false;
+    this.overwrittenKeys = undefined;
+    this.firstKey = undefined;
+    this.secondKey = undefined;
+    this.moreKeys = undefined;
   }
 
   get size(): number {
-    return 1 + this.keys.length + this.ranges.length;
+    return 1 + this.keyCount + this.ranges.length;
+  }
+
+  /** A key may occur more than once. */
+  get keyCount(): number {
+    if (this.secondKey === undefined) return this.firstKey === undefined ? 0 : 1;
+    return 2 + (this.moreKeys?.keys.length ?? 0);
+  }
+
+  get keys(): KeyValue[] {
+    return Array.from({ length: this.keyCount }, (_, i) => this.keyAt(i));
+  }
+
+  keyAt(i: number): KeyValue {
+    return i === 0 ? this.firstKey! : i === 1 ? this.secondKey! : this.moreKeys!.keys[i - 2]!;
   }
 
   addKey(key: KeyValue): void {
-    const { keys } = this;
+    if (this.firstKey === undefined) this.firstKey = key;
+    else if (this.firstKey === key) return;
+    else if (this.secondKey === undefined) this.secondKey = key;
+    else if (this.secondKey !== key) this.addToList(key);
+  }
+
+  private addToList(key: KeyValue): void {
+    this.moreKeys ??= { keys: [], deduplicatedAt: DEDUPLICATED_KEYS_MIN };
+    const list = this.moreKeys;
     // Most updates follow a read of their row.
-    if (keys.length > 0 && (keys[keys.length - 1] === key || keys[0] === key)) return;
-    this.keys = appended(keys, key);
-    if (keys.length < this.#deduplicatedAt) return;
-    this.keys = [...new Set(keys)];
-    this.#deduplicatedAt = Math.max(DEDUPLICATED_KEYS_MIN, 2 * this.keys.length);
-    if (this.keys.length < KEYS_MAX) return;
-    this.keys = NONE;
+    if (list.keys.at(-1) === key || list.keys.push(key) <= list.deduplicatedAt) return;
+    list.keys = [...new Set(list.keys)];
+    list.deduplicatedAt = Math.max(DEDUPLICATED_KEYS_MIN, 2 * list.keys.length);
+    if (list.keys.length < KEYS_MAX) return;
+    this.moreKeys = undefined;
     this.hasAllRows = true;
   }
 
@@ -59,7 +95,7 @@ export class TableReads implements RowReads {
   }
 
   eachOverwriter(visit: OverwriterVisitor): boolean {
-    const { table, version, asOf, keys } = this;
+    const { table, version, asOf } = this;
     const { log, name } = table;
     if (
       version.overwrittenAt !== 0 &&
@@ -67,14 +103,14 @@ export class TableReads implements RowReads {
     )
       return false;
     if (log.lastChange <= asOf) return true;
-    for (let i = 0; i < keys.length; i++) {
-      const record = log.firstAfter(keys[i]!, asOf);
+    for (let i = 0; i < this.keyCount; i++) {
+      const record = log.firstAfter(this.keyAt(i), asOf);
       if (record === undefined) continue;
       this.overwrittenKeys ??= new Set();
-      this.overwrittenKeys.add(keys[i]!);
-      if (!this.#report(record, visit)) return false;
+      this.overwrittenKeys.add(this.keyAt(i));
+      if (!this.report(record, visit)) return false;
     }
-    return (!this.hasAllRows && !this.hasCount && this.ranges.length === 0) || this.#eachInRanges(visit);
+    return (!this.hasAllRows && !this.hasCount && this.ranges.length === 0) || this.eachInRanges(visit);
   }
 
   park(wake: () => void): () => void {
@@ -82,9 +118,9 @@ export class TableReads implements RowReads {
     return this.table.waiters.add(this, wake);
   }
 
-  #eachInRanges(visit: OverwriterVisitor): boolean {
+  private eachInRanges(visit: OverwriterVisitor): boolean {
     const { table, asOf } = this;
-    const report = (record: UndoRecord) => this.#report(record, visit);
+    const report = (record: UndoRecord) => this.report(record, visit);
     if (this.hasAllRows) return table.log.recordsAfter(asOf).every(report);
     const changesCount = ({ before, after }: UndoRecord) => (before === undefined) !== (after === undefined);
     if (this.hasCount && !table.log.recordsAfter(asOf).filter(changesCount).every(report)) return false;
@@ -96,7 +132,7 @@ export class TableReads implements RowReads {
     return true;
   }
 
-  #report({ key, before, stamp }: UndoRecord, visit: OverwriterVisitor): boolean {
+  private report({ key, before, stamp }: UndoRecord, visit: OverwriterVisitor): boolean {
     const kind = before === undefined ? "phantom" : "read-write";
     return visit(kind, this.table.name, stamp.timestamp, stamp.earliestOut, key ?? undefined);
   }

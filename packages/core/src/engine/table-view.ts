@@ -134,9 +134,11 @@ export class TableView implements RowTable {
   /** The keys of the rows that the commit has deleted, as plain values. */
   deletedKeys(): unknown[] {
     const { table, oldRows } = this.#commit;
-    const deleted = oldRows.filter(({ isDeleted }) => isDeleted);
+    const deleted = oldRows.flatMap((old) =>
+      old.isDeleted ? [old.cellsOf(table.schema.fields.length)] : [],
+    );
     const parts = positionsOf(table.keyColumns).map((position) => {
-      const column = table.rows.types[position]!.build(deleted.map(({ cells }) => cells[position]!));
+      const column = table.rows.types[position]!.build(deleted.map((cells) => cells[position]!));
       return deleted.map((_, row) => codecsOf(table.schema)[position]!.read(column, row));
     });
     return deleted.map((_, row) => (parts.length === 1 ? parts[0]![row] : parts.map((part) => part[row])));
@@ -146,8 +148,10 @@ export class TableView implements RowTable {
   #newerRows(): RowStore {
     while (this.#reached.next !== undefined) {
       this.#reached = this.#reached.next;
-      for (const { rowId, cells } of this.#reached.oldRows) {
+      for (const old of this.#reached.oldRows) {
+        const { rowId } = old;
         if (rowId >= this.places) continue;
+        const cells = old.cellsOf(this.schema.fields.length);
         this.#oldRows ??= new Map();
         this.#changedChunks ??= new Set();
         const earlier = this.#oldRows.get(rowId);

@@ -7,7 +7,6 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { RowTracker } from "../isolation/row-tracker.ts";
-import type { CommitMark } from "../isolation/version-chain.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "../table/definition.ts";
 import {
   describeKey,
@@ -21,12 +20,12 @@ import { finish, type Steps } from "../table-rules/merge-in-steps.ts";
 import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
 import type { Cell, Cells } from "./cells/cell.ts";
-import type { ChangeRecord } from "./change-record.ts";
+import type { ChangeRecord, RowChange } from "./change-record.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
-import { CHUNK_BITS, CHUNK_ROWS, OFFSET_MASK } from "./rows/chunk.ts";
+import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import { type Derivation, OldRow, TableHistory } from "./table-history.ts";
+import { DELETED, type Derivation, OldRow, SEVERAL, TableHistory } from "./table-history.ts";
 import { CommitStamp, UndoLog, UndoRecord } from "./undo-log.ts";
 import type { TableWaiters } from "./waiters.ts";
 
@@ -57,7 +56,13 @@ export class Table {
   storedChunkRows = CHUNK_ROWS;
   /** The binding that was used last. */
   binding: CellBinding | undefined = undefined;
+  /** The unique secondary indexes, by their positions in `indexes`. */
+  readonly uniqueIndexes: readonly number[];
   readonly #noCells: Cells;
+  /** For each column, whether a secondary index is on it. */
+  readonly #isIndexed: readonly boolean[];
+  /** The columns of all index entries. */
+  readonly #entryPositions: readonly number[];
 
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE` */
   constructor(name: string, rows: RowStore, keyColumn: string, definition: TableDefinition | undefined) {
@@ -79,7 +84,11 @@ export class Table {
     this.primary = this.indexes[0]!;
     this.log = new UndoLog(layouts);
     this.history = new TableHistory(this);
+    this.uniqueIndexes = layouts.flatMap(({ definition }, i) => (i > 0 && definition.unique ? [i] : []));
     this.#noCells = schema.fields.map(() => undefined);
+    const indexed = layouts.slice(1).flatMap(({ positions, width }) => positions.slice(0, width));
+    this.#isIndexed = schema.fields.map((_, position) => indexed.includes(position));
+    this.#entryPositions = [...new Set(layouts.flatMap(({ positions }) => positions))];
   }
 
   get numRows(): number {
@@ -142,11 +151,15 @@ export class Table {
 
   /** The row with this key that a snapshot sees: its id if it has not changed since, or else its cells. */
   rowAt(key: KeyValue, snapshot: number): number | Cell[] | undefined {
-    let record = this.log.newestAfter(key, snapshot);
     const rowId = this.primary.find(key);
-    if (record === undefined) return rowId < 0 ? undefined : rowId;
+    const newest = this.log.lastChange > snapshot ? this.log.newestAfter(key, snapshot) : undefined;
+    if (newest !== undefined) return this.#oldRow(rowId, newest, snapshot);
+    return rowId < 0 ? undefined : rowId;
+  }
+
+  #oldRow(rowId: number, newest: UndoRecord, snapshot: number): Cell[] | undefined {
     const cells = rowId < 0 ? (this.noCells() as Cell[]) : this.rows.row(rowId);
-    for (; ; record = record.older!) {
+    for (let record = newest; ; record = record.older!) {
       const { before } = record;
       for (let i = 0; before !== undefined && i < cells.length; i++)
         if (before[i] !== undefined) cells[i] = before[i]!;
@@ -184,85 +197,129 @@ export class Table {
   /**
    * Changes the rows. It cannot fail, because `resolveChanges` has checked the record against this state.
    *
-   * @param mark the commit; undefined for a private table
+   * @param timestamp of the commit; 0 for a private table
+   * @param earliestOut as in `CommitMark`
    * @param tracker given if a snapshot before the commit is open
-   * @returns the old cells of the rows that were updated or deleted
+   * @returns the last row that was updated or deleted
    */
-  apply(record: ChangeRecord, mark?: CommitMark, tracker?: RowTracker): readonly OldRow[] {
-    const { rows, waiters } = this;
-    const isObserved = mark !== undefined && (tracker !== undefined || waiters !== undefined);
-    const stamp = isObserved ? new CommitStamp(mark, this.timestamp, rows) : undefined;
-    let oldRows: readonly OldRow[] = NONE;
+  apply(record: ChangeRecord, timestamp = 0, earliestOut = 0, tracker?: RowTracker): OldRow | undefined {
+    const { rows } = this;
+    const { changes } = record;
+    const isObserved = tracker !== undefined || this.waiters !== undefined;
+    const stamp = isObserved ? new CommitStamp(timestamp, earliestOut, this.timestamp, rows) : undefined;
+    let old: OldRow | undefined;
     let hasDeleted = false;
-    for (let i = 0; i < record.changes.length; i++) {
-      const change = record.changes[i]!;
+    for (let i = 0; i < changes.length; i++) {
+      const change = changes[i]!;
       const { cells } = change;
-      const rowId = change.rowId < 0 && cells !== undefined ? rows.nextRowId : change.rowId;
-      let before: Cells | undefined;
-      if (change.rowId >= 0) {
-        before = cells === undefined ? this.#delete(rowId) : this.#update(rowId, cells, isObserved);
-        oldRows = appended(oldRows, new OldRow(rowId, before, cells === undefined));
-        hasDeleted ||= cells === undefined;
+      let { rowId } = change;
+      if (rowId < 0) {
+        if (cells !== undefined) rowId = this.#insert(cells);
       } else if (cells !== undefined) {
-        this.#insert(rowId, cells);
+        old = this.#update(rowId, cells, isObserved, old);
+      } else {
+        old = this.#delete(rowId, old);
+        hasDeleted = true;
       }
-      if (stamp === undefined) continue;
-      const key = change.key === undefined ? this.primary.layout.keyOf(before ?? cells!) : change.key;
-      const undo = new UndoRecord(key, rowId, before, cells, stamp);
-      if (tracker !== undefined) this.log.add(undo);
-      waiters?.wake(undo);
+      if (stamp !== undefined) this.#noteChange(change, rowId, old, stamp, tracker !== undefined);
     }
     if (hasDeleted) for (let i = 0; i < this.indexes.length; i++) this.indexes[i]!.compact();
     if (record.ordered !== undefined) rows.ordered = record.ordered.values;
     if (this.sizeBound !== undefined) this.sizeBound += record.size;
     // Storages and checkpoints learn only of commits with an effect.
-    if (record.hasEffect) this.keyColumn = record.keyColumn;
-    if (mark !== undefined && record.hasEffect) this.timestamp = mark.timestamp;
+    if (record.hasEffect) {
+      this.keyColumn = record.keyColumn;
+      this.timestamp = timestamp;
+    }
     if (tracker !== undefined) this.log.committed(tracker);
-    return oldRows;
+    return old;
   }
 
-  #insert(rowId: number, cells: Cells): void {
+  /** Tells the undo log and the waiters of a change that has just been applied. */
+  #noteChange(
+    { key, cells, rowId: oldRowId }: RowChange,
+    rowId: number,
+    old: OldRow | undefined,
+    stamp: CommitStamp,
+    isLogged: boolean,
+  ): void {
+    const before = oldRowId < 0 ? undefined : old!.cellsOf(this.#noCells.length);
+    if (before !== undefined && cells !== undefined) this.#addCells(before, rowId, this.#entryPositions);
+    const rowKey = key === undefined ? this.primary.layout.keyOf(before ?? cells!) : key;
+    const undo = new UndoRecord(rowKey, rowId, before, cells, stamp);
+    if (isLogged) this.log.add(undo);
+    this.waiters?.wake(undo);
+  }
+
+  /** Returns the id of the row. */
+  #insert(cells: Cells): number {
     const { indexes } = this;
+    const rowId = this.rows.nextRowId;
     this.rows.insert(rowId, cells);
     for (let i = 0; i < indexes.length; i++) indexes[i]!.add(rowId, cells, cells);
+    return rowId;
   }
 
-  #delete(rowId: number): Cells {
+  #delete(rowId: number, previous: OldRow | undefined): OldRow {
     const { indexes } = this;
     const before = this.rows.row(rowId);
     for (let i = 0; i < indexes.length; i++) indexes[i]!.remove(rowId, before);
     this.rows.delete(rowId);
-    return before;
+    return new OldRow(rowId, DELETED, before, previous);
   }
 
-  /** @param needsEntries whether the result must include the cells of all index entries */
-  #update(rowId: number, cells: Cells, needsEntries: boolean): Cells {
-    const { indexes, rows } = this;
-    const chunk = rows.chunks[rowId >>> CHUNK_BITS]!;
-    const slot = chunk.slotOf(rowId & OFFSET_MASK);
-    const before = this.noCells();
-    for (let i = 0; i < before.length; i++) {
-      if (cells[i] === undefined) continue;
+  /** @param needsArray whether the old cells will be read at once */
+  #update(rowId: number, cells: Cells, needsArray: boolean, previous: OldRow | undefined): OldRow {
+    const { rows } = this;
+    const chunk = rows.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    let before: (Cell | undefined)[] | undefined;
+    let movesEntries = false;
+    for (let i = nextCell(cells, 0), next = 0; i >= 0; i = next) {
+      next = nextCell(cells, i + 1);
+      const cell = cells[i]!;
       const old = chunk.columns[i]!.get(slot);
       // Zero may change its sign.
-      if (old !== cells[i] || (old === 0 && !Object.is(old, cells[i]))) before[i] = old;
+      if (old === cell && (old !== 0 || Object.is(old, cell))) continue;
+      if (this.#isIndexed[i] === true) movesEntries = true;
+      else rows.set(chunk, slot, i, cell);
+      const isOnlyCell = next < 0 && before === undefined;
+      if (isOnlyCell && !movesEntries && !needsArray) return new OldRow(rowId, i, old, previous);
+      before ??= this.noCells();
+      before[i] = old;
     }
+    if (movesEntries) this.#updateIndexed(rowId, cells, before!);
+    return new OldRow(rowId, SEVERAL, before ?? this.noCells(), previous);
+  }
+
+  /** Writes the indexed columns, and moves the entries that depend on them. */
+  #updateIndexed(rowId: number, cells: Cells, before: Cells): void {
+    const { indexes, rows } = this;
     let moved: readonly RowIndex[] = NONE;
     for (let i = 1; i < indexes.length; i++)
       if (indexes[i]!.layout.isAffectedBy(before)) moved = appended(moved, indexes[i]!);
-    const read = needsEntries ? indexes : moved;
-    const changed = read.length === 0 ? before : before.slice();
-    for (let i = 0; i < read.length; i++) {
-      const { positions } = read[i]!.layout;
-      for (let j = 0; j < positions.length; j++) {
-        const position = positions[j]!;
-        if (before[position] === undefined) before[position] = chunk.columns[position]!.get(slot);
-      }
+    for (let i = 0; i < moved.length; i++) {
+      this.#addCells(before, rowId, moved[i]!.layout.positions);
+      moved[i]!.remove(rowId, before);
     }
-    for (let i = 0; i < moved.length; i++) moved[i]!.remove(rowId, before);
-    rows.update(rowId, cells, changed);
+    const chunk = rows.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    for (let i = nextCell(cells, 0); i >= 0; i = nextCell(cells, i + 1))
+      if (this.#isIndexed[i] === true) rows.set(chunk, slot, i, cells[i]!);
     for (let i = 0; i < moved.length; i++) moved[i]!.add(rowId, cells, before);
-    return before;
   }
+
+  /** Adds the cells at these positions to the old cells of an update, which lack those that stay. */
+  #addCells(before: Cells, rowId: number, positions: readonly number[]): void {
+    for (let i = 0; i < positions.length; i++) {
+      const position = positions[i]!;
+      if (before[position] === undefined) (before as Cell[])[position] = this.rows.cell(rowId, position);
+    }
+  }
+}
+
+/** The first position from `start` on that has a cell, or -1. */
+function nextCell(cells: Cells, start: number): number {
+  for (let i = start; i < cells.length; i++) if (cells[i] !== undefined) return i;
+  return -1;
 }

@@ -17,16 +17,17 @@ import type { RowStore } from "./rows/row-store.ts";
 
 /** A commit, and the state of the table before it. */
 export class CommitStamp {
-  readonly timestamp: number;
+  declare readonly timestamp: number;
   /** See `CommitMark.earliestOut`. */
-  readonly earliestOut: number;
-  readonly timestampBefore: number;
-  readonly nextRowIdBefore: number;
-  readonly numRowsBefore: number;
-  readonly orderedBefore: OrderedValues | undefined;
+  declare readonly earliestOut: number;
+  declare readonly timestampBefore: number;
+  declare readonly nextRowIdBefore: number;
+  declare readonly numRowsBefore: number;
+  declare readonly orderedBefore: OrderedValues | undefined;
 
   constructor(
-    { timestamp, earliestOut }: { readonly timestamp: number; readonly earliestOut: number },
+    timestamp: number,
+    earliestOut: number,
     timestampBefore: number,
     rows: {
       readonly nextRowId: number;
@@ -45,17 +46,17 @@ export class CommitStamp {
 
 /** One change of one row. Deleting an absent row has a record without a row id, because it can conflict. */
 export class UndoRecord {
-  readonly key: KeyValue | null;
-  readonly rowId: number;
+  declare readonly key: KeyValue | null;
+  declare readonly rowId: number;
   /** The old cells that have changed, and those of all index entries. Undefined if the row was absent. */
-  before: Cells | undefined;
+  declare before: Cells | undefined;
   /** The new cells that differ from `before`. Undefined if the row is absent now. */
-  after: Cells | undefined;
-  readonly stamp: CommitStamp;
+  declare after: Cells | undefined;
+  declare readonly stamp: CommitStamp;
   /** The previous record with the same key. */
-  older: UndoRecord | undefined = undefined;
-  isNewest = true;
-  nextInBucket: UndoRecord | undefined = undefined;
+  declare older: UndoRecord | undefined;
+  declare isNewest: boolean;
+  declare nextInBucket: UndoRecord | undefined;
 
   constructor(
     key: KeyValue | null,
@@ -69,6 +70,9 @@ export class UndoRecord {
     this.before = before;
     this.after = after;
     this.stamp = stamp;
+    this.older = undefined;
+    this.isNewest = true;
+    this.nextInBucket = undefined;
   }
 
   /** Whether `before` is the row that the snapshot sees. */

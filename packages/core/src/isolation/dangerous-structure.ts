@@ -18,7 +18,8 @@
  */
 import type { ActiveTransaction } from "./active-transaction.ts";
 import { type CommitConflict, conflictOn } from "./commit-conflict.ts";
-import type { RangeTracker } from "./range-tracker.ts";
+import { NONE } from "./growing-list.ts";
+import type { RangeRead, RangeTracker } from "./range-tracker.ts";
 import type { OverwriterVisitor, RowTracker } from "./row-tracker.ts";
 import type { WriteEntry } from "./write-set.ts";
 
@@ -26,32 +27,41 @@ export type ReadConflict = CommitConflict["detail"];
 
 /**
  * Calls `visit` for each commit that has overwritten a read of `transaction`, until `visit` returns false.
+ * Returns whether it has visited all.
  */
 export function eachOutConflict<V>(
   transaction: ActiveTransaction<V>,
   ranges: RangeTracker,
   visit: OverwriterVisitor,
-): void {
+): boolean {
   const reads = transaction.reads;
-  if (reads === undefined) return;
-  const { versions } = reads;
+  const versions = reads?.versions ?? NONE;
   for (let i = 0; i < versions.length; i++) {
     const version = versions[i]!;
     if (version.overwrittenAt === 0) continue;
     const kind = version.value === undefined ? "phantom" : "read-write";
-    if (!visit(kind, version.key, version.overwrittenAt, version.overwriterOut)) return;
+    if (!visit(kind, version.key, version.overwrittenAt, version.overwriterOut)) return false;
   }
   for (let rows = transaction.rowReads; rows !== undefined; rows = rows.next)
-    if (!rows.eachOverwriter(visit)) return;
-  if (reads.ranges === undefined) return;
+    if (!rows.eachOverwriter(visit)) return false;
+  return reads?.ranges === undefined || eachPhantom(reads.ranges, ranges, visit);
+}
+
+function eachPhantom(reads: readonly RangeRead[], ranges: RangeTracker, visit: OverwriterVisitor): boolean {
   let goesOn = true;
-  for (const range of reads.ranges) {
-    ranges.eachInsertInto(range, (key, mark) => {
+  for (let i = 0; goesOn && i < reads.length; i++) {
+    ranges.eachInsertInto(reads[i]!, (key, mark) => {
       goesOn = visit("phantom", key, mark.timestamp, mark.earliestOut);
       return goesOn;
     });
-    if (!goesOn) return;
   }
+  return goesOn;
+}
+
+const STOP: OverwriterVisitor = () => false;
+
+export function areReadsCurrent<V>(transaction: ActiveTransaction<V>, ranges: RangeTracker): boolean {
+  return eachOutConflict(transaction, ranges, STOP);
 }
 
 /**
@@ -75,7 +85,7 @@ export function dangerAsReader<V>(
   transaction: ActiveTransaction<V>,
   ranges: RangeTracker,
 ): ReadConflict | undefined {
-  const snapshot = transaction.snapshot.timestamp;
+  const snapshot = transaction.snapshotAt;
   let found: ReadConflict | undefined;
   eachOutConflict(transaction, ranges, (kind, key, _overwrittenAt, overwriterOut, row) => {
     if (overwriterOut === 0 || overwriterOut > snapshot) return true;

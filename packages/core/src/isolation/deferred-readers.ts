@@ -5,26 +5,23 @@
 
 interface DeferredReader {
   readonly sequence: number;
+  /** How many of its writers are still open. */
+  writers: number;
   readonly settle: () => void;
 }
 
 export class DeferredReaders {
   #waiting: DeferredReader[] = [];
 
-  /** Resolves once all writers with a sequence number up to `sequence` have ended. */
-  wait(sequence: number): Promise<void> {
-    return new Promise((settle) => this.#waiting.push({ sequence, settle }));
+  /** Resolves once this many writers with a sequence number up to `sequence` have ended. */
+  wait(sequence: number, writers: number): Promise<void> {
+    return new Promise((settle) => this.#waiting.push({ sequence, writers, settle }));
   }
 
-  /**
-   * Called when a writer has ended. `oldest` is the sequence number of the oldest open writer, if there is
-   * one.
-   */
-  writerEnded(oldest: number | undefined): void {
+  writerEnded(sequence: number): void {
     if (this.#waiting.length === 0) return;
-    const isDue = (reader: DeferredReader) => oldest === undefined || reader.sequence < oldest;
-    const due = this.#waiting.filter(isDue);
-    this.#waiting = this.#waiting.filter((reader) => !isDue(reader));
-    for (const reader of due) reader.settle();
+    for (const reader of this.#waiting)
+      if (sequence <= reader.sequence && --reader.writers === 0) reader.settle();
+    this.#waiting = this.#waiting.filter(({ writers }) => writers > 0);
   }
 }

@@ -4,8 +4,8 @@
  * transaction, so these lists have their exact length up to three.
  */
 
-/** The empty list, which all owners share. */
-export const NONE: readonly never[] = [];
+/** The empty list, which all owners share. A plain `[]` would have another V8 map than lists of objects. */
+export const NONE = [null as never].filter(Boolean) as readonly never[];
 
 /**
  * Adds `element` to `list`, and returns the list: a new one if it was short. Only the owner of `list` may

@@ -5,7 +5,7 @@
  * taken has ended without making it unsafe. A read-only transaction on a safe snapshot cannot be part of an
  * anomaly, so its reads need no tracking (Ports & Grittner 2012, §4.2).
  */
-import { ActiveTransaction, ActiveWriters, type IsolationLevel } from "./active-transaction.ts";
+import { ActiveTransaction, type IsolationLevel } from "./active-transaction.ts";
 import { DeferredReaders } from "./deferred-readers.ts";
 import type { Snapshots } from "./snapshot.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "./timestamp.ts";
@@ -22,8 +22,9 @@ export class OpenTransactions<V> {
    */
   readCommittedCount = 0;
   readonly #snapshots: Snapshots<V>;
-  readonly #writers = new ActiveWriters<V>();
-  readonly #deferred = new DeferredReaders();
+  /** The number of open serializable transactions that may write. */
+  #writers = 0;
+  #deferred: DeferredReaders | undefined = undefined;
   #sequence = 0;
 
   constructor(snapshots: Snapshots<V>) {
@@ -39,14 +40,14 @@ export class OpenTransactions<V> {
    * @param isTracked whether reads are tracked even if the snapshot is safe; `retry` waits for tracked reads.
    */
   begin(level: IsolationLevel, isReadOnly: boolean, isTracked: boolean): ActiveTransaction<V> {
-    const isSafe = isReadOnly && (level !== "serializable" || this.#writers.oldest === undefined);
+    const isSafe = isReadOnly && (level !== "serializable" || this.#writers === 0);
     const isCertified = isTracked || !isSafe;
     const snapshot = this.#snapshots.open(this.lastCommit, isCertified);
     const transaction = new ActiveTransaction<V>(++this.#sequence, level, isReadOnly, snapshot, isCertified);
     this.count++;
-    if (transaction.reads !== undefined) this.trackedCount++;
+    if (isCertified) this.trackedCount++;
     if (level === "read-committed") this.readCommittedCount++;
-    else if (level === "serializable" && !isReadOnly) this.#writers.add(transaction);
+    else if (level === "serializable" && !isReadOnly) this.#writers++;
     return transaction;
   }
 
@@ -64,7 +65,10 @@ export class OpenTransactions<V> {
   ): Promise<ActiveTransaction<V> | undefined> {
     while (isWanted()) {
       const snapshot = this.#snapshots.open(this.lastCommit, isTracked);
-      if (this.#writers.oldest !== undefined) await this.#deferred.wait(this.#sequence);
+      if (this.#writers > 0) {
+        this.#deferred ??= new DeferredReaders();
+        await this.#deferred.wait(this.#sequence, this.#writers);
+      }
       if (!snapshot.unsafe && isWanted()) {
         const sequence = ++this.#sequence;
         this.count++;
@@ -80,32 +84,28 @@ export class OpenTransactions<V> {
   end(transaction: ActiveTransaction<V>): void {
     transaction.isFinished = true;
     this.count--;
-    const isTracked = transaction.reads !== undefined;
+    const { isTracked } = transaction;
     if (isTracked) this.trackedCount--;
     this.#snapshots.close(transaction.snapshot, isTracked);
-    if (transaction.level === "read-committed") {
+    if (transaction.isReadCommitted) {
       this.readCommittedCount--;
-    } else if (transaction.level === "serializable" && !transaction.isReadOnly) {
-      this.#writers.remove(transaction);
-      this.#deferred.writerEnded(this.#writers.oldest?.sequence);
+    } else if (transaction.isSerializableWriter) {
+      this.#writers--;
+      this.#deferred?.writerEnded(transaction.sequence);
     }
   }
 
   isOnSafeSnapshot(transaction: ActiveTransaction<V>): boolean {
-    if (transaction.reads === undefined) return true;
-    const { oldest } = this.#writers;
-    const areEarlierWritersDone =
-      oldest === undefined || oldest === transaction || oldest.sequence > transaction.sequence;
-    return areEarlierWritersDone && !transaction.snapshot.unsafe;
+    const { isTracked, snapshot } = transaction;
+    return !isTracked || (!snapshot.unsafe && !this.mayHaveWriterBefore(transaction, snapshot.timestamp));
   }
 
   /**
-   * Whether a serializable transaction other than `transaction` may write and has a snapshot before
-   * `timestamp`.
+   * False if no serializable transaction other than `transaction` may write and has a snapshot before
+   * `timestamp`. The older snapshot may belong to a transaction of another kind, which only costs some work.
    */
-  hasWriterBefore(transaction: ActiveTransaction<V>, timestamp: CommitTimestamp): boolean {
-    const { oldest } = this.#writers;
-    const other = oldest === transaction ? oldest.later : oldest;
-    return other !== undefined && other.snapshot.timestamp < timestamp;
+  mayHaveWriterBefore(transaction: ActiveTransaction<V>, timestamp: CommitTimestamp): boolean {
+    const own = !transaction.isFinished && transaction.isSerializableWriter ? 1 : 0;
+    return this.#writers > own && this.#snapshots.oldestCertified!.timestamp < timestamp;
   }
 }

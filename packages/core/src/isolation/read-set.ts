@@ -4,25 +4,38 @@
  */
 import { appended, NONE } from "./growing-list.ts";
 import type { RangeRead } from "./range-tracker.ts";
-import type { Version } from "./version-chain.ts";
+import type { CommitTimestamp } from "./timestamp.ts";
+import type { Version, VersionChain } from "./version-chain.ts";
 
 const SEARCHED_MAX = 16;
 const FOUND_MAX = 4;
 
 export class ReadSet<V> {
-  versions: readonly Version<V>[] = NONE;
-  ranges: RangeRead[] | undefined = undefined;
-  #members: Set<Version<V>> | undefined = undefined;
+  declare versions: readonly Version<V>[];
+  declare ranges: RangeRead[] | undefined;
+  /** Absent keys that the transaction has read. The store keeps their chains until it ends. */
+  declare absent: VersionChain<V>[] | undefined;
+  /** Only under read committed: the last commit at the moment at which each key was last read. */
+  declare lastReadAt: Map<string, CommitTimestamp> | undefined;
+  declare private members: Set<Version<V>> | undefined;
+
+  constructor() {
+    this.versions = NONE;
+    this.ranges = undefined;
+    this.absent = undefined;
+    this.lastReadAt = undefined;
+    this.members = undefined;
+  }
 
   /** Adds `version`, and returns whether it was new. */
   add(version: Version<V>): boolean {
     const { versions } = this;
-    if (this.#members !== undefined) {
-      if (this.#members.has(version)) return false;
-      this.#members.add(version);
+    if (this.members !== undefined) {
+      if (this.members.has(version)) return false;
+      this.members.add(version);
     } else {
       for (let i = 0; i < versions.length; i++) if (versions[i] === version) return false;
-      if (versions.length === SEARCHED_MAX) this.#members = new Set(versions).add(version);
+      if (versions.length === SEARCHED_MAX) this.members = new Set(versions).add(version);
     }
     this.versions = appended(versions, version);
     return true;

@@ -6,7 +6,7 @@
  * transactions, and the undo logs of tables.
  */
 import type { Snapshots } from "./snapshot.ts";
-import type { CommitMark, Version } from "./version-chain.ts";
+import type { Version } from "./version-chain.ts";
 
 export type RowKey = string | number | bigint | boolean;
 
@@ -26,6 +26,8 @@ export interface RowReads {
   /** The transaction's earlier read sets. */
   readonly next: RowReads | undefined;
   readonly size: number;
+  /** As in `Version.readStamp`. Set once the transaction has committed. */
+  stamp: number;
   /** Returns false as soon as `visit` does. */
   eachOverwriter(visit: OverwriterVisitor): boolean;
   /** Calls `wake` within each commit that changes the rows, until the returned function is called. */
@@ -37,8 +39,11 @@ export interface RowWrites {
   /** False if they only delete absent rows. */
   readonly hasEffect: boolean;
   overwrites(reads: RowReads): boolean;
-  /** @param tracker given if a snapshot before the commit is open */
-  apply(mark: CommitMark, tracker: RowTracker | undefined): void;
+  /**
+   * @param earliestOut as in `CommitMark`
+   * @param tracker given if a snapshot before the commit is open
+   */
+  apply(timestamp: number, earliestOut: number, tracker: RowTracker | undefined): void;
 }
 
 export interface OpenSnapshots {
@@ -87,17 +92,6 @@ class Queue<T> {
   }
 }
 
-class CommittedReads {
-  readonly reads: RowReads;
-  /** As in `Version.readStamp`. */
-  readonly stamp: number;
-
-  constructor(reads: RowReads, stamp: number) {
-    this.reads = reads;
-    this.stamp = stamp;
-  }
-}
-
 /** Beyond this many rows and ranges, the oldest read sets are reduced to one stamp per table. */
 const KEPT_READS_MAX = 65_536;
 
@@ -105,7 +99,7 @@ export class RowTracker {
   readonly #snapshots: Snapshots<unknown>;
   readonly #transactions: { readonly lastCommit: number; readonly readCommittedCount: number };
   readonly #logs = new Queue<ExpiringLog>();
-  readonly #reads = new Queue<CommittedReads>();
+  readonly #reads = new Queue<RowReads>();
   #readsSize = 0;
   /** The highest stamp of a read set that was dropped early. */
   #summarizedUpTo = 0;
@@ -132,11 +126,8 @@ export class RowTracker {
   }
 
   openSnapshots(): OpenSnapshots {
-    const timestamps: number[] = [];
-    for (let each = this.#snapshots.oldest; each !== undefined; each = each.newer)
-      timestamps.push(each.timestamp);
     return {
-      timestamps,
+      timestamps: this.#snapshots.timestamps(),
       oldestCertified: this.#snapshots.oldestCertified?.timestamp ?? Number.POSITIVE_INFINITY,
       hasReadCommitted: this.#transactions.readCommittedCount > 0,
     };
@@ -152,12 +143,13 @@ export class RowTracker {
   addReads(first: RowReads, stamp: number): void {
     for (let reads: RowReads | undefined = first; reads !== undefined; reads = reads.next) {
       if (reads.version.readStamp < stamp) reads.version.readStamp = stamp;
-      this.#reads.push(new CommittedReads(reads, stamp), this.#transactions.lastCommit);
+      reads.stamp = stamp;
+      this.#reads.push(reads, this.#transactions.lastCommit);
       this.#readsSize += reads.size;
     }
     while (this.#readsSize > KEPT_READS_MAX) {
       const dropped = this.#reads.shiftUpTo(Number.POSITIVE_INFINITY)!;
-      this.#readsSize -= dropped.reads.size;
+      this.#readsSize -= dropped.size;
       this.#summarizedUpTo = Math.max(this.#summarizedUpTo, dropped.stamp);
     }
   }
@@ -168,8 +160,8 @@ export class RowTracker {
     if (this.#summarizedUpTo >= stamp) return true;
     const { values, times, first } = this.#reads;
     for (let i = values.length - 1; i >= first && times[i]! >= stamp; i--) {
-      const { reads, stamp: own } = values[i]!;
-      if (own >= stamp && reads.version === version && writes.overwrites(reads)) return true;
+      const reads = values[i]!;
+      if (reads.stamp >= stamp && reads.version === version && writes.overwrites(reads)) return true;
     }
     return false;
   }
@@ -189,6 +181,6 @@ export class RowTracker {
       old !== undefined;
       old = this.#reads.shiftUpTo(certified)
     )
-      this.#readsSize -= old.reads.size;
+      this.#readsSize -= old.size;
   }
 }

@@ -6,14 +6,17 @@
  *
  * An absent key is kept longer than its readers need it. A transaction whose commit will be certified must
  * detect that a key was inserted and deleted again. The snapshots of such transactions form a second list.
+ *
+ * The newest snapshot joins the lists only when a later one opens, or when it has to keep something. Most
+ * short transactions end before that.
  */
-import type { CommitTimestamp } from "./timestamp.ts";
+import { BEFORE_ANY, type CommitTimestamp } from "./timestamp.ts";
 import type { Version, VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
 
 export class Snapshot<V> {
   /** It changes only when a closed snapshot is used again. */
-  timestamp: CommitTimestamp;
+  timestamp: CommitTimestamp = BEFORE_ANY;
   /**
    * In milliseconds, by the clock of the store. Reading the clock costs a tenth of a small transaction, so
    * the store sets it only when it needs it.
@@ -37,64 +40,62 @@ export class Snapshot<V> {
   superseded: Version<V>[] | undefined = undefined;
   /** Absent keys that the store drops once neither this snapshot nor an older one has certified readers. */
   absent: VersionChain<V>[] | undefined = undefined;
-
-  constructor(timestamp: CommitTimestamp) {
-    this.timestamp = timestamp;
-  }
 }
 
 export class Snapshots<V> {
-  oldest: Snapshot<V> | undefined = undefined;
-  newest: Snapshot<V> | undefined = undefined;
-  oldestCertified: Snapshot<V> | undefined = undefined;
-  newestCertified: Snapshot<V> | undefined = undefined;
   /** The number of overwritten versions that are kept. */
   supersededCount = 0;
   readonly #store: VersionStore<V>;
-  /** The snapshot that closed last. Reusing it saves the write barriers of the lists that point to it. */
+  /** It is newer than those in the lists, and open if it has readers. */
+  #unlisted = new Snapshot<V>();
+  #oldest: Snapshot<V> | undefined = undefined;
+  #newest: Snapshot<V> | undefined = undefined;
+  #oldestCertified: Snapshot<V> | undefined = undefined;
+  #newestCertified: Snapshot<V> | undefined = undefined;
+  /** The listed snapshot that closed last. Reusing it saves the write barriers of the lists. */
   #spare: Snapshot<V> | undefined = undefined;
 
   constructor(store: VersionStore<V>) {
     this.#store = store;
   }
 
+  get oldest(): Snapshot<V> | undefined {
+    return this.#oldest ?? (this.#unlisted.readers > 0 ? this.#unlisted : undefined);
+  }
+
+  get oldestCertified(): Snapshot<V> | undefined {
+    return this.#oldestCertified ?? (this.#unlisted.certified > 0 ? this.#unlisted : undefined);
+  }
+
+  /** Ascending. */
+  timestamps(): number[] {
+    const timestamps: number[] = [];
+    this.#list();
+    for (let each = this.#oldest; each !== undefined; each = each.newer) timestamps.push(each.timestamp);
+    return timestamps;
+  }
+
   /** Opens a snapshot at `timestamp`, which no open snapshot exceeds. */
   open(timestamp: CommitTimestamp, isCertified: boolean): Snapshot<V> {
-    let snapshot = this.newest;
-    if (snapshot === undefined || snapshot.timestamp !== timestamp) {
-      const older = snapshot;
-      snapshot = this.#spare ?? new Snapshot<V>(timestamp);
-      this.#spare = undefined;
-      snapshot.timestamp = timestamp;
-      snapshot.older = older;
-      if (older === undefined) this.oldest = snapshot;
-      else older.newer = snapshot;
-      this.newest = snapshot;
-    }
+    if (this.#unlisted.readers > 0 && this.#unlisted.timestamp !== timestamp) this.#list();
+    const snapshot = this.#unlisted;
+    snapshot.timestamp = timestamp;
     snapshot.readers++;
-    if (isCertified && ++snapshot.certified === 1) this.#addCertified(snapshot);
+    if (isCertified) snapshot.certified++;
     return snapshot;
   }
 
   close(snapshot: Snapshot<V>, isCertified: boolean): void {
-    if (isCertified && --snapshot.certified === 0) this.#removeCertified(snapshot);
+    const isListed = snapshot !== this.#unlisted;
+    if (isCertified && --snapshot.certified === 0 && isListed) this.#removeCertified(snapshot);
     if (--snapshot.readers > 0) return;
-    const { older, newer } = snapshot;
-    if (older === undefined) this.oldest = newer;
-    else older.newer = newer;
-    if (newer === undefined) this.newest = older;
-    else newer.older = older;
-    snapshot.older = undefined;
-    snapshot.newer = undefined;
-    if (snapshot.superseded !== undefined) this.#passOnSuperseded(snapshot.superseded, older);
-    snapshot.superseded = snapshot.openedAt = undefined;
-    snapshot.unsafe = false;
-    this.#spare = snapshot;
+    snapshot.openedAt = undefined;
+    if (isListed) this.#remove(snapshot);
   }
 
   /** Whether no open snapshot sees `version`, which is the newest of its key. */
   isUnseen(version: Version<V>): boolean {
-    const newest = this.newest;
+    const newest = this.#unlisted.readers > 0 ? this.#unlisted : this.#newest;
     return newest === undefined || newest.timestamp < version.timestamp;
   }
 
@@ -104,7 +105,8 @@ export class Snapshots<V> {
       version.chain.unlink(version);
       return;
     }
-    const newest = this.newest!;
+    this.#list();
+    const newest = this.#newest!;
     this.supersededCount++;
     newest.superseded ??= [];
     newest.superseded.push(version);
@@ -112,7 +114,8 @@ export class Snapshots<V> {
 
   /** Drops an absent key once no open transaction needs its chain for certification. */
   retire(chain: VersionChain<V>): void {
-    const newest = this.newestCertified;
+    this.#list();
+    const newest = this.#newestCertified;
     if (newest === undefined) {
       chain.retireAfter = undefined;
       this.#forget(chain);
@@ -128,26 +131,55 @@ export class Snapshots<V> {
    * Snapshots that contain that commit become unsafe.
    */
   markUnsafe(earliestOut: number): void {
-    let snapshot = this.newest;
+    this.#list();
+    let snapshot = this.#newest;
     while (snapshot !== undefined && snapshot.timestamp >= earliestOut) {
       snapshot.unsafe = true;
       snapshot = snapshot.older;
     }
   }
 
+  /** Adds the newest snapshot to the lists, if it is open. Later readers get another one. */
+  #list(): void {
+    const snapshot = this.#unlisted;
+    if (snapshot.readers === 0) return;
+    this.#unlisted = this.#spare ?? new Snapshot<V>();
+    this.#spare = undefined;
+    const older = this.#newest;
+    snapshot.older = older;
+    if (older === undefined) this.#oldest = snapshot;
+    else older.newer = snapshot;
+    this.#newest = snapshot;
+    if (snapshot.certified > 0) this.#addCertified(snapshot);
+  }
+
+  #remove(snapshot: Snapshot<V>): void {
+    const { older, newer } = snapshot;
+    if (older === undefined) this.#oldest = newer;
+    else older.newer = newer;
+    if (newer === undefined) this.#newest = older;
+    else newer.older = older;
+    snapshot.older = undefined;
+    snapshot.newer = undefined;
+    if (snapshot.superseded !== undefined) this.#passOnSuperseded(snapshot.superseded, older);
+    snapshot.superseded = undefined;
+    snapshot.unsafe = false;
+    this.#spare = snapshot;
+  }
+
   #addCertified(snapshot: Snapshot<V>): void {
-    const newest = this.newestCertified;
+    const newest = this.#newestCertified;
     snapshot.olderCertified = newest;
-    if (newest === undefined) this.oldestCertified = snapshot;
+    if (newest === undefined) this.#oldestCertified = snapshot;
     else newest.newerCertified = snapshot;
-    this.newestCertified = snapshot;
+    this.#newestCertified = snapshot;
   }
 
   #removeCertified(snapshot: Snapshot<V>): void {
     const { olderCertified, newerCertified, absent } = snapshot;
-    if (olderCertified === undefined) this.oldestCertified = newerCertified;
+    if (olderCertified === undefined) this.#oldestCertified = newerCertified;
     else olderCertified.newerCertified = newerCertified;
-    if (newerCertified === undefined) this.newestCertified = olderCertified;
+    if (newerCertified === undefined) this.#newestCertified = olderCertified;
     else newerCertified.olderCertified = olderCertified;
     snapshot.olderCertified = undefined;
     snapshot.newerCertified = undefined;

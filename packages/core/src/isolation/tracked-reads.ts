@@ -6,6 +6,7 @@ import type { ActiveTransaction } from "./active-transaction.ts";
 import type { OpenTransactions } from "./open-transactions.ts";
 import type { KeyRange } from "./predicate.ts";
 import type { RangeRead } from "./range-tracker.ts";
+import { ReadSet } from "./read-set.ts";
 import type { Version } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
 
@@ -27,29 +28,29 @@ export class TrackedReads<V> {
 
   /** Records that `transaction` has read `key`, which has no version. */
   readAbsent(transaction: ActiveTransaction<V>, key: string): void {
-    if (transaction.reads !== undefined) this.track(transaction, this.#store.obtain(key).newest);
+    if (transaction.isTracked) this.track(transaction, this.#store.obtain(key).newest);
   }
 
   /** Like `read`, but the version does not count as read. */
   visible(transaction: ActiveTransaction<V>, newest: Version<V>): Version<V> {
-    if (transaction.level === "read-committed" || newest.timestamp <= transaction.snapshot.timestamp) {
+    if (transaction.isReadCommitted || newest.timestamp <= transaction.snapshotAt) {
       return newest;
     }
-    return newest.chain.visibleAt(transaction.snapshot.timestamp);
+    return newest.chain.visibleAt(transaction.snapshotAt);
   }
 
   /** Records that `transaction` has read `version`. */
   track(transaction: ActiveTransaction<V>, version: Version<V>): void {
-    if (transaction.level === "read-committed") {
-      transaction.lastReadAt ??= new Map();
-      transaction.lastReadAt.set(version.key, this.#transactions.lastCommit);
+    if (!transaction.isTracked) return;
+    const reads = readSetOf(transaction);
+    if (transaction.isReadCommitted) {
+      reads.lastReadAt ??= new Map();
+      reads.lastReadAt.set(version.key, this.#transactions.lastCommit);
     }
-    const reads = transaction.reads;
-    if (reads === undefined) return;
     if (reads.add(version) && version.value === undefined) {
       version.chain.pins++;
-      transaction.absentReads ??= [];
-      transaction.absentReads.push(version.chain);
+      reads.absent ??= [];
+      reads.absent.push(version.chain);
     }
   }
 
@@ -58,10 +59,15 @@ export class TrackedReads<V> {
    * continues.
    */
   trackRange(transaction: ActiveTransaction<V>, range: KeyRange, hidden: readonly string[]): RangeRead {
-    const seesNewest = transaction.level === "read-committed";
-    const asOf = seesNewest ? this.#transactions.lastCommit : transaction.snapshot.timestamp;
+    const seesNewest = transaction.isReadCommitted;
+    const asOf = seesNewest ? this.#transactions.lastCommit : transaction.snapshotAt;
     const read: RangeRead = { ...range, asOf, hidden };
-    transaction.reads?.addRange(read);
+    if (transaction.isTracked) readSetOf(transaction).addRange(read);
     return read;
   }
+}
+
+function readSetOf<V>(transaction: ActiveTransaction<V>): ReadSet<V> {
+  transaction.reads ??= new ReadSet<V>();
+  return transaction.reads;
 }

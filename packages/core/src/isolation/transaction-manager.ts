@@ -12,7 +12,7 @@
 import { isKhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "./active-transaction.ts";
 import { CommitConflict } from "./commit-conflict.ts";
-import { dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-structure.ts";
+import { areReadsCurrent, dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-structure.ts";
 import { OpenTransactions } from "./open-transactions.ts";
 import { type Parked, ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";
@@ -36,6 +36,8 @@ export class TransactionManager<V, P> {
   onPark: (() => void) | undefined = undefined;
   readonly #parking = new ParkingLot<V>();
   readonly #validation: WriteValidation<V, P>;
+  /** The last result of `findTable`, for as long as it is the newest version. */
+  #lastTable: Version<V> | undefined = undefined;
 
   constructor(store: VersionStore<V>) {
     this.store = store;
@@ -52,6 +54,15 @@ export class TransactionManager<V, P> {
 
   get parkedCount(): number {
     return this.#parking.size;
+  }
+
+  /** Like `VersionStore.find`. Most transactions use the same table as the one before. */
+  findTable(key: string): Version<V> | undefined {
+    const last = this.#lastTable;
+    if (last !== undefined && last.key === key) return last;
+    const newest = this.store.find(key);
+    if (newest?.value !== undefined) this.#lastTable = newest;
+    return newest;
   }
 
   /** Installs a value that the storage has loaded. Allowed only before the first transaction. */
@@ -75,7 +86,7 @@ export class TransactionManager<V, P> {
    * @returns undefined if something has changed already.
    */
   park(transaction: ActiveTransaction<V>, wake: () => void): Parked | undefined {
-    const isCurrent = firstOutdatedRead(transaction, this.ranges) === undefined;
+    const isCurrent = areReadsCurrent(transaction, this.ranges);
     const parked = isCurrent ? this.#parking.park(transaction, wake) : undefined;
     if (parked !== undefined) this.onPark?.();
     return parked;
@@ -96,14 +107,9 @@ export class TransactionManager<V, P> {
    * @throws CommitConflict `KHONSU_SERIALIZATION_FAILURE`; the transaction is rolled back.
    */
   commitReadOnly(transaction: ActiveTransaction<V>): void {
-    if (transaction.level === "serializable" && !this.transactions.isOnSafeSnapshot(transaction)) {
-      const danger = dangerAsReader(transaction, this.ranges);
-      if (danger !== undefined) {
-        this.#finish(transaction);
-        throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", danger);
-      }
-      this.#leaveStamps(transaction, transaction.snapshot.timestamp);
-    }
+    const isAlone = this.transactions.count === 1 && transaction.snapshotAt === this.lastCommit;
+    if (!isAlone && transaction.level === "serializable" && !this.transactions.isOnSafeSnapshot(transaction))
+      this.#certifyReader(transaction);
     this.#finish(transaction);
   }
 
@@ -123,27 +129,38 @@ export class TransactionManager<V, P> {
     resolve: Resolver<V, P>,
     finish?: (validated: readonly WriteEntry<V, P>[]) => void,
   ): CommitTimestamp | undefined {
-    let mark: CommitMark | undefined;
+    const { transactions } = this;
+    const { lastCommit } = transactions;
+    const isSerializable = transaction.level === "serializable";
+    let earliestOut = 0;
     try {
-      const needsTimestamp = this.#validation.validate(transaction, writes, resolve);
-      // The deletion of an absent row changes nothing, but conflicts with the other open transactions (RW-3).
-      if (!needsTimestamp && (this.transactions.count === 1 || !writes.some(hasRows))) {
-        this.commitReadOnly(transaction);
-        // This commit has no timestamp, and is ordered between the last commit and the next one.
-        for (const entry of writes) this.#recordEnsure(entry, (this.lastCommit + 0.5) as CommitTimestamp);
-        return undefined;
-      }
+      const needsTimestamp = this.#validation.validate(transaction, writes, resolve, lastCommit);
+      if (!needsTimestamp && this.#commitWithoutTimestamp(transaction, writes)) return undefined;
       finish?.(writes);
-      mark = this.#certifyReads(transaction, writes);
+      if (isSerializable && lastCommit > transaction.snapshotAt)
+        earliestOut = this.#certifyWriter(transaction, writes);
+      if (lastCommit >= TIMESTAMP_MAX)
+        throw new Error("Invariant: commit timestamps stay below the hard limit");
     } catch (error) {
       throw this.#refuse(transaction, error);
     }
-    this.transactions.lastCommit = mark.timestamp;
-    if (mark.earliestOut !== 0) this.snapshots.markUnsafe(mark.earliestOut);
+    const timestamp = next(lastCommit);
+    if (earliestOut !== 0) this.snapshots.markUnsafe(earliestOut);
     this.#finish(transaction);
-    if (transaction.level === "serializable") this.#leaveStamps(transaction, mark.timestamp);
-    this.#installAll(writes, mark);
-    return mark.timestamp;
+    transactions.lastCommit = timestamp;
+    if (isSerializable && transactions.count > 0) this.#leaveStamps(transaction, timestamp);
+    this.#installAll(writes, timestamp, earliestOut);
+    return timestamp;
+  }
+
+  /** For writes that change nothing. Returns false if they need a timestamp all the same. */
+  #commitWithoutTimestamp(transaction: ActiveTransaction<V>, writes: readonly WriteEntry<V, P>[]): boolean {
+    // The deletion of an absent row conflicts with the other open transactions (RW-3).
+    if (this.transactions.count > 1 && writes.some(hasRows)) return false;
+    this.commitReadOnly(transaction);
+    // This commit is ordered between the last commit and the next one.
+    for (const entry of writes) this.#recordEnsure(entry, (this.lastCommit + 0.5) as CommitTimestamp);
+    return true;
   }
 
   /**
@@ -159,7 +176,7 @@ export class TransactionManager<V, P> {
     finish?: (validated: readonly WriteEntry<V, P>[]) => void,
   ): void {
     try {
-      if (!this.#validation.validate(transaction, writes, resolve)) return;
+      if (!this.#validation.validate(transaction, writes, resolve, this.lastCommit)) return;
       finish?.(writes);
       const stale = transaction.level === "serializable" && firstOutdatedRead(transaction, this.ranges);
       if (stale) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", stale);
@@ -175,16 +192,15 @@ export class TransactionManager<V, P> {
    */
   install(writes: readonly WriteEntry<V, P>[], timestamp: CommitTimestamp | undefined): void {
     if (timestamp !== undefined) this.transactions.lastCommit = timestamp;
-    const mark = { timestamp: timestamp ?? ((this.lastCommit + 0.5) as CommitTimestamp), earliestOut: 0 };
-    this.#installAll(writes, mark);
+    this.#installAll(writes, timestamp ?? ((this.lastCommit + 0.5) as CommitTimestamp), 0);
   }
 
-  #installAll(writes: readonly WriteEntry<V, P>[], mark: CommitMark): void {
+  #installAll(writes: readonly WriteEntry<V, P>[], timestamp: CommitTimestamp, earliestOut: number): void {
     for (let i = 0; i < writes.length; i++) {
       const entry = writes[i]!;
-      if (entry.rows !== undefined) this.#installRows(entry.replaced!, entry.rows, mark);
-      else if (entry.isDropped) this.#recordEnsure(entry, mark.timestamp);
-      else this.#install(entry, mark);
+      if (entry.rows !== undefined) this.#installRows(entry.replaced!, entry.rows, timestamp, earliestOut);
+      else if (entry.isDropped) this.#recordEnsure(entry, timestamp);
+      else this.#install(entry, { timestamp, earliestOut });
     }
   }
 
@@ -203,24 +219,28 @@ export class TransactionManager<V, P> {
     return this.#validation.baseline(transaction, key);
   }
 
-  #certifyReads(transaction: ActiveTransaction<V>, writes: readonly WriteEntry<V, P>[]): CommitMark {
-    let earliestOut = 0;
-    if (transaction.level === "serializable") {
-      const verdict = dangerAsWriter(transaction, writes, this.ranges, this.rows);
-      if (verdict.danger !== undefined)
-        throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", verdict.danger);
-      earliestOut = verdict.earliestOut;
+  #certifyReader(transaction: ActiveTransaction<V>): void {
+    const danger = dangerAsReader(transaction, this.ranges);
+    if (danger !== undefined) {
+      this.#finish(transaction);
+      throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", danger);
     }
-    const timestamp = next(this.lastCommit);
-    if (timestamp > TIMESTAMP_MAX) throw new Error("Invariant: commit timestamps stay below the hard limit");
-    return { timestamp, earliestOut };
+    this.#leaveStamps(transaction, transaction.snapshotAt);
   }
 
-  #installRows(version: Version<V>, rows: RowWrites, mark: CommitMark): void {
-    rows.apply(mark, this.snapshots.oldest === undefined ? undefined : this.rows);
-    version.rowCommits ??= { changedAt: version.timestamp, writtenAt: mark.timestamp };
-    version.rowCommits.writtenAt = mark.timestamp;
-    if (rows.hasEffect) version.rowCommits.changedAt = mark.timestamp;
+  /** Returns `CommitMark.earliestOut`. */
+  #certifyWriter(transaction: ActiveTransaction<V>, writes: readonly WriteEntry<V, P>[]): number {
+    if (areReadsCurrent(transaction, this.ranges)) return 0;
+    const { danger, earliestOut } = dangerAsWriter(transaction, writes, this.ranges, this.rows);
+    if (danger !== undefined) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", danger);
+    return earliestOut;
+  }
+
+  #installRows(version: Version<V>, rows: RowWrites, timestamp: CommitTimestamp, earliestOut: number): void {
+    rows.apply(timestamp, earliestOut, this.snapshots.oldest === undefined ? undefined : this.rows);
+    version.rowCommits ??= { changedAt: version.timestamp, writtenAt: timestamp };
+    version.rowCommits.writtenAt = timestamp;
+    if (rows.hasEffect) version.rowCommits.changedAt = timestamp;
   }
 
   #install(entry: WriteEntry<V, P>, mark: CommitMark): void {
@@ -231,9 +251,10 @@ export class TransactionManager<V, P> {
     const old = isGone ? this.store.obtain(entry.key).newest : known;
     if (old.timestamp >= mark.timestamp)
       throw new Error(`Invariant IS-1: versions of a key increase: ${entry.key}`);
+    if (old === this.#lastTable) this.#lastTable = undefined;
     const isAbsent = entry.result === undefined;
     const isInsert = old.value === undefined && !isAbsent;
-    if (isInsert && this.snapshots.newestCertified !== undefined) {
+    if (isInsert && this.snapshots.oldestCertified !== undefined) {
       this.ranges.recordInsert(entry.key, mark);
     }
     // Readers above read committed see only their snapshots, so without a snapshot no transaction has read
@@ -259,7 +280,7 @@ export class TransactionManager<V, P> {
   #recordEnsure({ key, operation, rows, isIgnored }: WriteEntry<V, P>, timestamp: CommitTimestamp): void {
     const isProtected =
       operation.kind === "ensure" || (operation.kind === "rows" && rows === undefined && !isIgnored);
-    if (!isProtected || this.snapshots.newestCertified === undefined) return;
+    if (!isProtected || this.snapshots.oldestCertified === undefined) return;
     const chain = this.store.obtain(key);
     this.#validation.ensured(chain, timestamp, this.transactions.lastSequence);
     if (chain.newest.value === undefined) this.snapshots.retire(chain);
@@ -270,25 +291,32 @@ export class TransactionManager<V, P> {
    * commits.
    */
   #leaveStamps(transaction: ActiveTransaction<V>, stamp: CommitTimestamp): void {
-    const reads = transaction.reads;
-    if (reads === undefined || !this.transactions.hasWriterBefore(transaction, stamp)) return;
+    if (!this.transactions.mayHaveWriterBefore(transaction, stamp)) return;
+    const { reads, rowReads } = transaction;
+    if (rowReads !== undefined) this.rows.addReads(rowReads, stamp);
+    if (reads === undefined) return;
     const { versions } = reads;
     for (let i = 0; i < versions.length; i++) {
       const version = versions[i]!;
       if (version.readStamp < stamp) version.readStamp = stamp;
     }
-    if (transaction.rowReads !== undefined) this.rows.addReads(transaction.rowReads, stamp);
     for (const range of reads.ranges ?? []) this.ranges.recordRead(range, stamp);
   }
 
   #finish(transaction: ActiveTransaction<V>): void {
     if (transaction.isFinished) return;
+    // The trackers keep only what was committed after an open snapshot.
+    if (transaction.snapshotAt < this.transactions.lastCommit) this.#endOvertaken(transaction);
+    else this.transactions.end(transaction);
+    if (transaction.reads?.absent !== undefined) this.#unpin(transaction.reads.absent);
+  }
+
+  #endOvertaken(transaction: ActiveTransaction<V>): void {
     const { snapshots } = this;
-    const isOldest = snapshots.oldestCertified === transaction.snapshot;
+    const mayPrune = this.ranges.size > 0 && snapshots.oldestCertified === transaction.snapshot;
     this.transactions.end(transaction);
-    if (isOldest && this.ranges.size > 0) this.ranges.prune(snapshots.oldestCertified?.timestamp);
+    if (mayPrune) this.ranges.prune(snapshots.oldestCertified?.timestamp);
     if (!this.rows.isEmpty) this.rows.expire();
-    if (transaction.absentReads !== undefined) this.#unpin(transaction.absentReads);
   }
 
   #unpin(absent: readonly VersionChain<V>[]): void {

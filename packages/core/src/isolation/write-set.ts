@@ -53,43 +53,54 @@ export type Expectation =
   | { readonly kind: "absent" };
 
 export class WriteEntry<V, P> implements Outcome<V> {
-  readonly key: string;
-  readonly operation: Operation<V>;
-  readonly expected: Expectation | undefined;
+  declare readonly key: string;
+  declare readonly operation: Operation<V>;
+  declare readonly expected: Expectation | undefined;
   /** How a write-write conflict on this key is resolved. Only the `Resolver` interprets it. */
-  readonly policy: P;
+  declare readonly policy: P;
   /**
    * Under read committed, the newest commit of the key that the write may replace without a conflict. It is
    * set when the write is made, because later reads return the transaction's own value. Undefined: it follows
    * from the reads until the commit.
    */
-  baseline: CommitTimestamp | undefined = undefined;
+  declare baseline: CommitTimestamp | undefined;
   /** Whether the transaction has read the key after it wrote it. */
-  isReadBack = false;
+  declare isReadBack: boolean;
   /** Whether the transaction has dropped or changed the table's definition, so that a put replaces it. */
-  ownsDefinition = false;
+  declare ownsDefinition: boolean;
   /** Set by validation: the old value, the new value, and the newest version of the key if it has a chain. */
-  base: V | undefined = undefined;
-  result: V | undefined = undefined;
-  replaced: Version<V> | undefined = undefined;
-  rows: RowWrites | undefined = undefined;
+  declare base: V | undefined;
+  declare result: V | undefined;
+  declare replaced: Version<V> | undefined;
+  declare rows: RowWrites | undefined;
   /** Set by validation: the operation that a resolution has put in the place of `operation`. */
-  resolution: Operation<V> | undefined = undefined;
+  declare resolution: Operation<V> | undefined;
   /** Set by validation: whether `result` was computed from `base`. */
-  isDerived = false;
+  declare isDerived: boolean;
   /**
    * Set by validation: whether there is nothing to install, after an `ensure` or because a resolution dropped
    * the write.
    */
-  isDropped = false;
+  declare isDropped: boolean;
   /** Set by validation: whether a resolution has dropped the write. */
-  isIgnored = false;
+  declare isIgnored: boolean;
 
   constructor(key: string, operation: Operation<V>, expected: Expectation | undefined, policy: P) {
     this.key = key;
     this.operation = operation;
     this.expected = expected;
     this.policy = policy;
+    this.baseline = undefined;
+    this.isReadBack = false;
+    this.ownsDefinition = false;
+    this.base = undefined;
+    this.result = undefined;
+    this.replaced = undefined;
+    this.rows = undefined;
+    this.resolution = undefined;
+    this.isDerived = false;
+    this.isDropped = false;
+    this.isIgnored = false;
   }
 }
 
@@ -97,73 +108,92 @@ const SEARCHED_MAX = 8;
 
 export class WriteSet<V, P> {
   /** In the order of the first write of each key. */
-  entries: readonly WriteEntry<V, P>[] = NONE;
-  #indexByKey: Map<string, number> | undefined = undefined;
+  declare entries: readonly WriteEntry<V, P>[];
+  declare private indexByKey: Map<string, number> | undefined;
   /** Functions that undo the writes since the first open savepoint. */
-  #undo: (() => void)[] | undefined = undefined;
+  declare private undo: (() => void)[] | undefined;
   /** Increases when an entry is set, and with each rollback. */
-  revision = 0;
+  declare revision: number;
   /** The number of open savepoints. Without one, nothing is remembered for a rollback. */
-  savepoints = 0;
+  declare savepoints: number;
+
+  constructor() {
+    this.entries = NONE;
+    this.indexByKey = undefined;
+    this.undo = undefined;
+    this.revision = 0;
+    this.savepoints = 0;
+  }
 
   get(key: string): WriteEntry<V, P> | undefined {
-    const index = this.#indexOf(key);
+    if (this.entries === NONE) return undefined;
+    const index = this.indexOf(key);
     return index < 0 ? undefined : this.entries[index];
   }
 
   set(entry: WriteEntry<V, P>): void {
-    const index = this.#indexOf(entry.key);
-    this.revision++;
-    if (this.savepoints > 0) this.#restoreLater(index);
-    if (index >= 0) {
-      (this.entries as WriteEntry<V, P>[])[index] = entry;
+    const index = this.indexOf(entry.key);
+    if (index < 0) {
+      this.add(entry);
       return;
     }
-    this.#indexByKey?.set(entry.key, this.entries.length);
+    this.revision++;
+    if (this.savepoints > 0) this.restoreLater(index);
+    (this.entries as WriteEntry<V, P>[])[index] = entry;
+  }
+
+  /** Like `set`, for a key without an entry. */
+  add(entry: WriteEntry<V, P>): void {
+    this.revision++;
+    if (this.savepoints > 0) this.restoreLater(-1);
     this.entries = appended(this.entries, entry);
-    if (this.#indexByKey === undefined && this.entries.length > SEARCHED_MAX) {
-      this.#indexByKey = new Map(this.entries.map((each, at) => [each.key, at]));
-    }
+    if (this.indexByKey !== undefined || this.entries.length > SEARCHED_MAX) this.indexLast();
   }
 
   /** Opens a savepoint, and returns its mark for `rollbackTo`. `release` closes the savepoint. */
   savepoint(): number {
     this.savepoints++;
-    this.#undo ??= [];
-    return this.#undo.length;
+    this.undo ??= [];
+    return this.undo.length;
   }
 
   /** Registers how to undo a write within an entry. A savepoint must be open. */
   onRollback(undo: () => void): void {
-    this.#undo!.push(undo);
+    this.undo!.push(undo);
   }
 
   /** Undoes all writes since `mark`. The savepoint stays open. */
   rollbackTo(mark: number): void {
     this.revision++;
-    while (this.#undo !== undefined && this.#undo.length > mark) this.#undo.pop()!();
+    while (this.undo !== undefined && this.undo.length > mark) this.undo.pop()!();
   }
 
   release(): void {
-    if (--this.savepoints === 0) this.#undo = undefined;
+    if (--this.savepoints === 0) this.undo = undefined;
+  }
+
+  private indexLast(): void {
+    const { entries } = this;
+    this.indexByKey ??= new Map(entries.map(({ key }, at) => [key, at]));
+    this.indexByKey.set(entries.at(-1)!.key, entries.length - 1);
   }
 
   /** @param index -1 for an entry that will be added */
-  #restoreLater(index: number): void {
+  private restoreLater(index: number): void {
     const old = this.entries[index];
     this.onRollback(() => {
       const entries = this.entries as WriteEntry<V, P>[];
       if (old === undefined) {
         const { key } = entries.pop()!;
-        this.#indexByKey?.delete(key);
+        this.indexByKey?.delete(key);
       } else {
         entries[index] = old;
       }
     });
   }
 
-  #indexOf(key: string): number {
-    if (this.#indexByKey !== undefined) return this.#indexByKey.get(key) ?? -1;
+  private indexOf(key: string): number {
+    if (this.indexByKey !== undefined) return this.indexByKey.get(key) ?? -1;
     const { entries } = this;
     for (let i = 0; i < entries.length; i++) if (entries[i]!.key === key) return i;
     return -1;

@@ -13,7 +13,7 @@ import type { RangeTracker } from "./range-tracker.ts";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
 import type { Version, VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
-import type { Operation, WriteEntry } from "./write-set.ts";
+import type { Expectation, Operation, WriteEntry } from "./write-set.ts";
 
 /** The baseline of a write that replaces whatever is committed. */
 export const ANY_COMMIT = TIMESTAMP_MAX;
@@ -58,35 +58,45 @@ export class WriteValidation<V, P> {
     transaction: ActiveTransaction<V>,
     writes: readonly WriteEntry<V, P>[],
     resolve: Resolver<V, P>,
+    lastCommit: CommitTimestamp,
   ): boolean {
     if (this.#isResolving) throw commitWithinResolver();
+    const snapshot = transaction.snapshotAt;
+    const isAnyNewer = lastCommit > snapshot || this.#lastEnsure > snapshot;
     let hasInstalls = false;
     let hasResolved = false;
-    for (const entry of writes) {
-      const newest = this.#newestOf(transaction, entry.key);
-      entry.replaced = newest;
-      entry.base = newest?.value;
+    for (let i = 0; i < writes.length; i++) {
+      const entry = writes[i]!;
+      const newest = isStillNewest(entry) ? entry.replaced : this.#findBase(transaction, entry);
       entry.resolution = undefined;
-      const replacedAt = newest === undefined ? BEFORE_ANY : this.#replacedAt(transaction, newest);
-      const writtenAt = Math.max(replacedAt, newest?.rowCommits?.writtenAt ?? BEFORE_ANY);
-      checkExpectation(entry, newest);
-      const { operation } = entry;
-      if (writtenAt <= transaction.snapshot.timestamp) {
-        applyOperation(entry, operation);
-      } else if (operation.kind === "rows") {
-        if (resolveRows(transaction, entry, operation, replacedAt)) hasResolved = true;
-      } else if (writtenAt <= (entry.baseline ?? this.baseline(transaction, entry.key))) {
-        applyOperation(entry, operation);
-      } else if (this.#resolveConflict(transaction, entry, newest, resolve)) {
-        hasResolved = true;
-      }
+      if (entry.expected !== undefined) checkExpectation(entry, entry.expected, newest);
+      if (!isAnyNewer) applyOperation(entry, entry.operation);
+      else if (this.#validateAgainst(newest, transaction, entry, resolve)) hasResolved = true;
       if (!entry.isDropped) hasInstalls = true;
     }
-    if (hasResolved && transaction.level === "serializable") {
-      const outdated = firstOutdatedRead(transaction, this.#ranges);
-      if (outdated !== undefined) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
+    if (!hasResolved || transaction.level !== "serializable") return hasInstalls;
+    const outdated = firstOutdatedRead(transaction, this.#ranges);
+    if (outdated !== undefined) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
+    return true;
+  }
+
+  /** Returns whether a conflict was resolved in favour of the write. */
+  #validateAgainst(
+    newest: Version<V> | undefined,
+    transaction: ActiveTransaction<V>,
+    entry: WriteEntry<V, P>,
+    resolve: Resolver<V, P>,
+  ): boolean {
+    const replacedAt = newest === undefined ? BEFORE_ANY : this.#replacedAt(transaction, newest);
+    const writtenAt = Math.max(replacedAt, newest?.rowCommits?.writtenAt ?? BEFORE_ANY);
+    const { operation } = entry;
+    if (writtenAt > transaction.snapshotAt) {
+      if (operation.kind === "rows") return resolveRows(transaction, entry, operation, replacedAt);
+      if (writtenAt > (entry.baseline ?? this.baseline(transaction, entry.key)))
+        return this.#resolveConflict(transaction, entry, newest, resolve);
     }
-    return hasInstalls || (hasResolved && transaction.level === "serializable");
+    applyOperation(entry, operation);
+    return false;
   }
 
   /**
@@ -95,8 +105,8 @@ export class WriteValidation<V, P> {
    * read the key.
    */
   baseline(transaction: ActiveTransaction<V>, key: string): CommitTimestamp {
-    if (transaction.level !== "read-committed") return transaction.snapshot.timestamp;
-    let readAt = transaction.lastReadAt?.get(key);
+    if (!transaction.isReadCommitted) return transaction.snapshotAt;
+    let readAt = transaction.reads?.lastReadAt?.get(key);
     for (const range of transaction.reads?.ranges ?? []) {
       const isRead = contains(range, key) && !range.hidden.includes(key);
       if (isRead && (readAt === undefined || range.asOf > readAt)) readAt = range.asOf;
@@ -112,14 +122,17 @@ export class WriteValidation<V, P> {
   }
 
   /**
-   * The newest version of `key`. If the transaction has read the key, the version is found through its read
-   * set, which is faster than the store. Both lead to the same version, because the store keeps a chain that
-   * an open transaction has read.
+   * Sets the newest version of the key. If the transaction has read the key, the version is found through its
+   * read set, which is faster than the store. Both lead to the same version, because the store keeps a chain
+   * that an open transaction has read.
    */
-  #newestOf(transaction: ActiveTransaction<V>, key: string): Version<V> | undefined {
-    const read = transaction.reads?.find(key);
-    if (read === undefined) return this.#store.find(key);
-    return read.overwrittenAt === 0 ? read : read.chain.newest;
+  #findBase(transaction: ActiveTransaction<V>, entry: WriteEntry<V, P>): Version<V> | undefined {
+    const read = transaction.reads?.find(entry.key);
+    const newest =
+      read === undefined ? this.#store.find(entry.key) : read.overwrittenAt === 0 ? read : read.chain.newest;
+    entry.replaced = newest;
+    entry.base = newest?.value;
+    return newest;
   }
 
   /**
@@ -127,7 +140,7 @@ export class WriteValidation<V, P> {
    * `transaction`.
    */
   #replacedAt(transaction: ActiveTransaction<V>, newest: Version<V>): number {
-    if (this.#lastEnsure <= transaction.snapshot.timestamp) return newest.timestamp;
+    if (this.#lastEnsure <= transaction.snapshotAt) return newest.timestamp;
     const { ensuredAt, ensuredAfter } = newest.chain;
     // A commit that only protects is not part of any snapshot, so the start order determines concurrency.
     return transaction.sequence > ensuredAfter ? newest.timestamp : Math.max(newest.timestamp, ensuredAt);
@@ -167,9 +180,14 @@ export class WriteValidation<V, P> {
   }
 }
 
+/** Whether the entry has the newest version already. An absent key may have got another chain. */
+function isStillNewest<V, P>({ replaced, base }: WriteEntry<V, P>): boolean {
+  return base !== undefined && replaced!.overwrittenAt === 0 && replaced!.value === base;
+}
+
 /** Returns whether a row replaces what another transaction has committed. */
 function resolveRows<V, P>(
-  { snapshot, level }: ActiveTransaction<V>,
+  { snapshotAt, level }: ActiveTransaction<V>,
   entry: WriteEntry<V, P>,
   operation: Extract<Operation<V>, { kind: "rows" }>,
   replacedAt: number,
@@ -179,7 +197,7 @@ function resolveRows<V, P>(
   const outcome = operation.resolveConflicts({
     base,
     replacedAt,
-    snapshot: snapshot.timestamp,
+    snapshot: snapshotAt,
     isSerializable,
     isReadBack,
   });
@@ -190,11 +208,13 @@ function resolveRows<V, P>(
 
 /** Computes the outcome of an entry from its `base`. */
 export function applyOperation<V, P>(entry: WriteEntry<V, P>, operation: Operation<V>): void {
-  entry.isDropped = operation.kind === "ensure";
-  entry.isDerived = operation.kind === "merge" || operation.kind === "rows";
-  entry.rows = undefined;
-  entry.result = operation.kind === "put" ? operation.value : undefined;
-  if (operation.kind === "merge" || operation.kind === "rows") operation.applyTo(entry);
+  entry.rows = entry.result = undefined;
+  entry.isDropped = entry.isDerived = false;
+  if (operation.kind === "rows" || operation.kind === "merge") {
+    entry.isDerived = true;
+    operation.applyTo(entry);
+  } else if (operation.kind === "put") entry.result = operation.value;
+  else if (operation.kind === "ensure") entry.isDropped = true;
 }
 
 /** The last commit that has changed the value of a version. */
@@ -202,9 +222,11 @@ export function changedAt<V>(version: Version<V>): CommitTimestamp {
   return version.rowCommits?.changedAt ?? version.timestamp;
 }
 
-function checkExpectation<V, P>(entry: WriteEntry<V, P>, newest: Version<V> | undefined): void {
-  const { expected } = entry;
-  if (expected === undefined) return;
+function checkExpectation<V, P>(
+  entry: WriteEntry<V, P>,
+  expected: Expectation,
+  newest: Version<V> | undefined,
+): void {
   const holds =
     expected.kind === "absent"
       ? newest?.value === undefined

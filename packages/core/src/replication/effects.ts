@@ -2,9 +2,7 @@
  * The effects of a commit: its writes after validation, in a form that every replica applies without a
  * conflict policy. An effect is a write entry whose operation alone determines its result.
  */
-import type { ChangeRecord } from "../engine/change-record.ts";
-import type { Table } from "../engine/table.ts";
-import { TableWrite } from "../engine/table-write.ts";
+import type { TableWrite } from "../engine/table-write.ts";
 import type { Value } from "../engine/value.ts";
 import { type Outcome, WriteEntry } from "../isolation/write-set.ts";
 import { applyOperation } from "../isolation/write-validation.ts";
@@ -17,15 +15,15 @@ import type { Manager } from "../transaction/transaction-state.ts";
 /** A change record from another replica. Its table has the same row ids on all replicas (TH-13). */
 export class LoggedChanges {
   readonly kind = "merge";
-  readonly #record: ChangeRecord;
+  readonly #record: TableWrite;
 
-  constructor(record: ChangeRecord) {
+  constructor(record: TableWrite) {
     this.#record = record;
   }
 
   applyTo(outcome: Outcome<Value>): void {
     outcome.result = outcome.base;
-    outcome.rows = new TableWrite(outcome.base as Table, this.#record);
+    outcome.rows = this.#record;
     outcome.isDropped = !this.#record.hasEffect;
   }
 }

@@ -47,9 +47,9 @@ export abstract class ReplicaHost extends StoreHost {
   /** Replays the log to its end. It may throw an error for which `whenReady` returns a promise. */
   abstract catchUp(): void;
 
-  override begin(options: TransactionOptions, isManaged: boolean, isTracked?: boolean): TransactionState {
+  override admit(options: TransactionOptions): ConflictPolicy {
     this.catchUp();
-    return super.begin(options, isManaged, isTracked);
+    return super.admit(options);
   }
 
   override beginDeferrable(
@@ -64,7 +64,7 @@ export abstract class ReplicaHost extends StoreHost {
     policy: ConflictPolicy,
     isManaged: boolean,
   ): TransactionState {
-    if (active.level !== "read-committed") return super.stateOf(active, policy, isManaged);
+    if (!active.isReadCommitted) return super.stateOf(active, policy, isManaged);
     return new ReadCommittedState(this, active, policy, isManaged);
   }
 

@@ -58,7 +58,7 @@ export function upsert(
     (kind === "ensure" || kind === "rows") &&
     isTableBy(visibleVersion(state, key)?.value, keyColumn)
   ) {
-    const open = new OpenTable(state, key, keyColumn, batch.schema);
+    const open = OpenTable.of(state, key, keyColumn, batch.schema);
     open.writeAll(bufferOf(open.table, batch, keyColumn), policy);
     return;
   }
@@ -89,7 +89,7 @@ function tryRows(
   if (batch.numRows === 0 || batch.numRows > ROW_WRITES_MAX || typeof policy.onConflict === "function")
     return false;
   try {
-    const open = new OpenTable(state, key, keyColumn, batch.schema);
+    const open = OpenTable.of(state, key, keyColumn, batch.schema);
     const { table, buffer, snapshot } = open;
     if (isAppend && isBulk(batch.numRows + (buffer?.rows.length ?? 0), table.numRows)) return false;
     const rows = bufferOf(table, batch, isAppend ? undefined : keyColumn);

@@ -56,7 +56,7 @@ export function readHead(state: TransactionState, name: string): TableHead | und
 export function embeddedBatches(state: TransactionState, scope: number, name: string): BatchAccess {
   const open = (keyColumn: string) => {
     state.checkUsable(scope);
-    return new OpenTable(state, name, keyColumn, readHead(state, name)!.schema);
+    return OpenTable.of(state, name, keyColumn, readHead(state, name)!.schema);
   };
   return {
     defaultKey: state.policy.keyColumn,
@@ -84,7 +84,7 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
       state.checkWritable(scope);
       const policy = rowPolicy(state.policy, undefined);
       const onConflict = policy.onConflict as RowResolution;
-      const writer = new OpenTable(state, name, keyColumn, batch.schema);
+      const writer = OpenTable.of(state, name, keyColumn, batch.schema);
       const hasPuts = writes.some(({ row }) => row !== DELETED);
       const { rows, source } = rowsOfBatch(
         writer.table,

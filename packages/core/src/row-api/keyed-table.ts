@@ -4,7 +4,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { bindingOf, bindTable, type CellBinding } from "../engine/cell-binding.ts";
 import type { Cells } from "../engine/cells/cell.ts";
-import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
+import { PendingRow } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
 import { batchesOfContents, definitionOf } from "../engine/value.ts";
@@ -13,7 +13,7 @@ import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
 import { defineOf } from "../table-rules/table-change.ts";
-import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { RowPolicy } from "../transaction/conflict-policy.ts";
 import { definingValue, readContents } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { changeDefinition } from "./definition-writes.ts";
@@ -82,7 +82,7 @@ export class KeyedTable<
   readonly #scope: number;
   readonly #name: string;
   readonly #type: SomeRowType;
-  readonly #policy: ConflictPolicy;
+  readonly #policy: RowPolicy;
   #open: OpenTable | undefined = undefined;
 
   /** @internal */
@@ -91,7 +91,7 @@ export class KeyedTable<
     scope: number,
     name: string,
     type: RowType<R, K, Key, I>,
-    policy: ConflictPolicy,
+    policy: RowPolicy,
   ) {
     this.#state = state;
     this.#scope = scope;
@@ -200,11 +200,10 @@ export class KeyedTable<
     const found = open.find(wanted);
     if (found === undefined) return false;
     if (this.#declare(open)) return this.update(key, changes);
-    checkUnique(open, wanted, cells, found);
-    const onConflict = this.#onConflict;
+    if (open.table.uniqueIndexes.length > 0) checkUnique(open, wanted, cells, found);
+    const onConflict = this.#policy.onConflict;
     // A row that may replace the row of another transaction does so whole.
-    const mayReplace =
-      onConflict === "replace" || onConflict === "append" || state.active.level === "read-committed";
+    const mayReplace = onConflict === "replace" || onConflict === "append" || state.active.isReadCommitted;
     const written = mayReplace ? binding.completed(cells, cellsOf(open.table, found)) : cells;
     open.write(new PendingRow(wanted, written, open.rowIdOf(found), onConflict), this.#policy);
     return true;
@@ -277,14 +276,12 @@ export class KeyedTable<
     };
   }
 
-  get #onConflict(): RowResolution {
-    return this.#policy.onConflict as RowResolution;
-  }
-
   #opened(): OpenTable {
-    if (this.#open?.isCurrent !== true)
-      this.#open = new OpenTable(this.#state, this.#name, this.#type.keyColumn, this.#type.schema);
-    return this.#open;
+    const known = this.#open;
+    if (known?.isCurrent === true) return known;
+    const open = OpenTable.of(this.#state, this.#name, this.#type.keyColumn, this.#type.schema);
+    this.#open = open;
+    return open;
   }
 
   #openToAdd(row: object): OpenTable {
@@ -303,7 +300,7 @@ export class KeyedTable<
     const value = state.host.hasDefinitions ? definingValue(state, this.#name) : undefined;
     const isOtherKey =
       value instanceof Table && value.definition !== undefined && value.keyColumn !== this.#type.keyColumn;
-    return isOtherKey ? new OpenTable(state, this.#name, value.keyColumn, value.schema) : this.#opened();
+    return isOtherKey ? OpenTable.of(state, this.#name, value.keyColumn, value.schema) : this.#opened();
   }
 
   #bind(open: OpenTable): CellBinding {
@@ -318,7 +315,7 @@ export class KeyedTable<
   }
 
   #pendingOf({ table }: OpenTable, cells: Cells): PendingRow {
-    return new PendingRow(table.primary.layout.keyOf(cells), cells, -1, this.#onConflict);
+    return new PendingRow(table.primary.layout.keyOf(cells), cells, -1, this.#policy.onConflict);
   }
 
   #deleteRange(index: string, range: RangeOptions): number {
@@ -337,7 +334,8 @@ export class KeyedTable<
     const open = this.#opened();
     if (!open.exists) open.noteRead();
     else if (this.#declare(open)) this.#delete(key, undefined);
-    else open.write(new PendingRow(key, undefined, open.rowIdOf(found), this.#onConflict), this.#policy);
+    else
+      open.write(new PendingRow(key, undefined, open.rowIdOf(found), this.#policy.onConflict), this.#policy);
   }
 
   /** The first write through a row type with indexes or a composite key declares the table. */

@@ -27,115 +27,152 @@ import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
 import { definingValue, readCommitted, tableReadsOf, visibleVersion } from "../transaction/reads.ts";
 import { RowReadTimes, type TransactionState } from "../transaction/transaction-state.ts";
-import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+import { continueWrite, startOf, startRowWrites, stepsOf } from "../transaction/writes.ts";
 
 export class OpenTable implements TableReader {
-  readonly table: Table;
-  readonly snapshot: number;
+  declare table: Table;
+  declare readonly snapshot: number;
   /** The transaction's changes on top of `table`. */
-  buffer: RowBuffer | undefined = undefined;
-  readonly #state: TransactionState;
-  readonly #keyColumn: string;
+  declare buffer: RowBuffer | undefined;
+  declare private readonly state: TransactionState;
+  declare private readonly keyColumn: string;
   /** The committed value, or the one that earlier writes have made of it. Undefined if the key is absent. */
-  readonly #below: Value | undefined;
+  declare private below: Value | undefined;
   /** Defined if reads and writes conflict by row. */
-  readonly #version: Version<Value> | undefined = undefined;
-  #entry: Entry | undefined;
+  declare private version: Version<Value> | undefined;
+  declare private entry: Entry | undefined;
   /** Null until the first read. */
-  #reads: TableReads | undefined | null = null;
-  #revision: number;
+  declare private reads: TableReads | undefined | null;
+  declare private revision: number;
   /** The changes by another key that `table` includes. Their handle adds to them without a new entry. */
-  #included: { readonly buffer: RowBuffer; readonly revision: number } | undefined = undefined;
+  declare private included: { readonly buffer: RowBuffer; readonly revision: number } | undefined;
+
+  private constructor(
+    state: TransactionState,
+    keyColumn: string,
+    version: Version<Value> | undefined,
+    entry: Entry | undefined,
+    snapshot: number,
+  ) {
+    const value = version?.value;
+    this.table = value as Table;
+    this.snapshot = snapshot;
+    this.buffer = undefined;
+    this.state = state;
+    this.keyColumn = keyColumn;
+    this.below = value;
+    this.version = version;
+    this.entry = entry;
+    this.reads = null;
+    this.revision = state.writes.revision;
+    this.included = undefined;
+  }
 
   /**
    * @param schema the columns of the table if the key is absent
    * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`; the errors of the transaction's earlier writes
    */
-  constructor(state: TransactionState, name: string, keyColumn: string, schema: Schema) {
-    const version = visibleVersion(state, name);
-    const entry = state.entry(name);
-    const operation = entry?.operation;
-    const value = version?.value;
-    this.#state = state;
-    this.#keyColumn = keyColumn;
-    this.#entry = entry;
-    this.snapshot = state.snapshot;
+  static of(state: TransactionState, name: string, keyColumn: string, schema: Schema): OpenTable {
+    const open = new OpenTable(
+      state,
+      keyColumn,
+      visibleVersion(state, name),
+      state.entry(name),
+      state.snapshot,
+    );
+    if (open.entry !== undefined || !isTableBy(open.below, keyColumn)) open.includeOwnWrites(name, schema);
+    return open;
+  }
+
+  /** Finds the table if the transaction has written the key, or its value is no such table. */
+  private includeOwnWrites(name: string, schema: Schema): void {
+    const { below: value, keyColumn } = this;
+    const operation = this.entry?.operation;
     const buffer = operation instanceof BufferedRows ? operation.buffer : undefined;
-    const hasOnlyRows = buffer !== undefined || operation === undefined || operation.kind === "ensure";
+    const hasOnlyRows = buffer !== undefined || operation?.kind === "ensure";
     if (hasOnlyRows && isTableBy(value, keyColumn) && (buffer === undefined || buffer.fits(value))) {
-      this.table = this.#below = value;
       this.buffer = buffer;
-      this.#version = version;
-    } else {
-      const below = this.#valueBelow(name, value);
-      this.#below = below;
-      // Under read committed, the table of the buffer may have been dropped with its rows.
-      const seen = below === undefined ? this.buffer?.table : undefined;
-      this.table =
-        seen?.numRows === 0
-          ? seen
-          : tableBy(below ?? emptyBatchOf(seen?.schema ?? schema), keyColumn, name, this.snapshot);
+      return;
     }
-    this.#revision = state.writes.revision;
+    const below = this.valueBelow(name, value);
+    // Under read committed, the table of the buffer may have been dropped with its rows.
+    const seen = below === undefined ? this.buffer?.table : undefined;
+    this.version = undefined;
+    this.below = below;
+    this.table =
+      seen?.numRows === 0
+        ? seen
+        : tableBy(below ?? emptyBatchOf(seen?.schema ?? schema), keyColumn, name, this.snapshot);
+    this.revision = this.state.writes.revision;
   }
 
   /** False once another handle has changed the write set, or newer commits have become visible. */
   get isCurrent(): boolean {
-    const included = this.#included;
+    const included = this.included;
     if (included !== undefined && included.revision !== included.buffer.revision) return false;
-    return this.#revision === this.#state.writes.revision && this.snapshot === this.#state.snapshot;
+    return this.revision === this.state.writes.revision && this.snapshot === this.state.snapshot;
   }
 
   get exists(): boolean {
-    return this.#below !== undefined || this.buffer !== undefined;
+    return this.below !== undefined || this.buffer !== undefined;
   }
 
   /** Records a read of the definition, which each other read includes. */
   noteRead(): TableReads | undefined {
-    if (this.#reads !== null) return this.#reads;
-    const [state, entry] = [this.#state, this.#entry];
-    if (this.#version !== undefined) {
-      if (state.active.level === "read-committed") this.#readTimes().note(this.snapshot);
-      this.#reads = tableReadsOf(state, this.#version);
-      return this.#reads;
+    if (this.reads === null) {
+      const { state, version } = this;
+      if (version === undefined) this.noteWholeRead();
+      else if (state.active.isReadCommitted) this.readTimes().note(this.snapshot);
+      this.reads = version === undefined ? undefined : tableReadsOf(state, version);
     }
+    return this.reads;
+  }
+
+  private noteWholeRead(): void {
+    const { entry } = this;
     const kind = entry?.operation.kind;
-    if (kind !== "put" && kind !== "delete") readCommitted(state, this.table.name);
+    if (kind !== "put" && kind !== "delete") readCommitted(this.state, this.table.name);
     if (entry !== undefined && kind !== "ensure") entry.isReadBack = true;
-    this.#reads = undefined;
-    return undefined;
   }
 
   find(key: KeyValue): Found | undefined {
     const own = this.buffer?.find(key);
-    if (own === undefined) {
-      this.#noteKey(key);
-      return this.table.rowAt(key, this.snapshot);
-    }
+    if (own !== undefined) return this.readBack(key, own);
+    this.noteKey(key);
+    return this.table.rowAt(key, this.snapshot);
+  }
+
+  private readBack(key: KeyValue, own: PendingRow): Found | undefined {
     own.isReadBack = true;
     // A row that lacks cells takes them from the committed row.
-    if (this.#version === undefined || own.cells?.includes(undefined) === true) this.#noteKey(key);
+    if (this.version === undefined || own.cells?.includes(undefined) === true) this.noteKey(key);
     return own.cells && completeRow(this, own);
   }
 
   /** @param index the number of the query's index */
   select(index: number, query: IndexQuery): readonly Found[] {
-    const { table, buffer } = this;
+    const { table } = this;
     const reads = this.noteRead();
-    const found = selectRows(this, index, query);
+    const key = table.indexes[index]!.exactKeyOf(query);
+    const found = selectRows(this, index, query, key);
     if (reads === undefined || query.limit === 0) return found;
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
-    const isCut = found.length === query.limit && table.indexes[index]!.exactKeyOf(query) === null;
+    const isCut = key === null && found.length === query.limit;
     reads.addRange(isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query);
-    const isReadCommitted = this.#state.active.level === "read-committed";
-    for (let i = 0; (buffer !== undefined || isReadCommitted) && i < found.length; i++) {
+    if (this.buffer !== undefined || this.state.active.isReadCommitted) this.noteFound(found);
+    return found;
+  }
+
+  private noteFound(found: readonly Found[]): void {
+    const { table, buffer } = this;
+    const { isReadCommitted } = this.state.active;
+    for (let i = 0; i < found.length; i++) {
       const key = keyOf(table, found[i]!);
       const own = key === null ? undefined : buffer?.find(key);
       if (own !== undefined) own.isReadBack = true;
       // A later write of the row is based on this read (RW-11).
-      else if (isReadCommitted && key !== null) this.#noteKey(key);
+      else if (isReadCommitted && key !== null) this.noteKey(key);
     }
-    return found;
   }
 
   count(index: number, range: IndexRange): number {
@@ -146,7 +183,7 @@ export class OpenTable implements TableReader {
   }
 
   hiddenRunsOf(index: RowIndex): HiddenRuns {
-    const state = this.#state;
+    const state = this.state;
     state.hiddenRuns ??= new WeakMap();
     const runs = state.hiddenRuns.get(index) ?? new HiddenRuns();
     state.hiddenRuns.set(index, runs);
@@ -160,13 +197,27 @@ export class OpenTable implements TableReader {
 
   /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table is declared with another key */
   write(row: PendingRow, policy: ConflictPolicy): void {
-    const state = this.#state;
-    const buffer = this.buffer ?? this.#startBuffer(policy);
-    const isReadCommitted = state.active.level === "read-committed";
-    if (buffer.keyColumn !== this.#keyColumn) buffer.useKey(this.#keyColumn, state.writes);
-    if (isReadCommitted) row.baselines = this.#baselinesOf(row.key, buffer);
+    const { version } = this;
+    if (this.entry === undefined && version !== undefined && !this.state.active.isReadCommitted)
+      this.writeFirst(version, row, policy);
+    else this.writeNext(row, policy);
+  }
+
+  private writeFirst(version: Version<Value>, row: PendingRow, policy: ConflictPolicy): void {
+    const buffer = new RowBuffer(this.table, this.keyColumn, row);
+    this.buffer = buffer;
+    this.entry = startRowWrites(this.state, version, new BufferedRows(buffer), policy);
+    this.revision = this.state.writes.revision;
+  }
+
+  private writeNext(row: PendingRow, policy: ConflictPolicy): void {
+    const { state } = this;
+    const { isReadCommitted } = state.active;
+    const buffer = this.buffer ?? this.startBuffer(policy);
+    if (buffer.keyColumn !== this.keyColumn) buffer.useKey(this.keyColumn, state.writes);
+    if (isReadCommitted) row.baselines = this.baselinesOf(row.key, buffer);
     buffer.write(row, state.writes);
-    if (this.#version === undefined) this.#writeWhole(policy, isReadCommitted);
+    if (this.version === undefined) this.writeWhole(policy, isReadCommitted);
   }
 
   /** Writes the rows of another buffer of this table. */
@@ -175,57 +226,54 @@ export class OpenTable implements TableReader {
       row.onConflict = policy.onConflict as PendingRow["onConflict"];
       this.write(row, policy);
     }
-    for (const source of rows.length === 0 ? [] : sources) this.buffer!.addSource(source, this.#state.writes);
+    for (const source of rows.length === 0 ? [] : sources) this.buffer!.addSource(source, this.state.writes);
   }
 
   /** The value without the last step, if that is a buffer that can continue. It then becomes `buffer`. */
-  #valueBelow(name: string, visible: Value | undefined): Value | undefined {
+  private valueBelow(name: string, visible: Value | undefined): Value | undefined {
     const { snapshot } = this;
-    if (this.#entry?.operation.kind === "delete") return undefined;
-    const base = startOf(this.#entry) ?? visible;
-    const steps = this.#expand(stepsOf(this.#entry), base);
-    if (steps?.step instanceof RowBuffer && isSameKeyName(steps.step.keyColumn, this.#keyColumn)) {
+    if (this.entry?.operation.kind === "delete") return undefined;
+    const base = startOf(this.entry) ?? visible;
+    const steps = this.expand(stepsOf(this.entry), base);
+    if (steps?.step instanceof RowBuffer && isSameKeyName(steps.step.keyColumn, this.keyColumn)) {
       const below = steps.previous === undefined ? base : steps.previous.resultOver(base, snapshot);
-      if (below === undefined || steps.step.fits(tableBy(below, this.#keyColumn, name, snapshot))) {
+      if (below === undefined || steps.step.fits(tableBy(below, this.keyColumn, name, snapshot))) {
         this.buffer = steps.step;
         return below;
       }
     }
     if (steps?.step instanceof RowBuffer)
-      this.#included = { buffer: steps.step, revision: steps.step.revision };
+      this.included = { buffer: steps.step, revision: steps.step.revision };
     return steps === undefined ? base : steps.resultOver(base, snapshot);
   }
 
   /** Turns a few added rows into a buffer, so that reading them needs no copy of the table. */
-  #expand(steps: MergeOperation | undefined, base: Value | undefined): MergeOperation | undefined {
-    const entry = this.#entry;
+  private expand(steps: MergeOperation | undefined, base: Value | undefined): MergeOperation | undefined {
+    const entry = this.entry;
     const isCandidate =
       entry?.operation.kind === "merge" &&
       !(steps!.step instanceof RowBuffer) &&
-      isTableBy(base, this.#keyColumn);
+      isTableBy(base, this.keyColumn);
     const buffer = isCandidate ? steps!.asRowsOf(base, this.snapshot) : undefined;
     if (buffer === undefined) return steps;
     const expanded = new MergeOperation(entry!.key, buffer);
-    this.#entry = continueWrite(this.#state, entry!.key, expanded, entry!.policy, false);
+    this.entry = continueWrite(this.state, entry!.key, expanded, entry!.policy, false);
     return expanded;
   }
 
-  #startBuffer(policy: ConflictPolicy): RowBuffer {
+  private startBuffer(policy: ConflictPolicy): RowBuffer {
     const { table } = this;
-    const below = this.#below;
+    const below = this.below;
     if (below !== table && below instanceof Table && below.definition !== undefined)
-      throw keyMismatch(table.name, below.definition.key, columnsOfKey(this.#keyColumn));
-    const buffer = new RowBuffer(table, this.#keyColumn);
+      throw keyMismatch(table.name, below.definition.key, columnsOfKey(this.keyColumn));
+    const buffer = new RowBuffer(table, this.keyColumn);
     this.buffer = buffer;
-    this.#setOperation(
-      this.#version === undefined ? this.#stepsWith(buffer) : new BufferedRows(buffer),
-      policy,
-    );
+    this.setOperation(this.version === undefined ? this.stepsWith(buffer) : new BufferedRows(buffer), policy);
     return buffer;
   }
 
-  #stepsWith(buffer: RowBuffer): Entry["operation"] {
-    const entry = this.#entry;
+  private stepsWith(buffer: RowBuffer): Entry["operation"] {
+    const entry = this.entry;
     const steps = new MergeOperation(this.table.name, buffer, stepsOf(entry));
     const start = entry?.operation.kind === "delete" ? emptyBatchOf(buffer.schema) : startOf(entry);
     if (start !== undefined) return new OwnValue(start, steps);
@@ -234,31 +282,31 @@ export class OpenTable implements TableReader {
   }
 
   /** The whole key takes the policy of the last write. */
-  #writeWhole(policy: ConflictPolicy, isReadCommitted: boolean): void {
-    const entry = this.#entry!;
+  private writeWhole(policy: ConflictPolicy, isReadCommitted: boolean): void {
+    const entry = this.entry!;
     const { operation } = entry;
     const isStrict = operation instanceof MergeOperation && operation.hasInserts;
     const isUnchanged = isStrict ? entry.policy.onConflict === "fail" : entry.policy === policy;
     if (isUnchanged && !isReadCommitted && operation.kind !== "rows") return;
-    this.#setOperation(operation.kind === "rows" ? stepsOf(entry)! : operation, policy);
+    this.setOperation(operation.kind === "rows" ? stepsOf(entry)! : operation, policy);
   }
 
-  #setOperation(operation: Entry["operation"], policy: ConflictPolicy): void {
-    this.#entry = continueWrite(this.#state, this.table.name, operation, policy, true);
-    this.#revision = this.#state.writes.revision;
+  private setOperation(operation: Entry["operation"], policy: ConflictPolicy): void {
+    this.entry = continueWrite(this.state, this.table.name, operation, policy, true);
+    this.revision = this.state.writes.revision;
     // The next read is one of the transaction's own write.
-    if (this.#version === undefined) this.#reads = null;
+    if (this.version === undefined) this.reads = null;
   }
 
-  #noteKey(key: KeyValue): void {
+  private noteKey(key: KeyValue): void {
     const reads = this.noteRead();
     if (reads === undefined) return;
     reads.addKey(key);
-    if (this.#state.active.level === "read-committed") this.#readTimes().byKey.set(key, this.snapshot);
+    if (this.state.active.isReadCommitted) this.readTimes().byKey.set(key, this.snapshot);
   }
 
-  #readTimes(): RowReadTimes {
-    const state = this.#state;
+  private readTimes(): RowReadTimes {
+    const state = this.state;
     state.rowReadTimes ??= new Map();
     const times = state.rowReadTimes.get(this.table.name) ?? new RowReadTimes();
     state.rowReadTimes.set(this.table.name, times);
@@ -266,8 +314,8 @@ export class OpenTable implements TableReader {
   }
 
   /** As for keys, a second write of a row replaces the same commits as the first, if the row was read. */
-  #baselinesOf(key: KeyValue | null, buffer: RowBuffer): Baselines {
-    const { active, host, rowReadTimes } = this.#state;
+  private baselinesOf(key: KeyValue | null, buffer: RowBuffer): Baselines {
+    const { active, host, rowReadTimes } = this.state;
     const earlier = key === null ? undefined : buffer.find(key);
     const times = rowReadTimes?.get(this.table.name);
     const whole = host.manager.baseline(active, this.table.name);

@@ -1,4 +1,6 @@
 /** Turns the options of `page`, `count` and `get` into a range of an index. */
+import { DataType } from "apache-arrow";
+import { isAscii } from "../engine/cells/cell.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
@@ -36,6 +38,7 @@ export function checkPageOptions(options: PageOptions): void {
 
 /** Finding the columns and their conversions costs more than a lookup by hash, so the builders are kept. */
 const buildersOfType = new WeakMap<object, Map<string, QueryBuilder>>();
+let lastBuilder: QueryBuilder | undefined;
 
 /**
  * @param index "" for the primary key
@@ -47,21 +50,24 @@ export function queryBuilder<R extends object>(
   index: string,
   table: string,
 ): QueryBuilder {
+  if (lastBuilder?.isFor(type, head, index) === true) return lastBuilder;
   let builders = buildersOfType.get(type);
   if (builders === undefined) {
     builders = new Map();
     buildersOfType.set(type, builders);
   }
   let builder = builders.get(index);
-  if (builder?.isFor(head) !== true) {
+  if (builder?.isFor(type, head, index) !== true) {
     builder = new QueryBuilder(type as unknown as AnyRowType, head, index, table);
     builders.set(index, builder);
   }
+  lastBuilder = builder;
   return builder;
 }
 
 /** Builds queries on one index of tables with one schema and definition, from the values of one row type. */
 export class QueryBuilder {
+  readonly #type: AnyRowType;
   readonly #head: TableHead;
   readonly #index: string;
   readonly #on: readonly string[];
@@ -76,14 +82,18 @@ export class QueryBuilder {
     checkSameColumns(index === "" ? type.keyColumns : type.indexes[index]?.on, on, index, table);
     // The head may be a table, which the builder must not keep in memory.
     this.#head = { schema: head.schema, definition: head.definition, keyColumn: undefined };
+    this.#type = type;
     this.#index = index;
     this.#on = on;
     this.#columns = entryColumns(key, on);
     this.#converters = this.#columns.map((column) => converterOf(type, head, column));
   }
 
-  isFor({ schema, definition }: TableHead): boolean {
-    return schema === this.#head.schema && definition === this.#head.definition;
+  isFor(type: object, { schema, definition }: TableHead, index: string): boolean {
+    const head = this.#head;
+    return (
+      type === this.#type && index === this.#index && schema === head.schema && definition === head.definition
+    );
   }
 
   /** The first row with these values in the indexed columns. */
@@ -173,7 +183,10 @@ function converterOf(type: AnyRowType, head: TableHead, column: string): (value:
   const position = own < 0 ? schema.fields.findIndex(({ name }) => name === column) : own;
   const codec = codecsOf(schema)[position]!;
   const read = plainSortReader(schema, position);
-  return (value) => read(codec.keep(own < 0 ? value : type.storedValue(own, value)));
+  const convert = (value: unknown) => read(codec.keep(own < 0 ? value : type.storedValue(own, value)));
+  if (!DataType.isUtf8(schema.fields[position]!.type) || type.columnTypes[own] !== undefined) return convert;
+  // ASCII text is its own sort value.
+  return (value) => (typeof value === "string" && isAscii(value) ? value : convert(value));
 }
 
 function invalidRange(why: string, columns: readonly string[]): KhonsuError {

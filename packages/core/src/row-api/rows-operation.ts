@@ -5,13 +5,12 @@
 
 import type { Schema } from "apache-arrow";
 import { rebuildBatch } from "../arrow/concat.ts";
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
 import { type ChangedRow, DELETED } from "../table/changed-row.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import { isSameKey } from "../table/key-places.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import { type StoredValue, tableToChange } from "../table/stored-value.ts";

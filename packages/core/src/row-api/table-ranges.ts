@@ -1,11 +1,10 @@
 /** Pages, counts and uniqueness checks over the indexes of a table in an embedded store. */
 
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { bindTable } from "../engine/cell-binding.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import { isSameKey } from "../table/key-places.ts";
 import { encodeCursor } from "../table-index/index-range.ts";
 import type { OpenTable } from "./open-table.ts";
 import {
@@ -29,9 +28,10 @@ export function pageOf(
   if (query === undefined) return { rows: [], cursor: undefined };
   const number = open.table.indexNumber(index);
   const found = open.select(number, query);
+  const rows = rowsOf(open, type, found);
   const last = found.length === query.limit ? found.at(-1) : undefined;
   const cursor = last === undefined ? undefined : encodeCursor(index, entryOf(open.table, number, last));
-  return { rows: rowsOf(open, type, found), cursor: query.limit === 0 ? options.after : cursor };
+  return { rows, cursor: query.limit === 0 ? options.after : cursor };
 }
 
 export function firstOf(
@@ -41,7 +41,12 @@ export function firstOf(
   value: unknown,
 ): object | undefined {
   const query = builderOf(open, type, index)?.first(Array.isArray(value) ? value : [value]);
-  return query && rowsOf(open, type, open.select(open.table.indexNumber(index), query))[0];
+  if (query === undefined) return undefined;
+  const { table } = open;
+  const found = open.select(table.indexNumber(index), query);
+  const binding = bindTable(type, table);
+  if (type.mayRoundKeys) checkExactKeys(open, type, found);
+  return found.length === 0 ? undefined : binding.rowOf(table.rows, found[0]!);
 }
 
 export function countOf(open: OpenTable, type: SomeRowType, index: string, range: RangeOptions): number {
@@ -62,7 +67,7 @@ export function rowsIn(
   if (query === undefined) return [];
   bindTable(type, open.table);
   const found = open.select(open.table.indexNumber(index), query);
-  checkExactKeys(open, type, found);
+  if (type.mayRoundKeys) checkExactKeys(open, type, found);
   return found;
 }
 
@@ -74,10 +79,11 @@ export function rowsIn(
  */
 export function checkUnique(open: OpenTable, key: KeyValue, cells: Cells, found: Found | undefined): void {
   const { table } = open;
-  for (let number = 1; number < table.indexes.length; number++) {
+  for (let i = 0; i < table.uniqueIndexes.length; i++) {
+    const number = table.uniqueIndexes[i]!;
     const index = table.indexes[number]!;
     const { layout } = index;
-    if (!layout.definition.unique || !layout.isAffectedBy(cells)) continue;
+    if (!layout.isAffectedBy(cells)) continue;
     const others = found === undefined || layout.width === 1 ? cells : cellsOf(table, found);
     const values = layout.entryOf(cells, others, layout.width);
     if (values.includes(null)) continue;
@@ -95,15 +101,12 @@ function builderOf(open: OpenTable, type: SomeRowType, index: string): QueryBuil
 
 function rowsOf(open: OpenTable, type: SomeRowType, found: readonly Found[]): object[] {
   const binding = bindTable(type, open.table);
-  checkExactKeys(open, type, found);
-  const rows = new Array<object>(found.length);
-  for (let i = 0; i < rows.length; i++) rows[i] = binding.rowOf(open.table.rows, found[i]!);
-  return rows;
+  if (type.mayRoundKeys) checkExactKeys(open, type, found);
+  return binding.rowsOf(open.table.rows, found);
 }
 
 /** RW-15. The row type reports a key that JavaScript cannot hold when it reads the row from a batch. */
 function checkExactKeys({ table }: OpenTable, type: SomeRowType, found: readonly Found[]): void {
-  if (!type.mayRoundKeys) return;
   const binding = bindTable(type, table);
   const doubtful = found.filter((row) => !binding.hasExactKey(table.rows, row));
   if (doubtful.length > 0)

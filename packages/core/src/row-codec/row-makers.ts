@@ -73,20 +73,87 @@ export function compiledMakers(
   );
 }
 
-export type RowReader<C> = (columns: readonly C[], index: number) => Record<string, unknown>;
+export interface PrefetchedColumn {
+  prefetch(index: number): number;
+  prefetchHeap(index: number): number;
+}
+
+export interface RowReader<C> {
+  read(columns: readonly C[], index: number): Record<string, unknown>;
+  /** These call the same method of each column that `read` uses, and combine the results. */
+  prefetch(columns: readonly C[], index: number): number;
+  prefetchHeap(columns: readonly C[], index: number): number;
+}
 
 /**
  * Like `compiledMakers`, for columns of another kind.
  *
  * @param positions for each name, the position of its column; -1 for null
  */
-export function compileRowReader<C>(
+export function compileRowReader<C extends PrefetchedColumn>(
   names: readonly string[],
   positions: readonly number[],
   readers: readonly ((column: C, index: number) => unknown)[],
 ): RowReader<C> | undefined {
   const valueAt = (i: number) => (positions[i]! < 0 ? "null" : `part${i}(columns[${positions[i]}], index)`);
-  return compile(names, readers, (each) => `(columns, index) => new Row(${each(valueAt)})`);
+  const callAll = (method: keyof PrefetchedColumn) =>
+    positions.map((at) => (at < 0 ? "0" : `columns[${at}].${method}(index)`)).join(" | ");
+  return compile(
+    names,
+    readers,
+    (each) => `{
+      read: (columns, index) => new Row(${each(valueAt)}),
+      prefetch: (columns, index) => ${callAll("prefetch")},
+      prefetchHeap: (columns, index) => ${callAll("prefetchHeap")},
+    }`,
+  );
+}
+
+/** Both functions return undefined for an object that needs more than the conversion of its values. */
+export interface CellWriter<C> {
+  /** For an object whose properties are the first columns, in order. */
+  ofRow(row: object, context: string): (C | undefined)[] | undefined;
+  /** For an object whose properties can all be changed. An undefined value has no cell. */
+  ofChanges(changes: object, context: string): (C | undefined)[] | undefined;
+}
+
+/**
+ * The opposite of `compileRowReader`.
+ *
+ * @param sources for each cell of the result, the position of its name; -1 if it has none
+ */
+export function compileCellWriter<C>(
+  names: readonly string[],
+  sources: readonly number[],
+  isChangeable: readonly boolean[],
+  converters: readonly ((value: unknown, context: string) => C)[],
+): CellWriter<C> | undefined {
+  const cells = `[${sources.map((i) => (i < 0 ? "undefined" : `cell${i}`)).join(", ")}]`;
+  const branches = names.map((_, i) =>
+    isChangeable[i]
+      ? `if (name === name${i}) { if (value !== undefined) cell${i} = part${i}(value, context); } else`
+      : "",
+  );
+  return compile(
+    names,
+    converters,
+    (each) => `{
+      ofRow(row, context) {
+        let next = 0;
+        for (const name in row) if (name !== names[next++]) return undefined;
+        const ${each((i) => `cell${i} = part${i}(row[name${i}], context)`)};
+        return ${cells};
+      },
+      ofChanges(changes, context) {
+        let ${each((i) => `cell${i}`)};
+        for (const name in changes) {
+          const value = changes[name];
+          ${branches.join(" ")} return undefined;
+        }
+        return ${cells};
+      },
+    }`,
+  );
 }
 
 /**

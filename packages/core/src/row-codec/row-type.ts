@@ -136,6 +136,8 @@ export class RowType<
   readonly columnTypes: readonly (ColumnType | undefined)[];
   /** Whether a caller gives the key as an array. @internal */
   readonly isKeyArray: boolean;
+  /** @internal */
+  declare readonly mayRoundKeys: boolean;
   readonly #hasConversions: boolean;
   readonly #positions: readonly number[];
   readonly #keyReaders: readonly PlainKeyReader[];
@@ -164,6 +166,9 @@ export class RowType<
     );
     this.isDeclaring = names.length > 1 || Object.keys(indexes).length > 0;
     this.isFlat = isFlat(schema);
+    this.mayRoundKeys = this.#positions.some((position) =>
+      DataType.isTimestamp(schema.fields[position]!.type),
+    );
     this.columnTypes = types;
     this.#hasConversions = types.some((type) => type !== undefined);
     this.#lastBinding = new RowBinding(this.format, types, schema);
@@ -202,11 +207,6 @@ export class RowType<
       [Symbol.iterator]: () => this.#each(batches),
       toJSON: () => [...this.#each(batches)],
     });
-  }
-
-  /** @internal */
-  get mayRoundKeys(): boolean {
-    return this.#positions.some((position) => DataType.isTimestamp(this.schema.fields[position]!.type));
   }
 
   *#each(batches: readonly RecordBatch[]): Generator<R, void, undefined> {

@@ -35,8 +35,7 @@ export function mutationsOf(
     if (value === undefined) mutations.push({ kind: "delete", key });
     else if (!(value instanceof TableCommit))
       mutations.push(plainMutation(key, isDerived ? base : undefined, value));
-    else if (takesRows)
-      mutations.push(new TableMutation(key, value, (rows as TableWrite | undefined)?.record));
+    else if (takesRows) mutations.push(new TableMutation(key, value, rows as TableWrite | undefined));
     else mutations.push(wholeMutation(key, base, value));
   }
   return mutations;

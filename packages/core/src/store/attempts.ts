@@ -7,6 +7,7 @@ import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { awaitChange, type LiveHost } from "../live/live-host.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { Conflict } from "../transaction/transact.ts";
 import { Transaction } from "../transaction/transaction.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
@@ -33,31 +34,33 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
     isTracked: boolean,
     abort: AbortScope | undefined,
   ): TransactionState | Promise<TransactionState> {
+    let policy: ConflictPolicy;
     try {
-      return this.#begin(options, isTracked, abort);
+      if (options.deferrable === true) return this.#beginDeferrable(options, isTracked, abort);
+      policy = this.#store.admit(options);
     } catch (error) {
-      const ready = this.#store.whenReady(error);
-      if (ready === undefined) throw error;
-      return this.#beginAfter(ready, options, isTracked, abort);
+      return this.#beginAfter(error, options, isTracked, abort);
     }
+    return this.#store.start(options, policy, true, isTracked);
   }
 
   async #beginAfter(
-    ready: Promise<void>,
+    error: unknown,
     options: TransactOptions,
     isTracked: boolean,
     abort: AbortScope | undefined,
   ): Promise<TransactionState> {
+    const ready = this.#store.whenReady(error);
+    if (ready === undefined) throw error;
     await (abort === undefined ? ready : abort.race(ready));
     return this.begin(options, isTracked, abort);
   }
 
-  #begin(
+  #beginDeferrable(
     options: TransactOptions,
     isTracked: boolean,
     abort: AbortScope | undefined,
-  ): TransactionState | Promise<TransactionState> {
-    if (options.deferrable !== true) return this.#store.begin(options, true, isTracked);
+  ): Promise<TransactionState> {
     const isWanted = () => abort?.error === undefined;
     const begun = this.#store.beginDeferrable(options, true, isTracked, isWanted);
     if (abort === undefined) return begun;
@@ -80,7 +83,7 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
   waitForChange(state: TransactionState, abort: AbortScope | undefined): Promise<void> {
     // On a safe snapshot a read-only transaction tracks no reads. Its body runs once more, tracked, and then
     // waits.
-    if (state.active.reads === undefined || state.status !== "open") {
+    if (!state.active.isTracked || state.status !== "open") {
       state.rollback(undefined);
       return Promise.resolve();
     }
@@ -89,9 +92,7 @@ export class Attempts implements LiveHost<TransactionState, Transaction> {
 
   watchReads(state: TransactionState, onChange: () => void): (() => void) | undefined {
     const { manager, ending } = this.#store;
-    const { versions, ranges } = state.active.reads!;
-    if (versions.length === 0 && ranges === undefined && state.active.rowReads === undefined)
-      return undefined;
+    if (state.active.reads === undefined && state.active.rowReads === undefined) return undefined;
     const parked = manager.park(state.active, onChange);
     if (parked === undefined) onChange();
     const forget = ending.listen(onChange);

@@ -41,7 +41,7 @@ function copyToIndex({ host, active }: TransactionState, entry: Entry): Table | 
   try {
     const copy = operation.resultOver(base, NEWEST) as Table;
     if (copy === base || copy.indexes.every(({ isBuilt }) => isBuilt)) return undefined;
-    if (base instanceof Table) operation.prebuilt = { base, copy, snapshot: active.snapshot.timestamp };
+    if (base instanceof Table) operation.prebuilt = { base, copy, snapshot: active.snapshotAt };
     return copy;
   } catch {
     // The change does not fit the newest table. The commit reports that, and rolls back.

@@ -7,7 +7,7 @@ import type { VersionStore } from "../isolation/version-store.ts";
 import { refuseUnknownBounds, toRange } from "../key.ts";
 import type { LoadProgress, Storage } from "../storage/storage.ts";
 import type { StoredValue } from "../table/stored-value.ts";
-import type { ConflictPolicy, ConflictResolution } from "../transaction/conflict-policy.ts";
+import type { ConflictPolicy, ConflictResolution, RowPolicy } from "../transaction/conflict-policy.ts";
 import type { MergeOptions, ScanOptions, WriteOptions } from "../transaction/transaction-context.ts";
 import { warnOfUnknownOptions } from "../unknown-options.ts";
 import type { Runtime } from "./runtime.ts";
@@ -131,9 +131,9 @@ export function upsertPolicy(base: ConflictPolicy, options: MergeOptions | undef
 export function rowPolicy(
   base: ConflictPolicy,
   options: Pick<MergeOptions, "onConflict"> | undefined,
-): ConflictPolicy {
-  const policy = mergePolicy(base, options);
-  if (typeof policy.onConflict !== "function") return policy;
+): RowPolicy {
+  const policy = options === undefined ? base : mergePolicy(base, options);
+  if (typeof policy.onConflict !== "function") return policy as RowPolicy;
   throw new KhonsuError(
     "KHONSU_INVALID_OPTION",
     "A resolver function applies to whole tables; use another onConflict for rows",

@@ -61,6 +61,8 @@ export class StoreHost implements TransactionHost {
   readonly manager: Manager;
   readonly name: string;
   readonly runtime: Runtime;
+  /** Set once the store is closed or its storage has failed, after which no transaction can continue. */
+  stopped: KhonsuError | undefined = undefined;
   readonly ending = new Ending();
   readonly counters = new CommitCounters();
   readonly #isolation: IsolationLevel;
@@ -89,21 +91,27 @@ export class StoreHost implements TransactionHost {
     });
   }
 
-  /** Set once the store is closed or its storage has failed, after which no transaction can continue. */
-  get stopped(): KhonsuError | undefined {
-    return this.ending.error;
+  /** Checks that a transaction with these options may begin now, and returns its policy for `start`. */
+  admit(options: TransactionOptions): ConflictPolicy {
+    if (this.stopped !== undefined) throw this.stopped;
+    if (options.isolation !== undefined) checkIsolation(options.isolation ?? this.#isolation);
+    return mergePolicy(this.#policy, options);
   }
 
   /**
+   * Begins a transaction that was just admitted.
+   *
    * @param isManaged whether `transact` runs the transaction.
    * @param isTracked whether its reads are tracked even on a safe snapshot, so that `retry` can wait for
    *   them.
    */
-  begin(options: TransactionOptions, isManaged: boolean, isTracked = false): TransactionState {
-    if (this.stopped !== undefined) throw this.stopped;
+  start(
+    options: TransactionOptions,
+    policy: ConflictPolicy,
+    isManaged: boolean,
+    isTracked: boolean,
+  ): TransactionState {
     const level = options.isolation ?? this.#isolation;
-    if (options.isolation !== undefined) checkIsolation(level);
-    const policy = mergePolicy(this.#policy, options);
     const active = this.manager.transactions.begin(level, options.readOnly === true, isTracked);
     if (!isManaged) this.noteAge(active);
     return this.stateOf(active, policy, isManaged);
@@ -155,7 +163,8 @@ export class StoreHost implements TransactionHost {
 
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
     state.checkUsable(0);
-    const building = this.hasDefinitions ? indexBuildOf(state, this.runtime) : undefined;
+    const building =
+      this.hasDefinitions && state.hasWholeWrites ? indexBuildOf(state, this.runtime) : undefined;
     return building === undefined ? this.#commitNow(state) : this.#commitAfter(building, state);
   }
 
@@ -180,6 +189,11 @@ export class StoreHost implements TransactionHost {
     // A commit without writes waits too: a crash must not undo a commit that an acknowledged transaction has
     // read.
     if (this.publication.isDurable(timestamp)) return committed(state, timestamp);
+    return this.#whenDurable(state, timestamp);
+  }
+
+  /** A separate method, because its closure would make each commit allocate a context. */
+  #whenDurable(state: TransactionState, timestamp: CommitTimestamp): Promise<CommitTimestamp> {
     return this.publication.whenDurable(timestamp).then(() => committed(state, timestamp));
   }
 
@@ -225,30 +239,32 @@ export class StoreHost implements TransactionHost {
 
   /** The synchronous part of a commit. After it the writes are visible, or the transaction is rolled back. */
   #certify(state: TransactionState): CommitTimestamp {
-    const { manager } = this;
-    const { active, writes } = state;
-    const { entries } = writes;
-    const observed = state.snapshot;
     let written: CommitTimestamp | undefined;
     // This status prevents a conflict resolver, which is user code, from changing the transaction.
     state.status = "committing";
     try {
-      if (entries.length === 0) this.commitReads(state);
+      if (state.writes.entries.length === 0) this.commitReads(state);
       else {
-        this.#requireRoom(state);
+        if (this.#storage !== undefined) this.#requireRoom(state);
         written = this.commitWrites(state);
       }
     } catch (error) {
-      manager.rollback(active);
-      this.counters.refused(error);
-      state.status = "rolled back";
-      state.runRollbackHooks(0);
-      throw error instanceof CommitConflict && !state.isManaged ? error.toError() : error;
+      throw this.#refuse(state, error);
     }
-    state.commitTimestamp = written ?? observed;
     if (written === undefined) this.counters.readOnlyCommits++;
     else this.counters.commits++;
-    return state.commitTimestamp;
+    const timestamp = written ?? state.snapshot;
+    state.commitTimestamp = timestamp;
+    return timestamp;
+  }
+
+  /** Rolls the transaction back, and returns the error for its caller. */
+  #refuse(state: TransactionState, error: unknown): unknown {
+    this.manager.rollback(state.active);
+    this.counters.refused(error);
+    state.status = "rolled back";
+    state.runRollbackHooks(0);
+    return error instanceof CommitConflict && !state.isManaged ? error.toError() : error;
   }
 
   protected commitReads(state: TransactionState): void {
@@ -262,7 +278,7 @@ export class StoreHost implements TransactionHost {
       active,
       writes.entries,
       resolveConflict,
-      this.hasDefinitions ? keepDefinitions : undefined,
+      this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined,
     );
     if (written !== undefined) this.publication.committed(written, writes.entries);
     return written;
@@ -282,6 +298,7 @@ export class StoreHost implements TransactionHost {
 
   protected stop(error: KhonsuError): void {
     if (this.stopped !== undefined) return;
+    this.stopped = error;
     this.ending.end(error);
     if (error.code !== "KHONSU_STORE_CLOSED") this.publication.end(error);
   }

@@ -55,7 +55,7 @@ export class Khonsu implements AsyncDisposable {
    * @throws KhonsuError `KHONSU_INVALID_OPTION`, `KHONSU_STORE_CLOSED`, `KHONSU_STORAGE_FAILED`.
    */
   begin(options: TransactionOptions = NO_OPTIONS): Transaction {
-    const state = this.#host.begin(options, false);
+    const state = this.#host.start(options, this.#host.admit(options), false, false);
     const transaction = new Transaction(state, 0);
     this.#leaks?.watch(transaction, state);
     return transaction;

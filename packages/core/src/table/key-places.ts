@@ -9,7 +9,7 @@
  *
  * Invariant: for every version that uses the index, each of its indexed rows with a key is in it.
  */
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 
 /** The rows of one version. */
 export interface KeyedPlaces {
@@ -186,10 +186,6 @@ function slotsFor(entries: number): number {
 
 function tagOf(hash: number): number {
   return (hash >>> 12) & 255;
-}
-
-export function isSameKey(a: KeyValue | null | undefined, b: KeyValue): boolean {
-  return a === b || (Number.isNaN(a) && Number.isNaN(b));
 }
 
 const double = new Float64Array(1);

@@ -3,24 +3,26 @@
  * policy, and conflicts separately (RW-3, RW-4 in docs/internals/spec/isolation.md).
  */
 import { Draft } from "../engine/draft.ts";
-import { rowsWithChanges } from "../engine/resolve-changes.ts";
+import { canChangeInPlace, rowsWithChanges, writeInPlace } from "../engine/resolve-changes.ts";
 import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
-import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
 import { type Contents, contentsOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { Outcome, RowCheck } from "../isolation/write-set.ts";
 
 export class BufferedRows {
-  readonly kind = "rows";
-  readonly buffer: RowBuffer;
+  declare readonly kind: "rows";
+  declare readonly buffer: RowBuffer;
   /** The last result of `contentsOver`. */
-  #read: { readonly changedAt: number; readonly revision: number; readonly rows: RowStore } | undefined =
-    undefined;
+  declare private read:
+    | { readonly changedAt: number; readonly revision: number; readonly rows: RowStore }
+    | undefined;
 
   constructor(buffer: RowBuffer) {
     this.buffer = buffer;
+    this.kind = "rows";
+    this.read = undefined;
   }
 
   resolveConflicts({
@@ -57,7 +59,7 @@ export class BufferedRows {
     if (base instanceof Table && canChangeInPlace(base, buffer.keyColumn, buffer.rows.length)) {
       writeInPlace(outcome, base, buffer);
     } else {
-      outcome.result = this.#valueOver(base, NEWEST);
+      outcome.result = this.valueOver(base, NEWEST);
       outcome.isDropped = outcome.result === base;
     }
   }
@@ -66,17 +68,17 @@ export class BufferedRows {
   contentsOver(base: Value | undefined, snapshot: number): Contents | undefined {
     const { table, revision } = this.buffer;
     if (base !== table) {
-      const value = this.#valueOver(base, snapshot);
+      const value = this.valueOver(base, snapshot);
       return value && contentsOf(value, snapshot);
     }
     const changedAt = table.timestampAt(snapshot);
-    if (this.#read?.changedAt !== changedAt || this.#read.revision !== revision)
-      this.#read = { changedAt, revision, rows: rowsWithChanges(this.buffer, table, snapshot) };
-    return this.#read.rows;
+    if (this.read?.changedAt !== changedAt || this.read.revision !== revision)
+      this.read = { changedAt, revision, rows: rowsWithChanges(this.buffer, table, snapshot) };
+    return this.read.rows;
   }
 
   /** For a table that another transaction has replaced. */
-  #valueOver(base: Value | undefined, snapshot: number): Value | undefined {
+  private valueOver(base: Value | undefined, snapshot: number): Value | undefined {
     const draft = new Draft(this.buffer.table.name, base, snapshot, base);
     draft.change(this.buffer);
     return draft.value instanceof Table ? draft.value.verify() : draft.value;

@@ -15,4 +15,9 @@ export interface ConflictPolicy {
   readonly isKeyColumnRequired: boolean;
 }
 
+/** Resolver functions do not apply to rows. @internal */
+export interface RowPolicy extends ConflictPolicy {
+  readonly onConflict: Exclude<ConflictResolution, ConflictResolver>;
+}
+
 export type Entry = WriteEntry<Value, ConflictPolicy>;

@@ -57,7 +57,7 @@ export function noteAllRows(state: TransactionState, version: Version<Value>): v
  */
 export function tableReadsOf(state: TransactionState, version: Version<Value>): TableReads | undefined {
   const { active, snapshot } = state;
-  if (active.reads === undefined) return undefined;
+  if (!active.isTracked) return undefined;
   let reads = active.rowReads as TableReads | undefined;
   for (let i = 0; reads?.asOf === snapshot && i < SEARCHED_READ_SETS_MAX; i++) {
     if (reads.version === version) return reads;
@@ -70,8 +70,9 @@ export function tableReadsOf(state: TransactionState, version: Version<Value>): 
 
 /** The committed version that the transaction sees. It does not count as read. */
 export function visibleVersion({ active, host }: TransactionState, key: string): Version<Value> | undefined {
-  const newest = host.manager.store.find(key);
-  return newest && host.manager.reads.visible(active, newest);
+  const newest = host.manager.findTable(key);
+  if (newest === undefined || newest.timestamp <= active.snapshotAt) return newest;
+  return host.manager.reads.visible(active, newest);
 }
 
 /** The last commit that the transaction sees of a version; undefined if the key is absent. */

@@ -25,7 +25,7 @@ export interface TransactHost<S extends ScopedState, T, O extends TransactOption
   /** The default for the `maxRetries` option. */
   readonly maxRetries: number;
   /**
-   * Begins an attempt.
+   * Begins an attempt. An error is returned as a rejected promise, and never thrown.
    *
    * @param hasWaited whether an earlier attempt has called `retry`. This one may do so too, and needs its
    *   reads tracked.
@@ -80,17 +80,18 @@ export function transact<S extends ScopedState, T, O extends TransactOptions, R>
 ): Promise<R> {
   try {
     checkTransactOptions(options);
-    if (options.signal === undefined && options.timeout === undefined) return runAtOnce(host, body, options);
-    return runUntil(host, body, options);
   } catch (error) {
     return Promise.reject(error);
   }
+  if (options.signal === undefined && options.timeout === undefined) return runAtOnce(host, body, options);
+  return runUntil(host, body, options);
 }
 
 /**
  * Runs the first attempt without an async function, for as long as it need not wait. Most transactions of an
  * embedded store end here. An `await`, or the state of an async function, costs as much as a small
- * transaction.
+ * transaction. Within a `try`, V8 constructs a subclass several times more slowly, so the state and the
+ * handle are made outside.
  */
 function runAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
   host: TransactHost<S, T, O>,
@@ -99,15 +100,22 @@ function runAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
 ): Promise<R> {
   const begun = host.begin(options, false, undefined);
   if (isPromise(begun)) return run(host, body, options, undefined, { begun });
+  const handle = host.handleOf(begun);
   let running: R | Promise<R>;
   try {
-    running = body(host.handleOf(begun));
+    running = body(handle);
   } catch (error) {
     return continueFailed(host, body, options, begun, error);
   }
   if (isPromise(running)) return commitAfterBody(host, body, options, begun, running);
-  return Promise.resolve(commitAtOnce(host, body, options, begun, running));
+  const result = commitAtOnce(host, body, options, begun, running);
+  if (result === undefined) return RESOLVED as Promise<R>;
+  return result === true ? (RESOLVED_TRUE as Promise<R>) : Promise.resolve(result);
 }
+
+/** The results of most bodies that write. A settled promise can be shared. */
+const RESOLVED: Promise<unknown> = Promise.resolve();
+const RESOLVED_TRUE: Promise<unknown> = Promise.resolve(true);
 
 /** This and `awaitCommit` are separate functions, because closures make each call allocate a context. */
 function commitAfterBody<S extends ScopedState, T, O extends TransactOptions, R>(

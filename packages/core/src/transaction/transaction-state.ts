@@ -47,12 +47,14 @@ export class RowReadTimes {
 }
 
 export class TransactionState extends ScopedState<TransactionHost> {
-  readonly active: ActiveTransaction<Value>;
-  readonly policy: ConflictPolicy;
-  readonly writes = new WriteSet<Value, ConflictPolicy>();
-  hiddenRuns: WeakMap<RowIndex, HiddenRuns> | undefined = undefined;
+  declare readonly active: ActiveTransaction<Value>;
+  declare readonly policy: ConflictPolicy;
+  declare readonly writes: WriteSet<Value, ConflictPolicy>;
+  /** False as long as it has only changed rows of tables in place. */
+  declare hasWholeWrites: boolean;
+  declare hiddenRuns: WeakMap<RowIndex, HiddenRuns> | undefined;
   /** By table. */
-  rowReadTimes: Map<string, RowReadTimes> | undefined = undefined;
+  declare rowReadTimes: Map<string, RowReadTimes> | undefined;
 
   constructor(
     host: TransactionHost,
@@ -63,6 +65,10 @@ export class TransactionState extends ScopedState<TransactionHost> {
     super(host, isManaged);
     this.active = active;
     this.policy = policy;
+    this.writes = new WriteSet<Value, ConflictPolicy>();
+    this.hasWholeWrites = false;
+    this.hiddenRuns = undefined;
+    this.rowReadTimes = undefined;
   }
 
   get isReadOnly(): boolean {
@@ -71,9 +77,7 @@ export class TransactionState extends ScopedState<TransactionHost> {
 
   /** The last commit that a read sees now. */
   get snapshot(): CommitTimestamp {
-    return this.active.level === "read-committed"
-      ? this.host.manager.lastCommit
-      : this.active.snapshot.timestamp;
+    return this.active.isReadCommitted ? this.host.manager.lastCommit : this.active.snapshotAt;
   }
 
   entry(key: string): Entry | undefined {

@@ -158,14 +158,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
   scan(options: ScanOptions = {}): IterableIterator<readonly [string, RecordBatch]> {
-    return this.#scan(options, batchOfContents);
-  }
-
-  #scan<T>(options: ScanOptions, present: (contents: Contents) => T): IterableIterator<readonly [string, T]> {
-    const state = this.#state;
-    const check = () => state.checkUsable(this.#scope);
-    check();
-    return scanRange(state, scanPlan(options), (key) => readOwn(state, state.entry(key)!), check, present);
+    return scan(this.#state, this.#scope, options, batchOfContents);
   }
 
   /**
@@ -332,7 +325,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const head = readHead(state, key);
     if (head?.keyColumn === undefined)
       return head && describeTable(head, readContents(state, this.#scope, key)!.numRows);
-    const open = new OpenTable(state, key, head.keyColumn, head.schema);
+    const open = OpenTable.of(state, key, head.keyColumn, head.schema);
     return describeTable(head, open.count(0, { index: "", low: FIRST, high: LAST }));
   }
 
@@ -367,7 +360,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const keys =
       options.key === undefined
         ? Array.from(
-            this.#scan(selectionOf(options), () => {}),
+            scan(this.#state, this.#scope, selectionOf(options), () => {}),
             ([key]) => key,
           )
         : [options.key];
@@ -438,4 +431,15 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
       return Promise.reject(error);
     }
   }
+}
+
+function scan<T>(
+  state: TransactionState,
+  scope: number,
+  options: ScanOptions,
+  present: (contents: Contents) => T,
+): IterableIterator<readonly [string, T]> {
+  const check = () => state.checkUsable(scope);
+  check();
+  return scanRange(state, scanPlan(options), (key) => readOwn(state, state.entry(key)!), check, present);
 }

@@ -3,6 +3,7 @@
 import { replaceRows } from "../engine/draft.ts";
 import type { Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { Version } from "../isolation/version-chain.ts";
 import { type Expectation, type Operation, WriteEntry } from "../isolation/write-set.ts";
 import { ANY_COMMIT, versionMismatch } from "../isolation/write-validation.ts";
 import { checkExpectation, mergePolicy } from "../store/options.ts";
@@ -64,6 +65,20 @@ export function startOf(entry: Entry | undefined): Value | undefined {
   return operation?.kind === "put" ? operation.value : undefined;
 }
 
+/** The first write of a key, if it changes rows of the table that `version` points to. */
+export function startRowWrites(
+  state: TransactionState,
+  version: Version<Value>,
+  rows: BufferedRows,
+  policy: ConflictPolicy,
+): Entry {
+  const entry: Entry = new WriteEntry(version.key, rows, undefined, policy);
+  entry.replaced = version;
+  entry.base = version.value;
+  state.writes.add(entry);
+  return entry;
+}
+
 /**
  * Replaces the operation of a key by one that continues it.
  *
@@ -95,6 +110,7 @@ export function continueWrite(
 function setEntry(state: TransactionState, entry: Entry, former: Entry | undefined): void {
   if (former?.isReadBack === true) entry.isReadBack = true;
   if (former?.ownsDefinition === true || entry.operation.kind === "delete") entry.ownsDefinition = true;
+  if (entry.operation.kind !== "rows") state.hasWholeWrites = true;
   state.writes.set(entry);
 }
 
@@ -108,7 +124,7 @@ function wholeBaseline(
   key: string,
   former: Entry | undefined,
 ): CommitTimestamp | undefined {
-  if (state.active.level !== "read-committed") return undefined;
+  if (!state.active.isReadCommitted) return undefined;
   const { baseline = ANY_COMMIT, operation } = former ?? {};
   if (baseline !== ANY_COMMIT) return baseline;
   let read: number = state.host.manager.baseline(state.active, key);

@@ -1,4 +1,4 @@
-/** Tests the ring of latest commits: their order, their keys, and what happens when the ring is full. */
+/** Tests the history of the latest commits: their order, their keys, and what happens when it is full. */
 import { expect, test } from "vitest";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { WriteEntry } from "../isolation/write-set.ts";
@@ -16,7 +16,7 @@ function recordAll(history: CommitHistory, ...commits: readonly (readonly string
   });
 }
 
-test("the latest commits are listed oldest first, each with its own keys, even in reused slots", () => {
+test("the latest commits are listed oldest first, each with its own keys", () => {
   const history = new CommitHistory(2, 0 as CommitTimestamp);
   recordAll(history, ["a", "b", "c"], ["d"], ["e"], ["f", "g"], ["h"]);
   expect([...history].map(({ timestamp, keys }) => [timestamp, ...keys])).toEqual([
@@ -27,7 +27,7 @@ test("the latest commits are listed oldest first, each with its own keys, even i
   expect(history.forgottenUpTo).toBe(3);
 });
 
-test("while the ring has room, it holds all commits since the store was opened", () => {
+test("while the history has room, it holds all commits since the store was opened", () => {
   const history = new CommitHistory(10, 7 as CommitTimestamp);
   expect([history.forgottenUpTo, ...history]).toEqual([7]);
   history.add(8 as CommitTimestamp, "a", undefined);
@@ -41,6 +41,18 @@ test("the latest commits survive a commit with hundreds of keys and many commits
   expect([...history].map(({ keys }) => keys)).toEqual([many, ["b"], many]);
   recordAll(history, ...Array.from({ length: 1000 }, (_, i) => [`x ${i}`, "y"]));
   expect([...history].map(({ keys }) => keys)).toEqual([997, 998, 999].map((i) => [`x ${i}`, "y"]));
+});
+
+test("exactly the latest commits are listed, wherever its segments end", () => {
+  const history = new CommitHistory(100, 0 as CommitTimestamp);
+  for (let i = 1; i <= 300; i++) {
+    history.add((2 * i) as CommitTimestamp, "a", undefined);
+    const forgotten = Math.max(0, i - 100);
+    expect(history.forgottenUpTo).toBe(2 * forgotten);
+    expect([...history].map(({ timestamp }) => timestamp)).toEqual(
+      Array.from({ length: i - forgotten }, (_, at) => 2 * (forgotten + at + 1)),
+    );
+  }
 });
 
 test("with a capacity of 0, each commit is dropped immediately", () => {

@@ -1,16 +1,16 @@
 /**
- * The latest commits, for a watch that begins in the past. The keys and values are stored contiguously in a
- * ring buffer, so that a commit writes to adjacent slots of a few arrays. Keeping the transaction's own
- * arrays, or an object for each commit, would cost more than the rest of a small commit.
+ * The latest commits, for a watch that begins in the past. They are stored side by side in short arrays,
+ * which are dropped whole. Most of these die young, so a commit writes to memory that is in the CPU cache,
+ * and needs no write barrier, unlike with a ring buffer.
  *
- * Invariant: timestamps increase along the ring, and all commits after `forgottenUpTo` are in it.
+ * Invariant: timestamps increase, and all commits after `forgottenUpTo` are kept.
  */
 
 import { Table } from "../engine/table.ts";
 import { TableCommit } from "../engine/table-history.ts";
 import type { TableWrite } from "../engine/table-write.ts";
 import type { PlainValue } from "../engine/value.ts";
-import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 
 /** A value as of its commit. */
@@ -41,99 +41,103 @@ export function committedValueOf({ result, rows, isDerived }: Entry): CommittedV
   return result instanceof Table ? result.history.installed(isDerived) : result;
 }
 
-const CAPACITY_MIN = 64;
+const SEGMENT_COMMITS_MAX = 64;
+
+/** Consecutive commits. */
+class Segment {
+  /** The timestamp, key and value of each write. */
+  readonly writes: (CommitTimestamp | string | CommittedValue | undefined)[];
+  length = 0;
+  commits = 0;
+  last = BEFORE_ANY;
+  /** The values that have to be released. The others have long left the CPU cache by then. */
+  readonly releases: TableCommit[] = [];
+
+  constructor(commits: number) {
+    this.writes = new Array(3 * commits);
+  }
+
+  *[Symbol.iterator](): IterableIterator<Committed> {
+    const { writes } = this;
+    for (let at = 0; at < this.length; ) {
+      const timestamp = writes[at] as CommitTimestamp;
+      const keys: string[] = [];
+      const values: (CommittedValue | undefined)[] = [];
+      for (; writes[at] === timestamp; at += 3) {
+        keys.push(writes[at + 1] as string);
+        values.push(writes[at + 2] as CommittedValue | undefined);
+      }
+      yield { timestamp, keys, values };
+    }
+  }
+}
 
 export class CommitHistory {
   readonly #commitsMax: number;
+  /** At most a sixteenth more commits than `#commitsMax` stay in memory. */
+  readonly #segmentCommits: number;
+  /** Oldest first. The last one is `#current`. */
+  readonly #segments: Segment[];
+  #current: Segment;
+  /** In all segments. */
   #commits = 0;
-  #newest = 0;
-  #forgottenUpTo: CommitTimestamp;
-  /** The ring buffer: its capacity (a power of two), the first used slot, and the number of used slots. */
-  #capacity = CAPACITY_MIN;
-  #first = 0;
-  #size = 0;
-  #keys: string[] = new Array(CAPACITY_MIN).fill("");
-  #values: (CommittedValue | undefined)[] = new Array(CAPACITY_MIN).fill(undefined);
-  #timestamps = new Float64Array(CAPACITY_MIN);
-  /** Whether the value has to be released. The value itself has long left the CPU cache by then. */
-  #releases = new Uint8Array(CAPACITY_MIN);
+  /** The last commit that is in no segment. */
+  #droppedUpTo: CommitTimestamp;
 
   /** @param commitsMax how many commits are kept; may be 0. */
   constructor(commitsMax: number, lastCommit: CommitTimestamp) {
     this.#commitsMax = commitsMax;
-    this.#forgottenUpTo = lastCommit;
+    this.#segmentCommits = Math.min(SEGMENT_COMMITS_MAX, Math.ceil(commitsMax / 16));
+    this.#current = new Segment(this.#segmentCommits);
+    this.#segments = [this.#current];
+    this.#droppedUpTo = lastCommit;
   }
 
-  /** At least one commit up to this timestamp is missing from the ring. */
+  /** At least one commit up to this timestamp is missing. */
   get forgottenUpTo(): CommitTimestamp {
-    return this.#forgottenUpTo;
+    const surplus = this.#commits - this.#commitsMax;
+    return surplus > 0 ? [...this.#segments[0]!][surplus - 1]!.timestamp : this.#droppedUpTo;
   }
 
   /** Adds one write of a commit. */
   add(timestamp: CommitTimestamp, key: string, value: CommittedValue | undefined): void {
     if (this.#commitsMax === 0) {
-      this.#forgottenUpTo = timestamp;
+      this.#droppedUpTo = timestamp;
       if (value instanceof TableCommit) value.release();
       return;
     }
-    if (timestamp !== this.#newest) {
-      if (this.#commits === this.#commitsMax) this.#forgetOldest();
-      this.#commits++;
-      this.#newest = timestamp;
+    let segment = this.#current;
+    if (timestamp !== segment.last) {
+      if (segment.commits === this.#segmentCommits) segment = this.#startSegment();
+      segment.commits++;
+      segment.last = timestamp;
+      if (++this.#commits === this.#commitsMax + this.#segmentCommits) this.#dropOldest();
     }
-    if (this.#size === this.#capacity) this.#grow();
-    const at = (this.#first + this.#size++) & (this.#capacity - 1);
-    // A write to an old array costs more than the comparison.
-    if (this.#keys[at] !== key) this.#keys[at] = key;
-    this.#values[at] = value;
-    this.#timestamps[at] = timestamp;
-    this.#releases[at] = value instanceof TableCommit && value.needsRelease ? 1 : 0;
+    const { writes, length } = segment;
+    writes[length] = timestamp;
+    writes[length + 1] = key;
+    writes[length + 2] = value;
+    segment.length = length + 3;
+    if (value instanceof TableCommit && value.needsRelease) segment.releases.push(value);
   }
 
   /** Oldest first. */
   *[Symbol.iterator](): IterableIterator<Committed> {
-    const mask = this.#capacity - 1;
-    for (let i = 0; i < this.#size; ) {
-      const timestamp = this.#timestamps[(this.#first + i) & mask]! as CommitTimestamp;
-      const keys: string[] = [];
-      const values: (CommittedValue | undefined)[] = [];
-      for (; i < this.#size && this.#timestamps[(this.#first + i) & mask] === timestamp; i++) {
-        const at = (this.#first + i) & mask;
-        keys.push(this.#keys[at]!);
-        values.push(this.#values[at]);
-      }
-      yield { timestamp, keys, values };
-    }
+    const { forgottenUpTo } = this;
+    for (const segment of this.#segments)
+      for (const committed of segment) if (committed.timestamp > forgottenUpTo) yield committed;
   }
 
-  #forgetOldest(): void {
-    const mask = this.#capacity - 1;
-    const timestamp = this.#timestamps[this.#first]!;
-    while (this.#size > 0 && this.#timestamps[this.#first] === timestamp) {
-      if (this.#releases[this.#first] === 1) (this.#values[this.#first] as TableCommit).release();
-      this.#values[this.#first] = undefined;
-      this.#first = (this.#first + 1) & mask;
-      this.#size--;
-    }
-    this.#commits--;
-    this.#forgottenUpTo = timestamp as CommitTimestamp;
+  #startSegment(): Segment {
+    this.#current = new Segment(this.#segmentCommits);
+    this.#segments.push(this.#current);
+    return this.#current;
   }
 
-  #grow(): void {
-    const order = Array.from({ length: this.#size }, (_, i) => (this.#first + i) & (this.#capacity - 1));
-    const capacity = 2 * this.#capacity;
-    const timestamps = new Float64Array(capacity);
-    const releases = new Uint8Array(capacity);
-    for (const [to, from] of order.entries()) {
-      timestamps[to] = this.#timestamps[from]!;
-      releases[to] = this.#releases[from]!;
-    }
-    const spare = capacity - order.length;
-    this.#keys = [...order.map((at) => this.#keys[at]!), ...new Array<string>(spare).fill("")];
-    this.#values = [...order.map((at) => this.#values[at]), ...new Array<undefined>(spare).fill(undefined)];
-    this.#timestamps = timestamps;
-    this.#releases = releases;
-    this.#capacity = capacity;
-    this.#first = 0;
+  #dropOldest(): void {
+    const { commits, last, releases } = this.#segments.shift()!;
+    for (const value of releases) value.release();
+    this.#commits -= commits;
+    this.#droppedUpTo = last;
   }
 }

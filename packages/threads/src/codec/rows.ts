@@ -1,6 +1,5 @@
 /** Writes and reads changes of single rows. */
 import {
-  ChangeRecord,
   decodeCells,
   decodeChanges,
   encodeCells,
@@ -10,7 +9,7 @@ import {
   RowBuffer,
   RowStore,
   Table,
-  type TableWrite,
+  TableWrite,
 } from "@khonsu/core/engine";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
@@ -20,8 +19,7 @@ import type { Reader, Writer } from "./bytes.ts";
 const Flag = { keyColumn: 1, ordered: 2 } as const;
 const Pending = { delete: 0, put: 1, append: 2 } as const;
 
-export function writeRecord(writer: Writer, { table, record }: TableWrite): void {
-  const { keyColumn, ordered, changes } = record;
+export function writeRecord(writer: Writer, { table, keyColumn, ordered, changes }: TableWrite): void {
   const hasNewKeyName = keyColumn !== table.keyColumn;
   writer.byte((hasNewKeyName ? Flag.keyColumn : 0) | (ordered === undefined ? 0 : Flag.ordered));
   if (hasNewKeyName) writer.text(keyColumn);
@@ -30,12 +28,12 @@ export function writeRecord(writer: Writer, { table, record }: TableWrite): void
 }
 
 /** @param table in the state that the writer's table had */
-export function readRecord(reader: Reader, table: Table): ChangeRecord {
+export function readRecord(reader: Reader, table: Table): TableWrite {
   const flags = reader.byte();
   const keyColumn = (flags & Flag.keyColumn) === 0 ? table.keyColumn : reader.text();
   const batches = (flags & Flag.ordered) === 0 ? undefined : readBatches(reader);
   const ordered = batches && { values: table.rows.orderedWith(batches)!, batches };
-  return new ChangeRecord(decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
+  return new TableWrite(table, decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
 }
 
 /** Rows by key, for a table that the commit itself creates or copies, so that they have no ids yet. */

@@ -82,7 +82,10 @@ function longerText(bytes: Uint8Array, from: number, to: number): string {
 /** An upper bound on the bytes or items that a cell adds to any buffer with offsets. */
 export function sizeOfCell(cell: Cell | undefined): number {
   if (typeof cell === "string") return cell.length;
-  if (typeof cell !== "object" || cell === null) return 0;
+  return typeof cell !== "object" || cell === null ? 0 : sizeOfItems(cell);
+}
+
+function sizeOfItems(cell: Uint8Array | readonly Cell[]): number {
   if (cell instanceof Uint8Array) return cell.length;
   return cell.reduce<number>((sum, item) => sum + sizeOfCell(item), cell.length);
 }

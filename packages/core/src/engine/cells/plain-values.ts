@@ -89,6 +89,10 @@ const BOOLEAN: Direct = {
   toCell: (value) => (typeof value === "boolean" ? Number(value) : undefined),
   toValue: (cell) => cell === 1,
 };
+const INT32: Direct = {
+  toCell: (value) => (typeof value === "number" && (value | 0) === value ? value | 0 : undefined),
+  toValue: (cell) => cell,
+};
 const DAY_MS = 86_400_000;
 
 /** @param isConverted whether a `ColumnType` takes the value, so that its class does not matter */
@@ -111,6 +115,7 @@ function directOf(type: DataType, isConverted: boolean): Direct {
 function integers(bitWidth: number, isSigned: boolean): Direct {
   const low = isSigned ? -(2 ** (bitWidth - 1)) : 0;
   const end = low + 2 ** bitWidth;
+  if (bitWidth === 32 && isSigned) return INT32;
   return {
     // An integer has no negative zero.
     toCell: (value) =>

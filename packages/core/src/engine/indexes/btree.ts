@@ -6,6 +6,7 @@
  */
 import type { Bound, IndexRange } from "../../table-index/index-range.ts";
 import type { SortValue } from "../../table-index/sort-value.ts";
+import { prefetched } from "../rows/row-store.ts";
 
 /** The rows of an index. */
 export interface SortedRows {
@@ -18,6 +19,8 @@ const FANOUT_BITS = 5;
 const FANOUT = 1 << FANOUT_BITS;
 /** How many entries a node gets from a build, or keeps when rows arrive in order. */
 const FILLED = FANOUT - 4;
+/** A smaller tree stays in the CPU cache. */
+const PREFETCHED_NODES_MIN = 256;
 const HEIGHT_MAX = 32;
 const ROWS_PER_STEP = 8192;
 
@@ -172,20 +175,17 @@ export class BTree {
     const prefixes = this.#prefixes;
     const first = this.#probe[0]!;
     const second = this.#probe[1]!;
+    const prefetchedLevels = this.#nodes < PREFETCHED_NODES_MIN ? 0 : this.#height - 1;
     let node = this.#root;
     for (let level = this.#height; ; level--) {
+      if (level < prefetchedLevels) this.#prefetch(node);
       let low = (node << FANOUT_BITS) + (level > 0 ? 1 : 0);
-      let high = (node << FANOUT_BITS) + this.#sizes[2 * node]!;
-      // In a linear search the CPU loads the cache lines of a node in parallel, and mispredicts one branch.
-      while (low < high && prefixes[2 * low]! < first) low++;
-      while (low < high && prefixes[2 * low] === first && prefixes[2 * low + 1]! < second) low++;
-      if (low < high && (prefixes[2 * low] !== first || prefixes[2 * low + 1] !== second)) high = low;
-      else if (low + 1 < high && !this.#isBefore(low + 1, level)) high = low + 1;
-      while (low < high) {
-        const middle = (low + high) >>> 1;
-        if (this.#isBefore(middle, level)) low = middle + 1;
-        else high = middle;
-      }
+      const high = (node << FANOUT_BITS) + this.#sizes[2 * node]!;
+      // A linear search mispredicts fewer branches than a binary one. It first skips four slots at a time.
+      while (low + 3 < high && isBelow(prefixes, low + 3, first, second)) low += 4;
+      while (low < high && isBelow(prefixes, low, first, second)) low++;
+      if (low < high && prefixes[2 * low] === first && prefixes[2 * low + 1] === second)
+        low = this.#seekAmongEqual(low, high, level);
       if (level === 0) {
         this.#path[0] = low;
         this.#leaf = node;
@@ -194,6 +194,29 @@ export class BTree {
       this.#path[level] = low - 1;
       node = this.#targets[low - 1]!;
     }
+  }
+
+  /** Like `#seek` within a node, from a slot that has the prefixes of the probe. */
+  #seekAmongEqual(from: number, to: number, level: number): number {
+    if (!this.#isBefore(from, level)) return from;
+    if (from + 1 === to || !this.#isBefore(from + 1, level)) return from + 1;
+    let low = from + 2;
+    for (let high = to; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (this.#isBefore(middle, level)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** Requests all cache lines of a node at once. The lower levels of a large tree are rarely in the cache. */
+  #prefetch(node: number): void {
+    const prefixes = this.#prefixes;
+    const targets = this.#targets;
+    const slot = node << FANOUT_BITS;
+    let sum = targets[slot]! + targets[slot + FANOUT / 2]! + prefixes[2 * slot]!;
+    for (let at = 8; at < 2 * FANOUT; at += 8) sum += prefixes[2 * slot + at]!;
+    prefetched[0] = sum;
   }
 
   #rank({ values, isAfter }: Bound): number {
@@ -303,11 +326,20 @@ export class BTree {
   }
 }
 
+function isBelow(prefixes: Float64Array, slot: number, first: number, second: number): boolean {
+  const prefix = prefixes[2 * slot]!;
+  return prefix < first || (prefix === first && prefixes[2 * slot + 1]! < second);
+}
+
 /** This many digits of base 257 fit into a number. The digit 0 means that the text has ended. */
 const PREFIX_BYTES = 6;
 
 /** A number that never decreases if the value increases. @param piece which bytes of a text */
 function prefixOf(value: SortValue, piece: number): number {
+  return typeof value === "number" && value < Number.MAX_VALUE ? value : prefixOfOther(value, piece);
+}
+
+function prefixOfOther(value: SortValue, piece: number): number {
   if (typeof value === "string") {
     let prefix = 0;
     for (let at = piece * PREFIX_BYTES; at < (piece + 1) * PREFIX_BYTES; at++)
@@ -321,6 +353,7 @@ function prefixOf(value: SortValue, piece: number): number {
 
 /** Whether no other value has the same prefix, so that the second prefix can be that of the next column. */
 function isWholePrefix(value: SortValue): boolean {
+  if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
   if (typeof value === "string") return value.length < PREFIX_BYTES;
   return value === null || Math.abs(Number(value)) <= Number.MAX_SAFE_INTEGER;
 }

@@ -13,6 +13,7 @@ import { type CellType, cellTypeOf } from "../cells/cell-types.ts";
 export class IndexLayout {
   /** The primary key is unique, and its name is "". */
   readonly definition: IndexDefinition;
+  readonly isPrimary: boolean;
   /** The indexed columns, and then the other columns of the key, which break ties (TB-9). */
   readonly positions: readonly number[];
   /** The number of indexed columns. */
@@ -23,13 +24,14 @@ export class IndexLayout {
 
   constructor({ fields }: Schema, key: readonly string[], definition: IndexDefinition) {
     this.definition = definition;
+    this.isPrimary = definition.name === "";
     this.positions = entryColumns(key, definition.on).map((name) =>
       fields.findIndex((field) => field.name === name),
     );
     this.width = definition.on.length;
     const types = this.positions.map((position) => cellTypeOf(fields[position]!.type));
     this.#toSortValue = types.map(({ toKey, toSortValue }) => toSortValue ?? toKey);
-    this.#toKey = definition.name === "" ? types.map(({ toKey }) => toKey) : this.#toSortValue;
+    this.#toKey = this.isPrimary ? types.map(({ toKey }) => toKey) : this.#toSortValue;
   }
 
   /** Whether the cells include an indexed column. */
@@ -51,9 +53,10 @@ export class IndexLayout {
 
   /** @param length the number of values */
   entryOf(cells: Cells, others: Cells = cells, length = this.positions.length): SortValue[] {
+    // Most entries have one column and the key. A literal is much cheaper than the loop.
+    if (length === 2) return [this.#valueOf(cells, others, 0), this.#valueOf(cells, others, 1)];
     const entry = new Array<SortValue>(length);
-    for (let part = 0; part < entry.length; part++)
-      entry[part] = this.sortValueOf(this.#cell(cells, others, part), part);
+    for (let part = 0; part < entry.length; part++) entry[part] = this.#valueOf(cells, others, part);
     return entry;
   }
 
@@ -68,7 +71,7 @@ export class IndexLayout {
 
   isInRange(range: IndexRange, cells: Cells, others: Cells = cells): boolean {
     // The first column decides for most rows.
-    const first = this.sortValueOf(this.#cell(cells, others, 0), 0);
+    const first = this.#valueOf(cells, others, 0);
     const low = range.low.values[0];
     const high = range.high.values[0];
     if (typeof first === "number") {
@@ -80,10 +83,14 @@ export class IndexLayout {
 
   #isBefore({ values, isAfter }: Bound, cells: Cells, others: Cells): boolean {
     for (let part = 0; part < values.length; part++) {
-      const order = compareValues(this.sortValueOf(this.#cell(cells, others, part), part), values[part]!);
+      const order = compareValues(this.#valueOf(cells, others, part), values[part]!);
       if (order !== 0) return order < 0;
     }
     return isAfter;
+  }
+
+  #valueOf(cells: Cells, others: Cells, part: number): SortValue {
+    return this.sortValueOf(this.#cell(cells, others, part), part);
   }
 
   #cell(cells: Cells, others: Cells, part: number): Cell {

@@ -3,7 +3,7 @@
  * read. Any other is a tree. Both are derived from the rows when they are first needed (TB-11).
  */
 import { DataType } from "apache-arrow";
-import type { KeyValue } from "../../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
 import { joinKey } from "../../row-codec/composite-key.ts";
 import { sortedPlaces } from "../../table-index/build-index.ts";
 import type { IndexRange } from "../../table-index/index-range.ts";
@@ -12,10 +12,13 @@ import { finish, type Steps } from "../../table-rules/merge-in-steps.ts";
 import type { Cells } from "../cells/cell.ts";
 import type { RowStore } from "../rows/row-store.ts";
 import { BTree, type SortedRows } from "./btree.ts";
+import { ConsecutiveKeys } from "./consecutive-keys.ts";
 import { HashIndex, type KeyedRows } from "./hash-index.ts";
 import type { IndexLayout } from "./index-layout.ts";
 
 const ROWS_PER_STEP = 8192;
+/** A CPU has only about this many cache misses in flight. */
+const PREFETCHED_COLUMNS_MAX = 8;
 
 /** Returns the error for a row with a duplicate key, or with a null key where none is allowed. */
 export type Violation = (index: RowIndex, cells: Cells) => Error;
@@ -27,7 +30,10 @@ export class RowIndex implements KeyedRows, SortedRows {
   readonly #refusesNull: boolean;
   /** Whether the keys are 32-bit integers, whose hashes need no comparison. */
   readonly #isHashExact: boolean;
+  readonly #prefetched: readonly number[];
   #hash: HashIndex | undefined = undefined;
+  /** The rows that the hash leaves out. None in a secondary index, whose values can change. */
+  #consecutive = new ConsecutiveKeys();
   #tree: BTree | undefined = undefined;
 
   constructor(layout: IndexLayout, rows: RowStore, violation: Violation, refusesNull: boolean) {
@@ -36,6 +42,8 @@ export class RowIndex implements KeyedRows, SortedRows {
     this.#violation = violation;
     this.#refusesNull = refusesNull;
     const { type } = rows.types[layout.positions[0]!]!;
+    const positions = new Set([...layout.positions.slice(0, layout.width), ...rows.types.keys()]);
+    this.#prefetched = [...positions].slice(0, PREFETCHED_COLUMNS_MAX);
     this.#isHashExact = layout.width === 1 && DataType.isInt(type) && type.bitWidth <= 32 && type.isSigned;
   }
 
@@ -47,7 +55,7 @@ export class RowIndex implements KeyedRows, SortedRows {
   /** @throws the error of the violation */
   *build(): Steps<void> {
     if (this.isBuilt) return;
-    if (this.layout.definition.unique) this.#hash = yield* this.#buildHash();
+    if (this.layout.definition.unique) yield* this.#buildHash();
     else this.#tree = yield* this.#buildTree();
   }
 
@@ -72,19 +80,21 @@ export class RowIndex implements KeyedRows, SortedRows {
     const hash = entries === source ? entries.#hash?.copy() : entries.#hash;
     // The source may have rows without a key, which only a build finds.
     this.#hash = this.#refusesNull && !source.#refusesNull ? undefined : hash;
+    this.#consecutive = entries.#consecutive.copy();
     this.#tree = entries.#tree?.copy(this);
     for (const rowId of changed) {
       if (!this.#rows.has(rowId)) continue;
       const cells = this.cellsAt(rowId);
-      if (this.#hash !== undefined) this.#checkNew(this.#hash, rowId, this.layout.keyOf(cells));
+      if (this.#hash !== undefined)
+        this.#checkNew(this.#hash, this.#consecutive, rowId, this.layout.keyOf(cells));
       this.add(rowId, cells, cells);
     }
   }
 
   /** The id of the row with this key in a unique index, or -1. */
   find(key: KeyValue): number {
-    this.#hash ??= finish(this.#buildHash());
-    return this.#hash.find(key, this);
+    if (this.#hash === undefined) finish(this.#buildHash());
+    return this.#findIn(this.#hash!, this.#consecutive, key);
   }
 
   /** Visits the rows in a range in order, until `visit` returns false. */
@@ -102,16 +112,18 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   /** Adds the entry of a row that has been written. */
   add(rowId: number, cells: Cells, others: Cells): void {
-    if (this.#hash !== undefined) {
+    const consecutive = this.#consecutive;
+    if (this.#hash !== undefined && rowId >= consecutive.end) {
       const key = this.layout.keyOf(cells, others);
-      if (key !== null) this.#hash.add(key, rowId);
+      const isNext = rowId === consecutive.end && this.layout.isPrimary && consecutive.extend(rowId, key);
+      if (key !== null && !isNext) this.#hash.add(key, rowId);
     }
     this.#tree?.add(this.layout.entryOf(cells, others), rowId);
   }
 
   /** Removes the entry of a row that has yet to be written. */
   remove(rowId: number, cells: Cells): void {
-    if (this.#hash !== undefined) {
+    if (this.#hash !== undefined && rowId >= this.#consecutive.end) {
       const key = this.layout.keyOf(cells);
       if (key !== null) this.#hash.remove(key, rowId);
     }
@@ -141,8 +153,9 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   hasKey(rowId: number, key: KeyValue): boolean {
     if (this.#isHashExact && typeof key === "number" && (key | 0) === key) return true;
-    const own = this.keyAt(rowId);
-    return own === key || (Number.isNaN(own) && Number.isNaN(key));
+    // A row with the right hash is nearly always the one, and the caller reads it next.
+    if (this.#rows.needsPrefetch) this.#rows.prefetch(rowId, this.#prefetched);
+    return isSameKey(this.keyAt(rowId), key);
   }
 
   entryAt(rowId: number): SortValue[] {
@@ -166,7 +179,7 @@ export class RowIndex implements KeyedRows, SortedRows {
   /** The hash key of a range that fixes each column of a unique secondary index; otherwise null. */
   exactKeyOf({ low, high }: IndexRange): KeyValue | null {
     const { definition, width } = this.layout;
-    if (!definition.unique || definition.name === "" || low.isAfter || !high.isAfter) return null;
+    if (!definition.unique || this.layout.isPrimary || low.isAfter || !high.isAfter) return null;
     const { values } = low;
     if (values.length !== width || high.values.length !== width) return null;
     if (values !== high.values && comparePrefixes(values, high.values) !== 0) return null;
@@ -178,26 +191,42 @@ export class RowIndex implements KeyedRows, SortedRows {
     return this.#tree;
   }
 
-  *#buildHash(): Steps<HashIndex> {
-    const hash = new HashIndex(this.#rows.numRows);
-    const rowIds = this.#rows.rowIds();
-    for (let start = 0; start < rowIds.length; start += ROWS_PER_STEP) {
-      this.#hashRows(hash, rowIds.subarray(start, start + ROWS_PER_STEP));
-      yield;
-    }
-    return hash;
+  #findIn(hash: HashIndex, consecutive: ConsecutiveKeys, key: KeyValue): number {
+    const rowId = consecutive.rowIdOf(key);
+    return rowId >= 0 && this.#rows.has(rowId) ? rowId : hash.find(key, this);
   }
 
-  #hashRows(hash: HashIndex, rowIds: Int32Array): void {
+  *#buildHash(): Steps<void> {
+    const rowIds = this.#rows.rowIds();
+    const consecutive = new ConsecutiveKeys();
+    let start = 0;
+    while (this.layout.isPrimary && start < rowIds.length) {
+      const step = rowIds.subarray(start, start + ROWS_PER_STEP);
+      const misfit = step.findIndex((rowId) => !consecutive.extend(rowId, this.keyAt(rowId)));
+      start += misfit < 0 ? step.length : misfit;
+      if (misfit >= 0) break;
+      yield;
+    }
+    const hash = new HashIndex(rowIds.length - start);
+    for (; start < rowIds.length; start += ROWS_PER_STEP) {
+      this.#hashRows(hash, consecutive, rowIds.subarray(start, start + ROWS_PER_STEP));
+      yield;
+    }
+    this.#hash = hash;
+    this.#consecutive = consecutive;
+  }
+
+  #hashRows(hash: HashIndex, consecutive: ConsecutiveKeys, rowIds: Int32Array): void {
     for (let i = 0; i < rowIds.length; i++) {
       const key = this.keyAt(rowIds[i]!);
-      this.#checkNew(hash, rowIds[i]!, key);
+      this.#checkNew(hash, consecutive, rowIds[i]!, key);
       if (key !== null) hash.add(key, rowIds[i]!);
     }
   }
 
-  #checkNew(hash: HashIndex, rowId: number, key: KeyValue | null): void {
-    if (key === null ? this.#refusesNull : hash.find(key, this) >= 0)
+  #checkNew(hash: HashIndex, consecutive: ConsecutiveKeys, rowId: number, key: KeyValue | null): void {
+    const holder = key === null ? -1 : this.#findIn(hash, consecutive, key);
+    if (key === null ? this.#refusesNull : holder >= 0 && holder !== rowId)
       throw this.#violation(this, this.cellsAt(rowId));
   }
 

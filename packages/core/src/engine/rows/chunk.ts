@@ -9,9 +9,12 @@ import type { Cell, Cells } from "../cells/cell.ts";
 import type { CellType } from "../cells/cell-types.ts";
 import { type Column, columnOver, emptyColumn } from "./columns.ts";
 
-export const CHUNK_BITS = 12;
-export const CHUNK_ROWS = 1 << CHUNK_BITS;
-export const OFFSET_MASK = CHUNK_ROWS - 1;
+/** V8 folds a constant into the code only if it is not exported. */
+const BITS = 12;
+const MASK = (1 << BITS) - 1;
+export const CHUNK_BITS = BITS;
+export const CHUNK_ROWS = 1 << BITS;
+export const OFFSET_MASK = MASK;
 
 const CAPACITY_MIN = 8;
 /** A smaller chunk is not worth compacting. */
@@ -63,8 +66,9 @@ export class Chunk {
     return chunk;
   }
 
-  /** -1 if there is no such row. */
-  slotOf(offset: number): number {
+  /** -1 if there is no such row. @param rowId only its offset counts */
+  slotOf(rowId: number): number {
+    const offset = rowId & MASK;
     const slots = this.#slots;
     if (slots === undefined) return offset < this.#size ? offset : -1;
     return offset < slots.length ? slots[offset]! : -1;

@@ -43,6 +43,16 @@ export abstract class Column {
     return cell === null ? null : textOfCell(cell as string);
   }
 
+  /** Loads a slot into the CPU cache, without a branch that waits for it. Returns any integer. */
+  prefetch(_slot: number): number {
+    return 0;
+  }
+
+  /** Like `prefetch`, for the bytes that the slot points to. */
+  prefetchHeap(_slot: number): number {
+    return 0;
+  }
+
   /** Frees the memory of a cell whose row was deleted. */
   release(_slot: number): void {}
 
@@ -123,6 +133,10 @@ class IntegerColumn extends FixedColumn<Int32Array> {
     return this.isNull(slot) ? null : this.values[slot]!;
   }
 
+  override prefetch(slot: number): number {
+    return this.values[slot]!;
+  }
+
   set(slot: number, cell: Cell): void {
     this.setNull(slot, cell === null);
     this.values[slot] = (cell ?? 0) as number;
@@ -134,6 +148,10 @@ class FloatColumn extends FixedColumn<FloatArray> {
     if (this.isNull(slot)) return null;
     const value = this.values[slot]!;
     return Number.isNaN(value) ? readNaN(this.values, slot) : value;
+  }
+
+  override prefetch(slot: number): number {
+    return this.values[slot]! | 0;
   }
 
   set(slot: number, cell: Cell): void {
@@ -157,6 +175,10 @@ class Int64Column extends FixedColumn<BigInt64Array> {
     const high = this.#words[2 * slot + 1]!;
     if (high >= this.#highMin && high < SAFE_HIGH_WORD) return high * WORD + (this.#words[2 * slot]! >>> 0);
     return integerKey(this.values[slot]!) as number | bigint;
+  }
+
+  override prefetch(slot: number): number {
+    return this.#words[2 * slot]!;
   }
 
   set(slot: number, cell: Cell): void {
@@ -201,6 +223,14 @@ class HeapColumn extends Column {
     return this.decode(bytes, 0, bytes.length);
   }
 
+  override prefetch(slot: number): number {
+    return this.#start(slot);
+  }
+
+  override prefetchHeap(slot: number): number {
+    return this.#heap[this.#start(slot)] ?? 0;
+  }
+
   override text(slot: number): string | null {
     if (this.isNull(slot)) return null;
     const start = this.#start(slot);
@@ -212,7 +242,10 @@ class HeapColumn extends Column {
   set(slot: number, cell: Cell): void {
     this.setNull(slot, cell === null);
     const text = (cell ?? "") as string;
-    const start = this.#allocate(slot, text.length);
+    const old = this.#start(slot);
+    // Codes and states often keep their length.
+    const fits = old !== LARGE && this.#end(slot) - old === text.length;
+    const start = fits ? old : this.#allocate(slot, text.length);
     if (start === LARGE) this.#large!.set(slot, bytesOfCell(text));
     else copyByteString(text, this.#heap, start);
   }
@@ -358,6 +391,10 @@ class DictionaryColumn extends Column {
 
   get(slot: number): Cell {
     return this.#values[this.#indices[slot]!]!;
+  }
+
+  override prefetch(slot: number): number {
+    return this.#indices[slot]!;
   }
 
   set(slot: number, cell: Cell): void {

@@ -20,18 +20,29 @@ import { type Column, columnOver } from "./columns.ts";
 /** Before a table exceeds this many row ids, its rows get new ones. The rest is room for one bulk load. */
 export const ROW_IDS_MAX = 2 ** 30;
 
+/** V8 folds a constant into the code only if it is not imported. */
+const BITS = CHUNK_BITS;
+const PREFETCHED_ROWS_MIN = 4096;
+/** Takes the result of a prefetch. The compiler would remove loads whose result is not used. */
+export const prefetched = new Int32Array(1);
+
 export class RowStore implements Model {
   /** With the declared index types. A read has wider ones if its rows need them (AV-24). */
   readonly schema: Schema;
   readonly metadata: Map<string, string>;
   readonly types: readonly CellType[];
   readonly hasDictionaries: boolean;
+  /** The columns whose cells are not numbers, and so have a size. */
+  readonly sizedPositions: readonly number[];
   numRows = 0;
   nextRowId = 0;
+  /** How many rows have been deleted. */
+  deletions = 0;
   /** By chunk number. Chunks without rows are dropped, except the last. */
   readonly chunks: (Chunk | undefined)[] = [];
   /** The numbers of the chunks, so that no pass depends on how many there once were. */
   readonly #numbers = new Set<number>();
+  readonly #nulls: CellRow;
   #ordered: OrderedValues | undefined;
   /** All rows, until the next change. */
   #batch: RecordBatch | undefined = undefined;
@@ -44,6 +55,10 @@ export class RowStore implements Model {
     this.schema = declaredSchema(schema);
     this.metadata = metadata;
     this.types = this.schema.fields.map(({ type }) => cellTypeOf(type));
+    this.sizedPositions = this.types.flatMap(({ storage }, i) =>
+      storage === "integer" || storage === "float" || storage === "int64" ? [] : [i],
+    );
+    this.#nulls = this.types.map(() => null);
     this.hasDictionaries = hasDictionaries(schema);
     this.#ordered = this.hasDictionaries ? OrderedValues.of([], this.schema) : undefined;
   }
@@ -75,34 +90,60 @@ export class RowStore implements Model {
     return this.numRows === 0 ? OrderedValues.of(batches, this.schema) : this.#ordered.with(batches);
   }
 
+  /** The row must exist. */
+  chunkOf(rowId: number): Chunk {
+    return this.chunks[rowId >>> BITS]!;
+  }
+
   has(rowId: number): boolean {
-    const chunk = this.chunks[rowId >>> CHUNK_BITS];
-    return chunk !== undefined && chunk.slotOf(rowId & OFFSET_MASK) >= 0;
+    const chunk = this.chunks[rowId >>> BITS];
+    return chunk !== undefined && chunk.slotOf(rowId) >= 0;
+  }
+
+  /**
+   * The cells of a row are far apart, and decoding one waits for its memory. In a large table it is faster to
+   * request them all first, so that the cache misses overlap.
+   */
+  get needsPrefetch(): boolean {
+    return this.numRows >= PREFETCHED_ROWS_MIN;
+  }
+
+  /** Requests the slots of an existing row. */
+  prefetch(rowId: number, positions: readonly number[]): void {
+    const chunk = this.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    let bits = 0;
+    for (let i = 0; i < positions.length; i++) bits |= chunk.columns[positions[i]!]!.prefetch(slot);
+    prefetched[0] = bits;
   }
 
   /** The row must exist. */
   cell(rowId: number, position: number): Cell {
-    const chunk = this.chunks[rowId >>> CHUNK_BITS]!;
-    return chunk.columns[position]!.get(chunk.slotOf(rowId & OFFSET_MASK));
+    const chunk = this.chunkOf(rowId);
+    return chunk.columns[position]!.get(chunk.slotOf(rowId));
   }
 
   /** The row must exist. */
   row(rowId: number): Cell[] {
-    const chunk = this.chunks[rowId >>> CHUNK_BITS]!;
-    const slot = chunk.slotOf(rowId & OFFSET_MASK);
-    return chunk.columns.map((column) => column.get(slot));
+    const chunk = this.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    const { columns } = chunk;
+    const row = this.#nulls.slice();
+    for (let i = 0; i < columns.length; i++) row[i] = columns[i]!.get(slot);
+    return row;
   }
 
-  /** @param changed only the columns for which it has a cell are written */
-  update(rowId: number, cells: Cells, changed: Cells = cells): void {
-    const chunk = this.chunks[rowId >>> CHUNK_BITS]!;
-    const slot = chunk.slotOf(rowId & OFFSET_MASK);
-    for (let position = 0; position < cells.length; position++) {
-      if (changed[position] === undefined) continue;
-      chunk.set(position, slot, cells[position]!);
-      if (this.#columns !== undefined) this.#columns[position] = undefined;
-      this.#batch = undefined;
-    }
+  /** @param chunk one of `chunks` */
+  set(chunk: Chunk, slot: number, position: number, cell: Cell): void {
+    chunk.set(position, slot, cell);
+    if (this.#columns !== undefined) this.#columns[position] = undefined;
+    this.#batch = undefined;
+  }
+
+  update(rowId: number, cells: Cells): void {
+    const chunk = this.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    for (let i = 0; i < cells.length; i++) if (cells[i] !== undefined) this.set(chunk, slot, i, cells[i]!);
   }
 
   /** Missing cells become null. @param rowId `nextRowId`, or that of a row which is restored */
@@ -122,6 +163,7 @@ export class RowStore implements Model {
     chunk.delete(rowId & OFFSET_MASK);
     if (chunk.numRows === 0 && number < this.chunks.length - 1) this.#drop(number);
     this.numRows--;
+    this.deletions++;
     this.#batch = this.#columns = undefined;
     if (4 * (this.numRows + CHUNK_ROWS) >= this.#sharedRows) return;
     // One chunk that is never changed would keep a whole batch in memory.
