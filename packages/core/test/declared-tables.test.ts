@@ -92,3 +92,25 @@ test.each([false, true])(
     });
   },
 );
+
+test("TB-13: a table that gets another key includes the rows that changed during the build", async () => {
+  let time = 0;
+  const schedule = (milliseconds: number, run: () => void) => {
+    const timer = setTimeout(run, milliseconds);
+    return () => clearTimeout(timer);
+  };
+  // Each look at the clock ends a slice of the build.
+  await using db = await Khonsu.open({ runtime: { now: () => (time += 20), schedule, random: () => 0.5 } });
+  const ByN = rowType({ id: new Int32(), n: new Int32() }, { key: "n" });
+  const ids = Int32Array.from({ length: 20_001 }, (_, i) => i);
+  await db.transact((tx) => tx.write("t", tableFromArrays({ id: ids, n: ids.slice() })));
+  await db.transact((tx) => tx.table("t", Pair).update(0, { n: 0 }));
+  const defining = db.transact((tx) => tx.defineTable("t", ByN));
+  await db.transact((tx) => {
+    tx.table("t", Pair).update(5, { n: -1 });
+    tx.table("t", Pair).delete(3);
+  });
+  await defining;
+  const found = await db.transact((tx) => [-1, 3, 5, 6].map((n) => tx.table("t", ByN).get(n)?.id));
+  expect(found).toEqual([5, undefined, undefined, 6]);
+});

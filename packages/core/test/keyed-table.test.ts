@@ -492,3 +492,39 @@ test("the thousandth write and read of a large table behave like the first", asy
     Array.from({ length: 5000 }, (_, i) => ({ ...flight(i + 1, (i + 1) % 100), remark: null })),
   );
 });
+
+test("a row that replaces a concurrently deleted one is inserted again", async () => {
+  await using db = await airport(1, 2);
+  const late = db.begin({ isolation: "repeatable-read", onConflict: "replace" });
+  late.table("flights", Flight).update(1, { delay: 5 });
+  await db.transact((tx) => tx.table("flights", Flight).delete(1));
+  await late.commit();
+  expect(await all(db)).toEqual([flight(2), flight(1, 5)]);
+});
+
+test("a getter that writes the row whose value it gives does not duplicate the key", async () => {
+  await using db = await airport(1);
+  await db.transact((tx) =>
+    tx.table("flights", Flight).upsert({
+      id: 7,
+      get delay() {
+        tx.table("flights", Flight).upsert(flight(7));
+        return 5;
+      },
+      gate: null,
+    }),
+  );
+  expect(await all(db)).toEqual([flight(1), flight(7, 5)]);
+});
+
+test("a deferrable transaction that gives up its snapshot leaves no undo records", async () => {
+  await using db = await airport(1, 2);
+  const writer = db.begin();
+  writer.table("flights", Flight).get(1);
+  await db.transact((tx) => tx.table("flights", Flight).update(1, { delay: 1 }));
+  const reading = db.transact((tx) => tx.table("flights", Flight).get(2), { deferrable: true });
+  writer.table("flights", Flight).update(2, { delay: 2 });
+  await writer.commit();
+  expect(await reading).toEqual(flight(2, 2));
+  expect(db.stats().trackedRows).toBe(0);
+});

@@ -57,11 +57,13 @@ export class OpenTransactions<V> {
    * Grittner 2012, §4.3).
    *
    * @param isWanted whether the caller still waits for the transaction.
+   * @param onClose called after it has given up a snapshot.
    * @returns undefined once `isWanted` returns false.
    */
   async beginDeferrable(
     isTracked: boolean,
     isWanted: () => boolean,
+    onClose: () => void,
   ): Promise<ActiveTransaction<V> | undefined> {
     while (isWanted()) {
       const snapshot = this.#snapshots.open(this.lastCommit, isTracked);
@@ -76,6 +78,7 @@ export class OpenTransactions<V> {
         return new ActiveTransaction<V>(sequence, "serializable", true, snapshot, isTracked);
       }
       this.#snapshots.close(snapshot, isTracked);
+      onClose();
     }
     return undefined;
   }

@@ -75,6 +75,14 @@ export class TransactionManager<V, P> {
     this.transactions.lastCommit = lastCommit;
   }
 
+  /** See `OpenTransactions.beginDeferrable`. */
+  beginDeferrable(isTracked: boolean, isWanted: () => boolean): Promise<ActiveTransaction<V> | undefined> {
+    return this.transactions.beginDeferrable(isTracked, isWanted, () => {
+      this.ranges.prune(this.snapshots.oldestCertified?.timestamp);
+      this.rows.expire();
+    });
+  }
+
   /** Ends a transaction without a change. A second call does nothing. */
   rollback(transaction: ActiveTransaction<V>): void {
     this.#finish(transaction);

@@ -197,8 +197,10 @@ export class OpenTable implements TableReader {
 
   /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table is declared with another key */
   write(row: PendingRow, policy: ConflictPolicy): void {
-    const { version } = this;
-    if (this.entry === undefined && version !== undefined && !this.state.active.isReadCommitted)
+    const { state, version } = this;
+    // A getter of the caller's row may have written the key meanwhile.
+    const isFirst = this.entry === undefined && this.revision === state.writes.revision;
+    if (isFirst && version !== undefined && !state.active.isReadCommitted)
       this.writeFirst(version, row, policy);
     else this.writeNext(row, policy);
   }

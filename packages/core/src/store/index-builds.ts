@@ -2,8 +2,8 @@
  * Builds the new indexes of a large table in slices, before the commit that defines them (TB-13). The build
  * works on a private copy. The commit then corrects the entries of the rows that the undo log names.
  */
-import { Table } from "../engine/table.ts";
-import { NEWEST } from "../engine/value.ts";
+import type { Table } from "../engine/table.ts";
+import { isTableBy, NEWEST } from "../engine/value.ts";
 import type { Steps } from "../table-rules/merge-in-steps.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
@@ -41,7 +41,8 @@ function copyToIndex({ host, active }: TransactionState, entry: Entry): Table | 
   try {
     const copy = operation.resultOver(base, NEWEST) as Table;
     if (copy === base || copy.indexes.every(({ isBuilt }) => isBuilt)) return undefined;
-    if (base instanceof Table) operation.prebuilt = { base, copy, snapshot: active.snapshotAt };
+    // By another key the rows have other ids, and their keys can change. The commit then builds again.
+    if (isTableBy(base, copy.keyColumn)) operation.prebuilt = { base, copy, snapshot: active.snapshotAt };
     return copy;
   } catch {
     // The change does not fit the newest table. The commit reports that, and rolls back.

@@ -154,7 +154,7 @@ export class StoreHost implements TransactionHost {
     }
     if (this.stopped !== undefined) throw this.stopped;
     const isGoingOn = () => isWanted() && this.stopped === undefined;
-    const active = await this.ending.race(this.manager.transactions.beginDeferrable(isTracked, isGoingOn));
+    const active = await this.ending.race(this.manager.beginDeferrable(isTracked, isGoingOn));
     if (active === undefined)
       throw this.stopped ?? new KhonsuError("KHONSU_ABORTED", "The transaction was aborted");
     this.noteAge(active);

@@ -33,8 +33,9 @@ export function isIntended({ shape, steps, difference }: Run): boolean {
     // A count of all rows does not conflict with updates.
     if (previous === "KHONSU_SERIALIZATION_FAILURE") return has(/ count \w* {}/);
     // Under read committed, a read of all rows does not read those that the transaction has written.
+    const wasIgnored = uses("ignore") && previous.startsWith('["') && current.length < previous.length;
     return (
-      previous === "KHONSU_WRITE_CONFLICT" &&
+      (previous === "KHONSU_WRITE_CONFLICT" || wasIgnored) &&
       uses("read-committed") &&
       own.some((each) => WHOLE_READ.test(each))
     );
