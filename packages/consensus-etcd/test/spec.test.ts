@@ -17,7 +17,7 @@ const rows = [...enforcement.matchAll(/^\| (ET-\d+) +\| (.*?) +\| (.*?) +\|$/gm)
 const filesIn = (cell: string): string[] => [...cell.matchAll(/`([\w./-]+)`/g)].map((match) => match[1]!);
 
 test("every invariant has exactly one row", () => {
-  expect(ids).toEqual(Array.from({ length: 11 }, (_, i) => `ET-${i + 1}`));
+  expect(ids).toEqual(Array.from({ length: 12 }, (_, i) => `ET-${i + 1}`));
   expect(rows.map(({ id }) => id)).toEqual(ids);
 });
 
