@@ -24,7 +24,7 @@ export const ROW_IDS_MAX = 2 ** 30;
 const BITS = CHUNK_BITS;
 const PREFETCHED_ROWS_MIN = 4096;
 /** Takes the result of a prefetch. The compiler would remove loads whose result is not used. */
-export const prefetched = new Int32Array(1);
+export const prefetched: Int32Array = new Int32Array(1);
 
 export class RowStore implements Model {
   /** With the declared index types. A read has wider ones if its rows need them (AV-24). */
