@@ -136,6 +136,6 @@ test("overwritten large values are freed beside an idle member, which lets the p
     }
     console.log(process.resourceUsage().maxRSS / 1024);`;
   const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
-  // A gigabyte was written.
-  expect(Number(stdout)).toBeLessThan(500);
+  // A gigabyte was written. The peak is about 200 MB, and over 500 if the collector gets little CPU time.
+  expect(Number(stdout)).toBeLessThan(800);
 });
