@@ -289,6 +289,9 @@ importers:
         specifier: ^4.6.7
         version: 4.6.7
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@khonsu/testkit':
         specifier: workspace:^
         version: link:../../packages/testkit
@@ -350,6 +353,9 @@ importers:
         specifier: ^0.28.2
         version: 0.28.2
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       puppeteer-core:
         specifier: ^25.16.0
         version: 25.16.0(yauzl@3.4.0)
@@ -399,6 +405,9 @@ importers:
         specifier: ^19.3.1
         version: 19.3.1(react@19.3.1)
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@types/react':
         specifier: ^19.3.4
         version: 19.3.4
@@ -522,7 +531,11 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
 
-  packages/2pc: {}
+  packages/2pc:
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
 
   packages/cluster:
     dependencies:
@@ -541,6 +554,10 @@ importers:
       apache-arrow:
         specifier: ^21.2.0
         version: 21.2.0
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
 
   packages/consensus-etcd:
     dependencies:
@@ -560,6 +577,9 @@ importers:
         specifier: workspace:^
         version: link:../core
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@khonsu/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -570,6 +590,9 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       esbuild:
         specifier: ^0.28.2
         version: 0.28.2
@@ -607,6 +630,9 @@ importers:
         specifier: ^3.4.0
         version: 3.4.0
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@types/damerau-levenshtein':
         specifier: ^1.0.0
         version: 1.0.2
@@ -629,14 +655,25 @@ importers:
       '@connectrpc/connect-node':
         specifier: ^2.2.0
         version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
 
   packages/hash-ring:
     dependencies:
       js-xxhash:
         specifier: ^5.0.1
         version: 5.0.1
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
 
-  packages/paxos: {}
+  packages/paxos:
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
 
   packages/react:
     dependencies:
@@ -644,6 +681,9 @@ importers:
         specifier: workspace:^
         version: link:../core
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@types/react':
         specifier: ^19.3.4
         version: 19.3.4
@@ -681,6 +721,9 @@ importers:
       '@khonsu/flight':
         specifier: workspace:^
         version: link:../flight
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
 
   packages/storage-level:
     dependencies:
@@ -709,6 +752,9 @@ importers:
       '@khonsu/paxos':
         specifier: workspace:^
         version: link:../paxos
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@khonsu/testkit':
         specifier: workspace:^
         version: link:../testkit
@@ -755,6 +801,9 @@ importers:
       '@khonsu/paxos':
         specifier: workspace:*
         version: link:../paxos
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
@@ -771,6 +820,9 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@khonsu/sql':
         specifier: workspace:^
         version: link:../sql
@@ -814,6 +866,9 @@ importers:
         specifier: ^8.18.0
         version: 8.23.0
     devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
       '@khonsu/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -853,6 +908,9 @@ importers:
       '@khonsu/paxos':
         specifier: workspace:^
         version: link:../../packages/paxos
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../properties
       '@khonsu/react':
         specifier: workspace:^
         version: link:../../packages/react
@@ -917,9 +975,17 @@ importers:
 
   tools/install-check: {}
 
-  tools/lint: {}
+  tools/lint:
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../properties
 
-  tools/one-package: {}
+  tools/one-package:
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../properties
 
   tools/properties:
     dependencies:

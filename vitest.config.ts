@@ -14,7 +14,7 @@ export default mergeConfig(
   testConfig,
   defineConfig({
     test: {
-      globalSetup: ["./tools/properties/src/build-command.ts"],
+      globalSetup: ["./tools/properties/src/global-setup.ts"],
       exclude: [...configDefaults.exclude, ...(isQuick ? SLOW_FILES : [])],
       maxWorkers: "100%",
       sequence: { sequencer: SlowFirst },

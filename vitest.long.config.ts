@@ -7,7 +7,7 @@ const files = globSync("{packages,apps,tools,examples}/*/{src,test}/**/*.test.ts
   cwd: import.meta.dirname,
 });
 const include = files.filter((file) =>
-  /from ".*\/how-many\.ts"/.test(readFileSync(`${import.meta.dirname}/${file}`, "utf8")),
+  /from ".*\/how-many(\.ts)?"/.test(readFileSync(`${import.meta.dirname}/${file}`, "utf8")),
 );
 
 /** Half an hour: the largest of these tests take minutes. */

@@ -1,3 +1,3 @@
-import { testConfig } from "../../tools/properties/src/vitest-config.ts";
+import { testConfig } from "@khonsu/properties/vitest-config";
 
 export default testConfig;

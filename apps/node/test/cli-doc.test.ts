@@ -5,8 +5,8 @@
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isLong } from "@khonsu/properties/how-many";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isLong } from "../../../tools/properties/src/how-many.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";

@@ -5,8 +5,8 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { constants } from "node:os";
+import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong } from "../../../tools/properties/src/how-many.ts";
 import type { ClusterReport } from "../src/demo/cluster/report.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { endKhonsuAt, runKhonsu, runKhonsuWith } from "./run-khonsu.ts";

@@ -5,8 +5,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
+import { isLong, someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong, someOf } from "../../../tools/properties/src/how-many.ts";
 import type { Report } from "../src/demo/report.ts";
 import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { endKhonsuAt, runKhonsu, testPath } from "./run-khonsu.ts";

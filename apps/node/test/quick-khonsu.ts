@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { isLong } from "../../../tools/properties/src/how-many.ts";
+import { isLong } from "@khonsu/properties/how-many";
 import type { Order } from "./khonsu-host.ts";
 import { khonsuEnvironment, type Outcome, runKhonsuWith, type Surroundings } from "./run-khonsu.ts";
 

@@ -8,10 +8,10 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type RunningNode, startNode } from "@khonsu/node";
+import { launchBrowser } from "@khonsu/properties/browser";
+import { howMany } from "@khonsu/properties/how-many";
 import type { Browser, Page } from "puppeteer-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { launchBrowser } from "../../../tools/properties/src/browser.ts";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { boardPage } from "../src/board-page.ts";
 
 let browser: Browser | undefined;

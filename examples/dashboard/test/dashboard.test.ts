@@ -5,9 +5,9 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type RunningNode, startNode } from "@khonsu/node";
+import { launchBrowser } from "@khonsu/properties/browser";
 import type { Page } from "puppeteer-core";
 import { afterAll, describe, expect, test } from "vitest";
-import { launchBrowser } from "../../../tools/properties/src/browser.ts";
 import { dashboardPage } from "../src/dashboard-page.ts";
 
 const { browser, reason } = await launchBrowser();

@@ -1,7 +1,8 @@
 /** Tests how a participant votes, records outcomes and expires them, one log record at a time. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { InvariantViolation } from "./errors.ts";
 import type { TransactionRecord } from "./message.ts";
 import type { Certify } from "./outcome-entry.ts";

@@ -2,9 +2,10 @@
  * Corrupts encoded messages at random, and checks that a decoder either rejects the bytes with the right
  * error or returns a valid message.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { ShardValue } from "../src/index.ts";
 
 /** Replaces values with their bytes, which is what distinguishes them. */

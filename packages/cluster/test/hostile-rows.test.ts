@@ -3,10 +3,10 @@
  * threw, every replica of the shard would stop.
  */
 import { encodeBatches, xxHash32 } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
 import { type Table, tableFromArrays } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { RowError, ShardValue } from "../src/shard/shard-value.ts";
 
 const TRAILER_BYTES = 16;

@@ -4,8 +4,9 @@
  * an ideal log. Its replicas lag, its messages are late, lost or duplicated, its coordinators crash or run
  * twice, and its clocks are wrong.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { checkHistory } from "./model/history.ts";
 
 const HISTORIES = Number(process.env.KHONSU_MODEL_HISTORIES ?? howMany(1500, 30_000));

@@ -3,10 +3,11 @@
  * and leases. `test:long` uses a three-member etcd, also with a healthy network and while members are killed
  * (ET-2, ET-3, ET-4, ET-8).
  */
+
+import { howMany, isLong } from "@khonsu/properties/how-many";
 import { consensusSuite } from "@khonsu/testkit/consensus-suite";
 import { Prng } from "@khonsu/testkit/simulator";
 import { afterAll, beforeAll, describe, test } from "vitest";
-import { howMany, isLong } from "../../../tools/properties/src/how-many.ts";
 import { type Etcd, EtcdClient } from "../src/index.ts";
 import { EtcdGroup } from "./etcd/etcd-group.ts";
 import { EtcdProcesses, hasEtcd } from "./etcd/etcd-processes.ts";

@@ -2,9 +2,10 @@
  * Tests MVCC garbage collection. The store keeps exactly the versions that an open snapshot can see, and
  * nothing of transactions that have ended.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Khonsu, type Transaction } from "../src/index.ts";
 import { rows, valueIn } from "./batches.ts";
 import { VirtualRuntime } from "./virtual-runtime.ts";

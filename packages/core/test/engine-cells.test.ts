@@ -1,8 +1,9 @@
 /** Values of every Arrow type keep their bits as cells, as bytes, and in the chunks of a table. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { type DataType, Field, type RecordBatch, Schema } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import {
   buildSliced,
   describeRows,

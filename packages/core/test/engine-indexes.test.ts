@@ -1,7 +1,8 @@
 /** The structures behind a table's indexes, against a sorted array or a map. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Random } from "../../testkit/src/values/index.ts";
 import type { KeyValue } from "../src/arrow/key-value.ts";
 import { BTree } from "../src/engine/indexes/btree.ts";

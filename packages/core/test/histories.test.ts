@@ -2,9 +2,10 @@
  * Runs random histories of interleaved transactions on the store. A model predicts each result, and a graph
  * of the dependencies between transactions shows whether the history is serializable.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import type { IsolationLevel } from "../src/index.ts";
 import { histories } from "./histories/action.ts";
 import { HistoryRunner, type Totals } from "./histories/runner.ts";

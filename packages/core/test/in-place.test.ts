@@ -2,10 +2,11 @@
  * Rows are changed in place, and no result returned to a caller may change afterwards (RW-16 to RW-18). The
  * properties keep every kind of result, continue to write, and read the results at the end.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { Bool, Float64, Int32, Int64, type RecordBatch, Utf8 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Random } from "../../testkit/src/values/index.ts";
 import { Khonsu, optional, type RowsCommitRecord, rowType } from "../src/index.ts";
 import { deletionOf, upsertOf } from "../src/row-api/row-changes.ts";

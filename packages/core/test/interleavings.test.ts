@@ -4,8 +4,9 @@
  * and SSI predict which transactions commit. The last check counts what other rules would have rejected;
  * docs/internals/spec/isolation.md has the table.
  */
+
+import { howMany, isLong } from "@khonsu/properties/how-many";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { howMany, isLong } from "../../../tools/properties/src/how-many.ts";
 import type { IsolationLevel, TransactionOptions } from "../src/index.ts";
 import { expectSection } from "./generated-section.ts";
 import { type Rule, runOnModel } from "./schedules/on-model.ts";

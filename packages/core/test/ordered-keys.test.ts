@@ -1,7 +1,8 @@
 /** Tests the ordered index of keys against a sorted array, while keys are added and removed during scans. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Khonsu } from "../src/index.ts";
 import { OrderedKeys } from "../src/isolation/ordered-keys.ts";
 import { VersionChain } from "../src/isolation/version-chain.ts";

@@ -2,9 +2,10 @@
  * Runs random concurrent programs in this engine and in the previous one. Reads, errors, commits and watch
  * events must be equal, except as `previous-engine/intended.ts` says.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import * as current from "../src/index.ts";
 import { isIntended } from "./previous-engine/intended.ts";
 import { loadPreviousEngine, PREVIOUS_COMMIT } from "./previous-engine/load.ts";

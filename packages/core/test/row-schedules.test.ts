@@ -4,9 +4,10 @@
  * transaction has changed one of its rows since it began. The rules are RW-1 to RW-11 in
  * docs/internals/spec/isolation.md.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Random } from "../../testkit/src/values/index.ts";
 import { Khonsu, rowType } from "../src/index.ts";
 import {

@@ -2,8 +2,9 @@
  * Runs the SmallBank benchmark as a test. Its transactions are not serializable under snapshot isolation.
  * This is why the default level is serializable.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { runSmallBank } from "./smallbank/workload.ts";
 
 const WORKLOAD = { rounds: howMany(1000, 3000), concurrency: 4, customers: 2 };

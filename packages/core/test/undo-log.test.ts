@@ -1,8 +1,9 @@
 /** The undo log of a table stays small while transactions are idle, and still gives their snapshots. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { Int32, Utf8 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Random } from "../../testkit/src/values/index.ts";
 import { UndoLog } from "../src/engine/undo-log.ts";
 import {

@@ -2,9 +2,10 @@
  * A cell gets a type only if the value, printed again, reads the same to a person. The test generates cells
  * that look like numbers, dates and times, and compares the results with the original digits.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { typesOf } from "../src/csv/cell-types.ts";
 import { quickTypes } from "../src/csv/column-types.ts";
 import { Cells, RAW } from "../src/text/cells.ts";

@@ -2,10 +2,11 @@
  * Rows of every type keep their values when they are converted to Arrow and back, and in each file format. A
  * failure prints its seed.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, RecordBatchStreamWriter, type Schema, tableFromIPC } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { readCsv } from "../src/csv/csv-read.ts";
 import { csvHeader, csvRows } from "../src/csv/csv-write.ts";
 import { readJson } from "../src/json/json-read.ts";

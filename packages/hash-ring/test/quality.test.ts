@@ -3,8 +3,9 @@
  * little moves when a node joins. The ring is deterministic, so the bounds are exact for these nodes and not
  * statistical.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { HashRing, ownedTokens, placeShards, rangeMovements } from "../src/index.ts";
 import { equalNodes } from "./arbitraries.ts";
 import { loads, replicasMoved } from "./loads.ts";

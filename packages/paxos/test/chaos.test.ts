@@ -1,5 +1,5 @@
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import type { Configuration } from "../src/membership/configuration.ts";
 import { Random } from "../src/random.ts";
 import { type ReplicaId, replicaId } from "../src/replica-id.ts";

@@ -1,5 +1,5 @@
+import { someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { someOf } from "../../../tools/properties/src/how-many.ts";
 import { type Bounds, Disagreement, Exploration } from "./exploration.ts";
 
 const THREE = { acceptors: 3, quorums: "majority", writes: "at-once" } as const;

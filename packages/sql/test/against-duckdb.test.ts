@@ -2,9 +2,10 @@
  * Generated statements give the results of plain DuckDB on the same rows (SQ-1, SQ-2). `KHONSU_SEED` is
  * the first seed and `KHONSU_SQL_SEEDS` their number.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import type { RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import type { SqlCall } from "../src/index.ts";
 import { linesOf } from "./duckdb/lines.ts";
 import { PlainDuckDb } from "./duckdb/plain-duckdb.ts";

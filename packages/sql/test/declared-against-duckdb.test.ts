@@ -2,9 +2,10 @@
  * Generated definitions and changes of a table with constraints give the results of plain DuckDB, and a
  * condition gives the same rows with and without access by key (SQ-4 to SQ-6).
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import type { RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import type { SqlCall } from "../src/index.ts";
 import { linesOf } from "./duckdb/lines.ts";
 import { PlainDuckDb } from "./duckdb/plain-duckdb.ts";

@@ -3,9 +3,9 @@
  * the engine on the whole table, and in plain DuckDB (SQ-4, SQ-8).
  */
 import { batchOf, columnReaders, parseSchema, toJson } from "@khonsu/files/values";
+import { howMany } from "@khonsu/properties/how-many";
 import { Field, type RecordBatch, Schema, Utf8View } from "apache-arrow";
 import { afterAll, expect, test, vi } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { Engine } from "../src/engine/engine.ts";
 import { PlainDuckDb } from "./duckdb/plain-duckdb.ts";
 import { Random } from "./duckdb/random.ts";

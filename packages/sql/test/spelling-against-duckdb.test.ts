@@ -2,9 +2,10 @@
  * Generated changes give the rows and column names of plain DuckDB, however they are spelled: with column
  * lists, comments, parameters and RETURNING, on columns whose SQL type is stored as another Arrow type.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import type { RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { linesOf } from "./duckdb/lines.ts";
 import { type Bound, PlainDuckDb } from "./duckdb/plain-duckdb.ts";
 import { Random } from "./duckdb/random.ts";

@@ -1,5 +1,6 @@
 /** Columns of every type come out of the engine as they went in. A failure prints its seed. */
 import { batchOf, columnReaders, type Plain, schemaText } from "@khonsu/files/values";
+import { howMany } from "@khonsu/properties/how-many";
 import {
   type Data,
   Field,
@@ -14,7 +15,6 @@ import {
 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { columnsOf, schemas } from "../../files/test/random-rows.ts";
 import { fixture, rows } from "./fixture.ts";
 

@@ -7,9 +7,9 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { howMany } from "@khonsu/properties/how-many";
 import { Prng } from "@khonsu/testkit/simulator";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { acknowledged, auditAt, runChild } from "./child.ts";
 import { WORKERS } from "./ledger.ts";
 

@@ -8,10 +8,10 @@ import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type CommitRecord, isKhonsuError } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import { append, commit, loadAll, numbered, prefixLength, put, remove } from "@khonsu/testkit/storage-suite";
 import { ClassicLevel as Level } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { LevelStorage } from "../src/index.ts";
 
 /** Three groups. The last one changes each of the records. */

@@ -6,6 +6,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type CommitRecord, isKhonsuError } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import {
   append,
   assertContents,
@@ -17,7 +18,6 @@ import {
 } from "@khonsu/testkit/storage-suite";
 import { ClassicLevel } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { LevelStorage, type Operation } from "../src/index.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES } from "../src/journal/journal-file.ts";
 import { endOfRecord } from "../src/journal/journal-record.ts";

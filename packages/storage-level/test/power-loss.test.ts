@@ -7,12 +7,12 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Khonsu, rowType } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import { Prng } from "@khonsu/testkit/simulator";
 import { assertContents, groups, loadAll } from "@khonsu/testkit/storage-suite";
 import { Int32 } from "apache-arrow";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { LevelStorage } from "../src/index.ts";
 import type { JournalLimits } from "../src/journal/journal.ts";
 import { bytesOf } from "../src/journal/journal-record.ts";

@@ -8,12 +8,12 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { howMany } from "@khonsu/properties/how-many";
 import { checkTransactions } from "@khonsu/testkit/checkers";
 import { type Executed, Prng } from "@khonsu/testkit/simulator";
 import { type AbstractTransaction, recordHistory, Workload } from "@khonsu/testkit/workloads";
 import { expect, test } from "vitest";
 import { builtProgram } from "../../../tools/one-package/src/built-program.ts";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 
 const SEED = process.env.KHONSU_SEED ?? "1";
 const KILLS = Number(process.env.KHONSU_HISTORY_KILLS ?? howMany(2, 12));

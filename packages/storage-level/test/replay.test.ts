@@ -3,11 +3,11 @@
  * Batches are atomic, so these are all states that a crash can leave, also in the middle of a checkpoint.
  */
 import { concatBatches, Khonsu, rowType, type StoredEntry, type Transaction } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import { Prng } from "@khonsu/testkit/simulator";
 import { describeSchema, everyType, rowsOf } from "@khonsu/testkit/storage-suite";
 import { Dictionary, Field, Int8, Int32, RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { type LevelDatabase, LevelStorage } from "../src/index.ts";
 import { TAG } from "../src/key-codec.ts";
 import { memoryDatabase } from "./media.ts";

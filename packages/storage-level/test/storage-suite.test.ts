@@ -1,7 +1,8 @@
 /** Runs the compliance suite for storages on LevelDB, on disk and in memory. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { storageSuite } from "@khonsu/testkit/storage-suite";
 import { describe, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { directoryMedium, memoryMedium, unconfiguredMedium } from "./media.ts";
 
 const histories = howMany(8, 40);

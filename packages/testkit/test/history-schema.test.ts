@@ -2,10 +2,10 @@
 // are listed.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { howMany } from "@khonsu/properties/how-many";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { parseOperation } from "../src/history/index.ts";
 
 const root = join(import.meta.dirname, "..");

@@ -1,8 +1,9 @@
 // Compares the checker of transactions with brute force, for all histories of small size and for random ones
 // that are a little larger.
+
+import { howMany, isLong } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { howMany, isLong } from "../../../tools/properties/src/how-many.ts";
 import { checkTransactions } from "../src/checkers/index.ts";
 import type { Model } from "../src/checkers/transactions/models.ts";
 import type { Key, MicroOp, Operation, Outcome, Value } from "../src/history/operation.ts";

@@ -1,9 +1,10 @@
 // Tests the checker where it cannot determine the whole version order (registers, deletes). It must never
 // report an anomaly in a history that has a serial order by brute force. The test also counts how many bad
 // histories it finds, so that a change that weakens it is noticed.
+
+import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { checkTransactions, type Model } from "../src/checkers/index.ts";
 import type { Key, MicroOp, Observed, Operation, Value } from "../src/history/operation.ts";
 import { type Before, hasSerialOrder, noOrder, realTime } from "./oracles/serial-order.ts";

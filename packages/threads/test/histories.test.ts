@@ -1,12 +1,12 @@
 /** Histories of real races between threads, some of which are terminated, checked for anomalies. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { check, MemoryStorage } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import { checkTransactions } from "@khonsu/testkit/checkers";
 import type { MicroOp, Operation } from "@khonsu/testkit/history";
 import { Prng } from "@khonsu/testkit/simulator";
 import { Workload } from "@khonsu/testkit/workloads";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { SharedKhonsu } from "../src/index.ts";
 import { filled, numberAt } from "./data.ts";
 import { List, now, type Report, runStep, type Shape } from "./jobs.ts";

@@ -1,5 +1,6 @@
 /** Replicas hold the same data as an embedded store, and share their large buffers. */
 import { type IndexOptions, Khonsu, list, optional, rowType, type Transaction } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import { Prng } from "@khonsu/testkit/simulator";
 import {
   Binary,
@@ -16,7 +17,6 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import { SharedKhonsu } from "../src/index.ts";
 import { Account, createAccounts, deposit } from "./data.ts";
 

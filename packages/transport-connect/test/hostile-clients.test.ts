@@ -8,9 +8,9 @@ import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect
 import { encodeCoordinatorRequest, encodeShardRequest, KeyMap } from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeBatches } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { howMany } from "../../../tools/properties/src/how-many.ts";
 import {
   ClientService,
   ExchangeRequestSchema,

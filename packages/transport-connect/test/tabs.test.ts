@@ -1,8 +1,8 @@
 /** CL-13: pages in a headless Chromium against a node without TLS. */
 import { join } from "node:path";
+import { launchBrowser, serveProgram } from "@khonsu/properties/browser";
 import type { Page } from "puppeteer-core";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { launchBrowser, serveProgram } from "../../../tools/properties/src/browser.ts";
 import { MemoryCluster } from "./helpers/memory-cluster.ts";
 
 declare const program: typeof import("./helpers/tab-program.ts");

@@ -54,7 +54,7 @@ test("in this repository, every package with property tests runs them with the s
   for (const { directory } of packages) {
     const configuration = readFileSync(join(directory, "vitest.config.ts"), "utf8");
     expect(configuration, directory).toMatch(
-      /import \{ testConfig \} from ".*\/vitest-config\.ts";\s+export default testConfig;/,
+      /import \{ testConfig \} from ".*\/vitest-config(\.ts)?";\s+export default testConfig;/,
     );
   }
 });

@@ -1,8 +1,8 @@
 /** The quick form of the fuzzer. It has its own process, so that a hang or a trap fails only this test. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 
 test("damaged files give rows or KHONSU_FILE_INVALID within the limits of time and memory", {
   timeout: 300_000,

@@ -2,8 +2,9 @@
  * Runs the same seeded programs on every kind of store and entry point, and compares them with SQLite.
  * `KHONSU_SEED` sets the first seed and `KHONSU_MODEL_SEEDS` their number.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { runProgram } from "./run-program.ts";
 import { inMemory, onDisk, oneNode, type Subject, sharedStore, simulatedCluster } from "./subjects.ts";
 

@@ -5,10 +5,10 @@
 
 import { join } from "node:path";
 import { EtcdClient } from "@khonsu/consensus-etcd";
+import { isLong } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test/etcd/etcd-processes.ts";
-import { isLong } from "../../../../tools/properties/src/how-many.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import { startNode } from "../../src/node/start-node.ts";
 import { runKhonsu } from "../run-khonsu.ts";

@@ -1,8 +1,9 @@
 /** Real nodes split, merge and remove shards automatically, as configured with `khonsu shards`. */
+
+import { isLong } from "@khonsu/properties/how-many";
 import { connectCluster } from "@khonsu/transport-connect";
 import { tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
-import { isLong } from "../../../../tools/properties/src/how-many.ts";
 import { byteSize } from "../../src/commands/flags/byte-size.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { CALM } from "./calm.ts";

@@ -6,9 +6,9 @@
  */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { launchBrowser } from "@khonsu/properties/browser";
 import type { Browser, Page } from "puppeteer-core";
 import { afterAll, beforeAll, expect, type TestContext, test } from "vitest";
-import { launchBrowser } from "../../../../tools/properties/src/browser.ts";
 import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
 import { startNode } from "../../src/node/start-node.ts";
 import { statusPage } from "../../src/page/serve-page.ts";

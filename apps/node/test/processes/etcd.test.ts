@@ -4,11 +4,11 @@
  * the clients are strictly serializable, and nothing acknowledged is lost.
  */
 import { setTimeout as pause } from "node:timers/promises";
+import { howMany } from "@khonsu/properties/how-many";
 import { Prng } from "@khonsu/testkit/simulator";
 import { expect, test } from "vitest";
 import { EtcdNetwork } from "../../../../packages/consensus-etcd/test/etcd/etcd-network.ts";
 import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test/etcd/etcd-processes.ts";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { doFault, type FaultName, SERVICE_LIMIT_MS } from "./faults.ts";
 import { runUnderLoad } from "./load-run.ts";
 

@@ -3,8 +3,9 @@
  * partially applied, and no transaction stays in doubt. This test kills a few processes. The command
  * `pnpm --filter @khonsu/node run kills` kills over a hundred (docs/internals/testing.md).
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKills } from "./kill-run.ts";
 

@@ -2,8 +2,9 @@
  * Real processes join, leave and lose their disks under load, through the command line where users would use
  * it.
  */
+
+import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong } from "../../../../tools/properties/src/how-many.ts";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { runUnderLoad } from "./load-run.ts";

@@ -3,9 +3,10 @@
  * nothing acknowledged is lost. Nodes without a common protocol version report that, and keep serving those
  * that they can talk to.
  */
+
+import { howMany, isLong, someOf } from "@khonsu/properties/how-many";
 import { connectCluster, type ProtocolRange } from "@khonsu/transport-connect";
 import { afterEach, expect, test } from "vitest";
-import { howMany, isLong, someOf } from "../../../../tools/properties/src/how-many.ts";
 import type { MemberStatus, NodeStatus } from "../../src/node/node-status.ts";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { probe } from "./clients.ts";

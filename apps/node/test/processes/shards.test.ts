@@ -2,8 +2,9 @@
  * The shards of real processes are merged, removed and split under load, through the command line, while
  * nodes are killed. That is also how a cluster of an earlier release ends up with one shard.
  */
+
+import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong } from "../../../../tools/properties/src/how-many.ts";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { runUnderLoad } from "./load-run.ts";

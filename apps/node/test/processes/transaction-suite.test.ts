@@ -3,10 +3,11 @@
  * in one process, and in `test:long` also with three processes. The cluster is opened once, and each case
  * begins without keys.
  */
+
+import { someOf } from "@khonsu/properties/how-many";
 import { transactionSuite } from "@khonsu/testkit/transaction-suite";
 import { type ClusterClient, connectCluster } from "@khonsu/transport-connect";
 import { afterAll, beforeAll, describe, test } from "vitest";
-import { someOf } from "../../../../tools/properties/src/how-many.ts";
 import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 import { ProcessCluster } from "./process-cluster.ts";

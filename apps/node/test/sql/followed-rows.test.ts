@@ -2,11 +2,11 @@
  * The engine's copy of a table follows the rows that change, in an embedded store and on a cluster (SQ-7).
  */
 import { batchOf, parseSchema, rowsOf } from "@khonsu/files/values";
+import { howMany } from "@khonsu/properties/how-many";
 import type { SqlCall } from "@khonsu/sql";
 import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { Engine } from "../../../../packages/sql/src/engine/engine.ts";
 import { Random } from "../../../../packages/sql/test/duckdb/random.ts";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { inMemory, oneNode } from "../model/subjects.ts";
 import { withSql } from "./stores.ts";
 

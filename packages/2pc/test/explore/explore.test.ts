@@ -2,8 +2,9 @@
  * Searches every reachable state of the small models, and checks that no state violates an invariant of the
  * protocol.
  */
+
+import { someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { someOf } from "../../../../tools/properties/src/how-many.ts";
 import { SMALL } from "./configurations.ts";
 import { explore } from "./explorer.ts";
 import { World } from "./world.ts";

@@ -6,8 +6,8 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { someOf } from "../../../../tools/properties/src/how-many.ts";
 import { MUTANTS, type Mutant } from "./mutants.ts";
 
 const PACKAGE = new URL("../../", import.meta.url);

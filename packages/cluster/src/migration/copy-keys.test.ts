@@ -5,9 +5,9 @@
  */
 
 import type { KeyRange } from "@khonsu/core/isolation";
+import { howMany } from "@khonsu/properties/how-many";
 import { tableFromArrays } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { BOOTSTRAPPED, SHARDS, World } from "../../test/migration-world.ts";
 import { ShardDriver } from "../../test/shard-driver.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";

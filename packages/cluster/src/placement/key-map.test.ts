@@ -4,9 +4,9 @@
  */
 import { contains, prefixRange } from "@khonsu/core/isolation";
 import { ShardMap } from "@khonsu/hash-ring";
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { KeyMap } from "./key-map.ts";
 
 const key = fc.string({ unit: fc.constantFrom("a", "b", ".", "/", "0", "é", "\u{1f30d}"), maxLength: 6 });

@@ -1,9 +1,9 @@
 /** Tests that all replicas have the same bytes for a value, whatever was read or restored before. */
 import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { RowError, ShardValue } from "./shard-value.ts";
 
 /** Rows with a key, a number and a dictionary; several batches if `cut` gives split points. */

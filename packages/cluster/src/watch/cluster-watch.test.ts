@@ -1,8 +1,8 @@
 /** A watch reports every commit once, in the order of each shard, with the contents as of that commit. */
 import { rowType } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import { Float64, Int32, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { World } from "../../test/migration-world.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import type { ClusterCommitEvent, ClusterWatch } from "./cluster-watch.ts";

@@ -4,9 +4,9 @@
  */
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { command } from "../../test/arbitraries.ts";
 import { EntrySchema } from "../../test/gen/khonsu/shard/v1/entry_pb.ts";
 import type { Command } from "../shard/command.ts";

@@ -1,7 +1,8 @@
 /** Tests the encoding of requests to a coordinator and of its results, including corrupt bytes. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { assertNothingElse, damage, damaged } from "../../test/damage.ts";
 import { commitResult, coordinatorRequest } from "../../test/message-arbitraries.ts";
 import {

@@ -2,9 +2,10 @@
  * Compares the hand-written codecs with the code that is generated from `proto/`. Both must give the same
  * bytes for every message.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { command } from "../../test/arbitraries.ts";
 import * as checkpoints from "../../test/generated/checkpoint-codec.ts";
 import * as commands from "../../test/generated/command-codec.ts";

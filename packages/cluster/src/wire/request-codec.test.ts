@@ -1,9 +1,9 @@
 /** Tests the encoding of requests to a shard and of its responses, including corrupt bytes. */
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { assertNothingElse, damage, damaged, plain } from "../../test/damage.ts";
 import { ShardAnswerSchema, ShardRequestSchema } from "../../test/gen/khonsu/shard/v1/request_pb.ts";
 import { shardRequest, shardResponse } from "../../test/message-arbitraries.ts";

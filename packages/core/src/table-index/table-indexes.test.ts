@@ -1,8 +1,9 @@
 /** Compares the indexes of many versions of a table, read in any order, with sorted lists of their rows. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { Int32, Utf8 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { isKhonsuError } from "../errors.ts";
 import { optional, rowType } from "../index.ts";
 import { firstWith } from "../row-api/range-query.ts";

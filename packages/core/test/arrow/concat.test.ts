@@ -1,9 +1,10 @@
 /** Tests that the concatenation of batches keeps every row, for each Arrow type and for random schemas. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import type { DataType, RecordBatch } from "apache-arrow";
 import * as arrow from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import {
   buildData,
   buildSliced,

@@ -1,9 +1,9 @@
 /** Tests the fast writer and reader of flat IPC streams against those of apache-arrow. */
 
+import { howMany } from "@khonsu/properties/how-many";
 import { RecordBatch, RecordBatchReader, RecordBatchStreamWriter, Schema, tableFromIPC } from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import {
   buildData,
   buildSliced,

@@ -2,10 +2,11 @@
  * Tests the decoding of Arrow IPC from untrusted sources. Valid rows of all types are kept, and corrupt or
  * forged bytes are rejected or give a usable batch.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, RecordBatchFileWriter, RecordBatchStreamWriter } from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import {
   buildData,
   Random,

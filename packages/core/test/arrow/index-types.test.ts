@@ -1,4 +1,6 @@
 /** Tests AV-24: dictionaries widen and narrow with their live values, regardless of a value's history. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import {
   type Data,
   type DataType,
@@ -17,7 +19,6 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { describeRows, Random, TableGenerator } from "../../../testkit/src/values/index.ts";
 import { type CommitRecord, Khonsu, MemoryStorage } from "../../src/index.ts";
 import {

@@ -1,8 +1,9 @@
 /** Tests that encoding and decoding a value keeps its rows, and that corrupt bytes are rejected. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import { Data, Null, RecordBatchStreamWriter, tableFromArrays, tableFromIPC } from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import {
   buildData,
   buildSliced,

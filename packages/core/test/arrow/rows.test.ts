@@ -2,6 +2,8 @@
  * Tests tables of rows against plain lists. Chunks are small and row ids are few, so that their limits are
  * reached. Old versions must not change.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import {
   Field,
   Float32,
@@ -16,7 +18,6 @@ import {
 } from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import {
   buildSliced,
   Random,

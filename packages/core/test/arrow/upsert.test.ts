@@ -1,4 +1,6 @@
 /** Tests upserts against a simple model that finds each key by a linear scan. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import {
   Binary,
   type DataType,
@@ -15,7 +17,6 @@ import {
 } from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import {
   buildSliced,
   Random,

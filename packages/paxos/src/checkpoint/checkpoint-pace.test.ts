@@ -1,6 +1,6 @@
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { ZERO_BALLOT } from "../ballot.ts";
 import { Log } from "../log/log.ts";
 import { sealCommand } from "../log/seal.ts";

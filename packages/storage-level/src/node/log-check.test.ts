@@ -2,10 +2,10 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { howMany } from "@khonsu/properties/how-many";
 import { ClassicLevel as Level } from "classic-level";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { damageInLog } from "./log-check.ts";
 
 /** The log that LevelDB writes for values of these lengths, and its length after each of them. */

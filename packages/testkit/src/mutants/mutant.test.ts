@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { howMany } from "@khonsu/properties/how-many";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { paxosMutants } from "../../mutants/paxos.ts";
 import { type Mutant, replaceOnce } from "./mutant.ts";
 import { loadSuite, suiteNames } from "./suites.ts";

@@ -2,8 +2,9 @@
  * Runs the suite against a cluster of three nodes, where the two clients use different nodes. `test:long`
  * adds a cluster of one node.
  */
+
+import { someOf } from "@khonsu/properties/how-many";
 import { describe, test } from "vitest";
-import { someOf } from "../../../../tools/properties/src/how-many.ts";
 import { TestCluster } from "../simulator/cluster/test-cluster.ts";
 import { transactionSuite } from "./transaction-suite.ts";
 

@@ -2,9 +2,10 @@
  * Tests that each client request gets its own response, and that no more requests are in flight than the node
  * allows.
  */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
 import { TransportError } from "../errors.ts";
 import type { ClientRequest } from "./client-link.ts";

@@ -4,9 +4,9 @@
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { WireWriter } from "@khonsu/cluster/wire";
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import {
   QuestionSchema,
   ReplySchema,

@@ -4,9 +4,9 @@
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { type Entry, isIntact, type ReplicaId, type Slot } from "@khonsu/paxos";
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../tools/properties/src/how-many.ts";
 import { EnvelopeSchema, RefusalCode, RetiredSchema } from "../../test/gen/khonsu/paxos/v1/message_pb.ts";
 import { envelope, envelopeOf, KINDS } from "../../test/helpers/envelopes.ts";
 import { TransportError } from "../errors.ts";

@@ -1,6 +1,6 @@
 /** A library that changes rows in a headless Chromium, as a subject of a comparison. */
 import { join } from "node:path";
-import { launchBrowser, serveProgram } from "../../../properties/src/browser.ts";
+import { launchBrowser, serveProgram } from "@khonsu/properties/browser";
 import { type Subject, Unavailable } from "../compare.ts";
 import type { Library } from "./row-change-page.ts";
 

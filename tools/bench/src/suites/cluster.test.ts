@@ -2,8 +2,9 @@
  * The suites' clusters carry out all operations, and a client measures a failure and its end. etcd is tested
  * only if it is installed.
  */
+
+import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong } from "../../../../tools/properties/src/how-many.ts";
 import { ClientFork } from "../cluster/client-fork.ts";
 import { etcdCluster } from "../cluster/etcd-cluster.ts";
 import { khonsuCluster } from "../cluster/khonsu-cluster.ts";

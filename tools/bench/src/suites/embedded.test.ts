@@ -2,8 +2,9 @@
  * Runs each case of the embedded suites and of failover with each subject, and checks that the rows have the
  * documented form.
  */
+
+import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong } from "../../../../tools/properties/src/how-many.ts";
 import { type BenchCase, compare } from "../compare.ts";
 import { silent } from "../progress.ts";
 import { jsonRow, type MeasuredRow } from "../report/row.ts";

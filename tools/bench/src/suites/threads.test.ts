@@ -1,5 +1,5 @@
+import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong } from "../../../properties/src/how-many.ts";
 import { LOADS, SUBJECTS, threadsGoals } from "../goals/threads.ts";
 import { madeUpRow } from "../report/made-up-row.ts";
 import { measureThreads, memoryInThreads } from "./threads.ts";

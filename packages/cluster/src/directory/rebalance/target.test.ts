@@ -1,7 +1,8 @@
 /** Tests that the computed placement spreads replicas evenly and moves few of them when members change. */
+
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { admissionOf, bootstrapped, history, intention } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";
 import type { DirectoryCommand } from "../command.ts";

@@ -6,6 +6,7 @@ import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeQuery, encodeTableChange, FIRST, LAST, type TableChange } from "@khonsu/core/tables";
 import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
 import {
   Dictionary,
   Field,
@@ -18,7 +19,6 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { change, merge, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../state-hash.ts";

@@ -2,6 +2,7 @@
  * Tests that a shard's votes are honoured, depend only on its log, and keep chunks small (TX-40 to TX-43).
  */
 import { decodeBatches, toBatch } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
 import {
   BinaryView,
   Int32,
@@ -12,7 +13,6 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { describeRows, Random, TableGenerator } from "../../../../testkit/src/values/index.ts";
 import {
   change,

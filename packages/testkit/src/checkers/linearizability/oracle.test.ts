@@ -1,8 +1,9 @@
 // Compares the search with brute force, which tries every order of every subset that contains all completed
 // calls.
+
+import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import type { MicroOp, Operation, Value } from "../../history/operation.ts";
 import { checkLinearizable } from "./linearizability.ts";
 import { type Call, linearize } from "./search.ts";

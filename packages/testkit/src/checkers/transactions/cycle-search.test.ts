@@ -1,7 +1,8 @@
 // Compares the graph algorithms with brute force on small random graphs.
+
+import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import type { CycleKind } from "./anomaly.ts";
 import { nodesOnCycles, stronglyConnected } from "./components.ts";
 import { kindOf } from "./cycle-kinds.ts";

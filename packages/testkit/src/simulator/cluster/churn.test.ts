@@ -2,9 +2,10 @@
  * Tests members that join and leave during other faults: the node that moves replicas crashes at each step,
  * bootstrap nodes crash, disks are lost.
  */
+
+import { howMany, isLong } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { howMany, isLong } from "../../../../../tools/properties/src/how-many.ts";
 import { checkMembers, checkShards, isSettled } from "./check-members.ts";
 import { Churn } from "./churn.ts";
 import { TestCluster } from "./test-cluster.ts";

@@ -2,8 +2,9 @@
  * Tests clock errors: the cluster stays available while one clock is wrong, and recovers fully once it is
  * correct.
  */
+
+import { someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { someOf } from "../../../../../tools/properties/src/how-many.ts";
 import { batch, EVEN, inCluster, numberIn, ODD } from "./in-cluster.ts";
 import type { TestCluster } from "./test-cluster.ts";
 

@@ -1,5 +1,5 @@
+import { someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { someOf } from "../../../../../tools/properties/src/how-many.ts";
 import { PROFILE_NAMES } from "./profiles.ts";
 import { REGRESSION_SEEDS } from "./regression-seeds.ts";
 import { clusterTarget } from "./target.ts";

@@ -4,9 +4,9 @@
  */
 import { shardsOf } from "@khonsu/cluster";
 import { isKhonsuError, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { Prng } from "../prng.ts";
 import { batch, inCluster, migration } from "./in-cluster.ts";
 

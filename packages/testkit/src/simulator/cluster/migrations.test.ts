@@ -3,8 +3,8 @@
  * and messages are lost (docs/internals/spec/key-migration.md).
  */
 import { migrationsOf, spareShards } from "@khonsu/cluster";
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { checkMembers, checkShards, isSettled } from "./check-members.ts";
 import { Churn, MIGRATIONS } from "./churn.ts";
 

@@ -2,9 +2,9 @@
 import { migrationsOf, ReplicaComparison, type ReplicaMismatch, ShardValue } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { encodeBatches } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
 import { Dictionary, Int16, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { batch, inCluster, migration } from "./in-cluster.ts";
 import type { TestCluster } from "./test-cluster.ts";
 

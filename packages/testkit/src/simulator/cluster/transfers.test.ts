@@ -1,8 +1,8 @@
 /** Tests the cluster runtime over real consensus: three nodes and two shards under virtual time. */
 import type { ClusterTransaction } from "@khonsu/cluster";
+import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { TestCluster } from "./test-cluster.ts";
 
 const batch = (value: number): RecordBatch =>

@@ -1,5 +1,5 @@
+import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { runSeeds } from "../runner.ts";
 import { PROFILES } from "./plan.ts";
 import { coreTarget } from "./target.ts";

@@ -3,9 +3,9 @@
 // durable.
 
 import { type Ballot, type DurableRecord, type Entry, recover, replicaId, slot } from "@khonsu/paxos";
+import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { howMany } from "../../../../../tools/properties/src/how-many.ts";
 import { Disk } from "../disk.ts";
 import { Prng } from "../prng.ts";
 import { Scheduler } from "../scheduler.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { someOf } from "@khonsu/properties/how-many";
 import { describe, expect, test } from "vitest";
-import { someOf } from "../../../../../tools/properties/src/how-many.ts";
 import { profiles } from "./profiles.ts";
 import { REGRESSION_SEEDS } from "./regression-seeds.ts";
 import { paxosTarget } from "./target.ts";

@@ -3,8 +3,8 @@
  * lost update or a half-written transaction would, and expect the check to find it.
  */
 import { Khonsu, type TransactionContext } from "@khonsu/core";
+import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { isLong } from "../../../../properties/src/how-many.ts";
 import { lmdbRecords } from "../../peers/lmdb-records.ts";
 import { sqliteRecords } from "../../peers/sqlite-records.ts";
 import { silent } from "../../progress.ts";
