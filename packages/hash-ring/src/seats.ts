@@ -102,14 +102,14 @@ export class ReplicaTable implements Balance {
 
   /** Moves a seat. The order of the shard's seats stays the same. */
   move(shard: ShardId, from: NodeId, to: NodeId): void {
+    // The shard is removed from the list, because a new node takes thousands of shards and each search starts
+    // at the front. This comes first, since a list that is built after the move lacks the shard.
+    const ranked = this.#shardsByRank(to);
+    ranked.splice(ranked.indexOf(shard), 1);
+    this.#ranked.delete(from);
     const nodes = this.#nodesOf[shard]!;
     nodes[nodes.indexOf(from)] = to;
     this.#shardsOf.get(from)!.delete(shard);
     this.#shardsOf.get(to)!.add(shard);
-    // The shard is removed from the list, because a new node takes thousands of shards and each search starts
-    // at the front.
-    const ranked = this.#shardsByRank(to);
-    ranked.splice(ranked.indexOf(shard), 1);
-    this.#ranked.delete(from);
   }
 }
