@@ -21,10 +21,7 @@ export interface PaceOptions {
    * recovery. Default: 1000.
    */
   readonly completeTimeoutTicks: number;
-  /**
-   * How long a transaction may be unfinished at a participant before recovery starts a coordinator for it.
-   * Default: 150.
-   */
+  /** @deprecated Use `recoveryDelayTicks` of `RecoveryOptions`. */
   readonly patienceTicks: number;
 }
 
@@ -39,12 +36,18 @@ export const DEFAULT_PACE: PaceOptions = {
 };
 
 /** @throws RangeError if an option is not an integer of 1 or more */
-export function paceOptions(given: Partial<PaceOptions> = {}): PaceOptions {
-  const options = { ...DEFAULT_PACE, ...given };
-  for (const [name, ticks] of Object.entries(options)) {
-    if (!Number.isSafeInteger(ticks) || ticks < 1) {
-      throw new RangeError(`${name} must be an integer of 1 or more, but is ${ticks}`);
-    }
+export function paceOptions(
+  given: { readonly [K in keyof PaceOptions]?: number | undefined } = {},
+): PaceOptions {
+  const options = { ...DEFAULT_PACE };
+  for (const [name, ticks] of Object.entries(given)) {
+    if (ticks !== undefined) options[name as keyof PaceOptions] = checkedTicks(name, ticks);
   }
   return options;
+}
+
+/** @throws RangeError if `ticks` is not an integer of 1 or more */
+export function checkedTicks(name: string, ticks: number): number {
+  if (Number.isSafeInteger(ticks) && ticks >= 1) return ticks;
+  throw new RangeError(`${name} must be an integer of 1 or more, but is ${ticks}`);
 }

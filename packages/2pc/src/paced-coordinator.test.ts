@@ -1,6 +1,7 @@
 /** Tests a coordinator's retry delays, and its behaviour when responses are late or missing. */
 import { expect, test } from "vitest";
 import type { CoordinatorEffect, Task } from "./coordinator-state.ts";
+import { DEFAULT_PACE, paceOptions } from "./options.ts";
 import { PacedCoordinator } from "./paced-coordinator.ts";
 
 type Effects = readonly CoordinatorEffect<string, number, string>[];
@@ -147,4 +148,8 @@ test.each([
 test("refuses to begin a transaction with a request missing", () => {
   const paced = new PacedCoordinator({ ...task, requests: new Map([[0, "a"]]) }, { seed: 1 });
   expect(() => paced.begin("transaction")).toThrow(RangeError);
+});
+
+test("an option that is undefined has its default", () => {
+  expect(paceOptions({ retryTicks: undefined })).toEqual(DEFAULT_PACE);
 });

@@ -7,7 +7,7 @@
  * TP-11: recovery repeats this until the transaction is finished, so no outage outlasts its cause.
  */
 import { Jitter } from "./jitter.ts";
-import { type PaceOptions, paceOptions } from "./options.ts";
+import { checkedTicks, type PaceOptions, paceOptions } from "./options.ts";
 import type { ParticipantId, TransactionId } from "./transaction-id.ts";
 import { TransactionMap } from "./transaction-map.ts";
 
@@ -24,6 +24,11 @@ export interface RecoveryOptions extends Partial<PaceOptions> {
    * same time.
    */
   readonly seed: number;
+  /**
+   * How long a transaction may be unfinished at a participant before recovery starts a coordinator for it, in
+   * ticks. Default: 150.
+   */
+  readonly recoveryDelayTicks?: number | undefined;
 }
 
 /** The part of an `OutcomeTable` that recovery watches. */
@@ -51,7 +56,7 @@ const FINISHED_KEPT = 4;
  */
 export class Recovery {
   readonly #table: Unfinished;
-  readonly #pace: PaceOptions;
+  readonly #delayTicks: number;
   readonly #jitter: Jitter;
   #now = 0;
   /** The tick at which each unfinished transaction is due. */
@@ -59,9 +64,10 @@ export class Recovery {
 
   /** @throws RangeError if an option is out of range */
   constructor(table: Unfinished, options: RecoveryOptions) {
-    const { seed, ...pace } = options;
+    const { seed, recoveryDelayTicks, ...pace } = options;
+    const { patienceTicks } = paceOptions(pace);
     this.#table = table;
-    this.#pace = paceOptions(pace);
+    this.#delayTicks = checkedTicks("recoveryDelayTicks", recoveryDelayTicks ?? patienceTicks);
     this.#jitter = new Jitter(seed);
   }
 
@@ -73,9 +79,7 @@ export class Recovery {
     return this.#due.size === 0;
   }
 
-  /**
-   * The transactions that are due at this tick. One that stays unfinished is due again after `patienceTicks`.
-   */
+  /** The transactions that are due at this tick. One that stays unfinished is due again after the delay. */
   tick(): readonly Rescue[] {
     this.#now += 1;
     const rescues: Rescue[] = [];
@@ -103,6 +107,6 @@ export class Recovery {
   }
 
   #later(): number {
-    return this.#now + this.#jitter.around(this.#pace.patienceTicks);
+    return this.#now + this.#jitter.around(this.#delayTicks);
   }
 }

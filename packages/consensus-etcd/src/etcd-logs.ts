@@ -78,6 +78,7 @@ export class EtcdLogs {
   async open(group: number, application: LogApplication, how: ReplicaStart): Promise<Consensus & EtcdLog> {
     const { etcd, limits, onStopped, runtime } = this.#options;
     const { keys, lease, requests } = this.#sharedBy(how.cluster ?? "");
+    const given = Object.entries(limits ?? {}).filter(([, value]) => value !== undefined);
     try {
       const log = await EtcdLog.open({
         group,
@@ -88,7 +89,7 @@ export class EtcdLogs {
         requests,
         lease,
         runtime,
-        limits: { ...DEFAULT_LIMITS, ...limits },
+        limits: { ...DEFAULT_LIMITS, ...Object.fromEntries(given) },
         onStopped: (error) => onStopped?.(group, error),
       });
       if (this.#closing.signal.aborted) await log.close();

@@ -10,6 +10,11 @@ test("omitted options get their defaults", () => {
   expect(options.lease).toEqual({ leaseTicks: 0, clockDriftMax: 0.1 });
 });
 
+test("options that are undefined get their defaults", () => {
+  const given: object = { retryTicks: undefined, lease: { leaseTicks: undefined } };
+  expect(resolveOptions({ ...base, ...given })).toEqual(resolveOptions(base));
+});
+
 test.each<[string, Partial<ReplicaOptions>]>([
   ["electionTimeoutTicks", { electionTimeoutTicks: 3 }],
   ["batchEntriesMax", { batchEntriesMax: 0 }],

@@ -148,14 +148,20 @@ const MINIMUM: Partial<Record<keyof ReplicaLimits, number>> = {
   promotionLagMax: 0,
 };
 
+/** The limits among `options`, with the default for each one that is missing or undefined. */
+export function limitsOf(options: Partial<ReplicaLimits>): ReplicaLimits {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return { ...DEFAULT_LIMITS, ...Object.fromEntries(given) };
+}
+
 /** @throws PaxosError `KHONSU_INVALID_OPTION` that names the option, its value and its range. */
 export function resolveOptions(options: ReplicaOptions): ResolvedOptions {
   const { lease, priority = 0, ...rest } = options;
   const resolved = {
-    ...DEFAULT_LIMITS,
     ...rest,
+    ...limitsOf(rest),
     priority,
-    lease: { leaseTicks: 0, clockDriftMax: 0.1, ...lease },
+    lease: { leaseTicks: lease?.leaseTicks ?? 0, clockDriftMax: lease?.clockDriftMax ?? 0.1 },
   };
   for (const name of Object.keys(DEFAULT_LIMITS) as (keyof ReplicaLimits)[]) {
     if (name !== "forward") requireInteger(name, resolved[name], MINIMUM[name] ?? 1);

@@ -35,7 +35,7 @@ export function heal(
 }
 
 function rescues(number: ParticipantId, state: ParticipantState): (readonly ParticipantId[])[] {
-  const recovery = new Recovery(tableOf(number, state), { seed: 1, patienceTicks: 1 });
+  const recovery = new Recovery(tableOf(number, state), { seed: 1, recoveryDelayTicks: 1 });
   return [...recovery.tick(), ...recovery.tick()].map(({ participants }) => participants);
 }
 

@@ -15,7 +15,7 @@ import type { DecidedEntry, Proposal } from "../log/entry.ts";
 import type { Slot } from "../log/slot.ts";
 import type { Configuration, MembershipChange } from "../membership/configuration.ts";
 import type { Envelope } from "../message.ts";
-import { DEFAULT_LIMITS, type ReplicaOptions } from "../options.ts";
+import { limitsOf, type ReplicaOptions } from "../options.ts";
 import { Replica } from "../replica.ts";
 import type { ReplicaId } from "../replica-id.ts";
 import type { BriefStatus, Status } from "../status.ts";
@@ -105,7 +105,7 @@ export class Driver {
     this.tickMilliseconds = options.tickMilliseconds ?? 50;
     const pace = () => (this.ticksSinceWork >= IDLE_TICKS ? this.replica.restTicks : 1);
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
-    const limits = { ...DEFAULT_LIMITS, ...options.replica };
+    const limits = limitsOf(options.replica);
     this.gathering = new ProposalBatcher(limits);
     this.reserves = new DeferredFollowers({
       self: options.replica.self,
@@ -365,7 +365,7 @@ export class Driver {
       this.answers.onLeadershipLost(leader);
       return;
     }
-    const { electionTimeoutTicks = DEFAULT_LIMITS.electionTimeoutTicks } = this.options.replica;
+    const { electionTimeoutTicks } = limitsOf(this.options.replica);
     const timeout = electionTimeoutTicks * this.tickMilliseconds;
     this.cancelHope = this.options.clock.after(timeout, () => this.answers.onLeadershipLost(undefined));
   }
