@@ -127,6 +127,12 @@ describe("khonsu-check", () => {
   });
 
   const unusable: [string, string[], string, string][] = [
+    [
+      "a history to convert that is not in the given format",
+      ["convert", join(samples, "stale-read.edn"), "-f", "jsonl", "--to", "json"],
+      "",
+      "not JSON",
+    ],
     ["a missing file", [join(samples, "none.jsonl")], "", "ENOENT"],
     [
       "a line that is not an operation",

@@ -87,8 +87,9 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
     )
     .addOption(new Option("-t, --to <format>", "form to write").choices([...FORMATS]).makeOptionMandatory())
     .option("-o, --out <file>", "file to write; standard output by default")
-    .action(async (source: string, options: { format?: Format; to: Format; out?: string }) => {
-      await convert(source, options, terminal);
+    .action(async (source: string, _options: unknown, command: Command) => {
+      // The program has `--format` too, and takes it even if it follows the subcommand.
+      await convert(source, command.optsWithGlobals(), terminal);
     });
   for (const command of [program, ...program.commands]) {
     command.exitOverride().configureOutput({ writeOut: terminal.output, writeErr: terminal.errors });
