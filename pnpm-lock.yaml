@@ -77,9 +77,6 @@ importers:
       events:
         specifier: ^3.3.0
         version: 3.3.0
-      fast-check:
-        specifier: ^4.10.2
-        version: 4.10.2
       fzstd:
         specifier: ^0.1.1
         version: 0.1.1
@@ -171,6 +168,9 @@ importers:
       esbuild:
         specifier: ^0.28.2
         version: 0.28.2
+      fast-check:
+        specifier: ^4.10.2
+        version: 4.10.2
       node:
         specifier: ^24.0.0
         version: 24.21.0
@@ -791,9 +791,6 @@ importers:
       edn-data:
         specifier: ^1.2.2
         version: 1.2.2
-      fast-check:
-        specifier: ^4.10.2
-        version: 4.10.2
       picocolors:
         specifier: ^1.1.1
         version: 1.1.1
@@ -810,6 +807,9 @@ importers:
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
+      fast-check:
+        specifier: ^4.10.2
+        version: 4.10.2
 
   packages/threads:
     dependencies:

@@ -9,7 +9,8 @@ import { join } from "node:path";
 import { Khonsu, rowType } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import { Prng } from "@khonsu/testkit/simulator";
-import { assertContents, groups, loadAll } from "@khonsu/testkit/storage-suite";
+import { assertContents, loadAll, randomGroups } from "@khonsu/testkit/storage-suite";
+import { Random } from "@khonsu/testkit/values";
 import { Int32 } from "apache-arrow";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -104,7 +105,8 @@ async function logsIn(location: string): Promise<string[]> {
 
 test("all acknowledged commits survive repeated losses of any part of LevelDB's log", async () => {
   let run = 0;
-  const property = fc.asyncProperty(groups({ groups: 24, commits: 3 }), fc.nat(), async (history, seed) => {
+  const property = fc.asyncProperty(fc.nat(), async (seed) => {
+    const history = randomGroups(new Random(seed), { groups: 24, commits: 3 });
     const machine = new Machine(`${seed}-${run++}`);
     let storage = await machine.boot();
     for (const [index, group] of history.entries()) {

@@ -41,3 +41,7 @@ test("a checkout omits the dependencies that only an installation from the git U
   const leftOut = Object.keys(root.optionalDependencies).map((name) => [`${root.name}>${name}`, "-"]);
   expect(overrides).toEqual(Object.fromEntries(leftOut));
 });
+
+test("an installation gets no test library", () => {
+  expect(Object.keys(root.dependencies)).not.toContain("fast-check");
+});

@@ -3,6 +3,7 @@
  * faults.
  */
 
+export { NodeClock } from "../deprecated.ts";
 export type { StepValues } from "./core/execute.ts";
 export { type Executed, type ExecuteStep, execute as executeOnStore, executeStep } from "./core/execute.ts";
 export {
@@ -28,11 +29,7 @@ export {
   type NetworkQuality,
   type NodeName,
 } from "./network.ts";
-export {
-  SimulatedNodeClock,
-  /** @deprecated Use `SimulatedNodeClock`. */
-  SimulatedNodeClock as NodeClock,
-} from "./node-clock.ts";
+export { SimulatedNodeClock } from "./node-clock.ts";
 export { linksOf, PARTITION_SHAPES, type PartitionShape, partitionLinks } from "./partition.ts";
 export { Prng } from "./prng.ts";
 export { type FailureReport, type RunnerOptions, type RunTotals, runSeeds } from "./runner.ts";

@@ -4,16 +4,16 @@
  */
 import assert from "node:assert/strict";
 import type { CommitRecord } from "@khonsu/core";
-import fc from "fast-check";
 import { append, commit, put } from "./commits.ts";
 import { type StorageMedium, type StorageSuiteOptions, withMedium } from "./harness.ts";
 import { assertContents, loadAll, prefixLength } from "./model.ts";
-import { groups } from "./random-commits.ts";
+import { randomGroups } from "./random-commits.ts";
+import { forRandomHistories } from "./random-histories.ts";
 import { numbered } from "./sample-batches.ts";
 import { reloaded, writeGroups } from "./written.ts";
 
 export function crashCases(options: StorageSuiteOptions): void {
-  const { histories = 40, test } = options;
+  const { test } = options;
 
   test("a write that resolved survives a crash immediately afterwards", async () => {
     await withMedium(options, async (medium) => {
@@ -38,7 +38,9 @@ export function crashCases(options: StorageSuiteOptions): void {
   });
 
   test("a crash in the middle of a write leaves a prefix of whole commits, including all acknowledged ones", async () => {
-    const property = fc.asyncProperty(groups({ groups: 6, commits: 4 }), fc.nat(5), async (history, at) => {
+    await forRandomHistories(options, async (random, scaled) => {
+      const history = randomGroups(random, { groups: scaled(6), commits: scaled(4) });
+      const at = random.below(history.length + 1);
       await withMedium(options, async (medium) => {
         await crashDuring(medium, history, at);
         const acknowledged = history.slice(0, at).flat().length;
@@ -50,7 +52,6 @@ export function crashCases(options: StorageSuiteOptions): void {
         assertContents(await reloaded(medium), history.flat());
       });
     });
-    await fc.assert(property, { numRuns: histories });
   });
 }
 

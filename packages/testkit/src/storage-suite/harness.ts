@@ -35,6 +35,8 @@ export interface StorageSuiteOptions {
   readonly supports?: StorageSupports;
   /** The number of histories that each randomized case draws. Default: 40. */
   readonly histories?: number;
+  /** The seed of those histories. Default: the environment variable `KHONSU_SEED`, or 1. */
+  readonly seed?: number;
 }
 
 /** Runs `body` with a new medium, and disposes of the medium afterwards. */

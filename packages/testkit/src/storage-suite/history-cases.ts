@@ -1,16 +1,16 @@
 /** Cases with sequences of mutations: the result is that of the last ones. */
 
 import type { CommitRecord } from "@khonsu/core";
-import fc from "fast-check";
 import { append, commit, put, remove } from "./commits.ts";
 import { type StorageSuiteOptions, withMedium } from "./harness.ts";
 import { assertContents } from "./model.ts";
-import { groups } from "./random-commits.ts";
+import { randomGroups } from "./random-commits.ts";
+import { forRandomHistories } from "./random-histories.ts";
 import { labelled, numbered } from "./sample-batches.ts";
 import { reloaded, roundTrip, writeGroups } from "./written.ts";
 
 export function historyCases(options: StorageSuiteOptions): void {
-  const { histories = 40, test } = options;
+  const { test } = options;
 
   test("a put replaces the value, even one with another schema or more chunks", async () => {
     const first = commit(1, put("a", numbered(0, 2), numbered(2, 2), numbered(4)), put("b", numbered(9)));
@@ -71,18 +71,15 @@ export function historyCases(options: StorageSuiteOptions): void {
   });
 
   test("random histories, with the medium closed and opened in the middle, match the model", async () => {
-    const property = fc.asyncProperty(
-      groups({ groups: 12, commits: 4 }),
-      fc.nat(12),
-      async (history, split) => {
-        await withMedium(options, async (medium) => {
-          await writeGroups(medium, history.slice(0, split));
-          const between = await writeGroups(medium, history.slice(split));
-          assertContents(between, history.slice(0, split).flat());
-          assertContents(await reloaded(medium), history.flat());
-        });
-      },
-    );
-    await fc.assert(property, { numRuns: histories });
+    await forRandomHistories(options, async (random, scaled) => {
+      const history = randomGroups(random, { groups: scaled(12), commits: scaled(4) });
+      const split = random.below(history.length + 1);
+      await withMedium(options, async (medium) => {
+        await writeGroups(medium, history.slice(0, split));
+        const between = await writeGroups(medium, history.slice(split));
+        assertContents(between, history.slice(0, split).flat());
+        assertContents(await reloaded(medium), history.flat());
+      });
+    });
   });
 }

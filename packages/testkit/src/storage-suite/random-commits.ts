@@ -3,7 +3,7 @@
  * commit.
  */
 import type { CommitRecord, Mutation } from "@khonsu/core";
-import fc from "fast-check";
+import type { Random } from "../values/random.ts";
 import { append, commit, put, remove } from "./commits.ts";
 import { labelled, numbered } from "./sample-batches.ts";
 
@@ -16,32 +16,29 @@ interface Step {
   readonly text: boolean;
 }
 
-const step: fc.Arbitrary<Step> = fc.record({
-  key: fc.constantFrom(...KEYS),
-  kind: fc.constantFrom<Mutation["kind"]>("put", "append", "append", "delete"),
-  rows: fc.integer({ min: 0, max: 5 }),
-  text: fc.boolean(),
-});
+const KINDS = ["put", "append", "append", "delete"] as const;
 
 /** Groups of commits in commit order. Each group is one call of `write`, and timestamps have gaps. */
-export function groups(max: {
-  readonly groups: number;
-  readonly commits: number;
-}): fc.Arbitrary<CommitRecord[][]> {
-  const steps = fc.array(step, { maxLength: 4 });
-  const shape = fc.array(fc.array(steps, { minLength: 1, maxLength: max.commits }), {
-    maxLength: max.groups,
+export function randomGroups(
+  random: Random,
+  max: { readonly groups: number; readonly commits: number },
+): CommitRecord[][] {
+  const schemas = new Map<string, boolean>();
+  let timestamp = 0;
+  const step = (): Step => ({
+    key: random.pick(KEYS),
+    kind: random.pick(KINDS),
+    rows: random.below(6),
+    text: random.chance(),
   });
-  return shape.map((drawn) => {
-    const schemas = new Map<string, boolean>();
-    let timestamp = 0;
-    return drawn.map((group) =>
-      group.map((chosen) => {
-        timestamp += 1 + (chosen.length % 3);
-        return commit(timestamp, ...mutations(chosen, timestamp, schemas));
-      }),
-    );
-  });
+  const nextCommit = () => {
+    const steps = Array.from({ length: random.below(5) }, step);
+    timestamp += 1 + (steps.length % 3);
+    return commit(timestamp, ...mutations(steps, timestamp, schemas));
+  };
+  return Array.from({ length: random.below(max.groups + 1) }, () =>
+    Array.from({ length: 1 + random.below(max.commits) }, nextCommit),
+  );
 }
 
 /** At most one mutation for each key. An append uses only an existing key and its schema. */

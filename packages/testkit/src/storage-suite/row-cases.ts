@@ -5,8 +5,9 @@
 import assert from "node:assert/strict";
 import { Khonsu, optional, rowType, type Transaction } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "apache-arrow";
-import fc from "fast-check";
+import type { Random } from "../values/random.ts";
 import { type StorageMedium, type StorageSuiteOptions, withMedium } from "./harness.ts";
+import { forRandomHistories } from "./random-histories.ts";
 import { rowsOf } from "./rows.ts";
 import { coded, everyType, numbered } from "./sample-batches.ts";
 
@@ -24,34 +25,32 @@ interface Step {
 /** The rows by their ids; undefined without the table. */
 type Model = ReadonlyMap<number, number> | undefined;
 
-const step: fc.Arbitrary<Step> = fc.record({
-  kind: fc.constantFrom<Kind>(
-    "write",
-    "append",
-    "upsert",
-    "put",
-    "put",
-    "both",
-    "update",
-    "delete",
-    "delete",
-    "drop",
-  ),
-  first: fc.nat(150),
-  count: fc.integer({ min: 1, max: 60 }),
-});
-/** Chunks with long texts hold few rows, so changes cross chunk boundaries. */
-const history = fc.record({
-  textLength: fc.constantFrom(0, 3000),
-  steps: fc.array(step, { minLength: 1, maxLength: 24 }),
-  stop: fc.nat(24),
-});
+const KINDS: readonly Kind[] = [
+  "write",
+  "append",
+  "upsert",
+  "put",
+  "put",
+  "both",
+  "update",
+  "delete",
+  "delete",
+  "drop",
+];
+
+function randomStep(random: Random): Step {
+  return { kind: random.pick(KINDS), first: random.below(151), count: 1 + random.below(60) };
+}
 
 export function rowCases(options: StorageSuiteOptions, crash: boolean): void {
-  const { histories = 40, test } = options;
+  const { test } = options;
 
   test("rows changed by key are reloaded; after a crash they match a prefix of the commits", async () => {
-    const property = fc.asyncProperty(history, async ({ textLength, steps, stop }) => {
+    await forRandomHistories(options, async (random, scaled) => {
+      // Chunks with long texts hold few rows, so changes cross chunk boundaries.
+      const textLength = random.pick([0, 3000]);
+      const steps = Array.from({ length: 1 + random.below(scaled(24)) }, () => randomStep(random));
+      const stop = random.below(steps.length + 1);
       await withMedium(options, async (medium) => {
         const models: Model[] = [undefined];
         for (const one of steps) models.push(after(models.at(-1), one));
@@ -63,7 +62,6 @@ export function rowCases(options: StorageSuiteOptions, crash: boolean): void {
         assert.equal(await check(medium, models, textLength), steps.length);
       });
     });
-    await fc.assert(property, { numRuns: histories });
   });
 
   test("single rows of every column type are reloaded, with their own dictionaries", async () => {

@@ -1,5 +1,5 @@
 /**
- * A small seeded generator (mulberry32), so that a failure is replayed from the seed that fast-check prints.
+ * A small seeded generator (mulberry32), so that a failure is replayed from its seed.
  */
 export class Random {
   #state: number;
