@@ -902,12 +902,6 @@ importers:
       '@khonsu/flight':
         specifier: workspace:^
         version: link:../../packages/flight
-      '@khonsu/hash-ring':
-        specifier: workspace:^
-        version: link:../../packages/hash-ring
-      '@khonsu/paxos':
-        specifier: workspace:^
-        version: link:../../packages/paxos
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../properties
@@ -956,9 +950,6 @@ importers:
       etcd3:
         specifier: ^1.1.2
         version: 1.1.2
-      hashring:
-        specifier: ^3.2.0
-        version: 3.2.0
       lmdb:
         specifier: ^3.5.6
         version: 3.5.6
@@ -969,9 +960,6 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
-      '@types/hashring':
-        specifier: ^3.2.5
-        version: 3.2.5
 
   tools/install-check: {}
 
@@ -1964,9 +1952,6 @@ packages:
   '@types/estree@1.0.10':
     resolution: {integrity: sha512-lTyOMnOcmRBzdCv6/4zUZCrEhV0xrqQiUZBZtVcbmLHBXKLnN8q89v/wKRF/Q0HbwVsqbIG3o5HDoFl9sduM+g==}
 
-  '@types/hashring@3.2.5':
-    resolution: {integrity: sha512-Y80Bt3Y9Z6erq9bGvwbxLD8z0XGLxK41XXeAJtaX4BbVUvStqhfGjKtXNVNISfBVxE/hndVw6aQ3EdOIVcwIFg==}
-
   '@types/hast@3.0.5':
     resolution: {integrity: sha512-rp/ezSWaD1m44dPKICGhiskI13nVr7qTloFwDa/IYkhhf5nzwP+zIQcIJh3WIFSBOy/H1PzB40jPjMDksN4F+g==}
 
@@ -2378,9 +2363,6 @@ packages:
     resolution: {integrity: sha512-cgnQ88TRrWcC7pVq46RzJVRMktu3W2RcbnoidnfBsl1bmDCBwJS/udcIZpKoCrbAYYaCqsz1yZCVIgbIaU3ddQ==}
     engines: {node: '>=22.12.0'}
 
-  connection-parse@0.0.7:
-    resolution: {integrity: sha512-bTTG28diWg7R7/+qE5NZumwPbCiJOT8uPdZYu674brDjBWQctbaQbYlDKhalS+4i5HxIx+G8dZsnBHKzWpp01A==}
-
   crc-32@1.2.2:
     resolution: {integrity: sha512-ROmzCKrTnOwybPcJApAA6WBWij23HVfGVNKqqrZpuyZOHqK2CwHSvpGuyt/UNNvaIjEd8X5IFGp4Mh+Ie1IHJQ==}
     engines: {node: '>=0.8'}
@@ -2596,9 +2578,6 @@ packages:
   has-tostringtag@1.0.2:
     resolution: {integrity: sha512-NqADB8VjPFLM2V0VvHUewwwsw0ZWBaIdgo+ieHtK3hasLz4qeCRjYcqfB6AQrBggRKppKF8L52/VqdVsO47Dlw==}
     engines: {node: '>= 0.4'}
-
-  hashring@3.2.0:
-    resolution: {integrity: sha512-xCMovURClsQZ+TR30icCZj+34Fq1hs0y6YCASD6ZqdRfYRybb5Iadws2WS+w09mGM/kf9xyA5FCdJQGcgcraSA==}
 
   hasown@2.0.4:
     resolution: {integrity: sha512-T2UbfbBEF32wiepXIsMlTW9+dDYC6wMh/t/vYA4tuOMKqWz/n3vr1NFSxQiyP+zk2mXsoMA/i/7qV6LKut1t1A==}
@@ -3067,9 +3046,6 @@ packages:
   shell-quote@1.12.0:
     resolution: {integrity: sha512-PcByqNyT/38F2kDNi006HAMRJaULuBzq/FOsw3qdZvX/GA9W/jamDaRskgHjubHiftXK5sIFxLNkvrXUwcof6Q==}
     engines: {node: '>= 0.4'}
-
-  simple-lru-cache@0.0.2:
-    resolution: {integrity: sha512-uEv/AFO0ADI7d99OHDmh1QfYzQk/izT1vCmu/riQfh7qjBVUUgRT87E5s5h7CxWCA/+YoZerykpEthzVrW3LIw==}
 
   sisteransi@2.0.0:
     resolution: {integrity: sha512-2WCqLdt12eN6ehLI50S2/ZxoowXU3DD1KVPRyVP0WEsFahrGZZmCdq1K59qjJljMRIDTwx1D9YaRK+hDneBUMg==}
@@ -4258,10 +4234,6 @@ snapshots:
 
   '@types/estree@1.0.10': {}
 
-  '@types/hashring@3.2.5':
-    dependencies:
-      '@types/node': 25.9.9
-
   '@types/hast@3.0.5':
     dependencies:
       '@types/unist': 3.0.3
@@ -4605,8 +4577,6 @@ snapshots:
 
   commander@15.1.0: {}
 
-  connection-parse@0.0.7: {}
-
   crc-32@1.2.2: {}
 
   csstype@3.2.4: {}
@@ -4824,11 +4794,6 @@ snapshots:
   has-tostringtag@1.0.2:
     dependencies:
       has-symbols: 1.1.0
-
-  hashring@3.2.0:
-    dependencies:
-      connection-parse: 0.0.7
-      simple-lru-cache: 0.0.2
 
   hasown@2.0.4:
     dependencies:
@@ -5310,8 +5275,6 @@ snapshots:
       has-property-descriptors: 1.0.2
 
   shell-quote@1.12.0: {}
-
-  simple-lru-cache@0.0.2: {}
 
   sisteransi@2.0.0: {}
 

@@ -11,7 +11,6 @@ import {
 } from "./compare.ts";
 import { silent } from "./progress.ts";
 import { coreCases } from "./suites/core.ts";
-import { rowsFrom } from "./suites/key-growth.ts";
 
 const options = { suite: "test", rounds: 3, progress: silent };
 
@@ -93,11 +92,10 @@ test("every subject of the core suite runs", async () => {
   for (const row of rows) expect(row.ops_per_s).toBeGreaterThan(0);
 });
 
-test("medians, quantiles and generated rows are correct", () => {
+test("medians and quantiles are correct", () => {
   expect(median([3, 1, 2])).toBe(2);
   expect(median([4, 1, 2, 3])).toBe(2.5);
   expect(quantile([1, 2, 3, 4], 0.5)).toBe(3);
   const hundred = Array.from({ length: 100 }, (_, index) => index + 1);
   expect([0, 0.01, 0.5, 0.99, 1].map((q) => nearestRank(hundred, q))).toEqual([1, 1, 50, 99, 100]);
-  expect([...rowsFrom(5, 3).getChild("id")!]).toEqual([5, 6, 7]);
 });

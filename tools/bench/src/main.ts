@@ -8,10 +8,9 @@ import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import type { Goal } from "./goals/goal.ts";
 import { isAffordable, planOf } from "./plan.ts";
 import { BarProgress } from "./progress.ts";
-import { keep } from "./report/keep.ts";
 import { watchLoad } from "./report/machine-load.ts";
 import { type Provenance, provenance } from "./report/provenance.ts";
-import { sameColumns } from "./report/results.ts";
+import { keep, sameColumns } from "./report/results.ts";
 import { jsonRow, type Row, type SuiteResult } from "./report/row.ts";
 import { suites } from "./suites/index.ts";
 import { MIN_ROWS, ROW_GROUPS } from "./suites/rows.ts";
@@ -23,7 +22,6 @@ interface BenchOptions {
   readonly docs?: string;
   readonly kills?: number;
   readonly minutes?: number;
-  readonly standard?: boolean;
   readonly only?: string;
   readonly rows?: number;
 }
@@ -62,7 +60,6 @@ const program = new Command("bench")
   )
   .addOption(new Option("--only <group>", "rows: run one group of workloads").choices(ROW_GROUPS))
   .addOption(new Option("--rows <count>", "rows: the size of the tables").argParser(tableSize))
-  .addOption(new Option("--standard", "tpcc: use full-size warehouses, even with --quick"))
   .addOption(
     new Option(
       "--minutes <count>",
@@ -96,11 +93,11 @@ async function run(name: string | undefined, options: BenchOptions): Promise<voi
 
 /** Runs a suite. If it fails, the others still run, and the exit code reports the failure. */
 async function runSuite(suite: string, { measure, goalsOf }: Suite, options: BenchOptions): Promise<Row[]> {
-  const { json, quick = false, docs, kills, standard = false, only, rows } = options;
+  const { json, quick = false, docs, kills, only, rows } = options;
   using progress = new BarProgress();
   const loadSince = await watchLoad();
   try {
-    const result = await measure({ quick, progress, kills, standard, only, rows });
+    const result = await measure({ quick, progress, kills, only, rows });
     const from = await provenance(commandOf(suite, options), await loadSince());
     const goals = goalsOf?.(result) ?? [];
     if (json !== "-") print(suite, result, from, goals);
@@ -116,11 +113,10 @@ async function runSuite(suite: string, { measure, goalsOf }: Suite, options: Ben
 }
 
 /** The command that measures only this suite, with the options that apply to it. */
-function commandOf(suite: string, { quick, kills, standard, only, rows }: BenchOptions): string {
+function commandOf(suite: string, { quick, kills, only, rows }: BenchOptions): string {
   const words = ["npx -y pnpm@12 bench", suite];
   if (quick) words.push("--quick");
   if (kills !== undefined && suite === "failover") words.push("--kills", String(kills));
-  if (standard && suite === "tpcc") words.push("--standard");
   if (only !== undefined && suite === "rows") words.push("--only", only);
   if (rows !== undefined && suite === "rows") words.push("--rows", String(rows));
   return words.join(" ");

@@ -5,17 +5,13 @@
 import type { ClusterError, ClusterSession } from "@khonsu/cluster";
 import type { TransactionContext, TransactOptions } from "@khonsu/core";
 import type { ClusterClient } from "@khonsu/transport-connect";
-import type { Begun, Manual } from "../aborts/attempts.ts";
-import type { TransactionStore } from "../workloads/workload.ts";
-import type { WorkloadStore } from "./workload-store.ts";
+import type { TransactionStore } from "../workloads/records.ts";
 
 const MAX_RETRIES = 10_000;
 /** How often the store asks the cluster for an outcome. Each attempt may take 10 s. */
 const REQUESTS_MAX = 18;
-/** The same limit as in a session's `transact`. */
-const BACKOFF_CAP_MS = 200;
 
-export class ClusterStore implements WorkloadStore {
+export class ClusterStore {
   readonly #client: ClusterClient;
   readonly #callers = new Map<number, CallerStore>();
 
@@ -32,16 +28,12 @@ export class ClusterStore implements WorkloadStore {
     return store;
   }
 
-  manual(caller: number): Manual {
-    return this.forCaller(caller);
-  }
-
   close(): Promise<void> {
     return this.#client.close();
   }
 }
 
-class CallerStore implements TransactionStore, Manual {
+class CallerStore implements TransactionStore {
   readonly #client: ClusterClient;
   readonly #session: ClusterSession;
 
@@ -72,15 +64,6 @@ class CallerStore implements TransactionStore, Manual {
         if (committed && last !== undefined) return last.result;
       }
     }
-  }
-
-  begin({ readOnly }: TransactOptions): Begun {
-    const tx = this.#session.begin({ readOnly });
-    return { tx, snapshot: () => tx.snapshot ?? 0 };
-  }
-
-  pauseBefore(attempt: number): number {
-    return Math.random() * Math.min(BACKOFF_CAP_MS, 2 ** attempt);
   }
 
   /**

@@ -1,85 +1,86 @@
-/**
- * Runs a workload in a store of any kind. The callers continue where they stopped, so that no round repeats
- * another.
- */
-import type { Prng } from "@khonsu/testkit/simulator";
-import { abortReport } from "../aborts/abort-report.ts";
-import { Recorder } from "../aborts/attempts.ts";
+/** Opens a store and loads a workload into it, both as the suite's message describes them. */
+import { Khonsu } from "@khonsu/core";
+import { connectCluster } from "@khonsu/transport-connect";
 import type { Prepared } from "../compare.ts";
+import { etcdRecords } from "../peers/etcd-records.ts";
+import { lmdbRecords } from "../peers/lmdb-records.ts";
+import { sqliteRecords } from "../peers/sqlite-records.ts";
 import { callers } from "../workloads/callers.ts";
-import type { Outcome, TransactionStore, Workload } from "../workloads/workload.ts";
-import type { FromDriver, Ran } from "./messages.ts";
-import type { WorkloadStore } from "./workload-store.ts";
+import type { RecordType } from "../workloads/record-type.ts";
+import { batchStore, type Columns, type RecordStore, type RecordWorkload } from "../workloads/records.ts";
+import { SmallBank } from "../workloads/smallbank.ts";
+import { Ycsb } from "../workloads/ycsb.ts";
+import { ClusterStore } from "./cluster-store.ts";
+import type { Ran, StoreSpec, WorkloadSpec } from "./messages.ts";
 
-/** A transaction with its parameters, bound to the store that it runs in. */
-export interface BoundUnit {
-  readonly kind: string;
-  run(): Promise<Outcome>;
-  /** Runs the transaction in another store, if the workload supports it. */
-  runIn?(store: TransactionStore): Promise<Outcome>;
-}
+const MAX_RETRIES = 10_000;
 
-/** A workload bound to its store. */
-export interface Bound {
-  readonly store?: WorkloadStore;
-  next(random: Prng, caller: number): BoundUnit;
+export interface Driven {
+  /** The callers continue where they stopped, so that no round repeats another. */
+  run(count: number, callers: number): Promise<Ran>;
   check(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** @returns a workload over batches in a store of Khonsu */
-export function bind(workload: Workload, store: WorkloadStore): Bound {
+interface OpenStore<S extends Columns> {
+  forCaller(caller: number): RecordStore<S>;
+  close(): Promise<void>;
+}
+
+export function openDriven(store: StoreSpec, spec: WorkloadSpec): Promise<Driven> {
+  if (spec.kind === "smallbank") return drive(store, new SmallBank(spec.options));
+  return drive(store, new Ycsb(spec.letter, spec.records));
+}
+
+async function drive<S extends Columns>(spec: StoreSpec, workload: RecordWorkload<S>): Promise<Driven> {
+  const store = await openStore(spec, workload.type);
+  await workload.load(store.forCaller(0));
+  const runs = new Map<number, Prepared["run"]>();
   return {
-    store,
-    next: (random, caller) => {
-      const { kind, run } = workload.next(random, caller);
-      return { kind, run: () => run(store.forCaller(caller)), runIn: run };
+    run: async (count, width) => {
+      const run =
+        runs.get(width) ?? callers(workload, width, (unit, caller) => unit(store.forCaller(caller)));
+      runs.set(width, run);
+      const latencies: number[] = [];
+      await run(count, latencies);
+      return { kind: "ran", latencies };
     },
     check: () => workload.check(store.forCaller(0)),
     close: () => store.close(),
   };
 }
 
-export class Driven {
-  readonly #bound: Bound;
-  readonly #runs = new Map<number, Prepared["run"]>();
-  #committed = new Map<string, number>();
-
-  constructor(bound: Bound) {
-    this.#bound = bound;
-  }
-
-  async run(count: number, width: number): Promise<Ran> {
-    let run = this.#runs.get(width);
-    if (run === undefined) {
-      run = callers(this.#bound, width, (unit) => this.#runUnit(unit));
-      this.#runs.set(width, run);
+async function openStore<S extends Columns>(spec: StoreSpec, type: RecordType<S>): Promise<OpenStore<S>> {
+  switch (spec.kind) {
+    case "embedded": {
+      const db = await Khonsu.open({
+        detectLeaks: false,
+        isolation: spec.isolation,
+        maxRetries: MAX_RETRIES,
+      });
+      return { forCaller: () => batchStore(type, db), close: () => db.close() };
     }
-    this.#committed = new Map();
-    const latencies: number[] = [];
-    await run(count, latencies);
-    return { kind: "ran", latencies, committed: Object.fromEntries(this.#committed) };
+    case "cluster": {
+      const cluster = new ClusterStore(await connectCluster({ addresses: spec.addresses }));
+      return {
+        forCaller: (caller) => batchStore(type, cluster.forCaller(caller)),
+        close: () => cluster.close(),
+      };
+    }
+    case "etcd":
+      return shared<S>(await etcdRecords(spec.addresses));
+    case "sqlite":
+      return shared(await sqliteRecords(type));
+    case "lmdb":
+      return shared(await lmdbRecords(type));
   }
+}
 
-  async record(count: number, width: number, what: string): Promise<FromDriver> {
-    const { store } = this.#bound;
-    if (store === undefined) throw new Error("Only transactions of Khonsu are recorded");
-    const recorder = new Recorder();
-    const storeOf = (unit: BoundUnit, caller: number) => recorder.storeFor(store.manual(caller), unit.kind);
-    await callers(this.#bound, width, async (unit, caller) => unit.runIn?.(storeOf(unit, caller)))(count, []);
-    return { kind: "recorded", details: abortReport(what, recorder.attempts) };
-  }
-
-  check(): Promise<void> {
-    return this.#bound.check();
-  }
-
-  close(): Promise<void> {
-    return this.#bound.close();
-  }
-
-  async #runUnit(unit: BoundUnit): Promise<void> {
-    const outcome = await unit.run();
-    if (outcome === "committed") this.#committed.set(unit.kind, (this.#committed.get(unit.kind) ?? 0) + 1);
-  }
+/** A peer that all callers use together. */
+function shared<S extends Columns>(store: RecordStore<S> & (Disposable | AsyncDisposable)): OpenStore<S> {
+  return {
+    forCaller: () => store,
+    close: async () =>
+      Symbol.asyncDispose in store ? store[Symbol.asyncDispose]() : store[Symbol.dispose](),
+  };
 }

@@ -3,15 +3,12 @@
  * the response.
  */
 import { Child } from "../child.ts";
-import type { Detail } from "../report/row.ts";
-import type { FromDriver, Ran, StoreSpec, ToDriver, WorkloadSpec } from "./messages.ts";
+import type { FromDriver, StoreSpec, ToDriver, WorkloadSpec } from "./messages.ts";
 
 const CHILD = "driven/driver-process.ts";
-/** A warehouse of TPC-C as objects in memory needs more than Node's default heap. */
-const MEMORY = "--max-old-space-size=8192";
 
 export class DriverFork {
-  readonly #child = new Child<ToDriver, FromDriver>(CHILD, [MEMORY]);
+  readonly #child = new Child<ToDriver, FromDriver>(CHILD);
 
   private constructor() {}
 
@@ -27,18 +24,10 @@ export class DriverFork {
     return driver;
   }
 
-  async run(count: number, callers: number): Promise<Ran> {
+  /** Runs `count` transactions, and adds their latencies to the list. */
+  async run(count: number, callers: number, latencies: number[] = []): Promise<void> {
     const reply = await this.#child.ask({ kind: "run", count, callers });
-    return reply.kind === "ran" ? reply : unexpected(reply);
-  }
-
-  /**
-   * Runs transactions and records every attempt.
-   * @returns rows for the page that say how the attempts ended
-   */
-  async record(count: number, callers: number, what: string): Promise<readonly Detail[]> {
-    const reply = await this.#child.ask({ kind: "record", count, callers, what });
-    return reply.kind === "recorded" ? reply.details : unexpected(reply);
+    if (reply.kind === "ran") for (const latency of reply.latencies) latencies.push(latency);
   }
 
   /** @throws Error that names the condition that does not hold */
@@ -49,8 +38,4 @@ export class DriverFork {
   close(): Promise<void> {
     return this.#child.end({ kind: "close" });
   }
-}
-
-function unexpected(reply: FromDriver): never {
-  throw new Error(`Invariant: the driver does not reply with ${reply.kind}`);
 }

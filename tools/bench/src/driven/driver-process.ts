@@ -1,8 +1,7 @@
 /** Runs a workload in its own process, in an embedded store or against a cluster. */
 import { replyToParent } from "../child.ts";
-import type { Driven } from "./driven.ts";
+import { type Driven, openDriven } from "./driven.ts";
 import type { FromDriver, ToDriver } from "./messages.ts";
-import { openDriven } from "./open-driven.ts";
 
 let driven: Driven | undefined;
 
@@ -17,7 +16,6 @@ async function respond(message: ToDriver): Promise<FromDriver> {
   }
   if (driven === undefined) throw new Error("There is no store yet");
   if (message.kind === "run") return driven.run(message.count, message.callers);
-  if (message.kind === "record") return driven.record(message.count, message.callers, message.what);
   await driven.check();
   return { kind: "done" };
 }

@@ -1,19 +1,16 @@
 /** The messages between a suite and a process that runs a workload. */
 import type { IsolationLevel } from "@khonsu/core";
-import type { Detail } from "../report/row.ts";
 import type { SmallBankOptions } from "../workloads/smallbank.ts";
-import type { Scale } from "../workloads/tpcc/scale.ts";
 import type { YcsbLetter } from "../workloads/ycsb.ts";
 
 export type WorkloadSpec =
   | { readonly kind: "smallbank"; readonly options: SmallBankOptions }
-  | { readonly kind: "ycsb"; readonly letter: YcsbLetter; readonly records: number }
-  | { readonly kind: "tpcc"; readonly scale: Partial<Scale> };
+  | { readonly kind: "ycsb"; readonly letter: YcsbLetter; readonly records: number };
 
 export type StoreSpec =
   | { readonly kind: "embedded"; readonly isolation: IsolationLevel }
   | { readonly kind: "cluster"; readonly addresses: readonly string[] }
-  /** Stores other than Khonsu, for workloads on records. */
+  /** Stores other than Khonsu. */
   | { readonly kind: "etcd"; readonly addresses: readonly string[] }
   | { readonly kind: "sqlite" }
   | { readonly kind: "lmdb" };
@@ -23,8 +20,6 @@ export type ToDriver =
   | { readonly kind: "open"; readonly store: StoreSpec; readonly workload: WorkloadSpec }
   /** Runs `count` transactions with `callers` callers. */
   | { readonly kind: "run"; readonly count: number; readonly callers: number }
-  /** Does the same as "run", and records and judges every attempt. */
-  | { readonly kind: "record"; readonly count: number; readonly callers: number; readonly what: string }
   /** Checks that the store meets the workload's conditions. */
   | { readonly kind: "check" }
   | { readonly kind: "close" };
@@ -33,11 +28,6 @@ export interface Ran {
   readonly kind: "ran";
   /** The latency of each transaction, in microseconds. */
   readonly latencies: readonly number[];
-  /** How many transactions of each kind were committed. */
-  readonly committed: Readonly<Record<string, number>>;
 }
 
-export type FromDriver =
-  | { readonly kind: "done" }
-  | Ran
-  | { readonly kind: "recorded"; readonly details: readonly Detail[] };
+export type FromDriver = { readonly kind: "done" } | Ran;

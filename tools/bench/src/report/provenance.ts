@@ -18,15 +18,7 @@ export interface Provenance {
   readonly date: string;
 }
 
-const MEASURED = [
-  "@khonsu/core",
-  "apache-arrow",
-  "classic-level",
-  "effect",
-  "etcd3",
-  "hashring",
-  "lmdb",
-] as const;
+const MEASURED = ["@khonsu/core", "apache-arrow", "classic-level", "effect", "etcd3", "lmdb"] as const;
 
 export async function provenance(command: string, load: MachineLoad): Promise<Provenance> {
   const processors = cpus();

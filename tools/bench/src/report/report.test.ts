@@ -4,12 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { chartOf } from "./chart.ts";
-import { curvesOf } from "./curves.ts";
-import { keep } from "./keep.ts";
 import { byTimes, timesFrom, watchLoad } from "./machine-load.ts";
 import { madeUpRow } from "./made-up-row.ts";
 import { type Provenance, provenance } from "./provenance.ts";
-import { resultsOf } from "./results.ts";
+import { keep, resultsOf } from "./results.ts";
 import { jsonRow, type MeasuredRow } from "./row.ts";
 
 const from: Provenance = {
@@ -71,19 +69,6 @@ test("every bar begins at the axis, even for rates near one", () => {
     ...chartOf("failover", slow, from).matchAll(/<path d="M([\d.]+) [^>]*fill="#(?:c8782a|8f979e)"/g),
   ];
   expect(starts.map((match) => match[1])).toEqual(["330", "330", "330"]);
-});
-
-test("curves have one line per series, and are deterministic", () => {
-  const curves = { x: "commits", y: "heap MiB", series: "phase" };
-  const details = ["one", "two"].flatMap((phase) =>
-    [1, 2, 3].map((commits) => ({ phase, commits, "heap MiB": 5 })),
-  );
-  const svg = curvesOf("memory", details, curves, from);
-  for (const text of ["<title>memory: heap MiB by commits</title>", "one", "two", from.command])
-    expect(svg).toContain(text);
-  expect(svg.match(/stroke="#c8782a" stroke-width="2"/g)?.length).toBeGreaterThan(0);
-  expect(svg.match(/stroke="#4a6f8a" stroke-width="2"/g)?.length).toBeGreaterThan(0);
-  expect(curvesOf("memory", details, curves, from)).toBe(svg);
 });
 
 test("the data file has the rows, a table for each form of details, the notes and the provenance", async () => {

@@ -1,5 +1,8 @@
 /** The results of a suite as data for `docs/benchmarks`, with their command, date and machine. */
-import { count } from "./chart.ts";
+
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { chartOf, count } from "./chart.ts";
 import type { Provenance } from "./provenance.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "./row.ts";
 
@@ -61,4 +64,20 @@ function columnsOf(detail: Detail): string {
 
 function rounded(value: number): number {
   return Number(value.toPrecision(3));
+}
+
+/** Saves the results of a suite: a data file and a chart. */
+export async function keep(
+  directory: string,
+  suite: string,
+  result: SuiteResult,
+  from: Provenance,
+): Promise<void> {
+  await mkdir(directory, { recursive: true });
+  if (result.rows.length > 0)
+    await writeFile(join(directory, `${suite}.svg`), chartOf(suite, result.rows, from));
+  await writeFile(
+    join(directory, `${suite}.json`),
+    `${JSON.stringify(resultsOf(suite, result, from), null, 2)}\n`,
+  );
 }

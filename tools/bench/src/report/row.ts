@@ -25,20 +25,11 @@ export interface MeasuredRow extends Row {
 /** Figures beside the rows, such as bytes, abort rates or seconds. */
 export type Detail = Readonly<Record<string, string | number>>;
 
-/** The columns of the details to draw: `y` over `x`, with a line for each value of `series`. */
-export interface Curves {
-  readonly x: string;
-  readonly y: string;
-  readonly series: string;
-}
-
 export interface SuiteResult {
   readonly rows: readonly MeasuredRow[];
   readonly details: readonly Detail[];
   /** Sentences that a reader needs to understand the page's figures. */
   readonly notes?: readonly string[] | undefined;
-  /** The curves to draw in place of the rows. Default: a chart of the rows, if there are any. */
-  readonly curves?: Curves | undefined;
 }
 
 /** The row without its spread: exactly the fields of the JSON file, in their order. */

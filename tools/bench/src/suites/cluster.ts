@@ -106,7 +106,7 @@ async function drive(
   return { subject, cluster: started, clients, time: await CpuTime.of(started.members) };
 }
 
-export function caseName(operation: Operation, inFlight: InFlight): string {
+function caseName(operation: Operation, inFlight: InFlight): string {
   return `${OPERATIONS[operation]}, ${inFlight} in flight`;
 }
 

@@ -10,8 +10,6 @@ import { silent } from "../progress.ts";
 import { jsonRow, type MeasuredRow } from "../report/row.ts";
 import { durableCase } from "./durable.ts";
 import { failover } from "./failover.ts";
-import { keyGrowthCases } from "./key-growth.ts";
-import { memoryOver } from "./memory.ts";
 import { twoRowsCases } from "./two-rows.ts";
 import { sumCase } from "./whole-table.ts";
 
@@ -41,21 +39,8 @@ async function expectAllRun(suite: string, cases: readonly BenchCase[]): Promise
 test("rows: Khonsu and each peer change rows, and whole reads follow", () =>
   expectAllRun("rows", [...twoRowsCases([100], 0.001), sumCase(1000, 1)]));
 
-test("key-growth: each case runs with a small and a large store", () =>
-  expectAllRun("key-growth", keyGrowthCases(0.001, 10_000)));
-
 test("durable: Khonsu, every peer and the limit commit, for one caller and for many", async () => {
   await expectAllRun("durable", [await durableCase(1, 10, 5), await durableCase(16, 32, 16)]);
-});
-
-test("memory: past commits are not retained, and a snapshot retains one version per key", async () => {
-  const { details } = await memoryOver(4_000, silent);
-  expect(details).toHaveLength(20);
-  const versions = (phase: string) =>
-    details.filter((row) => row.phase === phase).map((row) => Number(row.versions));
-  expect(new Set(versions("no snapshot open")).size).toBe(1);
-  for (const kept of versions("one snapshot open")) expect(kept).toBeLessThanOrEqual(2 * 10_000);
-  for (const row of details) expect(Number(row["heap MiB"])).toBeGreaterThan(0);
 });
 
 test.runIf(isLong)(

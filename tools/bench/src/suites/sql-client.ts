@@ -7,8 +7,6 @@ import { freePorts } from "../cluster/free-ports.ts";
 import type { Detail } from "../report/row.ts";
 import { runCommand, startNode } from "./load.ts";
 
-export const CLIENT_MB = "client peak MB";
-
 export async function clientMemory(rows: number): Promise<Detail> {
   const directory = await mkdtemp(join(tmpdir(), "khonsu-bench-sql-"));
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
@@ -30,7 +28,7 @@ export async function clientMemory(rows: number): Promise<Detail> {
     return {
       case: `aggregate on a node, ${rows.toLocaleString("en")} rows`,
       subject: "khonsu sql",
-      [CLIENT_MB]: Math.round(peakBytes / 1e6),
+      "client peak MB": Math.round(peakBytes / 1e6),
     };
   } finally {
     if (node.kill("SIGKILL")) await once(node, "exit");

@@ -7,7 +7,6 @@ import { type BenchCase, median, type Subject } from "../compare.ts";
 import type { Detail } from "../report/row.ts";
 
 export const CPU_MS = "CPU ms";
-export const CPU_RATIO = "Khonsu's CPU time ×";
 
 export class CpuTimes {
   /** The milliseconds of an operation in each round, by case and subject. */
@@ -50,7 +49,9 @@ export class CpuTimes {
         case: name,
         subject,
         [CPU_MS]: Number(median(times).toPrecision(3)),
-        [CPU_RATIO]: Number(median(times.map((time, round) => first![round]! / time)).toPrecision(3)),
+        "Khonsu's CPU time ×": Number(
+          median(times.map((time, round) => first![round]! / time)).toPrecision(3),
+        ),
       }));
     });
   }

@@ -1,7 +1,6 @@
 /** The suite `sql` runs each query on both sides. */
 import { expect, test } from "vitest";
 import { compare } from "../compare.ts";
-import { sqlGoals } from "../goals/sql.ts";
 import { silent } from "../progress.ts";
 import { trips } from "./files.ts";
 import { sqlCases } from "./sql.ts";
@@ -14,19 +13,18 @@ test("each query runs in a store and in DuckDB", async () => {
   for (const row of rows) expect(row.ops_per_s).toBeGreaterThan(0);
 });
 
-test.runIf(process.platform === "linux")("statements by key get a goal for their CPU time", async () => {
+test.runIf(process.platform === "linux")("statements by key report their CPU time", async () => {
   const times = new CpuTimes();
   const cases = rowCases(100, 2).filter(({ name }) =>
     /^(insert by key, prepared|update by key, then)/.test(name),
   );
-  const rows = await compare(
+  await compare(
     cases.map((each) => times.measured(each)),
     { suite: "sql", rounds: 1, progress: silent },
   );
   const details = times.details();
   for (const detail of details) expect(detail[CPU_MS]).toBeGreaterThan(0);
-  expect(sqlGoals({ rows, details }).map(({ goal }) => goal)).toEqual([
-    "insert by key, prepared, 100 rows: at most 1 × DuckDB's CPU time",
-    "update by key, then sum, 100 rows: at most 2 × DuckDB's CPU time",
-  ]);
+  expect(new Set(details.map((detail) => detail.case))).toEqual(
+    new Set(["insert by key, prepared, 100 rows", "update by key, then sum, 100 rows"]),
+  );
 });

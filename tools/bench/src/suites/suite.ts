@@ -10,8 +10,6 @@ export interface SuiteOptions {
   readonly quick: boolean;
   /** How many times `failover` kills each leader. Default: 100, or 5 if quick. */
   readonly kills?: number | undefined;
-  /** Whether `tpcc` uses full warehouses even if quick. Default: quick runs use a tenth of the rows. */
-  readonly standard?: boolean | undefined;
   /** The group of workloads that `rows` runs. Default: all. */
   readonly only?: string | undefined;
   /** The size of the tables of `rows`. */

@@ -15,7 +15,7 @@ export interface ScenarioCase {
 
 export interface Compared {
   readonly rows: readonly MeasuredRow[];
-  /** The memory of each subject after its rounds, for the suite `growth`. */
+  /** The memory of each subject after its rounds, for the suite `scaling`. */
   readonly bytes: readonly number[];
 }
 
@@ -48,7 +48,7 @@ export async function compareScenarios(
     }));
     const warmUp = WARM_UP_ROUNDS * operations;
     const rows = await compare([{ name, operations, warmUp, slice: operations, subjects: inTurn }], options);
-    const bytes = options.suite === "growth" ? await askAll(() => ({ kind: "measure memory" })) : [];
+    const bytes = options.suite === "scaling" ? await askAll(() => ({ kind: "measure memory" })) : [];
     await askAll(() => ({ kind: "check" }));
     return { rows, bytes };
   } catch (cause) {

@@ -1,4 +1,4 @@
-/** The ways in which the suite `growth` makes a store larger, each with the operation that could suffer. */
+/** The ways in which the suite `scaling` makes a store larger, each with the operation that could suffer. */
 import { Khonsu, type RowOf } from "@khonsu/core";
 import { pickRows } from "../workload.ts";
 import { khonsuOrders } from "./khonsu-orders.ts";
@@ -115,14 +115,14 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
   tables: { size: 100, unit: "tables", addsData: true, open: manyTables },
 };
 
-export interface GrowthSpec {
-  readonly suite: "growth";
+export interface ScalingSpec {
+  readonly suite: "scaling";
   readonly dimension: string;
   readonly size: number;
   /** The factor for the rows of tables whose size is not the dimension. */
   readonly scale: number;
 }
 
-export async function openGrowthScenario({ dimension, size, scale }: GrowthSpec): Promise<Scenario> {
+export async function openScalingScenario({ dimension, size, scale }: ScalingSpec): Promise<Scenario> {
   return DIMENSIONS[dimension]!.open(await Khonsu.open(), size, scale);
 }

@@ -1,4 +1,4 @@
-/** The tables of orders on which the suites `rows` and `growth` run. */
+/** The tables of orders on which the suites `rows` and `scaling` run. */
 import { date, optional, rowType } from "@khonsu/core";
 import { Dictionary, Float64, Int32, Utf8 } from "apache-arrow";
 

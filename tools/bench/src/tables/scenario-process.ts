@@ -1,11 +1,11 @@
 /** Runs one scenario, so that it shares neither its heap nor its compiled code with another. */
 import { replyToParent } from "../child.ts";
 import { usedBytes } from "../used-bytes.ts";
-import { type GrowthSpec, openGrowthScenario } from "./dimensions.ts";
+import { openScalingScenario, type ScalingSpec } from "./dimensions.ts";
 import { openRowScenario, type RowSpec } from "./row-workloads.ts";
 import type { Scenario } from "./scenario.ts";
 
-export type ScenarioSpec = RowSpec | GrowthSpec;
+export type ScenarioSpec = RowSpec | ScalingSpec;
 
 export type ScenarioRequest =
   | { readonly kind: "open"; readonly spec: ScenarioSpec }
@@ -32,8 +32,8 @@ async function respond(request: ScenarioRequest): Promise<number> {
   if (request.kind === "check") await scenario.check();
   if (request.kind === "open") {
     const { spec } = request;
-    if (spec.suite === "growth") emptyBytes = await usedBytes();
-    scenario = await (spec.suite === "rows" ? openRowScenario(spec) : openGrowthScenario(spec));
+    if (spec.suite === "scaling") emptyBytes = await usedBytes();
+    scenario = await (spec.suite === "rows" ? openRowScenario(spec) : openScalingScenario(spec));
   }
   return 0;
 }

@@ -1,14 +1,13 @@
-/** The workloads of `rows` and `growth` run on small tables, and their checks notice wrong results. */
+/** The workloads of `rows` and `scaling` run on small tables, and their checks notice wrong results. */
 import { Khonsu } from "@khonsu/core";
 import { expect, test } from "vitest";
-import { growthGoals } from "../goals/embedded.ts";
 import { rowsGoals } from "../goals/rows.ts";
 import { silent } from "../progress.ts";
 import { madeUpRow } from "../report/made-up-row.ts";
-import { growthCases } from "../suites/growth.ts";
 import { layoutsOf, MIN_ROWS, rowsCases, summaryOf } from "../suites/rows.ts";
+import { scalingCases } from "../suites/scaling.ts";
 import { compareScenarios } from "./compare-scenarios.ts";
-import { openGrowthScenario } from "./dimensions.ts";
+import { openScalingScenario } from "./dimensions.ts";
 import { khonsuOrders } from "./khonsu-orders.ts";
 import { layoutOf } from "./layouts.ts";
 import { Model } from "./model.ts";
@@ -16,12 +15,12 @@ import { openRowScenario } from "./row-workloads.ts";
 
 const CASES = [
   ...layoutsOf(undefined).flatMap((each) => rowsCases(each, MIN_ROWS, 64)),
-  ...growthCases(0.01, 64),
+  ...scalingCases(0.01, 64),
 ];
 
 test.each(CASES)("$name: each subject passes its checks", async ({ subjects, operations }) => {
   for (const { spec } of subjects) {
-    const scenario = await (spec.suite === "rows" ? openRowScenario(spec) : openGrowthScenario(spec));
+    const scenario = await (spec.suite === "rows" ? openRowScenario(spec) : openScalingScenario(spec));
     await scenario.run(operations);
     await expect(scenario.check()).resolves.toBeUndefined();
   }
@@ -41,8 +40,8 @@ test("the model notices a wrong value, a missing row and a surplus row", async (
 });
 
 test("scenarios in processes report their time and memory", async () => {
-  const options = { suite: "growth", rounds: 1, progress: silent };
-  const { rows, bytes } = await compareScenarios(growthCases(0.02, 64)[0]!, options);
+  const options = { suite: "scaling", rounds: 1, progress: silent };
+  const { rows, bytes } = await compareScenarios(scalingCases(0.02, 64)[0]!, options);
   expect(rows.map(({ subject }) => subject)).toEqual(["1,000 rows", "10,000 rows"]);
   for (const row of rows) expect(row.ops_per_s).toBeGreaterThan(0);
   expect(bytes[1]).toBeGreaterThan(bytes[0]!);
@@ -56,9 +55,4 @@ test("the goals of rows follow from the geometric mean and the lowest ratio of e
   const goals = rowsGoals({ rows, details }).map(({ figure, isMet }) => `${figure} ${isMet}`);
   expect(goals).toEqual(["3 × true", "1 × false", "2 × true"]);
   expect(layoutsOf("variants")).toEqual(["text-key", "composite-key"]);
-});
-
-test("growth has a goal for the time and one for the memory of each dimension", () => {
-  const details = [{ dimension: "history", "time ratio": 1.1, "memory ratio": 4 }];
-  expect(growthGoals({ rows: [], details }).map(({ isMet }) => isMet)).toEqual([true, false]);
 });

@@ -12,19 +12,19 @@ import type { Prepared } from "../compare.ts";
 
 /** @param run runs a drawn transaction */
 export function callers<U>(
-  workload: { next(random: Prng, caller: number): U },
+  workload: { next(random: Prng): U },
   count: number,
   run: (unit: U, caller: number) => Promise<unknown>,
 ): Prepared["run"] {
   const streams = Array.from({ length: count }, (_, caller) => new Prng("callers").split(caller));
-  const turns = new Turns();
+  const turns = new EventLoopTurns();
   return async (operations, latencies) => {
     let left = operations;
     const calls = async (random: Prng, caller: number) => {
       while (left > 0) {
         left--;
         await turns.next();
-        const unit = workload.next(random, caller);
+        const unit = workload.next(random);
         const started = performance.now();
         await run(unit, caller);
         latencies.push((performance.now() - started) * 1000);
@@ -35,13 +35,13 @@ export function callers<U>(
 }
 
 /** All callers that wait for the next turn continue in it together. */
-class Turns {
-  #coming: Promise<void> | undefined = undefined;
+class EventLoopTurns {
+  #next: Promise<void> | undefined = undefined;
 
   next(): Promise<void> {
-    this.#coming ??= nextTurn().then(() => {
-      this.#coming = undefined;
+    this.#next ??= nextTurn().then(() => {
+      this.#next = undefined;
     });
-    return this.#coming;
+    return this.#next;
   }
 }

@@ -6,7 +6,6 @@ import type { TransactionContext, TransactOptions } from "@khonsu/core";
 import type { Prng } from "@khonsu/testkit/simulator";
 import type { RecordBatch } from "apache-arrow";
 import type { Column, RecordOf, RecordType } from "./record-type.ts";
-import { NEW, type Outcome, type TransactionStore, type Workload } from "./workload.ts";
 
 export type Columns = Record<string, Column>;
 type MaybePromise<T> = T | Promise<T>;
@@ -24,10 +23,8 @@ export interface RecordStore<S extends Columns> {
   transact<R>(body: (records: Records<S>) => Promise<R>, options?: TransactOptions): Promise<R>;
 }
 
-export interface RecordUnit<S extends Columns> {
-  readonly kind: string;
-  run(store: RecordStore<S>): Promise<Outcome>;
-}
+/** One transaction with its drawn parameters. */
+export type RecordUnit<S extends Columns> = (store: RecordStore<S>) => Promise<void>;
 
 export interface RecordWorkload<S extends Columns> {
   readonly name: string;
@@ -41,21 +38,13 @@ export interface RecordWorkload<S extends Columns> {
   check(store: RecordStore<S>): Promise<void>;
 }
 
-/** Runs the workload over Arrow batches of one row. */
-export function overBatches<S extends Columns>(workload: RecordWorkload<S>): Workload {
-  const on = (store: TransactionStore) => batchStore(workload.type, store);
-  return {
-    name: workload.name,
-    load: (store) => workload.load(on(store)),
-    next: (random) => {
-      const { kind, run } = workload.next(random);
-      return { kind, run: (store) => run(on(store)) };
-    },
-    check: (store) => workload.check(on(store)),
-  };
+/** An embedded store, or a session of a cluster. */
+export interface TransactionStore {
+  transact<R>(body: (tx: TransactionContext) => Promise<R>, options?: TransactOptions): Promise<R>;
 }
 
-function batchStore<S extends Columns>(type: RecordType<S>, store: TransactionStore): RecordStore<S> {
+/** Keeps each record as an Arrow batch of one row. */
+export function batchStore<S extends Columns>(type: RecordType<S>, store: TransactionStore): RecordStore<S> {
   return { transact: (body, options) => store.transact((tx) => body(new BatchRecords(type, tx)), options) };
 }
 
@@ -83,7 +72,8 @@ class BatchRecords<S extends Columns> implements Records<S> {
   }
 
   add(key: string, record: RecordOf<S>): void {
-    this.#tx.write(key, this.#type.batch(record), NEW);
+    // The cluster need not be asked for the value that this write replaces.
+    this.#tx.write(key, this.#type.batch(record), { ifAbsent: true });
   }
 
   async *scan(from: string, limit: number): AsyncIterable<RecordOf<S>> {

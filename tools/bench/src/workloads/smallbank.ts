@@ -6,7 +6,7 @@
 import type { Prng } from "@khonsu/testkit/simulator";
 import { RecordType } from "./record-type.ts";
 import type { RecordStore, Records, RecordUnit, RecordWorkload } from "./records.ts";
-import { assertEqual, inTransactions, type Outcome, upTo } from "./workload.ts";
+import { assertEqual, inTransactions, upTo } from "./workload.ts";
 
 export interface SmallBankOptions {
   /** The number of customers. Default: 10,000. */
@@ -101,12 +101,10 @@ export class SmallBank implements RecordWorkload<Account> {
   next(random: Prng): RecordUnit<Account> {
     const call = this.#calls.draw(random);
     const options = call.kind === "balance" ? { readOnly: true } : {};
-    const run = async (store: RecordStore<Account>): Promise<Outcome> => {
+    return async (store) => {
       const change = await store.transact((accounts) => BODIES[call.kind](accounts, call), options);
       this.#cents += change;
-      return "committed";
     };
-    return { kind: call.kind, run };
   }
 
   async check(store: RecordStore<Account>): Promise<void> {

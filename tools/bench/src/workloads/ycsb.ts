@@ -8,7 +8,7 @@ import type { Prng } from "@khonsu/testkit/simulator";
 import { Zipf } from "@khonsu/testkit/workloads";
 import { type RecordOf, RecordType } from "./record-type.ts";
 import type { RecordStore, Records, RecordUnit, RecordWorkload } from "./records.ts";
-import { assertEqual, inTransactions, type Outcome } from "./workload.ts";
+import { assertEqual, inTransactions } from "./workload.ts";
 
 export type YcsbLetter = "A" | "B" | "C" | "D" | "E" | "F";
 type Operation = "read" | "update" | "insert" | "scan" | "read-modify-write";
@@ -92,12 +92,10 @@ export class Ycsb implements RecordWorkload<Row> {
     const body = async (records: Records<Row>) => {
       for (const step of steps) await step(records);
     };
-    const run = async (store: RecordStore<Row>): Promise<Outcome> => {
+    return async (store) => {
       await store.transact(body, { readOnly: isReadOnly });
       this.#inserted += inserts;
-      return "committed";
     };
-    return { kind: isReadOnly ? "read-only" : "writing", run };
   }
 
   async check(store: RecordStore<Row>): Promise<void> {

@@ -9,8 +9,7 @@ import { startCluster, type TestCluster } from "../../cluster/test-cluster.ts";
 import { type BenchCase, type CompareOptions, compare, type Subject, Unavailable } from "../../compare.ts";
 import { DriverFork } from "../../driven/driver-fork.ts";
 import type { WorkloadSpec } from "../../driven/messages.ts";
-import type { Detail, MeasuredRow, SuiteResult } from "../../report/row.ts";
-import { NewOrders } from "./new-orders.ts";
+import type { MeasuredRow } from "../../report/row.ts";
 import type { WorkloadCase } from "./workload-case.ts";
 
 const WARM_IN_FLIGHT = 64;
@@ -22,12 +21,11 @@ interface Driven {
   readonly driver: DriverFork;
 }
 
-export async function onCluster(each: WorkloadCase, options: CompareOptions): Promise<SuiteResult> {
+export async function onCluster(each: WorkloadCase, options: CompareOptions): Promise<MeasuredRow[]> {
   const { spec } = each;
   const driven: Driven[] = [];
   try {
-    const nodes = (directory: string) => khonsuCluster(directory, each.placement);
-    driven.push(await drive("khonsu, three nodes", "cluster", nodes, spec));
+    driven.push(await drive("khonsu, three nodes", "cluster", khonsuCluster, spec));
     const peer = hasPeer(spec) ? await peerOf(spec, options) : undefined;
     if (peer !== undefined) driven.push(peer);
     return await measure(each, driven, options);
@@ -39,11 +37,9 @@ export async function onCluster(each: WorkloadCase, options: CompareOptions): Pr
   }
 }
 
-/**
- * Whether etcd can run the workload. It cannot run TPC-C, which uses indexes, nor YCSB E, whose writers scan.
- */
+/** Whether etcd can run the workload. It cannot run YCSB E, whose writers scan. */
 function hasPeer(spec: WorkloadSpec): boolean {
-  return spec.kind === "smallbank" || (spec.kind === "ycsb" && spec.letter !== "E");
+  return spec.kind === "smallbank" || spec.letter !== "E";
 }
 
 async function peerOf(spec: WorkloadSpec, { progress }: CompareOptions): Promise<Driven | undefined> {
@@ -76,28 +72,20 @@ async function measure(
   each: WorkloadCase,
   driven: readonly Driven[],
   options: CompareOptions,
-): Promise<SuiteResult> {
-  const newOrders = new NewOrders();
+): Promise<MeasuredRow[]> {
   const rows: MeasuredRow[] = [];
-  const details: Detail[] = [];
   for (const { driver } of driven) await driver.run(each.warm, WARM_IN_FLIGHT);
   for (const [depth, operations] of Object.entries(each.cluster)) {
     const inFlight = Number(depth);
     const name = `${each.name}; three nodes, ${inFlight} in flight`;
-    const subjects = driven.map((one) => subject(one, name, inFlight, newOrders));
+    const subjects = driven.map((one) => subject(one, inFlight));
     const one: BenchCase = { name, operations, slice: operations, subjects };
     rows.push(...(await compare([one], options)));
-    if (inFlight > 1) details.push(...(await driven[0]!.driver.record(operations, inFlight, name)));
   }
   for (const { driver } of driven) await driver.check();
-  return { rows, details: [...newOrders.details(rows), ...details] };
+  return rows;
 }
 
-function subject({ name, driver }: Driven, on: string, inFlight: number, newOrders: NewOrders): Subject {
-  const run = async (count: number, latencies: number[]) => {
-    const ran = await driver.run(count, inFlight);
-    for (const latency of ran.latencies) latencies.push(latency);
-    newOrders.add(on, name, ran);
-  };
-  return { name, prepare: () => ({ run }) };
+function subject({ name, driver }: Driven, inFlight: number): Subject {
+  return { name, prepare: () => ({ run: (count, latencies) => driver.run(count, inFlight, latencies) }) };
 }

@@ -1,25 +1,24 @@
 /**
- * SmallBank, YCSB A to F and TPC-C, on the embedded store and on a cluster of three processes with synced
- * writes.
+ * SmallBank and YCSB A to F, on the embedded store and on three processes with synced writes.
  *
  * The suites measure the commits per second of callers that begin a transaction when their last one is
- * acknowledged. A second, recorded run then counts how many attempts a conflict aborted, why, and how many of
- * these aborts were unnecessary. After each run the store is checked against the workload's conditions. The
- * same workload runs on both kinds of store, each time in a process of its own.
+ * acknowledged. After each run the store is checked against the workload's conditions. The same workload runs
+ * on both kinds of store, each time in a process of its own.
  */
-import { SHARDS } from "../../cluster/khonsu-cluster.ts";
-import type { Detail, MeasuredRow, SuiteResult } from "../../report/row.ts";
+import type { MeasuredRow, SuiteResult } from "../../report/row.ts";
 import type { SmallBankOptions } from "../../workloads/smallbank.ts";
-import { type Scale, STANDARD } from "../../workloads/tpcc/scale.ts";
-import { DELIMITER, shardsFor } from "../../workloads/tpcc/warehouse-shards.ts";
 import type { YcsbLetter } from "../../workloads/ycsb.ts";
 import type { Measure, SuiteOptions } from "../suite.ts";
 import type { WorkloadCase } from "./workload-case.ts";
-import { WORKLOAD_NOTES } from "./workload-notes.ts";
 import { onCluster } from "./workload-on-cluster.ts";
 import { onEmbedded } from "./workload-on-embedded.ts";
 
-const PLACEMENT = { shards: SHARDS, delimiter: DELIMITER };
+const NOTES = [
+  "Embedded is one process in memory, with 16 callers whose transactions interleave at each await. SQLite in memory and lmdb without syncing run the same bodies one transaction at a time.",
+  "Three nodes are three processes on loopback, where a majority syncs each write before it is acknowledged. Another process drives them, with a session for each transaction in flight.",
+  "etcd runs the same bodies: one call compares the revisions of the keys read and applies the writes. The scans of YCSB E have no counterpart there.",
+  "A transaction counts once it has committed, however often it was retried.",
+];
 
 export const smallBank: Measure = (options) => {
   const { quick } = options;
@@ -27,7 +26,6 @@ export const smallBank: Measure = (options) => {
     name: `SmallBank, ${name}`,
     spec: { kind: "smallbank", options: own } as const,
     embedded: quick ? 10_000 : 30_000,
-    placement: PLACEMENT,
   });
   return runWorkloads("smallbank", options, [
     {
@@ -64,34 +62,10 @@ export const ycsb: Measure = (options) => {
         ? { 1: alone(200), 16: most(800), 64: most(1500) }
         : { 1: alone(400), 16: most(2000), 64: most(4000) },
       warm: most(2000),
-      placement: PLACEMENT,
     };
   });
   return runWorkloads("ycsb", options, cases);
 };
-
-/** A tenth of the standard's items, customers and orders. */
-const TENTH: Scale = { ...STANDARD, warehouses: 2, customers: 300, items: 10_000 };
-const WHOLE: Scale = { ...STANDARD, warehouses: 2 };
-
-export const tpcc: Measure = (options) => {
-  const { quick, standard = false } = options;
-  const each: WorkloadCase = {
-    ...sized(quick && !standard ? TENTH : WHOLE),
-    embedded: quick ? 1500 : 5000,
-    cluster: quick ? { 1: 60, 16: 300, 64: 400 } : { 1: 100, 16: 1000, 64: 1000 },
-    warm: quick ? 300 : 1000,
-    placement: { shards: shardsFor(WHOLE.warehouses), delimiter: DELIMITER },
-  };
-  return runWorkloads("tpcc", options, [each]);
-};
-
-function sized(scale: Scale): Pick<WorkloadCase, "name" | "spec"> {
-  const { warehouses, items, customers } = scale;
-  const size = `${warehouses} warehouses, ${items.toLocaleString("en-US")} items, ${customers.toLocaleString("en-US")} customers a district`;
-  const name = items === STANDARD.items ? `TPC-C: ${size}` : `TPC-C, scaled down: ${size}`;
-  return { name, spec: { kind: "tpcc", scale } };
-}
 
 export async function runWorkloads(
   suite: string,
@@ -99,16 +73,9 @@ export async function runWorkloads(
   cases: readonly WorkloadCase[],
 ): Promise<SuiteResult> {
   const rows: MeasuredRow[] = [];
-  const details: Detail[] = [];
   const options = { suite, rounds: quick ? 3 : 5, progress };
   for (const run of [onEmbedded, onCluster]) {
-    for (const each of cases) {
-      const result = await run(each, options);
-      rows.push(...result.rows);
-      details.push(...result.details);
-    }
+    for (const each of cases) rows.push(...(await run(each, options)));
   }
-  // Puts the tables of the same form together.
-  const byForm = Map.groupBy(details, (detail) => Object.keys(detail).join());
-  return { rows, notes: WORKLOAD_NOTES, details: [...byForm.values()].flat() };
+  return { rows, notes: NOTES, details: [] };
 }

@@ -32,10 +32,10 @@ interface Shape {
   readonly valuesPerCommit: number;
 }
 
-const LARGE: Shape = { suite: "dividing", columnBytes: 65_536, valueBytes: 65_536, valuesPerCommit: 2 };
-const SMALL: Shape = { suite: "dividing-keys", columnBytes: 700, valueBytes: 1000, valuesPerCommit: 128 };
+const LARGE: Shape = { suite: "split", columnBytes: 65_536, valueBytes: 65_536, valuesPerCommit: 2 };
+const SMALL: Shape = { suite: "split-keys", columnBytes: 700, valueBytes: 1000, valuesPerCommit: 128 };
 
-export const dividing = (options: SuiteOptions): Promise<SuiteResult> => measure(LARGE, options);
+export const split = (options: SuiteOptions): Promise<SuiteResult> => measure(LARGE, options);
 export const splitKeys = (options: SuiteOptions): Promise<SuiteResult> => measure(SMALL, options);
 
 async function measure(shape: Shape, { quick, progress }: SuiteOptions): Promise<SuiteResult> {
@@ -47,11 +47,11 @@ async function measure(shape: Shape, { quick, progress }: SuiteOptions): Promise
     progress.step("restarting all nodes");
     const restart = await restartSeconds(cluster);
     const calm = await pausesDuring(cluster, () => new Promise((resolve) => setTimeout(resolve, 5000)));
-    progress.step("dividing the shard");
+    progress.step("splitting the shard");
     const begun = performance.now();
     let diskMs = 0;
     const pauses = await pausesDuring(cluster, async () => {
-      diskMs = await longestSyncDuring(() => divide(cluster));
+      diskMs = await longestSyncDuring(() => splitShard(cluster));
     });
     const seconds = (performance.now() - begun) / 1000;
     progress.step("restarting all nodes again");
@@ -134,7 +134,7 @@ async function pausesDuring(cluster: TestCluster, work: () => Promise<void>): Pr
   return pauses;
 }
 
-async function divide({ addresses }: TestCluster): Promise<void> {
+async function splitShard({ addresses }: TestCluster): Promise<void> {
   const response = await fetch(`http://${addresses[0]}/admin/directory`, {
     method: "POST",
     headers: { "content-type": "application/json" },

@@ -9,7 +9,7 @@ const FACTOR = 10;
 const rounded = (value: number): number => Number(value.toPrecision(3));
 
 /** @param scale the factor for all sizes */
-export function growthCases(scale: number, operations = 10_000): ScenarioCase[] {
+export function scalingCases(scale: number, operations = 10_000): ScenarioCase[] {
   return Object.entries(DIMENSIONS).map(([dimension, { size, unit }]) => ({
     name: dimension,
     operations,
@@ -17,17 +17,17 @@ export function growthCases(scale: number, operations = 10_000): ScenarioCase[] 
       const scaled = factor * Math.ceil(size * scale);
       return {
         name: `${scaled.toLocaleString("en-US")} ${unit}`,
-        spec: { suite: "growth", dimension, size: scaled, scale },
+        spec: { suite: "scaling", dimension, size: scaled, scale },
       };
     }),
   }));
 }
 
-export async function growth({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
-  const options = { suite: "growth", rounds: quick ? 3 : 7, progress };
+export async function scaling({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
+  const options = { suite: "scaling", rounds: quick ? 3 : 7, progress };
   const measured: MeasuredRow[] = [];
   const details: Detail[] = [];
-  for (const each of growthCases(quick ? 0.1 : 1)) {
+  for (const each of scalingCases(quick ? 0.1 : 1)) {
     const { rows, bytes } = await compareScenarios(each, options);
     const [small, large] = rows;
     measured.push(...rows);
