@@ -8,7 +8,8 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const restores = new Set<() => void>();
 
 /**
- * Runs `restore` when the process ends, for any reason.
+ * Runs `restore` when the process ends, for any reason. Later registrations run first, so a child process is
+ * killed before its directory is removed.
  * @returns a function that runs it immediately instead
  */
 export function atEnd(restore: () => void): () => void {

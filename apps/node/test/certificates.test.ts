@@ -10,10 +10,10 @@ import { tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import { clientOf, nodeOf } from "../src/certificates/holders.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { freePorts } from "../src/launcher/free-ports.ts";
 import { startNode } from "../src/node/start-node.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
-import { freePorts } from "./node/free-ports.ts";
 import { runKhonsu } from "./run-khonsu.ts";
 
 const directory = new TemporaryDirectory("khonsu-certificates-");

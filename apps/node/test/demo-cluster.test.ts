@@ -7,8 +7,9 @@ import { readdirSync } from "node:fs";
 import { constants } from "node:os";
 import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import type { ClusterReport } from "../src/demo/cluster/report.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import type { ClusterResults } from "../src/demo/cluster/run.ts";
+import type { Report } from "../src/demo/run.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { endKhonsuAt, runKhonsu, runKhonsuWith } from "./run-khonsu.ts";
 
 const SMALL = ["demo", "--rows", "3000", "--seconds", "0.9", "--workers", "4"];
@@ -27,7 +28,7 @@ test("--json prints the report and nothing else, every check holds, and nothing 
     "--json",
   );
   expect(stderr).toBe("");
-  const report: ClusterReport = JSON.parse(stdout);
+  const report: Report<ClusterResults> = JSON.parse(stdout);
   expect(report.checks.filter(({ held }) => !held)).toEqual([]);
   expect(status).toBe(0);
   expect(report).toMatchObject({ kind: "cluster", ok: true, cluster: { nodes: 3, replicas: 3 } });
@@ -46,7 +47,7 @@ test("--json prints the report and nothing else, every check holds, and nothing 
 test.runIf(isLong)("the text report describes the kill and the checks", async () => {
   const { status, stdout } = await runKhonsu(...SMALL);
   expect(stdout).toMatch(/Node \d, the leader of \d shards?, is killed with SIGKILL/);
-  expect(stdout).toMatch(/Paused +[\d,]+ ms/);
+  expect(stdout).toMatch(/Paused +[\d,.]+ ms/);
   expect(stdout).toMatch(/(\d+) of \1 checks held/);
   expect(stdout).not.toContain("FAILED");
   expect(status).toBe(0);

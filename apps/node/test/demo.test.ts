@@ -7,15 +7,16 @@ import { constants } from "node:os";
 import { join } from "node:path";
 import { isLong, someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import type { Report } from "../src/demo/report.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import type { EmbeddedResults } from "../src/demo/embedded/run.ts";
+import type { Report } from "../src/demo/run.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { endKhonsuAt, runKhonsu, testPath } from "./run-khonsu.ts";
 
 const SMALL = ["demo", "--embedded", "--rows", "3000", "--seconds", "0.3", "--workers", "8"];
 
 test("--json prints the report and nothing else, and every check holds", async () => {
   const { status, stdout, stderr } = await runKhonsu(...SMALL, "--json");
-  const report: Report = JSON.parse(stdout);
+  const report: Report<EmbeddedResults> = JSON.parse(stdout);
   expect(report.checks.filter(({ held }) => !held)).toEqual([]);
   expect(report.ok).toBe(true);
   expect(status).toBe(0);
@@ -37,7 +38,7 @@ test.runIf(isLong)("the text report lists the checks", async () => {
 
 test("a storage that acknowledges before it writes fails the demo", async () => {
   const { status, stdout } = await runKhonsu(...SMALL, "--storage", testPath("storages/forgetful.ts"));
-  expect(stdout).toMatch(/FAILED +Every acknowledged commit is present/);
+  expect(stdout).toMatch(/FAILED +After the crash: every acknowledged move is present/);
   expect(status).toBe(1);
 });
 
@@ -48,10 +49,10 @@ test.runIf(isLong)("a storage that writes partial commits fails the demo", async
     testPath("storages/tearing.ts"),
     "--json",
   );
-  const report: Report = JSON.parse(stdout);
+  const report: Report<EmbeddedResults> = JSON.parse(stdout);
   const failed = report.checks.filter(({ held }) => !held).map(({ name }) => name);
-  expect(failed).toContain("No commit is partially applied");
-  expect(failed).toContain("All flights and both checksums survived");
+  expect(failed).toContain("After the crash: no move is partially applied");
+  expect(failed).toContain("After the crash: all flights and both checksums are intact");
   expect(report.ok).toBe(false);
   expect(status).toBe(1);
 });
@@ -69,7 +70,7 @@ test.runIf(isLong)("a kept store is reused, with the data that survived the cras
   const place = join(directory.path, "store");
   const first = await runKhonsu(...SMALL, "--dir", place, "--json");
   const second = await runKhonsu(...SMALL, "--dir", place, "--json");
-  const reports: Report[] = [first, second].map(({ stdout }) => JSON.parse(stdout));
+  const reports: Report<EmbeddedResults>[] = [first, second].map(({ stdout }) => JSON.parse(stdout));
   expect(reports.map(({ ok }) => ok)).toEqual([true, true]);
   expect(reports.map(({ load }) => load.isReused)).toEqual([false, true]);
   expect(reports[1]?.load.totals).toEqual(reports[0]?.load.totals);

@@ -8,7 +8,7 @@ import { LevelStorage } from "@khonsu/storage-level";
 import { tableFromArrays } from "apache-arrow";
 import { afterAll, expect, test } from "vitest";
 import { watchDirectory } from "../src/client/directory-watch.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 
 const directory = new TemporaryDirectory("khonsu-directory-watch-");
 afterAll(() => directory[Symbol.dispose]());

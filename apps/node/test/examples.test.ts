@@ -9,11 +9,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isLong } from "@khonsu/properties/how-many";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { HELP } from "../src/help.ts";
+import { freePorts } from "../src/launcher/free-ports.ts";
 import { createProgram } from "../src/program.ts";
 import { runningNodes } from "../src/start/running-nodes.ts";
-import { freePorts } from "./node/free-ports.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
 
 const directory = new TemporaryDirectory("khonsu-examples-");

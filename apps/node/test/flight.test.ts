@@ -8,7 +8,7 @@ import * as pb from "../../../packages/flight/src/gen/arrow/flight/protocol/sql/
 import { all, pathOf, toFlightData, toTable } from "../../../packages/flight/test/flight-data.ts";
 import { connectFlight } from "../../../packages/flight/test/serve-flight.ts";
 import { descriptorOf, SqlClient } from "../../../packages/flight/test/sql-client.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { expandPatterns } from "../src/client/transfer/input-files.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 
 test("a backslash in a pattern separates folders on Windows", async () => {
   using directory = new TemporaryDirectory("khonsu-patterns-");

@@ -4,12 +4,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { batchOfRows } from "@khonsu/files/values";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { freePorts } from "../src/launcher/free-ports.ts";
 import { ADMIN_PATH } from "../src/node/http/admin-route.ts";
 import type { RunningNode } from "../src/node/running-node.ts";
 import { startNode } from "../src/node/start-node.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
-import { freePorts } from "./node/free-ports.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";
 

@@ -8,8 +8,8 @@ import { connectCluster } from "@khonsu/transport-connect";
 import { tableFromArrays, tableFromIPC } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
 import { toBase64 } from "../src/base64.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
-import { freePorts } from "./node/free-ports.ts";
+import { freePorts } from "../src/launcher/free-ports.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
 
 async function serveWithHeap(mebibytes: number) {

@@ -8,8 +8,8 @@ import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
-import { freePorts } from "./node/free-ports.ts";
+import { freePorts } from "../src/launcher/free-ports.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { testPath } from "./run-khonsu.ts";
 
 const READMES = [

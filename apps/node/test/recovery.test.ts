@@ -6,7 +6,7 @@ import { tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { withAcceptedEntries } from "../src/client/recovery/replay-log.ts";
 import { copyStore, stampOf } from "../src/client/store-copy.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { LONG_TIMEOUTS } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";

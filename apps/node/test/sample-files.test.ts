@@ -1,7 +1,7 @@
 /** The bundled command reads the sample files, with the libraries that they need. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { runKhonsu, runKhonsuWith } from "./run-khonsu.ts";
 
 const SAMPLES = join(import.meta.dirname, "../../../packages/files/test/samples");

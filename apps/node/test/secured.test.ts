@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";

@@ -27,7 +27,7 @@ test("a process serves, reports its status and its metrics, and ends with status
     expect(metrics).toMatch(/khonsu_disk_sync_seconds_count\{node="1"\} [1-9]/);
     expect(metrics).toContain("process_cpu_seconds_total");
     expect(await node!.end("SIGTERM")).toBe(0);
-    await node!.start().serves;
+    await node!.serve();
   } finally {
     await cluster.close();
   }

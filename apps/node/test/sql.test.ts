@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { NodeTransaction, runOnNode } from "../src/client/sql/node-statements.ts";
 import { runPrompt } from "../src/client/sql/prompt.ts";
 import { openShell } from "../src/client/sql/shell.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";

@@ -6,13 +6,13 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
 import { loadConfig } from "../src/node/config/load.ts";
 import { openChosenNode, type StartChoice } from "../src/start/choose-node.ts";
 import { homeFolder } from "../src/start/home.ts";
 import { CONFIG_FILE, createNode, moveNode, nodeIn } from "../src/start/node-folder.ts";
 import { addressesHere, runningNodes } from "../src/start/running-nodes.ts";
 import { survival, welcome } from "../src/start/welcome.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { sampleStatus } from "./page/sample-status.ts";
 
 const directory = new TemporaryDirectory("khonsu-start-");

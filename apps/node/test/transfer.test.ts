@@ -26,8 +26,8 @@ import { backUp } from "../src/client/transfer/backup.ts";
 import { exportToDirectory } from "../src/client/transfer/export-directory.ts";
 import { exportToFile } from "../src/client/transfer/export-file.ts";
 import { runImport } from "../src/client/transfer/run-import.ts";
-import { createProgress } from "../src/demo/progress.ts";
-import { TemporaryDirectory } from "../src/demo/temporary-directory.ts";
+import { createProgress } from "../src/progress.ts";
+import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { runKhonsuWith } from "./run-khonsu.ts";
 
 const directory = new TemporaryDirectory("khonsu-transfer-");

@@ -31,7 +31,7 @@ async function backup(
   const [{ openStore }, { backUp }, { createProgress }, { copyWith }, { salvageOf }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/transfer/backup.ts"),
-    import("../demo/progress.ts"),
+    import("../progress.ts"),
     import("../client/recovery/available-copy.ts"),
     import("../client/recovery/salvage.ts"),
   ]);

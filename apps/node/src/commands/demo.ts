@@ -4,6 +4,7 @@ import { extname } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { FLIGHTS_MAX } from "../demo/options.ts";
 import { CommandError } from "../failure.ts";
+import { wholeNumber } from "./flags/whole-number.ts";
 
 /** A commit waits for the network and the disks, so only many transactions in flight saturate a cluster. */
 const CLUSTER_WORKERS = 64;
@@ -57,28 +58,32 @@ export function demoCommand(): Command {
 }
 
 async function demo(flags: DemoFlags): Promise<void> {
-  const run = flags.embedded ? embedded : flags.threads ? threaded : clustered;
-  const { ok, text, document } = await run(flags);
-  process.stdout.write(flags.json ? `${JSON.stringify(document, undefined, 2)}\n` : text());
-  if (!ok) process.exitCode = 1;
-}
-
-interface Shown {
-  readonly ok: boolean;
-  readonly document: object;
-  readonly text: () => string;
-}
-
-// These modules are loaded only when the demo runs. Printing the help or reporting an invalid argument does
-// not need them.
-async function embedded(flags: DemoFlags): Promise<Shown> {
-  const [{ runDemo }, { printReport }] = await Promise.all([
+  const kind = flags.embedded ? "embedded" : flags.threads ? "threads" : "cluster";
+  const workers = workersOf(flags);
+  for (const name of ["dir", "storage"] as const) {
+    if (kind !== "embedded" && flags[name] !== undefined) {
+      throw new CommandError(`Cannot use --${name} without --embedded`, { code: "KHONSU_INVALID_OPTION" });
+    }
+  }
+  // Printing the help or reporting an invalid argument does not need these modules.
+  const [{ runDemo }, { printReport }, { createProgress }] = await Promise.all([
     flags.storage === undefined ? import("../demo/run.ts") : importUnbundled(),
     import("../demo/print-report.ts"),
+    import("../progress.ts"),
   ]);
-  const { dir: directory, json, workers = EMBEDDED_WORKERS } = flags;
-  const report = await runDemo({ ...flags, workers, directory, isQuiet: json === true });
-  return { ok: report.ok, document: report, text: () => printReport(report) };
+  const progress = createProgress(flags.json === true);
+  const report = await runDemo(kind, { ...flags, workers, directory: flags.dir, progress });
+  process.stdout.write(flags.json ? `${JSON.stringify(report, undefined, 2)}\n` : printReport(report));
+  if (!report.ok) process.exitCode = 1;
+}
+
+function workersOf({ embedded, threads, workers }: DemoFlags): number {
+  if (!threads) return workers ?? (embedded ? EMBEDDED_WORKERS : CLUSTER_WORKERS);
+  if (workers === undefined) return Math.max(2, Math.min(THREADS_DEFAULT_MAX, availableParallelism() - 1));
+  if (workers >= 2 && workers <= THREADS_MAX) return workers;
+  throw new CommandError(`With --threads, --workers must be from 2 to ${THREADS_MAX}`, {
+    code: "KHONSU_INVALID_OPTION",
+  });
 }
 
 /**
@@ -87,45 +92,6 @@ async function embedded(flags: DemoFlags): Promise<Shown> {
  */
 function importUnbundled(): Promise<typeof import("../demo/run.ts")> {
   return import(new URL(`../demo/run${extname(import.meta.url)}`, import.meta.url).href);
-}
-
-async function threaded(flags: DemoFlags): Promise<Shown> {
-  const { json, workers = Math.max(2, Math.min(THREADS_DEFAULT_MAX, availableParallelism() - 1)) } = flags;
-  if (workers < 2 || workers > THREADS_MAX) {
-    const message = `With --threads, --workers must be from 2 to ${THREADS_MAX}`;
-    throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
-  }
-  const [{ runThreadsDemo }, { printThreadsReport }] = await Promise.all([
-    import("../demo/threads/run.ts"),
-    import("../demo/threads/print-report.ts"),
-  ]);
-  const report = await runThreadsDemo({ ...flags, workers, isQuiet: json === true });
-  return { ok: report.ok, document: report, text: () => printThreadsReport(report) };
-}
-
-async function clustered(flags: DemoFlags): Promise<Shown> {
-  for (const name of ["dir", "storage"] as const) {
-    if (flags[name] !== undefined) {
-      throw new CommandError(`Cannot use --${name} without --embedded`, { code: "KHONSU_INVALID_OPTION" });
-    }
-  }
-  const [{ runClusterDemo }, { printClusterReport }] = await Promise.all([
-    import("../demo/cluster/run.ts"),
-    import("../demo/cluster/print-report.ts"),
-  ]);
-  const { json, workers = CLUSTER_WORKERS } = flags;
-  const report = await runClusterDemo({ ...flags, workers, isQuiet: json === true });
-  return { ok: report.ok, document: report, text: () => printClusterReport(report) };
-}
-
-function wholeNumber(min: number, max: number): (text: string) => number {
-  return (text) => {
-    const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-    if (!(value >= min && value <= max)) {
-      throw new InvalidArgumentError(`Expected a whole number from ${min} to ${max}.`);
-    }
-    return value;
-  };
 }
 
 function seconds(text: string): number {

@@ -41,7 +41,7 @@ async function exportFile(path: string, flags: ExportFlags): Promise<void> {
       import("../client/open-store.ts"),
       import("../client/transfer/export-file.ts"),
       import("../client/transfer/export-directory.ts"),
-      import("../demo/progress.ts"),
+      import("../progress.ts"),
       import("../client/recovery/available-copy.ts"),
     ]);
   using _signals = endAtSignals(() =>

@@ -69,7 +69,7 @@ async function importTable(files: readonly string[], table: string, flags: Flags
   const [{ openStore }, { runTableImport }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/tables/import-table.ts"),
-    import("../demo/progress.ts"),
+    import("../progress.ts"),
   ]);
   const open = () => openStore(flags, { create: true });
   const { rows, committed } = await runTableImport(
@@ -86,7 +86,7 @@ async function importFiles(files: readonly string[], flags: ImportFlags): Promis
   const [{ openStore }, { runImport }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/transfer/run-import.ts"),
-    import("../demo/progress.ts"),
+    import("../progress.ts"),
   ]);
   using _signals = endAtSignals(() =>
     files.includes("-")

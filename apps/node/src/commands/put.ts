@@ -51,7 +51,7 @@ async function put(key: string, file: string, flags: PutFlags): Promise<void> {
   const [{ openStore }, { loadTable }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/tables/load-table.ts"),
-    import("../demo/progress.ts"),
+    import("../progress.ts"),
   ]);
   const open = () => openStore(flags, { create: true });
   // Scripts that read standard error get one line, as for a small file.

@@ -32,7 +32,7 @@ async function restoreFile(path: string, flags: RestoreFlags): Promise<void> {
   const [{ openStore }, { restore }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/transfer/backup.ts"),
-    import("../demo/progress.ts"),
+    import("../progress.ts"),
   ]);
   using _signals = endAtSignals(
     () => "The keys restored so far are kept, and the same command resumes from there",

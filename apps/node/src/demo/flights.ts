@@ -84,6 +84,10 @@ export function areEqual(a: Totals, b: Totals): boolean {
   return a.flights === b.flights && a.distance === b.distance && a.delay === b.delay;
 }
 
+export function describeTotals({ flights, distance, delay }: Totals): string {
+  return `${flights} flights, ${distance} miles, ${delay} minutes of delay`;
+}
+
 function sum(values: Int16Array | Int32Array): number {
   let total = 0;
   for (let row = 0; row < values.length; row++) total += values[row]!;

@@ -1,12 +1,8 @@
-/**
- * Loads the flights into the store, with one batch per slot and one commit per hour of the day. The last
- * commit records the totals. A load without them was interrupted and is repeated.
- */
+/** Reads the flights of the data file, and loads them into a store with one table per slot. */
 import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
-import { isKhonsuError, type Khonsu, type Transaction } from "@khonsu/core";
-import { tableFromArrays, tableFromIPC } from "apache-arrow";
-import { CommandError } from "../failure.ts";
+import { isKhonsuError, type TransactionContext } from "@khonsu/core";
+import { tableFromIPC } from "apache-arrow";
 import {
   addFlights,
   Flight,
@@ -19,62 +15,45 @@ import {
   slotOf,
   type Totals,
 } from "./flights.ts";
+import type { DemoOptions } from "./options.ts";
 
 const DATA = new URL("../../data/flights-200k.arrow.br", import.meta.url);
-/** Earlier versions kept flights without gates, and recorded that under "demo/loaded". */
-const LOADED_KEY = "demo/loaded-by-gate";
-const SLOTS_PER_COMMIT = 4;
+const SLOTS_PER_COMMIT = 8;
 
 export interface LoadResult {
-  /** Whether the directory already held the flights of an earlier run. */
-  readonly isReused: boolean;
   /** The totals that the store must hold from now on. */
   readonly totals: Totals;
   readonly milliseconds: number;
 }
 
-/** @param onProgress receives the number of flights that are on disk */
+/** @param transact runs an idempotent transaction */
 export async function loadFlights(
-  db: Khonsu,
-  rows: number,
-  onProgress: (flights: number) => void,
+  transact: (body: (tx: TransactionContext) => Promise<void>) => Promise<void>,
+  { rows, progress }: DemoOptions,
 ): Promise<LoadResult> {
+  const loading = progress.begin("Loading flights", rows);
+  const slots = readFlights(rows).map(flightBatch);
   const started = performance.now();
-  const known = await db.transact((tx) => tx.read(LOADED_KEY)?.get(0)?.toJSON() as Totals | undefined);
-  if (known !== undefined && known.flights !== rows) {
-    throw new CommandError(`Cannot load ${rows} flights: the store holds ${known.flights} of an earlier run`);
-  }
-  const totals = known ?? (await writeFlights(db, readFlights(rows), onProgress));
-  return { isReused: known !== undefined, totals, milliseconds: performance.now() - started };
-}
-
-async function writeFlights(
-  db: Khonsu,
-  slots: readonly FlightColumns[],
-  onProgress: (flights: number) => void,
-): Promise<Totals> {
   let totals = NO_FLIGHTS;
   for (let first = 0; first < SLOT_COUNT; first += SLOTS_PER_COMMIT) {
-    const batches = slots.slice(first, first + SLOTS_PER_COMMIT).map(flightBatch);
-    await db.transact((tx) => {
+    const batches = slots.slice(first, first + SLOTS_PER_COMMIT);
+    await transact(async (tx) => {
       for (const [i, batch] of batches.entries()) {
         tx.write(slotKey(first + i), batch);
-        declare(tx, slotKey(first + i));
+        await declare(tx, slotKey(first + i));
       }
     });
     totals = batches.reduce(addFlights, totals);
-    onProgress(totals.flights);
+    loading.update(totals.flights);
   }
-  const { flights, distance, delay } = totals;
-  const row = tableFromArrays({ flights: [flights], distance: [distance], delay: [delay] });
-  await db.transact((tx) => tx.write(LOADED_KEY, row));
-  return totals;
+  loading.end();
+  return { totals, milliseconds: performance.now() - started };
 }
 
 /** A storage from `--storage` may not support definitions. The demo also runs on undeclared tables. */
-function declare(tx: Transaction, key: string): void {
+async function declare(tx: TransactionContext, key: string): Promise<void> {
   try {
-    tx.defineTable(key, Flight);
+    await tx.defineTable(key, Flight);
   } catch (error) {
     if (!isKhonsuError(error, "KHONSU_STORAGE_FORMAT")) throw error;
   }

@@ -2,11 +2,12 @@
  * The log of moves: a table with one row for each transaction that reschedules flights. It shows how many
  * flights have moved to each slot, so a partial commit is detected.
  */
-import { rowType, type Transaction } from "@khonsu/core";
+import { rowType } from "@khonsu/core";
 import { Int16, Int32, type RecordBatch } from "apache-arrow";
-import { movesTo, SLOT_COUNT, slotKey } from "./flights.ts";
+import { movesTo } from "./flights.ts";
 
-export const MOVE_LOG_KEY = "moves";
+/** Every log's key begins with this. A store with a single log keeps it under the prefix itself. */
+export const LOGS_PREFIX = "moves";
 
 /** Two flights of different slots that were swapped. The id is unique in the store. */
 export const Move = rowType({ id: new Int32(), from: new Int16(), to: new Int16() }, { key: "id" });
@@ -14,19 +15,9 @@ export type Move = { readonly id: number; readonly from: number; readonly to: nu
 
 export const FLIGHTS_PER_MOVE = 2;
 
-/** The moves starting at `firstId`, in commit order. */
-export function readMoves(tx: Transaction, firstId: number): readonly Move[] {
-  return [...tx.table(MOVE_LOG_KEY, Move).rows()].filter(({ id }) => id >= firstId);
-}
-
 /** The moves in the rows of a log. */
 export function movesIn(log: RecordBatch): readonly Move[] {
   return Array.from({ length: log.numRows }, (_, row) => Move.row(log, row));
-}
-
-/** An id that is greater than all ids in the log. */
-export function nextMoveId(tx: Transaction): number {
-  return readMoves(tx, 0).reduce((next, { id }) => Math.max(next, id + 1), 0);
 }
 
 /** The stored state of one slot. */
@@ -35,10 +26,6 @@ export interface Slot {
   readonly flights: number;
   /** How many flights have moved to the slot. */
   readonly moves: number;
-}
-
-export function readSlots(tx: Transaction): readonly Slot[] {
-  return Array.from({ length: SLOT_COUNT }, (_, slot) => slotIn(tx.read(slotKey(slot))));
 }
 
 export function slotIn(batch: RecordBatch | undefined): Slot {

@@ -1,4 +1,5 @@
 /** The options of the demo. */
+import type { Progress } from "../progress.ts";
 
 /** The number of rows in `data/flights-200k.arrow.br`. */
 export const FLIGHTS_MAX = 200_000;
@@ -14,6 +15,5 @@ export interface DemoOptions {
   readonly seed: number;
   /** A module that exports `open(location: string): Promise<Storage>`. Default: LevelDB. */
   readonly storage?: string | undefined;
-  /** Whether the progress is hidden. */
-  readonly isQuiet: boolean;
+  readonly progress: Progress;
 }

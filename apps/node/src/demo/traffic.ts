@@ -1,106 +1,165 @@
 /**
- * Workers that reschedule flights for some seconds. At the same time, audits sum up all flights in three
- * ways: in a safe snapshot, under `serializable`, and under `read-committed`.
+ * Workers that reschedule flights, and audits that sum up all flights at the same time. Each is a loop in
+ * this thread, and the others run while it awaits something.
  */
-
-import { type AuditCounts, auditByKey, auditByScan, auditUntil } from "./audit.ts";
+import { setTimeout as sleep, setImmediate as yieldToOthers } from "node:timers/promises";
+import type { TransactionContext } from "@khonsu/core";
 import { type Check, check } from "./check.ts";
-import { areEqual, type Totals } from "./flights.ts";
-import { type Latency, LatencyRecorder } from "./latency.ts";
-import { FLIGHTS_PER_MOVE, nextMoveId, readMoves, readSlots, tornSlots } from "./move-log.ts";
+import { addFlights, areEqual, describeTotals, FLIGHTS_PREFIX, NO_FLIGHTS, type Totals } from "./flights.ts";
+import { FLIGHTS_PER_MOVE, type Move } from "./move-log.ts";
 import type { Random } from "./random.ts";
-import { drawPlan, reschedule } from "./reschedule.ts";
-import type { DemoStore } from "./store.ts";
-import { runWorkers } from "./workers.ts";
+import { drawPlan, type Plan } from "./reschedule.ts";
+import type { Inspection } from "./verify.ts";
 
-export interface TrafficOptions {
-  readonly workers: number;
-  readonly seconds: number;
-  readonly random: Random;
-  readonly totals: Totals;
-  readonly onProgress: (milliseconds: number) => void;
+const POLL_MS = 10;
+export const SLOTS_PER_SLICE = 8;
+
+/** Commits a move on a store. Resolves to undefined if it was not acknowledged. */
+export type Mover = (plan: Plan, worker: number) => Promise<Move | undefined>;
+
+/** A move whose commit was acknowledged. Times are those of `performance.now()`. */
+export interface Acknowledged {
+  readonly move: Move;
+  readonly worker: number;
+  readonly begunAt: number;
+  readonly at: number;
 }
 
-export interface TrafficResult {
+export interface TrafficSummary {
   readonly seconds: number;
+  /** The number of acknowledged commits. */
   readonly commits: number;
   readonly commitsPerSecond: number;
   readonly flightsMoved: number;
-  /** The average number of commits in one write to disk. */
-  readonly commitsPerWrite: number;
-  readonly retries: number;
-  readonly conflicts: { readonly writeWrite: number; readonly serialization: number };
-  /** The time from the first attempt until the commit is on disk, in milliseconds. It includes retries. */
-  readonly latency: Latency;
-  readonly audits: {
-    readonly safeSnapshot: AuditCounts;
-    readonly serializable: AuditCounts;
-    readonly readCommitted: AuditCounts;
-  };
-  readonly checks: readonly Check[];
+  /** Milliseconds from the first attempt to the acknowledgement, including retries and a failover. */
+  readonly latency: Readonly<Record<"p50" | "p90" | "p99" | "p999" | "max", number>>;
 }
 
-export async function runTraffic(store: DemoStore, options: TrafficOptions): Promise<TrafficResult> {
-  const { db } = store;
-  const { totals, random } = options;
-  const before = await db.transact((tx) => ({ slots: readSlots(tx), firstId: nextMoveId(tx) }));
-  const stats = db.stats();
-  const groups = store.groups();
-  const latency = new LatencyRecorder();
-  const started = performance.now();
-  const isOver = () => performance.now() - started >= options.seconds * 1000;
-  let nextId = before.firstId;
-  let commits = 0;
-  const streams = Array.from({ length: options.workers }, (_, worker) => random.split(worker));
-  const step = async (worker: number) => {
-    await latency.time(() => reschedule(db, drawPlan(streams[worker]!, nextId++, before.slots)));
-    commits++;
-    options.onProgress(performance.now() - started);
-  };
-  const [, safeSnapshot, serializable, readCommitted] = await Promise.all([
-    runWorkers(options.workers, isOver, step),
-    auditUntil(isOver, totals, () => auditByScan(db)),
-    auditUntil(isOver, totals, () => auditByKey(db, "serializable")),
-    auditUntil(isOver, totals, () => auditByKey(db, "read-committed")),
-  ]);
-  const seconds = (performance.now() - started) / 1000;
-  const written = store.groups();
-  const after = db.stats();
-  const found = await auditByScan(db);
-  const ledger = await db.transact((tx) => ({ slots: readSlots(tx), moves: readMoves(tx, before.firstId) }));
-  const torn = tornSlots(before.slots, ledger.slots, ledger.moves);
-  const audits = safeSnapshot.audits + serializable.audits;
-  const wrong = safeSnapshot.wrong + serializable.wrong;
-  return {
-    seconds,
-    commits,
-    commitsPerSecond: commits / seconds,
-    flightsMoved: commits * FLIGHTS_PER_MOVE,
-    commitsPerWrite: (written.commits - groups.commits) / (written.groups - groups.groups),
-    retries: after.retries - stats.retries,
-    conflicts: {
-      writeWrite: after.conflicts.writeWrite - stats.conflicts.writeWrite,
-      serialization: after.conflicts.serialization - stats.conflicts.serialization,
-    },
-    latency: latency.summary,
-    audits: { safeSnapshot, serializable, readCommitted },
-    checks: [
-      check(
-        "Every audit of a snapshot saw all flights",
-        wrong === 0,
-        `${wrong} of ${audits} audits were wrong`,
-      ),
-      check("At the end all flights and both checksums are intact", areEqual(found, totals), describe(found)),
-      check(
-        "The log has each acknowledged move once",
-        ledger.moves.length === commits && new Set(ledger.moves.map(({ id }) => id)).size === commits,
-        `${ledger.moves.length} rows for ${commits} acknowledged moves`,
-      ),
-      check("The log accounts for the moves of every slot", torn === 0, `${torn} slots differ`),
-    ],
-  };
+export interface AuditCounts {
+  audits: number;
+  /** How many audits saw wrong totals. */
+  wrong: number;
+  /** How many audits could not finish. */
+  failed: number;
+  /** The totals of the first wrong audit. */
+  firstWrong?: Totals;
 }
 
-export function describe({ flights, distance, delay }: Totals): string {
-  return `${flights} flights, ${distance} miles, ${delay} minutes of delay`;
+export class Traffic {
+  readonly acknowledged: Acknowledged[] = [];
+  readonly #startedAt = performance.now();
+  readonly #loops: Promise<void>[] = [];
+  #isOver = false;
+  #failure: { readonly error: unknown } | undefined = undefined;
+
+  /** Starts the workers. */
+  constructor(mover: Mover, before: Inspection, workers: number, random: Random) {
+    let { nextId } = before;
+    for (let worker = 0; worker < workers; worker++) {
+      const stream = random.split(worker);
+      this.#repeat(async () => {
+        const begunAt = performance.now();
+        const move = await mover(drawPlan(stream, nextId++, before.slots), worker);
+        if (move !== undefined) this.acknowledged.push({ move, worker, begunAt, at: performance.now() });
+      });
+    }
+  }
+
+  /**
+   * Repeats an audit until the traffic stops, at least once.
+   * @param audit resolves to undefined if it could not finish
+   * @returns counts that are final once the traffic has stopped
+   */
+  audit(expected: Totals, audit: () => Promise<Totals | undefined>): AuditCounts {
+    const counts: AuditCounts = { audits: 0, wrong: 0, failed: 0 };
+    this.#repeat(async () => {
+      const totals = await audit();
+      counts[totals === undefined ? "failed" : "audits"]++;
+      if (totals === undefined || areEqual(totals, expected)) return;
+      counts.wrong++;
+      counts.firstWrong ??= totals;
+    });
+    return counts;
+  }
+
+  /**
+   * Waits until the condition holds.
+   * @throws the error of a worker or an audit that has failed
+   */
+  async until(holds: () => boolean): Promise<void> {
+    while (this.#failure === undefined && !holds()) await sleep(POLL_MS);
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /** Waits for this long, and until at least one flight was moved. Returns the commits per second. */
+  async runFor(milliseconds: number, onProgress?: (milliseconds: number) => void): Promise<number> {
+    const from = performance.now();
+    const before = this.acknowledged.length;
+    await this.until(() => {
+      onProgress?.(performance.now() - from);
+      return performance.now() - from >= milliseconds && this.acknowledged.length > before;
+    });
+    return (1000 * (this.acknowledged.length - before)) / (performance.now() - from);
+  }
+
+  /** Stops the workers after their current transactions. */
+  async stop(): Promise<TrafficSummary> {
+    this.#isOver = true;
+    await Promise.all(this.#loops);
+    await this.until(() => true);
+    const seconds = (performance.now() - this.#startedAt) / 1000;
+    const commits = this.acknowledged.length;
+    const latency = latencyOf(this.acknowledged);
+    return {
+      seconds,
+      commits,
+      commitsPerSecond: commits / seconds,
+      flightsMoved: commits * FLIGHTS_PER_MOVE,
+      latency,
+    };
+  }
+
+  /**
+   * Starts no more transactions. It does not wait for the current ones, which end when the store is closed.
+   */
+  [Symbol.dispose](): void {
+    this.#isOver = true;
+  }
+
+  #repeat(step: () => Promise<void>): void {
+    const loop = async () => {
+      do await step();
+      while (!this.#isOver);
+    };
+    this.#loops.push(
+      loop().catch((error: unknown) => {
+        this.#failure ??= { error };
+      }),
+    );
+  }
+}
+
+/** Counts and sums all flights, and lets the workers run in between. */
+export async function sumFlights(tx: TransactionContext): Promise<Totals> {
+  let totals = NO_FLIGHTS;
+  let slots = 0;
+  for await (const [, batch] of tx.scan({ prefix: FLIGHTS_PREFIX })) {
+    totals = addFlights(totals, batch);
+    if (++slots % SLOTS_PER_SLICE === 0) await yieldToOthers();
+  }
+  return totals;
+}
+
+/** @param all audits that each read one snapshot, so that their totals are correct however long they take */
+export function checkAudits(...all: readonly AuditCounts[]): Check {
+  const sum = (name: "audits" | "wrong") => all.reduce((total, counts) => total + counts[name], 0);
+  const first = all.find(({ firstWrong }) => firstWrong !== undefined)?.firstWrong;
+  const found = `${sum("wrong")} of ${sum("audits")} were wrong${first ? `, the first saw ${describeTotals(first)}` : ""}`;
+  return check("Every audit of a snapshot saw all flights", sum("wrong") === 0 && sum("audits") > 0, found);
+}
+
+function latencyOf(acknowledged: readonly Acknowledged[]): TrafficSummary["latency"] {
+  const sorted = Float64Array.from(acknowledged, ({ at, begunAt }) => at - begunAt).sort();
+  const at = (share: number) => sorted[Math.ceil(share * sorted.length) - 1] ?? 0;
+  return { p50: at(0.5), p90: at(0.9), p99: at(0.99), p999: at(0.999), max: at(1) };
 }

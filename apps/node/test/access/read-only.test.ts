@@ -10,7 +10,7 @@ import * as pb from "../../../../packages/flight/src/gen/arrow/flight/protocol/s
 import { all, toFlightData } from "../../../../packages/flight/test/flight-data.ts";
 import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts";
 import { commandOf, SqlClient } from "../../../../packages/flight/test/sql-client.ts";
-import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 

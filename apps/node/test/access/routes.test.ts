@@ -27,13 +27,13 @@ import { ServerReflection as AlphaReflection } from "../../../../packages/transp
 import { ClientService } from "../../../../packages/transport-connect/src/gen/khonsu/client/v1/client_pb.ts";
 import { KhonsuService } from "../../../../packages/transport-connect/src/gen/khonsu/client/v1/khonsu_pb.ts";
 import { PeerService } from "../../../../packages/transport-connect/src/gen/khonsu/peer/v1/peer_pb.ts";
-import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import { freePorts } from "../../src/launcher/free-ports.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import type { KhonsuNode } from "../../src/node/khonsu-node.ts";
 import { startNode } from "../../src/node/start-node.ts";
 import { statusPage } from "../../src/page/serve-page.ts";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { CALM } from "../node/calm.ts";
-import { freePorts } from "../node/free-ports.ts";
 import { openCall, type Protocol, type RawCall } from "./raw-call.ts";
 
 interface Route {

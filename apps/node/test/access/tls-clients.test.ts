@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { connectionOf, startServer, type TlsIdentity } from "@khonsu/transport-connect";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
 
 const directory = new TemporaryDirectory("khonsu-tls-clients-");

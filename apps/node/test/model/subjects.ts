@@ -15,7 +15,7 @@ import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts"
 import { descriptorOf } from "../../../../packages/flight/test/sql-client.ts";
 import { migration } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
 import { TestCluster } from "../../../../packages/testkit/src/simulator/cluster/test-cluster.ts";
-import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";

@@ -2,8 +2,8 @@
 import { cp, rename, rm } from "node:fs/promises";
 import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test } from "vitest";
+import { freePorts } from "../../src/launcher/free-ports.ts";
 import { startNode } from "../../src/node/start-node.ts";
-import { freePorts } from "./free-ports.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
 const LONG_TIMEOUTS = { timeout: 30_000 };

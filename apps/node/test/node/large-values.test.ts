@@ -7,7 +7,7 @@ import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test } from "vitest";
 import type { StoreClient } from "../../src/client/store-client.ts";
 import { backUp, restore } from "../../src/client/transfer/backup.ts";
-import { createProgress } from "../../src/demo/progress.ts";
+import { createProgress } from "../../src/progress.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
 const MIB = 2 ** 20;

@@ -3,10 +3,10 @@ import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePorts } from "../../src/launcher/free-ports.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import type { RunningNode } from "../../src/node/running-node.ts";
 import { startNode } from "../../src/node/start-node.ts";
-import { freePorts } from "./free-ports.ts";
 
 export class LocalCluster {
   readonly configs: readonly NodeConfigInput[];

@@ -10,10 +10,10 @@ import { brotliDecompressSync } from "node:zlib";
 import { connectCluster } from "@khonsu/transport-connect";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
+import { freePorts } from "../../src/launcher/free-ports.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import type { RunningNode } from "../../src/node/running-node.ts";
 import { startNode } from "../../src/node/start-node.ts";
-import { freePorts } from "./free-ports.ts";
 
 interface Stored {
   readonly cluster: string;

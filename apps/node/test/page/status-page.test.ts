@@ -9,11 +9,11 @@ import { createRequire } from "node:module";
 import { launchBrowser } from "@khonsu/properties/browser";
 import type { Browser, Page } from "puppeteer-core";
 import { afterAll, beforeAll, expect, type TestContext, test } from "vitest";
-import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import { freePorts } from "../../src/launcher/free-ports.ts";
 import { startNode } from "../../src/node/start-node.ts";
 import { statusPage } from "../../src/page/serve-page.ts";
 import type { ClusterReport } from "../../src/report/cluster-report.ts";
-import { freePorts } from "../node/free-ports.ts";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { type PageServer, servePage } from "./page-server.ts";
 import { sampleReport } from "./sample-report.ts";
 

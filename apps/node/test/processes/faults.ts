@@ -2,8 +2,9 @@
  * The faults of a run. Each fault is caused, its interruption of service is measured, and it is undone before
  * the next one.
  */
+import { rm } from "node:fs/promises";
 import type { Prng } from "@khonsu/testkit/simulator";
-import type { NodeProcess } from "./node-process.ts";
+import type { NodeProcess } from "../../src/launcher/node-process.ts";
 import type { PauseProbe } from "./pause-probe.ts";
 import type { ProcessCluster } from "./process-cluster.ts";
 
@@ -56,29 +57,29 @@ const DO: Readonly<Record<FaultName, Do>> = {
     await node!.end("SIGKILL");
     const pauseMs = await pause();
     await wait(random.integer(0, 500));
-    await node!.start().serves;
+    await node!.serve();
     return pauseMs;
   },
   "kill-all": async (nodes, pause) => {
     await Promise.all(nodes.map((node) => node.end("SIGKILL")));
-    await Promise.all(nodes.map((node) => node.start().serves));
+    await Promise.all(nodes.map((node) => node.serve()));
     return pause();
   },
   stop: async ([node], pause, random) => {
-    node!.pause(true);
+    node!.signal("SIGSTOP");
     try {
       const pauseMs = await pause();
       await wait(random.integer(0, 1500));
       return pauseMs;
     } finally {
-      node!.pause(false);
+      node!.signal("SIGCONT");
     }
   },
   wipe: async ([node], pause) => {
     await node!.end("SIGKILL");
-    await node!.wipe();
+    await rm(node!.data, { recursive: true });
     const pauseMs = await pause();
-    await node!.start().serves;
+    await node!.serve();
     return pauseMs;
   },
   restart: ([node], pause) => restart(node!, pause),
@@ -92,6 +93,6 @@ export async function restart(node: NodeProcess, pause: () => Promise<number>): 
   const status = await node.end("SIGTERM");
   if (status !== 0) throw new Error(`node ${node.node} ended with status ${status}:\n${node.log}`);
   const pauseMs = await pause();
-  await node.start().serves;
+  await node.serve();
   return pauseMs;
 }

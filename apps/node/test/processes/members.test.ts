@@ -3,6 +3,7 @@
  * it.
  */
 
+import { rm } from "node:fs/promises";
 import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
@@ -19,8 +20,8 @@ test.runIf(isLong)("a node joins, one loses its disk, one is removed: clients se
 
       const wiped = cluster.nodes[1]!;
       await wiped.end("SIGKILL");
-      await wiped.wipe();
-      await wiped.start().serves;
+      await rm(wiped.data, { recursive: true });
+      await wiped.serve();
       await cluster.untilSettled();
 
       const [leaving, ...others] = cluster.nodes;

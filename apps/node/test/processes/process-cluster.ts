@@ -1,38 +1,28 @@
-/** A cluster of processes on ports of the loopback interface, in a directory that is removed with it. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+/** A cluster of processes whose members can change, in a directory that is removed with it. */
+import { randomUUID } from "node:crypto";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePorts } from "../../src/launcher/free-ports.ts";
+import { killNodes, startNodes, untilStatuses } from "../../src/launcher/loopback-cluster.ts";
+import { NodeProcess, type NodeSettings } from "../../src/launcher/node-process.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import type { NodeStatus } from "../../src/node/node-status.ts";
-import { freePorts } from "../node/free-ports.ts";
-import { NodeProcess } from "./node-process.ts";
-
-const POLL_MS = 100;
 
 export class ProcessCluster {
   readonly nodes: NodeProcess[] = [];
   readonly #directory: string;
-  readonly #common: Partial<NodeConfigInput>;
-  readonly #found: { readonly node: number; readonly address: string }[];
+  readonly #settings: NodeSettings;
 
-  private constructor(directory: string, ports: readonly number[], options: Partial<NodeConfigInput>) {
+  private constructor(directory: string, options: Partial<NodeConfigInput>) {
     this.#directory = directory;
-    this.#found = ports.map((port, index) => ({ node: index + 1, address: `127.0.0.1:${port}` }));
-    this.#common = {
-      cluster: `processes-${ports.join("-")}`,
-      placement: { shards: 4 },
-      log: { level: "warn" },
-      ...options,
-    };
+    this.#settings = { cluster: `processes-${randomUUID()}`, placement: { shards: 4 }, ...options };
   }
 
   static async open(count: number, options: Partial<NodeConfigInput> = {}): Promise<ProcessCluster> {
-    const directory = await mkdtemp(join(tmpdir(), "khonsu-processes-"));
-    const cluster = new ProcessCluster(directory, await freePorts(count), options);
-    const found = cluster.#found;
-    for (const { address, node } of found) await cluster.#configure(node, address, { found });
+    const cluster = new ProcessCluster(await mkdtemp(join(tmpdir(), "khonsu-processes-")), options);
     try {
-      await Promise.all(cluster.nodes.map((node) => node.start().serves));
+      cluster.nodes.push(...(await startNodes(cluster.#directory, count, cluster.#settings)));
     } catch (error) {
       await cluster.close();
       throw error;
@@ -43,10 +33,11 @@ export class ProcessCluster {
   /** Starts another node, which asks to join the cluster. */
   async join(): Promise<NodeProcess> {
     const [port] = await freePorts(1);
-    const members = this.nodes.map(({ address, node }) => `${node}@${address}`);
+    const settings = { ...this.#settings, join: this.nodes.map(({ address, node }) => `${node}@${address}`) };
     const highest = Math.max(...this.nodes.map(({ node }) => node));
-    const joining = await this.#configure(highest + 1, `127.0.0.1:${port}`, { join: members });
-    await joining.start().serves;
+    const joining = await NodeProcess.configure(this.#directory, highest + 1, port!, settings);
+    this.nodes.push(joining);
+    await joining.serve();
     return joining;
   }
 
@@ -56,41 +47,13 @@ export class ProcessCluster {
     await node.end("SIGTERM");
   }
 
-  async #configure(
-    node: number,
-    address: string,
-    membership: Pick<NodeConfigInput, "found" | "join">,
-  ): Promise<NodeProcess> {
-    const data = join(this.#directory, `node-${node}`);
-    const port = Number(address.slice(address.lastIndexOf(":") + 1));
-    const config = { ...this.#common, ...membership, node, data, listen: { port } };
-    const file = join(this.#directory, `node-${node}.json`);
-    await writeFile(file, JSON.stringify(config));
-    const process = new NodeProcess(node, address, file, data);
-    this.nodes.push(process);
-    return process;
-  }
-
   get addresses(): string[] {
     return this.nodes.map(({ address }) => address);
   }
 
-  /**
-   * Waits until `holds` is true for every node, and returns the statuses.
-   * @throws Error with the last statuses after `limitMs`
-   */
-  async until(holds: (status: NodeStatus) => boolean, limitMs = 60_000): Promise<NodeStatus[]> {
-    const deadline = performance.now() + limitMs;
-    for (;;) {
-      const statuses = await Promise.all(this.nodes.map((node) => node.status().catch(() => undefined)));
-      const known = statuses.filter((status) => status !== undefined);
-      if (known.length === this.nodes.length && known.every(holds)) return known;
-      if (performance.now() > deadline) {
-        const logs = this.nodes.map(({ node, log }) => `--- log of node ${node}\n${log}`).join("\n");
-        throw new Error(`not within ${limitMs} ms: ${JSON.stringify(statuses)}\n${logs}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-    }
+  /** Waits until `holds` is true for every node, and returns the statuses. */
+  until(holds: (status: NodeStatus) => boolean, limitMs = 60_000): Promise<NodeStatus[]> {
+    return untilStatuses(this.nodes, String(holds), (statuses) => statuses.every(holds), limitMs);
   }
 
   /** Waits until every node serves and every shard has all its replicas, each of them voting. */
@@ -107,8 +70,7 @@ export class ProcessCluster {
   }
 
   async close(): Promise<void> {
-    for (const node of this.nodes) node.pause(false);
-    await Promise.all(this.nodes.map((node) => node.end("SIGKILL")));
+    await killNodes(this.nodes);
     await rm(this.#directory, { recursive: true, force: true });
   }
 }

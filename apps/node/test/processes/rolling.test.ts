@@ -7,12 +7,13 @@
 import { howMany, isLong, someOf } from "@khonsu/properties/how-many";
 import { connectCluster, type ProtocolRange } from "@khonsu/transport-connect";
 import { afterEach, expect, test } from "vitest";
+import { builtProgram } from "../../../../tools/one-package/src/built-program.ts";
+import type { NodeProcess } from "../../src/launcher/node-process.ts";
 import type { MemberStatus, NodeStatus } from "../../src/node/node-status.ts";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { probe } from "./clients.ts";
 import { restart, SERVICE_LIMIT_MS } from "./faults.ts";
 import { type LoadReport, runUnderLoad } from "./load-run.ts";
-import type { NodeProcess } from "./node-process.ts";
 import type { PauseProbe } from "./pause-probe.ts";
 import type { ProcessCluster } from "./process-cluster.ts";
 
@@ -74,18 +75,18 @@ test.runIf(isLong)(
         const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
         const upgraded = new Set<number>();
         for (const node of [first, second, third]) {
-          await node.speak(BOTH);
+          await setProtocols(node, BOTH);
           await restarted(cluster, probing, node);
           upgraded.add(node.node);
           await untilLinked(cluster, (a, b) => (upgraded.has(a) && upgraded.has(b) ? 2 : 1));
         }
 
-        await first.speak(NEW);
+        await setProtocols(first, NEW);
         await restarted(cluster, probing, first);
         await untilLinked(cluster, () => 2);
 
         // This node sees no leader on the other side, so it is not ready. It still serves.
-        await third.speak(OLD);
+        await setProtocols(third, OLD);
         await third.end("SIGTERM");
         third.start();
         const versions = /node \d speaks (versions )?1 to 1/i;
@@ -101,7 +102,7 @@ test.runIf(isLong)(
           await expectServing(node);
         }
 
-        await third.speak(BOTH);
+        await setProtocols(third, BOTH);
         await restarted(cluster, probing, third);
         await untilLinked(cluster, (a, b) => (a === b ? 0 : 2));
       },
@@ -119,4 +120,10 @@ async function expectServing({ address }: NodeProcess): Promise<void> {
   } finally {
     await client.close();
   }
+}
+
+/** Sets the peer protocol versions that the node supports after its next start. */
+async function setProtocols(node: NodeProcess, { min, max }: ProtocolRange): Promise<void> {
+  const program = await builtProgram("apps/node", "test/processes/serve-speaking.ts");
+  node.command = [process.execPath, program, `--speaks=${min}-${max}`, "--config", node.config];
 }

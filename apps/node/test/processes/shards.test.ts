@@ -24,7 +24,7 @@ test.runIf(isLong)("four shards become one and then two: clients see one history
         await new Promise((resolve) => setTimeout(resolve, 300));
         const [node] = cluster.nodes;
         await node!.end("SIGKILL");
-        await node!.start().serves;
+        await node!.serve();
         const { status, stderr } = await done;
         expect([status, stderr]).toEqual([0, expect.stringContaining("shard 0")]);
         await cluster.until(({ shards }) => shards.every(({ keyShare }) => keyShare > 0));

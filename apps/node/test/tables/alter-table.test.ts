@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { unpacked } from "../../../../packages/storage-level/test/earlier-stores.ts";
-import { TemporaryDirectory } from "../../src/demo/temporary-directory.ts";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
 import { runKhonsuWith } from "../run-khonsu.ts";
 

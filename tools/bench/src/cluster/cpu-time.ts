@@ -2,9 +2,10 @@
  * Measures the CPU time that the members of a cluster and the clients' process use during each case. The
  * usage of idle members is measured once and subtracted. The system's counters have a resolution of 10 ms.
  */
+import { readFile } from "node:fs/promises";
+import type { ServerProcess } from "../../../../apps/node/src/launcher/server-process.ts";
 import type { Detail } from "../report/row.ts";
 import type { RanOperations } from "./client-messages.ts";
-import type { MemberProcess } from "./member-process.ts";
 
 /** How long the idle members are observed. */
 const IDLE_MS = 10_000;
@@ -19,18 +20,18 @@ interface Used {
 }
 
 export class CpuTime {
-  readonly #members: readonly MemberProcess[];
+  readonly #members: readonly ServerProcess[];
   /** The CPU time of all idle members per second. */
   readonly idlePerSecond: number;
   readonly #cases = new Map<string, Used>();
 
-  private constructor(members: readonly MemberProcess[], idlePerSecond: number) {
+  private constructor(members: readonly ServerProcess[], idlePerSecond: number) {
     this.#members = members;
     this.idlePerSecond = idlePerSecond;
   }
 
   /** Measures the idle members. Nothing else may use them during this time. */
-  static async of(members: readonly MemberProcess[]): Promise<CpuTime> {
+  static async of(members: readonly ServerProcess[]): Promise<CpuTime> {
     await new Promise((resolve) => setTimeout(resolve, SETTLING_MS));
     const [started, before] = [performance.now(), await secondsOf(members)];
     await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
@@ -72,11 +73,23 @@ export class CpuTime {
   }
 }
 
-async function secondsOf(members: readonly MemberProcess[]): Promise<number> {
-  const each = await Promise.all(members.map((member) => member.cpuSeconds()));
+async function secondsOf(members: readonly ServerProcess[]): Promise<number> {
+  const each = await Promise.all(members.map((member) => cpuSecondsOf(member.pid)));
   return each.reduce((sum, seconds) => sum + seconds, 0);
 }
 
 function rounded(value: number): number {
   return Number(value.toFixed(2));
+}
+
+/** The counters in /proc count in these ticks. Linux has a fixed rate for programs. */
+const TICKS_PER_SECOND = 100;
+
+/** The CPU time that a process has used, in seconds; 0 if the system does not report it. */
+export async function cpuSecondsOf(pid: number | undefined): Promise<number> {
+  const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => "");
+  // The program's name, in brackets, may contain spaces. User and system time are the 12th and 13th field
+  // after it.
+  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+  return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / TICKS_PER_SECOND;
 }

@@ -3,9 +3,9 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { noop } from "cockatiel";
 import { Etcd3 } from "etcd3";
+import { freePorts } from "../../../../apps/node/src/launcher/free-ports.ts";
+import { ServerProcess } from "../../../../apps/node/src/launcher/server-process.ts";
 import { Unavailable } from "../compare.ts";
-import { freePorts } from "./free-ports.ts";
-import { MemberProcess } from "./member-process.ts";
 import { MEMBERS, type TestCluster } from "./test-cluster.ts";
 
 const CALL_MS = 1000;
@@ -32,10 +32,7 @@ export async function etcdCluster(directory: string): Promise<TestCluster> {
       "initial-cluster-token": `bench-${ports.join("-")}`,
       "log-level": "warn",
     };
-    return new MemberProcess(
-      "etcd",
-      Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
-    );
+    return new ServerProcess(["etcd", ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)]);
   });
   const addresses = clientPorts.map((port) => `127.0.0.1:${port}`);
   return {

@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { MemberProcess } from "./member-process.ts";
+import type { ServerProcess } from "../../../../apps/node/src/launcher/server-process.ts";
 
 export type ClusterKind = "khonsu" | "etcd";
 export const MEMBERS = 3;
@@ -16,7 +16,7 @@ export interface TestCluster {
   readonly kind: ClusterKind;
   /** The members' addresses for clients, as host:port. */
   readonly addresses: readonly string[];
-  readonly members: readonly MemberProcess[];
+  readonly members: readonly ServerProcess[];
   /** Whether the member at `index` takes part in the cluster. */
   isReady(index: number): Promise<boolean>;
   /** The index of the member that accepts the writes of `key`; undefined while there is none. */
@@ -29,7 +29,7 @@ export async function startCluster(make: (directory: string) => Promise<TestClus
   const directory = await mkdtemp(join(tmpdir(), "bench-cluster-"));
   const made = await make(directory);
   const close = async () => {
-    for (const member of made.members) await member.kill();
+    for (const member of made.members) await member.end("SIGKILL");
     await rm(directory, { recursive: true, force: true });
   };
   try {
@@ -44,7 +44,8 @@ export async function startCluster(make: (directory: string) => Promise<TestClus
 
 export async function untilReady(cluster: TestCluster, index: number): Promise<void> {
   await until(async () => {
-    cluster.members[index]!.assertRunning();
+    const { isRunning, command, log } = cluster.members[index]!;
+    if (!isRunning) throw new Error(`${command.join(" ")} ended:\n${log}`);
     return (await cluster.isReady(index).catch(() => false)) ? true : undefined;
   });
 }

@@ -27,7 +27,7 @@ async function exercise(
     await further?.(cluster);
     await clients.probe("key/0");
     const leader = await until(() => cluster.leaderOf("key/0"));
-    await cluster.members[leader]!.kill();
+    await cluster.members[leader]!.end("SIGKILL");
     expect(await clients.gap()).toBeGreaterThan(0);
     await clients.close();
   } finally {

@@ -74,7 +74,7 @@ export async function cluster({ quick, progress }: SuiteOptions): Promise<SuiteR
       const etcd = await drive("etcd", etcdCluster);
       driven.push(etcd);
       const { addresses } = etcd.cluster;
-      const onEtcd = (directory: string) => khonsuCluster(directory, { shards: 1 }, MEMBERS, addresses);
+      const onEtcd = (directory: string) => khonsuCluster(directory, MEMBERS, addresses);
       driven.push(await drive("khonsuOnEtcd", onEtcd));
     } catch (error) {
       if (!(error instanceof Unavailable)) throw error;

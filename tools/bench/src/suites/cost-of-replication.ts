@@ -10,8 +10,8 @@
 import { Khonsu } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
 import { ClientFork } from "../cluster/client-fork.ts";
+import { cpuSecondsOf } from "../cluster/cpu-time.ts";
 import { KEY_MAP, khonsuCluster, SHARDS } from "../cluster/khonsu-cluster.ts";
-import type { MemberProcess } from "../cluster/member-process.ts";
 import { startCluster, type TestCluster, until } from "../cluster/test-cluster.ts";
 import { concurrently } from "../concurrently.ts";
 import { BATCH, SEALED } from "../one-row.ts";
@@ -30,7 +30,7 @@ interface Cost {
 
 export async function costOfReplication(three: TestCluster, count: number): Promise<Detail[]> {
   const replicated = await costOn(three, count);
-  const one = await startCluster((directory) => khonsuCluster(directory, { shards: SHARDS }, 1));
+  const one = await startCluster((directory) => khonsuCluster(directory, 1));
   const alone = await costOn(one, count).finally(() => one.close());
   const embedded = await embeddedCost(count);
   const row = (what: string, microseconds: number): Detail => ({
@@ -52,7 +52,7 @@ async function costOn(cluster: TestCluster, count: number): Promise<Cost> {
   const { leader, shards } = await busiest(cluster);
   const { kind, addresses, members } = cluster;
   const clients = await ClientFork.open({ kind, addresses: [addresses[leader]!] }, 1);
-  const used = () => Promise.all(members.map((member: MemberProcess) => member.cpuSeconds()));
+  const used = () => Promise.all(members.map((member) => cpuSecondsOf(member.pid)));
   const during = async (what: () => Promise<unknown>) => {
     const [started, before] = [performance.now(), await used()];
     await what();

@@ -67,7 +67,7 @@ async function pauseOfKill({ cluster, clients }: Killed): Promise<number> {
   await clients.probe(KEY);
   const leader = await until(() => cluster.leaderOf(KEY));
   const member = cluster.members[leader]!;
-  await member.kill();
+  await member.end("SIGKILL");
   const milliseconds = await clients.gap();
   await member.start();
   await untilReady(cluster, leader);

@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { writeBatches } from "@khonsu/files";
 import { Int64, makeVector, type RecordBatch } from "apache-arrow";
-import { freePorts } from "../cluster/free-ports.ts";
+import { freePorts } from "../../../../apps/node/src/launcher/free-ports.ts";
 import type { Usage } from "../cluster/usage-probe.ts";
 import type { Progress } from "../progress.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";

@@ -40,7 +40,7 @@ export const splitKeys = (options: SuiteOptions): Promise<SuiteResult> => measur
 
 async function measure(shape: Shape, { quick, progress }: SuiteOptions): Promise<SuiteResult> {
   const megabytes = quick ? 100 : 1000;
-  const cluster = await startCluster((directory) => khonsuCluster(directory, { shards: 1 }));
+  const cluster = await startCluster(khonsuCluster);
   try {
     progress.step(`writing ${megabytes} MB`);
     await load(cluster, shape, megabytes);
@@ -153,7 +153,7 @@ async function splitShard({ addresses }: TestCluster): Promise<void> {
 }
 
 async function restartSeconds(cluster: TestCluster): Promise<number> {
-  for (const member of cluster.members) await member.kill();
+  for (const member of cluster.members) await member.end("SIGKILL");
   const begun = performance.now();
   for (const member of cluster.members) await member.start();
   for (let index = 0; index < cluster.members.length; index++) await untilReady(cluster, index);

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePorts } from "../cluster/free-ports.ts";
+import { freePorts } from "../../../../apps/node/src/launcher/free-ports.ts";
 import type { Detail } from "../report/row.ts";
 import { runCommand, startNode } from "./load.ts";
 

@@ -2,7 +2,7 @@
  * The CPU time of the subjects of the suite `sql`. Khonsu's includes its engine, which is a child process.
  */
 import { readFile } from "node:fs/promises";
-import { cpuSecondsOf } from "../cluster/member-process.ts";
+import { cpuSecondsOf } from "../cluster/cpu-time.ts";
 import { type BenchCase, median, type Subject } from "../compare.ts";
 import type { Detail } from "../report/row.ts";
 

@@ -2,8 +2,8 @@
 import { codeOf } from "@khonsu/core/errors";
 import { transferOf } from "@khonsu/core/tables";
 import { listFiles } from "@khonsu/files";
-import type { Progress } from "../../demo/progress.ts";
 import { CommandError } from "../../failure.ts";
+import type { Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";
 import { expandPatterns } from "../transfer/input-files.ts";
 import { type Loaded, type LoadHow, loadTable } from "./load-table.ts";

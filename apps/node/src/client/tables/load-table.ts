@@ -19,7 +19,7 @@ import { checkingText } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import type { InputFlags } from "../../commands/options.ts";
-import type { Phase, Progress } from "../../demo/progress.ts";
+import type { Phase, Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";
 import { keptColumns } from "./kept-columns.ts";
 

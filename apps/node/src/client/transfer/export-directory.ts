@@ -15,7 +15,7 @@ import { concatWidening } from "@khonsu/core/values";
 import { FileError, readBatches, writeBatches } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
 import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
-import type { Progress } from "../../demo/progress.ts";
+import type { Progress } from "../../progress.ts";
 import { toScanOptions } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
 import type { Exported } from "./write-snapshot.ts";

@@ -9,9 +9,9 @@ import { formatOf, print, STANDARD, writeBatches, writeFile } from "@khonsu/file
 import { commonMetadata } from "@khonsu/files/values";
 import { RecordBatch, Schema } from "apache-arrow";
 import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
-import type { Phase, Progress } from "../../demo/progress.ts";
 import { atEnd } from "../../ending.ts";
 import { CommandError } from "../../failure.ts";
+import type { Phase, Progress } from "../../progress.ts";
 import { toScanOptions, withKey } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
 import { type Counts, type Exported, writeSnapshot } from "./write-snapshot.ts";

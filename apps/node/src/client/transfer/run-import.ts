@@ -6,7 +6,7 @@ import { parseSchema } from "@khonsu/files/values";
 import type { Schema } from "apache-arrow";
 import { type TextFlags, textFlags } from "../../commands/flags/text-flags.ts";
 import type { ImportFlags } from "../../commands/flags/transfer-flags.ts";
-import type { Progress } from "../../demo/progress.ts";
+import type { Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";
 import { listOfExport, readExported } from "./export-directory.ts";
 import { noteKey, sourceOf } from "./import-note.ts";

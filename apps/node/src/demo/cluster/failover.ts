@@ -2,13 +2,13 @@
  * Kills the node that leads the most shards during the traffic and measures how long clients wait for each of
  * these shards. Then starts the node again and waits until it has caught up.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { CommandError } from "../../failure.ts";
+import { untilStatuses } from "../../launcher/loopback-cluster.ts";
+import type { NodeProcess } from "../../launcher/node-process.ts";
 import type { NodeStatus } from "../../node/node-status.ts";
-import type { DemoCluster } from "./demo-cluster.ts";
-import type { Acknowledged, Traffic } from "./traffic.ts";
+import type { Acknowledged, Traffic } from "../traffic.ts";
+import type { Clients } from "./clients.ts";
 
-const POLL_MS = 10;
 /** A shard that does not serve within this time counts as lost. */
 const TIMEOUT_MS = 90_000;
 
@@ -49,21 +49,23 @@ interface KilledNode {
  * @param forMs the minimum time for which the node stays down. It also stays down until other nodes serve its
  *   shards.
  */
-export async function killLeader(cluster: DemoCluster, traffic: Traffic, forMs: number): Promise<KilledNode> {
-  const [before] = await cluster
-    .until("some node leads", (statuses) => statuses.some(leads))
-    .then(busiestFirst);
+export async function killLeader(
+  nodes: readonly NodeProcess[],
+  clients: Clients,
+  traffic: Traffic,
+  forMs: number,
+): Promise<KilledNode> {
+  const [before] = await untilStatuses(nodes, "some node leads", (statuses) => statuses.some(leads)).then(
+    busiestFirst,
+  );
   const { node } = before!;
   const ledShards = ledBy(before!);
   const appliedBefore = appliedBy(before!);
   const from = traffic.acknowledged.length;
   const killedAt = performance.now();
-  await cluster.node(node).kill();
-  const pauseMs = await untilServed(traffic, ledShards, killedAt);
-  while (performance.now() - killedAt < forMs) {
-    traffic.check();
-    await sleep(POLL_MS);
-  }
+  await nodes[node - 1]!.end("SIGKILL");
+  const pauseMs = await untilServed(clients, traffic, ledShards, killedAt);
+  await traffic.until(() => performance.now() - killedAt >= forMs);
   const meanwhile = traffic.acknowledged.slice(from);
   const silenceMs = longestGap(meanwhile, killedAt);
   return {
@@ -73,16 +75,20 @@ export async function killLeader(cluster: DemoCluster, traffic: Traffic, forMs: 
 }
 
 /** Starts a killed node and waits until it has caught up with the others. */
-export async function restart(cluster: DemoCluster, node: number, appliedBefore: number): Promise<Recovery> {
-  const others = cluster.nodes.filter((each) => each.node !== node);
+export async function restart(
+  nodes: readonly NodeProcess[],
+  node: number,
+  appliedBefore: number,
+): Promise<Recovery> {
+  const others = nodes.filter((each) => each.node !== node);
   const statuses = (await Promise.all(others.map((each) => each.status()))).filter(
     (status) => status !== undefined,
   );
   const goal = highestApplied(statuses);
   const startedAt = performance.now();
-  await cluster.node(node).start();
+  await nodes[node - 1]!.serve();
   const startMs = performance.now() - startedAt;
-  await cluster.until(`node ${node} catches up`, (all) => {
+  await untilStatuses(nodes, `node ${node} catches up`, (all) => {
     const own = all.find((status) => status.node === node);
     return own?.ready === true && isAsFarAs(own, goal);
   });
@@ -108,30 +114,28 @@ function busiestFirst(statuses: readonly NodeStatus[]): NodeStatus[] {
 }
 
 /** Waits until each of the shards has committed a transaction that began after the kill. */
-async function untilServed(traffic: Traffic, shards: readonly number[], killedAt: number): Promise<number> {
-  for (;;) {
-    traffic.check();
-    const served = shards.map((shard) => firstAfter(traffic.acknowledged, shard, killedAt));
-    if (served.every((at) => at !== undefined)) return Math.max(0, ...served) - killedAt;
-    if (performance.now() - killedAt > TIMEOUT_MS) {
-      const lost = shards.filter((_, index) => served[index] === undefined);
-      const since = traffic.acknowledged.filter(({ at }) => at > killedAt).length;
-      const message = `Shards ${lost.join(", ")} are unavailable after their leader was killed`;
-      const others = `${since} commits elsewhere, ${traffic.retries} retries, given up: ${JSON.stringify(traffic.givenUp)}`;
-      throw new CommandError(`${message} (${others})`);
+async function untilServed(
+  clients: Clients,
+  traffic: Traffic,
+  shards: readonly number[],
+  killedAt: number,
+): Promise<number> {
+  const waiting = new Set(shards);
+  const from = traffic.acknowledged.length;
+  let next = from;
+  let servedAt = killedAt;
+  await traffic.until(() => {
+    for (; next < traffic.acknowledged.length; next++) {
+      const commit = traffic.acknowledged[next]!;
+      if (commit.begunAt <= killedAt) continue;
+      for (const shard of clients.shardsOf(commit)) if (waiting.delete(shard)) servedAt = commit.at;
     }
-    await sleep(POLL_MS);
-  }
-}
-
-function firstAfter(acknowledged: readonly Acknowledged[], shard: number, time: number): number | undefined {
-  // The newest commits are at the end, so the search can stop at the first older one.
-  let found: number | undefined;
-  for (let i = acknowledged.length - 1; i >= 0 && acknowledged[i]!.at > time; i--) {
-    const { at, begunAt, shards } = acknowledged[i]!;
-    if (begunAt > time && shards.includes(shard)) found = at;
-  }
-  return found;
+    return waiting.size === 0 || performance.now() - killedAt > TIMEOUT_MS;
+  });
+  if (waiting.size === 0) return servedAt - killedAt;
+  const message = `Shards ${[...waiting].join(", ")} are unavailable after their leader was killed`;
+  const others = `${next - from} commits elsewhere, ${clients.retries} retries, given up: ${JSON.stringify(clients.givenUp)}`;
+  throw new CommandError(`${message} (${others})`);
 }
 
 function longestGap(acknowledged: readonly Acknowledged[], from: number): number {

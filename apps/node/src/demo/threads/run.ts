@@ -1,6 +1,6 @@
 /**
- * Runs the demo on worker threads: one thread reschedules flights, then several do, and then one of them is
- * terminated. Meanwhile the main thread computes over the whole table.
+ * The demo on worker threads. One thread reschedules flights, then several do, and its fault is a thread that
+ * is terminated. All flights are one table here, over which the main thread computes in the meantime.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { SharedKhonsu } from "@khonsu/threads";
@@ -8,15 +8,12 @@ import { type Check, check } from "../check.ts";
 import { Flight, flightBatch } from "../flights.ts";
 import { readFlights } from "../load.ts";
 import type { DemoOptions } from "../options.ts";
-import { createProgress } from "../progress.ts";
-import { describeMachine, type Report } from "../report.ts";
 import { Reschedulers } from "./reschedulers.ts";
 import { type Analysis, analyse, COUNTERS, Counter, TIMETABLE } from "./timetable.ts";
 
-export type ThreadsDemoOptions = Pick<DemoOptions, "workers" | "seconds" | "rows" | "seed" | "isQuiet">;
-
-export interface ThreadsReport extends Pick<Report, "ok" | "checks" | "options" | "machine" | "seconds"> {
+export interface ThreadsResults {
   readonly kind: "threads";
+  readonly checks: readonly Check[];
   readonly commitsPerSecond: { readonly oneThread: number; readonly allThreads: number };
   readonly commits: number;
   readonly analyses: { readonly count: number; readonly wrong: number; readonly last: Analysis };
@@ -32,10 +29,7 @@ const ANALYSIS_PAUSE_MS = 100;
 /** The shares of the run time. Each rate is measured after a warm-up. */
 const SHARE = { warmUp: 0.15, measurement: 0.3, afterTermination: 0.1 };
 
-export async function runThreadsDemo(options: ThreadsDemoOptions): Promise<ThreadsReport> {
-  const { workers, seconds, rows, seed } = options;
-  const started = performance.now();
-  const progress = createProgress(options.isQuiet);
+export async function run({ workers, seconds, rows, seed, progress }: DemoOptions): Promise<ThreadsResults> {
   await using db = await SharedKhonsu.open({ maxThreads: workers + 1 });
   progress.begin("Loading flights");
   await load(db, rows, workers);
@@ -79,11 +73,7 @@ export async function runThreadsDemo(options: ThreadsDemoOptions): Promise<Threa
   ];
   return {
     kind: "threads",
-    ok: checks.every(({ held }) => held),
     checks,
-    options: { workers, seconds, rows, seed },
-    machine: describeMachine(),
-    seconds: (performance.now() - started) / 1000,
     commitsPerSecond: { oneThread, allThreads },
     commits,
     analyses: { count, wrong, last },

@@ -4,17 +4,17 @@
  */
 import { type IsolationLevel, isKhonsuError, type Khonsu, type Transaction } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
-import { type Check, check } from "./check.ts";
+import { type Check, check } from "../check.ts";
 
 export const LEVELS: readonly IsolationLevel[] = ["read-committed", "repeatable-read", "serializable"];
 
-export type Outcome = "permitted" | "prevented";
+export type Verdict = "permitted" | "prevented";
 
 export interface Anomaly {
   readonly name: string;
   /** A description of the anomaly's effect. */
   readonly story: string;
-  readonly outcomes: Readonly<Record<IsolationLevel, Outcome>>;
+  readonly outcomes: Readonly<Record<IsolationLevel, Verdict>>;
 }
 
 interface Interleaving {
@@ -66,9 +66,9 @@ export async function runAnomalies(db: Khonsu): Promise<{ anomalies: Anomaly[]; 
   const anomalies: Anomaly[] = [];
   const checks: Check[] = [];
   for (const { name, story, preventedAt, run } of INTERLEAVINGS) {
-    const outcomes: Partial<Record<IsolationLevel, Outcome>> = {};
+    const outcomes: Partial<Record<IsolationLevel, Verdict>> = {};
     for (const level of LEVELS) outcomes[level] = (await run(db, level)) ? "permitted" : "prevented";
-    anomalies.push({ name, story, outcomes: outcomes as Record<IsolationLevel, Outcome> });
+    anomalies.push({ name, story, outcomes: outcomes as Record<IsolationLevel, Verdict> });
     const isAsDocumented = LEVELS.every(
       (level) => (outcomes[level] === "prevented") === preventedAt.includes(level),
     );

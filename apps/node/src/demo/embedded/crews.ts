@@ -3,11 +3,12 @@
  * does so only if the other one stays. The rule "one of two stays" spans two keys, and each transaction
  * writes only one of them. Only `serializable` preserves it.
  */
+
+import { setImmediate as yieldToOthers } from "node:timers/promises";
 import type { IsolationLevel, Khonsu, Transaction } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
+import { type Check, check } from "../check.ts";
 import { LEVELS } from "./anomalies.ts";
-import { type Check, check } from "./check.ts";
-import { turn } from "./workers.ts";
 
 const CREWS = 200;
 const MEMBERS = ["captain", "copilot"] as const;
@@ -43,7 +44,7 @@ function goOffDuty(db: Khonsu, isolation: IsolationLevel, crew: number, member: 
   return db.transact(
     async (tx) => {
       const others = onDuty(tx, crew) - 1;
-      await turn();
+      await yieldToOthers();
       if (others > 0) setOnDuty(tx, crew, member, false);
     },
     { isolation },

@@ -7,14 +7,14 @@ import { once } from "node:events";
 import { extname } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { auditByScan } from "./audit.ts";
-import { type Check, check } from "./check.ts";
+import { atEnd } from "../../ending.ts";
+import { type Check, check } from "../check.ts";
+import type { Totals } from "../flights.ts";
+import type { DemoOptions } from "../options.ts";
+import { Random } from "../random.ts";
+import { inspect, verify } from "../verify.ts";
 import type { CrashOrders } from "./crash-child.ts";
-import { areEqual, type Totals } from "./flights.ts";
-import { nextMoveId, readMoves, readSlots, tornSlots } from "./move-log.ts";
-import type { Random } from "./random.ts";
-import { openStore, type StorePlace } from "./store.ts";
-import { describe } from "./traffic.ts";
+import { openStore, type StoreLocation } from "./store.ts";
 
 const ACKNOWLEDGED_MIN = 200;
 const ACKNOWLEDGED_MAX = 1000;
@@ -22,13 +22,6 @@ const ACKNOWLEDGED_MAX = 1000;
 const TIMEOUT_MS = 5000;
 /** The timeout for the first acknowledgement. */
 const START_MS = 60_000;
-
-export interface CrashOptions {
-  readonly place: StorePlace;
-  readonly workers: number;
-  readonly random: Random;
-  readonly totals: Totals;
-}
 
 export interface CrashResult {
   /** The commits whose acknowledgement left the process before it was killed. */
@@ -39,56 +32,41 @@ export interface CrashResult {
   readonly unacknowledged: number;
   /** Milliseconds to open the store after the kill and to load all its data. */
   readonly reopenMilliseconds: number;
-  readonly checks: readonly Check[];
 }
 
-export async function runCrash({ place, workers, random, totals }: CrashOptions): Promise<CrashResult> {
-  const before = await inspect(place, 0);
-  const orders = { place, workers, seed: `crash/${random.uint32()}`, firstId: before.nextId };
-  const killed = await killAfter(orders, random.integer(ACKNOWLEDGED_MIN, ACKNOWLEDGED_MAX));
-  const after = await inspect(place, before.nextId);
-  const there = new Set(after.moves.map(({ id }) => id));
-  const recovered = killed.acknowledged.filter((id) => there.has(id)).length;
-  const lost = killed.acknowledged.length - recovered;
-  const torn = tornSlots(before.slots, after.slots, after.moves);
+export async function runCrash(
+  location: StoreLocation,
+  totals: Totals,
+  { workers, seed, progress }: DemoOptions,
+): Promise<{ crash: CrashResult; checks: Check[] }> {
+  progress.begin("Killing a process in the middle of its commits");
+  const random = new Random(seed).split("crash");
+  const { content: before } = await reopen(location);
+  const orders = { location, workers, seed: `crash/${random.uint32()}` };
+  const { acknowledged, signal, how } = await killAfter(
+    orders,
+    random.integer(ACKNOWLEDGED_MIN, ACKNOWLEDGED_MAX),
+  );
+  const { content, milliseconds } = await reopen(location);
+  const { checks, ...counts } = verify("After the crash", content, {
+    totals,
+    before,
+    acknowledged,
+    isInDoubt: () => true,
+  });
+  const wasKilled = signal === "SIGKILL" && acknowledged.length > 0;
   return {
-    acknowledged: killed.acknowledged.length,
-    recovered,
-    unacknowledged: there.size - recovered,
-    reopenMilliseconds: after.openMilliseconds,
-    checks: [
-      check(
-        "The process was killed in the middle of its commits",
-        killed.signal === "SIGKILL" && killed.acknowledged.length > 0,
-        killed.how,
-      ),
-      check(
-        "Every acknowledged commit is present",
-        lost === 0,
-        `${lost} of ${killed.acknowledged.length} are lost`,
-      ),
-      check("No commit is partially applied", torn === 0, `${torn} slots do not match the log of moves`),
-      check(
-        "All flights and both checksums survived",
-        areEqual(after.totals, totals),
-        describe(after.totals),
-      ),
-    ],
+    crash: { acknowledged: acknowledged.length, ...counts, reopenMilliseconds: milliseconds },
+    checks: [check("The process was killed in the middle of its commits", wasKilled, how), ...checks],
   };
 }
 
 /** Opens the store, reads its whole content, and closes it. */
-async function inspect(place: StorePlace, firstId: number) {
+async function reopen(location: StoreLocation) {
   const started = performance.now();
-  await using store = await openStore(place);
-  const openMilliseconds = performance.now() - started;
-  const totals = await auditByScan(store.db);
-  const seen = await store.db.transact((tx) => ({
-    slots: readSlots(tx),
-    moves: readMoves(tx, firstId),
-    nextId: nextMoveId(tx),
-  }));
-  return { ...seen, totals, openMilliseconds };
+  await using store = await openStore(location);
+  const milliseconds = performance.now() - started;
+  return { content: await store.db.transact(inspect), milliseconds };
 }
 
 interface Killed {
@@ -106,10 +84,8 @@ async function killAfter(orders: CrashOrders, acknowledgements: number): Promise
   const program = fileURLToPath(new URL(`./crash-child${extname(import.meta.url)}`, import.meta.url));
   const child = fork(program, [JSON.stringify(orders)], { stdio: ["ignore", "pipe", "inherit", "ipc"] });
   const exited = once(child, "close") as Promise<[number | null, NodeJS.Signals | null]>;
-  const kill = () => child.kill("SIGKILL");
+  const kill = atEnd(() => child.kill("SIGKILL"));
   let deadline = setTimeout(kill, START_MS);
-  // The child is killed before the directory is removed, since it would create the directory again.
-  process.prependOnceListener("exit", kill);
   const acknowledged: number[] = [];
   try {
     for await (const line of createInterface({ input: child.stdout! })) {
@@ -121,7 +97,6 @@ async function killAfter(orders: CrashOrders, acknowledgements: number): Promise
   } finally {
     clearTimeout(deadline);
     kill();
-    process.off("exit", kill);
   }
   const [code, signal] = await exited;
   const end = signal === null ? `it exited unexpectedly, with status ${code}` : signal;

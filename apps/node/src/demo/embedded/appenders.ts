@@ -3,10 +3,11 @@
  * matter. Under `append` no transaction fails. Under `fail`, all but one of the overlapping transactions run
  * again.
  */
-import type { ConflictResolution, Khonsu } from "@khonsu/core";
+
+import { setImmediate as yieldToOthers } from "node:timers/promises";
+import type { ConflictResolution, Khonsu, Transaction } from "@khonsu/core";
 import { Field, Int32, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
-import { type Check, check } from "./check.ts";
-import { turn } from "./workers.ts";
+import { type Check, check } from "../check.ts";
 
 const ROWS_PER_APPENDER = 10;
 
@@ -52,9 +53,9 @@ async function appendAll(
 ): Promise<void> {
   for (let i = 0; i < ROWS_PER_APPENDER; i++) {
     const row = rowOf(appender * ROWS_PER_APPENDER + i);
-    const append = async (tx: Parameters<Parameters<Khonsu["transact"]>[0]>[0]) => {
+    const append = async (tx: Transaction) => {
       tx.append(key, row);
-      await turn();
+      await yieldToOthers();
     };
     await db.transact(append, { onConflict, maxRetries: Number.POSITIVE_INFINITY });
   }

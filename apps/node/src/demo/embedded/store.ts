@@ -14,10 +14,10 @@ import {
   type StoredEntry,
 } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
-import { CommandError } from "../failure.ts";
+import { CommandError } from "../../failure.ts";
 
 /** The location of a store, as plain data that can be sent to another process. */
-export interface StorePlace {
+export interface StoreLocation {
   readonly directory: string;
   /** A module that exports `open(location: string): Promise<Storage>`. Default: LevelDB. */
   readonly storage?: string | undefined;
@@ -29,18 +29,18 @@ export interface GroupCounts {
   readonly commits: number;
 }
 
-export interface DemoStore extends AsyncDisposable {
+export interface CountedStore extends AsyncDisposable {
   readonly db: Khonsu;
   readonly groups: () => GroupCounts;
 }
 
-export async function openStore(place: StorePlace): Promise<DemoStore> {
-  const storage = new CountingStorage(await openStorage(place));
+export async function openStore(location: StoreLocation): Promise<CountedStore> {
+  const storage = new CountingStorage(await openStorage(location));
   const db = await Khonsu.open({ storage });
   return { db, groups: () => storage.counts, [Symbol.asyncDispose]: () => db.close() };
 }
 
-async function openStorage({ directory, storage }: StorePlace): Promise<Storage> {
+async function openStorage({ directory, storage }: StoreLocation): Promise<Storage> {
   if (storage === undefined) return LevelStorage.open(directory);
   const { open } = await importStorage(storage);
   if (typeof open !== "function")

@@ -1,9 +1,9 @@
 /**
- * Shows the demo's progress on standard error: bars on a terminal, otherwise one line per phase, and nothing
+ * Shows a command's progress on standard error: bars on a terminal, otherwise one line per phase, and nothing
  * in quiet mode.
  */
 import { Presets, SingleBar } from "cli-progress";
-import { atEnd, endAtSignals } from "../ending.ts";
+import { atEnd, endAtSignals } from "./ending.ts";
 
 export interface Phase {
   /** @param done the finished part of `total` */
