@@ -968,6 +968,9 @@ importers:
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../properties
+      typescript:
+        specifier: ~6.0.3
+        version: 6.0.3
 
   tools/one-package:
     devDependencies:

@@ -12,7 +12,7 @@ const SPAN = 2 ** 21;
 
 export interface StartTimeStore {
   readonly size: number;
-  deleteUpTo(floor: Timestamp): void;
+  deleteUpTo(threshold: Timestamp): void;
 }
 
 export class ByStartTime<S extends StartTimeStore> {
@@ -31,13 +31,13 @@ export class ByStartTime<S extends StartTimeStore> {
   }
 
   /** The store for a start timestamp, if there is one. */
-  find(birth: Timestamp): S | undefined {
-    return this.#spans.get(Math.floor(birth / SPAN));
+  find(start: Timestamp): S | undefined {
+    return this.#spans.get(Math.floor(start / SPAN));
   }
 
   /** Returns the store for a start timestamp, creating it if necessary. */
-  obtain(birth: Timestamp): S {
-    const span = Math.floor(birth / SPAN);
+  obtain(start: Timestamp): S {
+    const span = Math.floor(start / SPAN);
     let store = this.#spans.get(span);
     if (store === undefined) {
       store = this.#make();
@@ -46,11 +46,11 @@ export class ByStartTime<S extends StartTimeStore> {
     return store;
   }
 
-  /** Removes all entries with a start timestamp up to `floor`. */
-  deleteUpTo(floor: Timestamp): void {
-    const last = Math.floor(floor / SPAN);
+  /** Removes all entries with a start timestamp up to `threshold`. */
+  deleteUpTo(threshold: Timestamp): void {
+    const last = Math.floor(threshold / SPAN);
     for (const [span, store] of this.#spans) {
-      if (span === last) store.deleteUpTo(floor);
+      if (span === last) store.deleteUpTo(threshold);
       if (span < last || store.size === 0) this.#spans.delete(span);
     }
   }

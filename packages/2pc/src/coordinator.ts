@@ -53,7 +53,7 @@ type Rule<Ph extends Phase, E extends Event> = <P, V, R>(
  * The rule for each phase and input. The compiler reports a missing one. Responses from participants that the
  * phase is not waiting for are dropped beforehand. Most ignored inputs are late or duplicate responses.
  */
-const RULES: { readonly [Ph in Phase]: { readonly [E in Event]: Rule<Ph, E> } } = {
+const TRANSITIONS: { readonly [Ph in Phase]: { readonly [E in Event]: Rule<Ph, E> } } = {
   preparing: {
     unknown: ignore,
     prepared: countVote,
@@ -134,7 +134,7 @@ export function stepCoordinator<P, V, R>(
   if (input.kind === "answered" && !expectsResponse(task, state, input.from)) return { state, effects: [] };
   const event = input.kind === "answered" ? input.status.kind : input.kind;
   // The rule matches the state and the event, but the compiler cannot infer that.
-  const rule = RULES[state.phase][event] as Rule<Phase, Event>;
+  const rule = TRANSITIONS[state.phase][event] as Rule<Phase, Event>;
   return rule<P, V, R>(task, state, input as InputOf<Event, V, R>);
 }
 

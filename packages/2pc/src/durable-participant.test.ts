@@ -97,7 +97,7 @@ test("reopening a compacted log yields the same store and table", async () => {
   await first.participant.handle(prepare(1));
   await first.participant.handle(commit(1));
   await first.participant.handle(prepare(2, "b"));
-  await first.participant.raiseFloor(0);
+  await first.participant.raiseThreshold(0);
   await first.participant.compact();
   expect(medium.lines).toHaveLength(1);
   const second = await open(medium);
@@ -108,7 +108,7 @@ test("reopening a compacted log yields the same store and table", async () => {
 
 test("the expiry threshold is persisted in the log", async () => {
   const medium = { lines: [] };
-  await (await open(medium)).participant.raiseFloor(7);
+  await (await open(medium)).participant.raiseThreshold(7);
   const { participant } = await open(medium);
   expect(await participant.handle(prepare(1))).toEqual({ kind: "expired" });
 });
@@ -125,7 +125,7 @@ test("all requests are rejected after a failed write", async () => {
   for (const result of await Promise.allSettled(both))
     expect(result).toEqual({ status: "rejected", reason: cause });
   await expect(participant.handle({ kind: "inquire", id: id(1) })).rejects.toBe(cause);
-  await expect(participant.raiseFloor(3)).rejects.toBe(cause);
+  await expect(participant.raiseThreshold(3)).rejects.toBe(cause);
   await expect(participant.compact()).rejects.toBe(cause);
   expect(store.held.size).toBe(0);
 });
@@ -135,6 +135,6 @@ test("rejects a malformed id or expiry threshold before it reaches the log", asy
   const { participant } = await open(medium);
   const malformed = { ...prepare(1), id: { birth: 0.5, random: 1, home: 0 } };
   await expect(participant.handle(malformed)).rejects.toThrow(RangeError);
-  await expect(participant.raiseFloor(Number.NaN)).rejects.toThrow(RangeError);
+  await expect(participant.raiseThreshold(Number.NaN)).rejects.toThrow(RangeError);
   expect(medium.lines).toEqual([]);
 });

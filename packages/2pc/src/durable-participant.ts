@@ -56,7 +56,7 @@ export class DurableParticipant<P, V, R, S> {
   /** The requests that are being written. */
   #batch: Waiting<P, V, R>[] = [];
   /** Settles when the last requested write has ended. Only one write runs at a time. */
-  #turn: Promise<void> = Promise.resolve();
+  #tail: Promise<void> = Promise.resolve();
   #failure: { readonly cause: unknown } | undefined;
 
   private constructor(
@@ -104,19 +104,24 @@ export class DurableParticipant<P, V, R, S> {
   }
 
   /**
-   * Raises the expiry threshold. Ids with a start timestamp up to `floor` expire, and their finished outcomes
+   * Raises the expiry threshold. Ids with a start timestamp up to it expire, and their finished outcomes
    * are discarded.
    *
-   * @throws RangeError if `floor` is not a safe integer
+   * @throws RangeError if `threshold` is not a safe integer
    */
-  async raiseFloor(floor: Timestamp): Promise<void> {
-    checkExpiry(floor);
-    await this.#enqueue({ kind: "floor", floor });
+  async raiseThreshold(threshold: Timestamp): Promise<void> {
+    checkExpiry(threshold);
+    await this.#enqueue({ kind: "floor", floor: threshold });
+  }
+
+  /** @deprecated Use `raiseThreshold`. */
+  raiseFloor(threshold: Timestamp): Promise<void> {
+    return this.raiseThreshold(threshold);
   }
 
   /** Replaces the log with a checkpoint, after all earlier requests. */
   async compact(): Promise<void> {
-    await this.#inTurn(() =>
+    await this.#serialized(() =>
       this.#log.replace([{ kind: "checkpoint", table: this.#table.checkpoint(), store: this.#store.save() }]),
     );
   }
@@ -130,12 +135,12 @@ export class DurableParticipant<P, V, R, S> {
     return new Promise((resolve, reject) => {
       this.#queue.push({ record, resolve, reject });
       // Requests that join the queue before this write begins go into it as well.
-      if (this.#queue.length === 1) this.#inTurn(() => this.#flush()).catch(reject);
+      if (this.#queue.length === 1) this.#serialized(() => this.#flush()).catch(reject);
     });
   }
 
-  async #inTurn(work: () => Promise<void>): Promise<void> {
-    const run = this.#turn.then(async () => {
+  async #serialized(work: () => Promise<void>): Promise<void> {
+    const run = this.#tail.then(async () => {
       if (this.#failure !== undefined) throw this.#failure.cause;
       try {
         await work();
@@ -144,7 +149,7 @@ export class DurableParticipant<P, V, R, S> {
         throw cause;
       }
     });
-    this.#turn = run.catch(() => undefined);
+    this.#tail = run.catch(() => undefined);
     await run;
   }
 
@@ -171,7 +176,7 @@ export class DurableParticipant<P, V, R, S> {
         this.#store.restore(record.store);
         return { kind: "unknown" };
       case "floor":
-        this.#table.raiseFloor(record.floor);
+        this.#table.raiseThreshold(record.floor);
         return { kind: "unknown" };
       default: {
         const { status, change } = this.#table.apply(record);

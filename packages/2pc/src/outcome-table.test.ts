@@ -67,7 +67,7 @@ test("a no vote is recorded, but a refusal is not", () => {
 test("TP-5: an unknown id is expired only at or below the expiry threshold", () => {
   const certify = vi.fn(yes);
   const table = tableAt(0, certify);
-  table.raiseFloor(5);
+  table.raiseThreshold(5);
   for (const record of [prepare, decide(COMMIT), decide(ABORT), decide(EXPIRED), acknowledge(1)]) {
     expect(table.apply(record)).toEqual({ status: { kind: "expired" }, change: { kind: "none" } });
   }
@@ -78,20 +78,20 @@ test("TP-5: an unknown id is expired only at or below the expiry threshold", () 
 
 test("the expiry threshold never decreases", () => {
   const table = tableAt(0);
-  table.raiseFloor(5);
-  table.raiseFloor(4);
-  expect(table.floor).toBe(5);
+  table.raiseThreshold(5);
+  table.raiseThreshold(4);
+  expect(table.threshold).toBe(5);
   for (const wrong of [Number.NaN, 5.5, Number.POSITIVE_INFINITY]) {
-    expect(() => table.raiseFloor(wrong)).toThrow(RangeError);
+    expect(() => table.raiseThreshold(wrong)).toThrow(RangeError);
   }
-  expect(table.floor).toBe(5);
+  expect(table.threshold).toBe(5);
 });
 
 test("TP-9: home keeps a commit below the expiry threshold until all others have acknowledged it", () => {
   const table = tableAt(0);
   table.apply(prepare);
   table.apply(decide(COMMIT));
-  table.raiseFloor(5);
+  table.raiseThreshold(5);
   expect([...table.unfinished()]).toMatchObject([{ state: "committed", unacknowledged: [1, 2] }]);
   expect(table.apply(acknowledge(2)).status).toEqual({ kind: "committed", value: 9 });
   expect([...table.unfinished()]).toMatchObject([{ unacknowledged: [1] }]);
@@ -102,11 +102,11 @@ test("TP-9: home keeps a commit below the expiry threshold until all others have
 test("TP-9: a non-home participant keeps a prepared transaction below the threshold, and its outcome until the threshold rises", () => {
   const table = tableAt(1);
   table.apply(prepare);
-  table.raiseFloor(5);
+  table.raiseThreshold(5);
   expect(table.statusOf(ID).kind).toBe("prepared");
   table.apply(decide(COMMIT));
   expect([...table.unfinished()]).toEqual([]);
-  table.raiseFloor(6);
+  table.raiseThreshold(6);
   expect(table.statusOf(ID).kind).toBe("expired");
 });
 
@@ -168,7 +168,7 @@ test("a table restored from a checkpoint equals the original", () => {
   table.apply(prepare);
   table.apply({ ...prepare, id: { ...ID, birth: 4 } });
   table.apply(decide(COMMIT));
-  table.raiseFloor(2);
+  table.raiseThreshold(2);
   const restored = new OutcomeTable(0, yes, table.checkpoint());
   expect(restored.checkpoint()).toEqual(table.checkpoint());
   expect(restored.checkpoint().entries.map(({ id }) => id.birth)).toEqual([4, 5]);
@@ -194,7 +194,7 @@ test("a snapshot is unaffected by records applied before its entries are read", 
   table.apply(alone(3));
   table.apply({ ...decide(ABORT), id: { ...ID, birth: 2 } });
   table.apply(acknowledge(1, 2));
-  table.raiseFloor(1);
+  table.raiseThreshold(1);
   expect([snapshot.floor, snapshot.size, [...snapshot.entries]]).toEqual([-1, 3, before.entries]);
 });
 
@@ -236,8 +236,8 @@ test("packing values as numbers is not observable", () => {
     let packed = new OutcomeTable(0, certify, undefined, packing);
     for (const each of all) {
       if (typeof each === "number") {
-        plain.raiseFloor(each);
-        packed.raiseFloor(each);
+        plain.raiseThreshold(each);
+        packed.raiseThreshold(each);
         const snapshot = packed.snapshot();
         expect(snapshot.size).toBe(plain.size);
         packed = new OutcomeTable(0, certify, snapshot, packing);

@@ -7,7 +7,7 @@
  * - TP-3 Home commits only a transaction that it has certified, that has no outcome yet, and that has the
  *   votes of all other participants.
  * - TP-4 Nothing is certified twice: a known id gets the recorded status.
- * - TP-5 An unknown id at or below the expiry threshold (`floor`) is expired: it gets no vote and leaves no
+ * - TP-5 An unknown id at or below the expiry threshold is expired: it gets no vote and leaves no
  *   trace.
  * - TP-9 An outcome is kept until the expiry threshold passes its start timestamp, and a commit at home until
  *   every other participant has recorded that it applied it. A prepared transaction is kept until it has an
@@ -27,7 +27,7 @@ import type {
   TableSnapshot,
   Unfinished,
 } from "./outcome-entry.ts";
-import { DECIDE, RULES, type State } from "./outcome-rules.ts";
+import { DECIDE, type State, TRANSITIONS } from "./outcome-transitions.ts";
 import { checkExpiry } from "./request-check.ts";
 import { SettledCommits } from "./settled-commits.ts";
 import type { AbortReason, Outcome, Status } from "./status.ts";
@@ -55,7 +55,7 @@ export class OutcomeTable<P, V, R> {
   readonly #settled = new ByStartTime(() => new SettledCommits());
   /** The other finished entries. */
   readonly #finished = new ByStartTime(() => new TransactionMap<Entry<P, V, R>>());
-  #floor: Timestamp;
+  #threshold: Timestamp;
 
   /**
    * @param checkpoint the initial state. Default: an empty table with the expiry threshold -1, which is below
@@ -71,13 +71,18 @@ export class OutcomeTable<P, V, R> {
     this.self = self;
     this.#certify = certify;
     this.#packing = packing;
-    this.#floor = checkpoint?.floor ?? -1;
+    this.#threshold = checkpoint?.floor ?? -1;
     for (const entry of checkpoint?.entries ?? []) this.#put(entry);
   }
 
   /** The expiry threshold: ids with a start timestamp up to it are expired unless they have an entry. */
+  get threshold(): Timestamp {
+    return this.#threshold;
+  }
+
+  /** @deprecated Use `threshold`. */
   get floor(): Timestamp {
-    return this.#floor;
+    return this.#threshold;
   }
 
   /** The number of entries. */
@@ -90,7 +95,7 @@ export class OutcomeTable<P, V, R> {
     const entry = this.#entryOf(id);
     switch (entry?.state) {
       case undefined:
-        return { kind: id.birth <= this.#floor ? "expired" : "unknown" };
+        return { kind: id.birth <= this.#threshold ? "expired" : "unknown" };
       case "prepared":
         return { kind: "prepared", value: entry.value };
       case "committed":
@@ -106,19 +111,19 @@ export class OutcomeTable<P, V, R> {
    * @throws InvariantViolation if a correct log cannot contain the record. The table is then unchanged.
    */
   apply(record: TransactionRecord<P, V, R>): Applied<P, V, R> {
-    const rules = RULES[this.#stateOf(record.id)];
+    const transitions = TRANSITIONS[this.#stateOf(record.id)];
     switch (record.kind) {
       case "prepare":
-        return rules.prepare === "certify" ? this.#prepare(record) : this.#respond(record.id);
+        return transitions.prepare === "certify" ? this.#prepare(record) : this.#respond(record.id);
       case "commit":
-        return rules.commit === "certify" ? this.#commit(record) : this.#respond(record.id);
+        return transitions.commit === "certify" ? this.#commit(record) : this.#respond(record.id);
       case "decide": {
-        const rule = rules[DECIDE[record.outcome.kind]];
-        if (rule === "answerHome") this.#assertHome(record);
+        const rule = transitions[DECIDE[record.outcome.kind]];
+        if (rule === "respondAtHome") this.#assertHome(record);
         return rule === "settle" ? this.#settle(record.id, record.outcome) : this.#respond(record.id);
       }
       case "acknowledge":
-        if (rules.acknowledge === "note") this.#note(record);
+        if (transitions.acknowledge === "note") this.#note(record);
         return this.#respond(record.id);
     }
   }
@@ -127,14 +132,19 @@ export class OutcomeTable<P, V, R> {
    * Raises the expiry threshold and discards the entries below it that TP-9 does not retain. A lower
    * threshold has no effect.
    *
-   * @throws RangeError if `floor` is not a safe integer
+   * @throws RangeError if `threshold` is not a safe integer
    */
-  raiseFloor(floor: Timestamp): void {
-    checkExpiry(floor);
-    if (floor <= this.#floor) return;
-    this.#floor = floor;
-    this.#settled.deleteUpTo(floor);
-    this.#finished.deleteUpTo(floor);
+  raiseThreshold(threshold: Timestamp): void {
+    checkExpiry(threshold);
+    if (threshold <= this.#threshold) return;
+    this.#threshold = threshold;
+    this.#settled.deleteUpTo(threshold);
+    this.#finished.deleteUpTo(threshold);
+  }
+
+  /** @deprecated Use `raiseThreshold`. */
+  raiseFloor(threshold: Timestamp): void {
+    this.raiseThreshold(threshold);
   }
 
   /**
@@ -159,7 +169,7 @@ export class OutcomeTable<P, V, R> {
     const others = this.#listOf();
     const spans = this.#settled.stores().map((store) => store.copy());
     return {
-      floor: this.#floor,
+      floor: this.#threshold,
       size: this.size,
       entries: { [Symbol.iterator]: () => this.#inOrder(others, spans) },
     };
@@ -200,7 +210,7 @@ export class OutcomeTable<P, V, R> {
 
   #stateOf(id: TransactionId): State {
     const entry = this.#entryOf(id);
-    return entry?.state ?? (id.birth <= this.#floor ? "expired" : "unknown");
+    return entry?.state ?? (id.birth <= this.#threshold ? "expired" : "unknown");
   }
 
   #respond(id: TransactionId, change: Change<P, V> = { kind: "none" }): Applied<P, V, R> {
@@ -233,7 +243,7 @@ export class OutcomeTable<P, V, R> {
     return this.#respond(id);
   }
 
-  /** Records the first outcome. By `RULES` the transaction is prepared, or it is unknown and aborts. */
+  /** Records the first outcome. By `TRANSITIONS` the transaction is prepared, or it is unknown and aborts. */
   #settle(id: TransactionId, outcome: Outcome<V, R>): Applied<P, V, R> {
     const entry = this.#entryOf(id);
     const prepared = entry?.state === "prepared" ? entry : undefined;
@@ -257,7 +267,7 @@ export class OutcomeTable<P, V, R> {
     const entry = this.#entryOf(id);
     if (entry?.state !== "committed") return;
     const unacknowledged = entry.unacknowledged.filter((other) => !participants.includes(other));
-    if (unacknowledged.length === 0 && id.birth <= this.#floor) this.#unfinished.delete(id);
+    if (unacknowledged.length === 0 && id.birth <= this.#threshold) this.#unfinished.delete(id);
     else if (entry.unacknowledged.length > 0) this.#put({ ...entry, unacknowledged });
   }
 

@@ -53,10 +53,11 @@ export function checkParticipants(id: TransactionId, participants: readonly Part
 }
 
 /**
- * @throws RangeError if `floor` is not a safe integer. With NaN as the threshold, no id would ever expire.
+ * @throws RangeError if `threshold` is not a safe integer. With NaN, no id would ever expire.
  */
-export function checkExpiry(floor: Timestamp): void {
-  if (!Number.isSafeInteger(floor)) throw new RangeError(`A floor must be a safe integer, but is ${floor}`);
+export function checkExpiry(threshold: Timestamp): void {
+  if (!Number.isSafeInteger(threshold))
+    throw new RangeError(`An expiry threshold must be a safe integer, but is ${threshold}`);
 }
 
 function refuse({ kind, id }: Request<unknown, unknown, unknown>, why: string): never {

@@ -32,9 +32,9 @@ export class SettledCommits {
     this.#put(birth, random, home, value);
   }
 
-  /** Removes all commits with a start timestamp up to `floor`. */
-  deleteUpTo(floor: Timestamp): void {
-    this.#refill(this.#numbers.length, floor);
+  /** Removes all commits with a start timestamp up to `threshold`. */
+  deleteUpTo(threshold: Timestamp): void {
+    this.#refill(this.#numbers.length, threshold);
   }
 
   /** An independent copy. */
@@ -48,22 +48,22 @@ export class SettledCommits {
   /** All commits, in the order of `compareTransactionIds`. */
   *entries(): Generator<readonly [TransactionId, number], undefined> {
     const numbers = this.#numbers;
-    const places: number[] = [];
-    for (let at = 0; at < numbers.length; at += FIELDS) if (numbers[at] !== 0) places.push(at);
-    places.sort(
+    const slots: number[] = [];
+    for (let at = 0; at < numbers.length; at += FIELDS) if (numbers[at] !== 0) slots.push(at);
+    slots.sort(
       (a, b) =>
         numbers[a]! - numbers[b]! || numbers[a + 1]! - numbers[b + 1]! || numbers[a + 2]! - numbers[b + 2]!,
     );
-    for (const at of places) {
+    for (const at of slots) {
       const id = { birth: numbers[at]! - 1, random: numbers[at + 1]!, home: numbers[at + 2]! };
       yield [id, numbers[at + 3]!];
     }
   }
 
-  #put(birth: number, random: number, home: number, value: number): void {
-    const at = this.#find(birth, random, home);
+  #put(start: number, random: number, home: number, value: number): void {
+    const at = this.#find(start, random, home);
     const numbers = this.#numbers;
-    numbers[at] = birth + 1;
+    numbers[at] = start + 1;
     numbers[at + 1] = random;
     numbers[at + 2] = home;
     numbers[at + 3] = value;
@@ -71,33 +71,33 @@ export class SettledCommits {
   }
 
   /** The slot of an id, or the free slot where it belongs. There is always a free slot. */
-  #find(birth: number, random: number, home: number): number {
+  #find(start: number, random: number, home: number): number {
     const numbers = this.#numbers;
     const mask = numbers.length - 1;
-    let at = (hash(birth, random) * FIELDS) & mask;
+    let at = (hash(start, random) * FIELDS) & mask;
     for (;;) {
       const found = numbers[at];
       if (found === 0) return at;
-      if (found === birth + 1 && numbers[at + 1] === random && numbers[at + 2] === home) return at;
+      if (found === start + 1 && numbers[at + 1] === random && numbers[at + 2] === home) return at;
       at = (at + FIELDS) & mask;
     }
   }
 
-  /** Moves the commits with a start timestamp above `floor` to a new array of the given length. */
-  #refill(length: number, floor: Timestamp): void {
+  /** Moves the commits with a start timestamp above `threshold` to a new array of the given length. */
+  #refill(length: number, threshold: Timestamp): void {
     const old = this.#numbers;
     this.#numbers = new Float64Array(length);
     this.#size = 0;
     for (let at = 0; at < old.length; at += FIELDS) {
-      const birth = old[at]! - 1;
-      if (birth >= 0 && birth > floor) this.#put(birth, old[at + 1]!, old[at + 2]!, old[at + 3]!);
+      const start = old[at]! - 1;
+      if (start >= 0 && start > threshold) this.#put(start, old[at + 1]!, old[at + 2]!, old[at + 3]!);
     }
   }
 }
 
 /** A 29-bit hash of the lower 32 bits of both numbers. */
-function hash(birth: number, random: number): number {
-  let mixed = Math.imul((birth | 0) ^ Math.imul(random | 0, 0x9e37_79b1), 0x85eb_ca6b);
+function hash(start: number, random: number): number {
+  let mixed = Math.imul((start | 0) ^ Math.imul(random | 0, 0x9e37_79b1), 0x85eb_ca6b);
   mixed ^= mixed >>> 15;
   mixed = Math.imul(mixed, 0xc2b2_ae35);
   return (mixed ^ (mixed >>> 13)) >>> 3;

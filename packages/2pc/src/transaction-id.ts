@@ -2,7 +2,7 @@
  * Transaction ids. An id has three parts. `birth` is the start timestamp, the time at which the id was
  * created. `home` is the participant whose log decides the outcome. A random number distinguishes ids with
  * the same start timestamp and home. A participant discards old transactions by start timestamp: ids at or
- * below its expiry threshold (`floor`) are expired.
+ * below its expiry threshold are expired.
  *
  * Each id identifies one request. A client that resends an id must send the same request to the same
  * participants.
@@ -34,8 +34,8 @@ export function formatTransactionId({ birth, random, home }: TransactionId): str
  * @throws RangeError unless `text` is a result of `formatTransactionId`
  */
 export function parseTransactionId(text: string): TransactionId {
-  const [birth, random, home] = text.split(".").map(Number);
-  const id = { birth: birth ?? Number.NaN, random: random ?? Number.NaN, home: home ?? Number.NaN };
+  const [start, random, home] = text.split(".").map(Number);
+  const id = { birth: start ?? Number.NaN, random: random ?? Number.NaN, home: home ?? Number.NaN };
   checkTransactionId(id);
   if (formatTransactionId(id) !== text) throw new RangeError(`This is not a transaction id: ${text}`);
   return id;

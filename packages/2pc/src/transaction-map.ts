@@ -49,10 +49,10 @@ export class TransactionMap<T> {
     return true;
   }
 
-  /** Removes all ids with a start timestamp up to `floor`. */
-  deleteUpTo(floor: Timestamp): void {
+  /** Removes all ids with a start timestamp up to `threshold`. */
+  deleteUpTo(threshold: Timestamp): void {
     for (const [birth, first] of this.#slots) {
-      if (birth > floor) continue;
+      if (birth > threshold) continue;
       for (let slot: Slot<T> | undefined = first; slot !== undefined; slot = slot.next) this.#size--;
       this.#slots.delete(birth);
     }

@@ -88,7 +88,7 @@ export class Town {
         this.#coordinate(id, participants, "recovery");
       if (this.#happens(this.#faults.participantRestart))
         this.#members[self] = this.#member(self, member.log);
-      if (this.#happens(this.#faults.floor)) this.#raiseFloor(member, this.#now - 150);
+      if (this.#happens(this.#faults.floor)) this.#raiseThreshold(member, this.#now - 150);
     }
     if (this.#newWork && this.#happens(0.2)) this.#client();
   }
@@ -187,9 +187,9 @@ export class Town {
     return status;
   }
 
-  #raiseFloor(member: Member, floor: number): void {
+  #raiseThreshold(member: Member, floor: number): void {
     member.log.push({ kind: "floor", floor });
-    member.table.raiseFloor(floor);
+    member.table.raiseThreshold(floor);
   }
 
   /** Builds a member from its log, initially or after a restart. */
@@ -203,7 +203,7 @@ export class Town {
     const recovery = new Recovery(table, { seed: self });
     const member: Member = { table, recovery, log, held, installed: new Map() };
     for (const record of log) {
-      if (record.kind === "floor") table.raiseFloor(record.floor);
+      if (record.kind === "floor") table.raiseThreshold(record.floor);
       else this.#applied(member, record);
     }
     return member;

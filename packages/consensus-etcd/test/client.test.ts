@@ -61,8 +61,8 @@ describe.runIf(hasEtcd)("the etcd client", () => {
   });
 
   test("uses TLS with a client certificate", async () => {
-    const authority = await makeCa("etcd's authority");
-    const [server, own] = [await signedBy(authority, "etcd"), await signedBy(authority, "khonsu")];
+    const ca = await makeCa("etcd's authority");
+    const [server, own] = [await signedBy(ca, "etcd"), await signedBy(ca, "khonsu")];
     const folder = mkdtempSync(join(tmpdir(), "etcd-tls-"));
     ends.push(() => rmSync(folder, { recursive: true }));
     const file = (name: string, text: string): string => {
@@ -72,27 +72,27 @@ describe.runIf(hasEtcd)("the etcd client", () => {
     const etcd = await start(1, {
       "cert-file": file("cert.pem", server.certificate),
       "key-file": file("key.pem", server.key),
-      "trusted-ca-file": file("ca.pem", authority.certificate),
+      "trusted-ca-file": file("ca.pem", ca.certificate),
       "client-cert-auth": "true",
     });
-    const tls = { authority: authority.certificate, certificate: own.certificate, key: own.key };
+    const tls = { ca: ca.certificate, certificate: own.certificate, key: own.key };
     await etcd.ready(tls);
     const client = connect({ endpoints: etcd.endpoints, tls });
     expect(await client.txn(put("secret"))).toMatchObject({ succeeded: true });
-    const stranger = connect({ endpoints: etcd.endpoints, tls: { authority: authority.certificate } });
+    const stranger = connect({ endpoints: etcd.endpoints, tls: { authority: ca.certificate } });
     await expect(stranger.range({ key })).rejects.toMatchObject({ code: "KHONSU_ETCD_UNREACHABLE" });
   });
 
   test("authenticates with a password, and requests a new token when etcd has dropped the old one", async () => {
     const etcd = await (await start(1)).ready();
     for (const name of ["root", "khonsu"]) {
-      await etcd.ask("/v3/auth/user/add", { name, password: `of ${name}` });
-      await etcd.ask("/v3/auth/role/add", { name });
-      await etcd.ask("/v3/auth/user/grant", { user: name, role: name });
+      await etcd.call("/v3/auth/user/add", { name, password: `of ${name}` });
+      await etcd.call("/v3/auth/role/add", { name });
+      await etcd.call("/v3/auth/user/grant", { user: name, role: name });
     }
     const perm = { permType: "READWRITE", key: base64("khonsu/"), range_end: base64("khonsu0") };
-    await etcd.ask("/v3/auth/role/grant", { name: "khonsu", perm });
-    await etcd.ask("/v3/auth/enable", {});
+    await etcd.call("/v3/auth/role/grant", { name: "khonsu", perm });
+    await etcd.call("/v3/auth/enable", {});
 
     const { endpoints } = etcd;
     const client = connect({ endpoints, user: "khonsu", password: "of khonsu" });
@@ -133,12 +133,12 @@ describe.runIf(hasEtcd)("the etcd client", () => {
 
     const { header } = await client.range({ key });
     const [from, to] = ["khonsu/c/log/0/", "khonsu/c/log/0/0000000000000010"].map(base64);
-    await etcd.ask("/v3/kv/deleterange", { key: from, range_end: to });
+    await etcd.call("/v3/kv/deleterange", { key: from, range_end: to });
     await client.compact(header!.revision + 1n);
-    await etcd.ask("/v3/maintenance/defragment", {});
-    const { alarms } = await etcd.ask("/v3/maintenance/alarm", { action: "GET" });
+    await etcd.call("/v3/maintenance/defragment", {});
+    const { alarms } = await etcd.call("/v3/maintenance/alarm", { action: "GET" });
     for (const alarm of alarms as object[])
-      await etcd.ask("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
+      await etcd.call("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
     await expect
       .poll(() =>
         log.propose(command("after")).then(

@@ -95,11 +95,11 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     const counts: bigint[] = [];
     const txn = late.etcd.txn.bind(late.etcd);
     late.etcd.txn = async (request) => {
-      const answer = await txn(request);
+      const result = await txn(request);
       // The count covers the whole range that etcd has scanned.
-      for (const { response } of answer.responses)
+      for (const { response } of result.responses)
         if (response.case === "responseRange") counts.push(response.value.count);
-      return answer;
+      return result;
     };
     const { application } = await late.open();
     expect(application.commands).toHaveLength(40);

@@ -48,9 +48,9 @@ export function planMovement(before: Placement, after: Placement): readonly Shar
 
 function shardMovement(shard: ShardId, old: readonly NodeId[], next: readonly NodeId[]): ShardMovement {
   const leaving = old.filter((node) => !next.includes(node));
-  const coming = next.filter((node) => !old.includes(node));
-  const count = Math.max(leaving.length, coming.length);
-  const moves = Array.from({ length: count }, (_, index) => ({ from: leaving[index], to: coming[index] }));
+  const joining = next.filter((node) => !old.includes(node));
+  const count = Math.max(leaving.length, joining.length);
+  const moves = Array.from({ length: count }, (_, index) => ({ from: leaving[index], to: joining[index] }));
   const steps = moves.flatMap(({ from, to }): MovementStep[] => [
     ...(to === undefined ? [] : [{ kind: "add" as const, node: to }]),
     ...(from === undefined ? [] : [{ kind: "remove" as const, node: from }]),

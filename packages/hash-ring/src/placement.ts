@@ -16,8 +16,8 @@ import { balance } from "./balance.ts";
 import type { HashRing } from "./hash-ring.ts";
 import { balanceLeaders } from "./leaders.ts";
 import { checkReplicas } from "./preference-list.ts";
+import { ReplicaTable } from "./replica-table.ts";
 import type { NodeId } from "./ring-node.ts";
-import { ReplicaTable } from "./seats.ts";
 import { checkShardCount, type ShardId } from "./shard.ts";
 
 /** The replicas of each shard: distinct nodes, with the leader first. */

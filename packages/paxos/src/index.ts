@@ -13,12 +13,11 @@
 export type { Ballot } from "./ballot.ts";
 export { compareBallots, formatBallot, maxBallot, sameBallot, ZERO_BALLOT } from "./ballot.ts";
 export type { Checkpoint } from "./checkpoint/checkpoint.ts";
+export { foundingConfiguration, type StagedImage, type Standing } from "./deprecated.ts";
 export { Driver, type DriverOptions } from "./driver/driver.ts";
 export type { DriverClock, DriverTransport, StateMachine } from "./driver/interfaces.ts";
 export {
   bootstrapConfiguration,
-  /** @deprecated Use `bootstrapConfiguration`. */
-  bootstrapConfiguration as foundingConfiguration,
   LogAdmin,
   type LogMembership,
   type LogReplica,
@@ -37,8 +36,6 @@ export type {
   Recovered,
   RecoveredEntry,
   StagedCheckpoint,
-  /** @deprecated Use `StagedCheckpoint`. */
-  StagedCheckpoint as StagedImage,
   WriteBatch,
 } from "./log/acceptor-storage.ts";
 export { chainAfter, crc32c, entryChecksum, isIntact, type UnsealedEntry } from "./log/checksum.ts";
@@ -64,7 +61,7 @@ export {
   prepareQuorumSize,
   quorumsMeet,
 } from "./membership/quorum.ts";
-export type { AcceptedEntry, Envelope, Message, MessageKind, MessageOf, Standing } from "./message.ts";
+export type { AcceptedEntry, Envelope, HeartbeatState, Message, MessageKind, MessageOf } from "./message.ts";
 export {
   DEFAULT_LIMITS,
   type LeaseOptions,

@@ -5,7 +5,7 @@
 
 import { compareBallots, sameBallot } from "./ballot.ts";
 import { slotAfter } from "./log/slot.ts";
-import type { MessageKind, MessageOf, Standing } from "./message.ts";
+import type { HeartbeatState, MessageKind, MessageOf } from "./message.ts";
 import type { ReplicaId } from "./replica-id.ts";
 import type { Roles } from "./roles.ts";
 
@@ -24,14 +24,14 @@ function electionHandlers(
   const { acceptor, admission, context, election, leadership, learner, lease } = roles;
   return {
     ping: (from, { round, standing }) => {
-      onStanding(roles, from, standing);
+      onHeartbeat(roles, from, standing);
       if (leadership.leader !== undefined) roles.transfer.onPing(from, standing, leadership.leader);
       const { configuration } = learner;
       election.onPing(standing, { ballot: leadership.ballot, configuration, promised: acceptor.promised });
-      context.outbox.send(from, { kind: "pong", round, standing: leadership.standing });
+      context.outbox.send(from, { kind: "pong", round, standing: leadership.heartbeat });
     },
     pong: (from, { round, standing }) => {
-      onStanding(roles, from, standing);
+      onHeartbeat(roles, from, standing);
       election.onPong(from, round, standing);
     },
     prepare: (from, message) => {
@@ -50,14 +50,14 @@ function electionHandlers(
   };
 }
 
-function onStanding(roles: Roles, from: ReplicaId, standing: Standing): void {
+function onHeartbeat(roles: Roles, from: ReplicaId, heartbeat: HeartbeatState): void {
   const { acceptor, admission, catchUp, chain, election, leadership, learner } = roles;
-  election.onStanding(from, standing);
-  leadership.campaign?.onStanding(from, standing.promised);
-  catchUp.note(from, standing.decided);
-  if (standing.leading.round > 0) admission.noteLeader(standing.decided);
-  chain.compare(from, standing.decided, standing.chain);
-  learner.decide(acceptor.decidedBy(standing.leading, standing.decided, learner.decided));
+  election.onHeartbeat(from, heartbeat);
+  leadership.campaign?.onHeartbeat(from, heartbeat.promised);
+  catchUp.note(from, heartbeat.decided);
+  if (heartbeat.leading.round > 0) admission.noteLeader(heartbeat.decided);
+  chain.compare(from, heartbeat.decided, heartbeat.chain);
+  learner.decide(acceptor.decidedBy(heartbeat.leading, heartbeat.decided, learner.decided));
 }
 
 /** Phase 2, and the confirmation that a leader still leads. */
@@ -108,7 +108,7 @@ function serviceHandlers(
   MessageHandlers,
   keyof ReturnType<typeof electionHandlers> | keyof ReturnType<typeof consensusHandlers>
 > {
-  const { catchUp, checkpoints, context, images, leadership, learner, proposals, reads } = roles;
+  const { catchUp, checkpoints, context, checkpointTransfer, leadership, learner, proposals, reads } = roles;
   return {
     readRequest: (from, { sequence }) => {
       if (leadership.leader !== undefined && !reads.isFull)
@@ -116,20 +116,20 @@ function serviceHandlers(
     },
     readResponse: (_from, { sequence, index }) => reads.onResponse(sequence, index),
     fetch: (from, message) => {
-      if (catchUp.isAnswering(from, message)) return;
-      const response = catchUp.answer(from, message);
+      if (catchUp.isResponding(from, message)) return;
+      const response = catchUp.respond(from, message);
       if (response !== undefined) context.outbox.send(from, response);
       else checkpoints.offer(from);
     },
     learn: (from, message) => onLearn(roles, from, message),
     checkpointOffer: (from, { checkpoint, decided }) => {
       catchUp.note(from, decided);
-      catchUp.onAnswer(from);
+      catchUp.onResponse(from);
       if (checkpoint.slot <= learner.applied || learner.restoring) return;
-      checkpoints.install(images.onOffer(from, checkpoint));
+      checkpoints.install(checkpointTransfer.onOffer(from, checkpoint));
     },
     fetchChunk: (from, { slot, offset }) => checkpoints.onFetchChunk(from, slot, offset),
-    chunk: (from, message) => checkpoints.install(images.onChunk(from, message)),
+    chunk: (from, message) => checkpoints.install(checkpointTransfer.onChunk(from, message)),
     forward: (from, message) => {
       if (leadership.leader !== undefined) proposals.onForward(from, message.proposals, leadership.leader);
     },
@@ -138,9 +138,9 @@ function serviceHandlers(
 }
 
 function onLearn(roles: Roles, from: ReplicaId, message: MessageOf<"learn">): void {
-  const { acceptor, catchUp, context, images, leadership, learner, replay } = roles;
+  const { acceptor, catchUp, context, checkpointTransfer, leadership, learner, replay } = roles;
   catchUp.note(from, message.decided);
-  catchUp.onAnswer(from);
+  catchUp.onResponse(from);
   const { first, entries } = catchUp.missing(message);
   if (entries.length === 0) return;
   entries.forEach((entry, i) => {
@@ -151,6 +151,6 @@ function onLearn(roles: Roles, from: ReplicaId, message: MessageOf<"learn">): vo
   replay.extend(learner.decided);
   learner.deliver();
   leadership.campaign?.touch();
-  if (!catchUp.isBehind) images.stop();
-  else catchUp.ask(from);
+  if (!catchUp.isLagging) checkpointTransfer.stop();
+  else catchUp.sendRequest(from);
 }

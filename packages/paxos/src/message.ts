@@ -22,7 +22,7 @@ export interface Envelope {
 }
 
 /** The state that a replica reports in each heartbeat. */
-export interface Standing {
+export interface HeartbeatState {
   /** The ballot under which the sender leads after phase 1; `ZERO_BALLOT` if it does not lead. */
   readonly leading: Ballot;
   /** The highest ballot that the sender has promised. */
@@ -57,8 +57,8 @@ export interface AcceptedEntry {
 
 export type Message =
   // leader election: each replica pings every member once per round
-  | { readonly kind: "ping"; readonly round: number; readonly standing: Standing }
-  | { readonly kind: "pong"; readonly round: number; readonly standing: Standing }
+  | { readonly kind: "ping"; readonly round: number; readonly standing: HeartbeatState }
+  | { readonly kind: "pong"; readonly round: number; readonly standing: HeartbeatState }
   // phase 1
   | {
       readonly kind: "prepare";

@@ -6,10 +6,20 @@ import type { BriefStatus, Role, Status } from "./status.ts";
 
 /** @param fencedBecause the reason why the replica is fenced; undefined if it is not */
 export function statusOf(roles: Roles, fencedBecause: string | undefined): Status {
-  const { acceptor, checkpoints, context, election, images, leadership, learner, proposals, reads } = roles;
+  const {
+    acceptor,
+    checkpoints,
+    context,
+    election,
+    checkpointTransfer,
+    leadership,
+    learner,
+    proposals,
+    reads,
+  } = roles;
   const { replay } = roles;
   const { leader } = leadership;
-  const { progress } = images;
+  const { progress } = checkpointTransfer;
   const own = leader === undefined ? [] : [{ replica: context.self, through: leader.matchOf(context.self) }];
   return {
     replica: context.self,

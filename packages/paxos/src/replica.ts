@@ -40,7 +40,7 @@ export class Replica {
   /** The decided index on disk, once the outstanding writes are durable. */
   private recordedDecided: Slot;
   /** When a tick first found the disk behind the decided index; undefined if it is not. */
-  private behindSince: number | undefined;
+  private laggingSince: number | undefined;
   private started = false;
   private fence: { readonly code: PaxosErrorCode; readonly message: string } | undefined;
 
@@ -126,11 +126,11 @@ export class Replica {
     const { outbox } = this.roles.context;
     if (decided <= this.recordedDecided) return;
     const { now } = this.roles.context;
-    this.behindSince ??= now;
-    const isLate = now - this.behindSince >= RECORD_DECIDED_TICKS && outbox.writesOutstanding === 0;
+    this.laggingSince ??= now;
+    const isLate = now - this.laggingSince >= RECORD_DECIDED_TICKS && outbox.writesOutstanding === 0;
     if (!(outbox.hasRecords || outbox.isSettling || isLate)) return;
     this.recordedDecided = decided;
-    this.behindSince = undefined;
+    this.laggingSince = undefined;
     outbox.record({ kind: "decided", slot: decided, chain: applied === decided ? chain : 0 });
   }
 
@@ -183,8 +183,16 @@ export class Replica {
   }
 
   private onTick(ticks: number, missed: number, number: number | undefined): void {
-    const { catchUp, confirmation, context, images, leadership, membership, proposals, transfer } =
-      this.roles;
+    const {
+      catchUp,
+      confirmation,
+      context,
+      checkpointTransfer,
+      leadership,
+      membership,
+      proposals,
+      transfer,
+    } = this.roles;
     context.now += ticks - missed;
     context.elapsed += ticks;
     context.outbox.settle();
@@ -199,7 +207,7 @@ export class Replica {
     }
     leadership.onTick();
     catchUp.onTick(leadership.known);
-    images.onTick();
+    checkpointTransfer.onTick();
     proposals.onTick(leadership.known);
     this.expireReads();
   }

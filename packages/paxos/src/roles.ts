@@ -33,7 +33,7 @@ export interface Roles {
   readonly lease: Lease;
   readonly catchUp: CatchUp;
   readonly replay: Replay;
-  readonly images: CheckpointTransfer;
+  readonly checkpointTransfer: CheckpointTransfer;
   readonly checkpoints: Checkpoints;
   readonly transfer: Transfer;
   readonly membership: MembershipChanges;
@@ -59,7 +59,7 @@ export function assembleRoles(parts: Parts, recovered: Recovered): Roles {
     lease,
     catchUp: new CatchUp(context, learner),
     replay: new Replay(learner, context.log.last),
-    images: new CheckpointTransfer(context, recovered.staged),
+    checkpointTransfer: new CheckpointTransfer(context, recovered.staged),
     transfer,
     membership: new MembershipChanges(context, learner, transfer),
     chain: new ChainCheck(context, learner, recovered.decided, recovered.chain),

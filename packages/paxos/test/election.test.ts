@@ -112,18 +112,18 @@ test("PX-2 a candidate sends no prepare before its ballot is durable, and never 
     cluster.step(candidate, { kind: "received", from: cluster.leaders[0]!.id, to: candidate, message });
     return cluster.node(candidate).replica.status().ballot;
   };
-  const asked = () => cluster.network.filter(({ message }) => message.kind === "prepare").length;
+  const requested = () => cluster.network.filter(({ message }) => message.kind === "prepare").length;
   const again = () => {
     cluster.crash(candidate);
     cluster.restart(candidate);
   };
   const first = campaign();
-  expect(asked()).toBe(0);
+  expect(requested()).toBe(0);
   again();
   // The ballot was never durable and no other replica has seen it, so it may be used again.
   expect(campaign()).toEqual(first);
   cluster.flush(candidate);
-  expect(asked()).toBe(2);
+  expect(requested()).toBe(2);
   again();
   expect(campaign().round).toBeGreaterThan(first.round);
 });
@@ -148,15 +148,15 @@ test("PX-16 while the leader is heard, only it polls: one ping and one pong per 
   cluster.tickUntil(() => cluster.leaders.length === 1);
   // Two rounds, after which the voters that polled before only listen.
   cluster.tick(10);
-  const asked = new Map<ReplicaId, number>();
+  const requested = new Map<ReplicaId, number>();
   const step = cluster.step.bind(cluster);
   cluster.step = (id, input) => {
     if (input.kind === "received" && input.message.kind === "ping")
-      asked.set(input.from, (asked.get(input.from) ?? 0) + 1);
+      requested.set(input.from, (requested.get(input.from) ?? 0) + 1);
     return step(id, input);
   };
   cluster.tick(50);
-  expect([...asked]).toEqual([[cluster.leaders[0]!.id, 2 * 10]]);
+  expect([...requested]).toEqual([[cluster.leaders[0]!.id, 2 * 10]]);
 });
 
 test("PX-16 after the leader crashes, a new one is elected in little more than an election timeout", () => {

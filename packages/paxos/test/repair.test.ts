@@ -168,12 +168,12 @@ test("PX-10 a checkpoint that is not durable yet is not offered, and is not requ
   cluster.found({ ...GROUP, voters: five });
   cluster.tickUntil(() => cluster.leaders.length === 1);
   const leader = cluster.leaders[0]!.id;
-  const [installing, behind, ...others] = five.filter((id) => id !== leader) as [ReplicaId, ReplicaId];
+  const [installing, lagging, ...others] = five.filter((id) => id !== leader) as [ReplicaId, ReplicaId];
   const isolate = (id: ReplicaId, from: readonly ReplicaId[]) => {
     for (const other of from)
       cluster.cut.add(`${nodeOf(id)}>${nodeOf(other)}`).add(`${nodeOf(other)}>${nodeOf(id)}`);
   };
-  for (const id of [installing, behind])
+  for (const id of [installing, lagging])
     isolate(
       id,
       five.filter((other) => other !== id),
@@ -181,7 +181,7 @@ test("PX-10 a checkpoint that is not durable yet is not offered, and is not requ
   for (let i = 1; i <= 12; i++) propose(cluster, leader, 1, i, `c${i}`);
   cluster.tick(5);
   cluster.cut.clear();
-  isolate(behind, [leader, ...others]);
+  isolate(lagging, [leader, ...others]);
   // The replica receives the checkpoint from the others and cannot write it. The lagging replica can reach
   // only this one.
   cluster.stalled.add(installing);
@@ -191,9 +191,9 @@ test("PX-10 a checkpoint that is not durable yet is not offered, and is not requ
   };
   cluster.tickUntil(() => cluster.node(installing).replica.status().checkpoint > 0);
   cluster.tick(10);
-  expect(cluster.node(installing).disk.images.size).toBe(0);
+  expect(cluster.node(installing).disk.checkpointTransfer.size).toBe(0);
   expect(offers).toEqual([]);
   cluster.stalled.clear();
-  cluster.tickUntil(caughtUp(cluster, behind));
+  cluster.tickUntil(caughtUp(cluster, lagging));
   expect(offers.length).toBeGreaterThan(0);
 });

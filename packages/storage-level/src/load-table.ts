@@ -39,7 +39,7 @@ export async function loadTable(source: TableSource, segments: Segments): Promis
   const chunks: TableChunk[] = [];
   const chunkTimestamps = new Map<number, number>();
   let timestamp = Math.max(segments.timestamp, header.timestamp);
-  for (const { place: number, recordKey, value } of hasChunks ? await recordsOf(source, TAG.chunk) : []) {
+  for (const { number, recordKey, value } of hasChunks ? await recordsOf(source, TAG.chunk) : []) {
     const { header, rows, missing } = decodeChunk(key, number, recordKey, value, schemas);
     schemas.checkWidths(rows);
     chunks.push({ number, rows, missing });
@@ -48,13 +48,13 @@ export async function loadTable(source: TableSource, segments: Segments): Promis
   }
   const model = chunks[0]?.rows ?? segments.chunks[0];
   if (model === undefined) throw corrupt(`table ${quoted(key)} has no schema`);
-  const rows = restoreRows(model, { segments: segments.chunks, chunks, chunkPlaces: header.chunkPlaces });
+  const rows = restoreRows(model, { segments: segments.chunks, chunks, chunkPlaces: header.chunkRows });
   if (hasRowRecords) timestamp = Math.max(timestamp, await applyRowRecords(source, rows));
   if (log.records.length > 0) timestamp = Math.max(timestamp, await replayLog(source, rows, chunkTimestamps));
   return {
     key,
     timestamp: timestamp as CommitTimestamp,
-    table: viewOfRows(key, rows, header),
+    table: viewOfRows(key, rows, { ...header, chunkPlaces: header.chunkRows }),
     get chunks() {
       return rows.batches();
     },
@@ -65,10 +65,10 @@ export async function loadTable(source: TableSource, segments: Segments): Promis
 async function applyRowRecords(source: TableSource, rows: RowStore): Promise<number> {
   const decoded = decodeRows(source.key, await recordsOf(source, TAG.row), source.schemas);
   rows.ordered = rows.orderedWith(decoded.rows.flatMap(({ row }) => row ?? []));
-  for (const { place, row } of decoded.rows) {
-    rows.restore(place, row && rows.cellsOf(row, 0));
+  for (const { place: rowId, row } of decoded.rows) {
+    rows.restore(rowId, row && rows.cellsOf(row, 0));
     // A later insert must not get the id of a record that deletes a row.
-    rows.nextRowId = Math.max(rows.nextRowId, place + 1);
+    rows.nextRowId = Math.max(rows.nextRowId, rowId + 1);
   }
   return decoded.timestamp;
 }
@@ -83,7 +83,7 @@ async function replayLog(
   const stored = contents.tables.get(key)!;
   const { log, header } = stored;
   const rowBytes = stored.rowBytes(contents.extentOfSegments(key));
-  const found = new Map((await recordsOf(source, TAG.log)).map((record) => [record.place, record]));
+  const found = new Map((await recordsOf(source, TAG.log)).map((record) => [record.number, record]));
   log.startReplay();
   for (const record of log.records) {
     const subject = () => `log record ${record.number} of table ${quoted(key)}`;
@@ -95,7 +95,7 @@ async function replayLog(
       const entries = decodeLog(read.value, rows.types.length);
       for (const { changes } of entries) checkCells(rows, changes);
       forEachChange(entries, (rowId, change) => {
-        if (!hasRecord(Math.floor(rowId / header.chunkPlaces))) applyChange(rows, rowId, change);
+        if (!hasRecord(Math.floor(rowId / header.chunkRows))) applyChange(rows, rowId, change);
       });
       log.note(record, entries, rowBytes, hasRecord);
     } catch (error) {
@@ -122,7 +122,7 @@ async function recordsOf(
   const range = { gte: numberedKey(tag, key, 0), lt: numberedKey(tag, key, NUMBER_MAX) };
   for await (const [recordKey, value] of database.iterator(range)) {
     onBytes(value.byteLength);
-    records.push({ place: parseNumberedKey(recordKey)!.number, recordKey, value });
+    records.push({ number: parseNumberedKey(recordKey)!.number, recordKey, value });
   }
   return records;
 }

@@ -42,7 +42,7 @@ export interface TableHeader {
   /** A commit that changed the table. Its other records may have later ones. */
   readonly timestamp: number;
   /** The number of row ids per chunk. */
-  readonly chunkPlaces: number;
+  readonly chunkRows: number;
   readonly keyColumn: string;
   /** The definition of a declared table, since format 4. */
   readonly definition?: string | undefined;
@@ -104,7 +104,7 @@ export function decodeSegmentHeader(value: Uint8Array): SegmentHeader | undefine
 const DEFINITION_MARK = 0xff;
 
 /** The record of a table, without its checksum. */
-export function encodeTable({ timestamp, chunkPlaces, keyColumn, definition }: TableHeader): Uint8Array {
+export function encodeTable({ timestamp, chunkRows, keyColumn, definition }: TableHeader): Uint8Array {
   const declared =
     definition === undefined ? [] : [Uint8Array.of(DEFINITION_MARK), Buffer.from(definition, "utf8")];
   const value = Buffer.concat([
@@ -112,7 +112,7 @@ export function encodeTable({ timestamp, chunkPlaces, keyColumn, definition }: T
     Buffer.from(keyColumn, "utf8"),
     ...declared,
   ]);
-  setUint32(value, 4, chunkPlaces);
+  setUint32(value, 4, chunkRows);
   setUint64(value, 8, timestamp);
   return value;
 }
@@ -124,7 +124,7 @@ export function decodeTable(value: Uint8Array): TableHeader | undefined {
   const text = Buffer.from(value.subarray(TABLE_HEADER_BYTES));
   const mark = text.indexOf(DEFINITION_MARK);
   const keyColumn = text.toString("utf8", 0, mark < 0 ? text.length : mark);
-  const header = { chunkPlaces: view.getUint32(4, true), timestamp: getUint64(view, 8), keyColumn };
+  const header = { chunkRows: view.getUint32(4, true), timestamp: getUint64(view, 8), keyColumn };
   return mark < 0 ? header : { ...header, definition: text.toString("utf8", mark + 1) };
 }
 
@@ -134,9 +134,9 @@ export function decodeTable(value: Uint8Array): TableHeader | undefined {
 export function encodeMissing(missing: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(missingBytes(missing.length));
   setUint32(bytes, 0, missing.length);
-  for (const [i, place] of missing.entries()) {
-    bytes[8 + 2 * i] = place;
-    bytes[9 + 2 * i] = place >>> 8;
+  for (const [i, position] of missing.entries()) {
+    bytes[8 + 2 * i] = position;
+    bytes[9 + 2 * i] = position >>> 8;
   }
   return bytes;
 }

@@ -50,7 +50,7 @@ export class StoredTable {
   /** @param record undefined until `writeHeader` for a new table */
   constructor(key: string, counter: RecordCounter, header: TableHeader, record?: Counted) {
     this.header = header;
-    this.log = new TableLog(header.chunkPlaces);
+    this.log = new TableLog(header.chunkRows);
     this.#key = key;
     this.#counter = counter;
     this.#headerRecord = record;
@@ -88,12 +88,12 @@ export class StoredTable {
 
   /** Adds a row record that is already counted. */
   addRow(rowId: number, record: Counted): void {
-    const number = Math.floor(rowId / this.header.chunkPlaces);
+    const number = Math.floor(rowId / this.header.chunkRows);
     this.#rows.set(number, (this.#rows.get(number) ?? new Map()).set(rowId, record));
   }
 
   writeHeader({ table: { keyColumn, definition }, timestamp, batch }: TableWrite): void {
-    this.header = { timestamp, chunkPlaces: this.header.chunkPlaces, keyColumn, definition };
+    this.header = { timestamp, chunkRows: this.header.chunkRows, keyColumn, definition };
     if (this.#headerRecord !== undefined) this.#counter.uncount(this.#headerRecord);
     const recordKey = numberedKey(TAG.table, this.#key, 0);
     this.#headerRecord = this.#counter.put(recordKey, encodeTable(this.header), NO_ROWS, batch);
@@ -110,7 +110,7 @@ export class StoredTable {
     const { table, timestamp, batch } = write;
     this.#deleteRows(number, batch);
     // Any other kind of table has this size itself.
-    const chunk = (table as TableView).chunk(number, this.header.chunkPlaces);
+    const chunk = (table as TableView).chunk(number, this.header.chunkRows);
     if (chunk === undefined && !this.#needsEmptyChunk(number, timestamp, write)) {
       this.#deleteChunk(number, batch);
       return 0;
@@ -140,7 +140,7 @@ export class StoredTable {
 
   /** The chunks whose rows are still read from the segments. Undefined while these are at least half. */
   lastInSegments({ rows }: Extent): number[] | undefined {
-    const count = Math.max(1, Math.ceil(rows / this.header.chunkPlaces));
+    const count = Math.max(1, Math.ceil(rows / this.header.chunkRows));
     if (2 * this.#chunks.size <= count) return undefined;
     const rest = Array.from({ length: count }, (_, number) => number).filter((n) => !this.#chunks.has(n));
     return 2 * rest.length < count ? rest : undefined;
@@ -155,7 +155,7 @@ export class StoredTable {
 
   /** SF-12: it holds the schema, or it hides rows of a segment or of an older log record. */
   #needsEmptyChunk(number: number, timestamp: number, { segments }: TableWrite): boolean {
-    if (number === 0 || number * this.header.chunkPlaces < segments.rows) return true;
+    if (number === 0 || number * this.header.chunkRows < segments.rows) return true;
     const [oldest] = this.log.records;
     return oldest !== undefined && oldest.timestamp <= timestamp;
   }

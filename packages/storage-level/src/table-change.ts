@@ -23,31 +23,35 @@ const DENSE_SHARE = 8;
 /** Fewer changes are always logged. */
 const DENSE_CHANGES_MIN = 64;
 
-export function planWrite(mutations: readonly RowsMutation[], chunkPlaces: number): WritePlan {
+export function planWrite(mutations: readonly RowsMutation[], chunkRows: number): WritePlan {
   const entries: LogEntry[] = [];
   const chunks = new Set<number>();
   for (const mutation of mutations) {
     const { table } = mutation;
-    const places = mutation.changes!;
-    const changes = isDense(places, table, chunkPlaces)
+    const rowIds = mutation.changes!;
+    const changes = isDense(rowIds, table, chunkRows)
       ? undefined
-      : ((mutation as Partial<TableMutation>).record?.changes ?? changesIn(table, places));
-    if (changes === undefined) for (const number of chunksOf(places, table, chunkPlaces)) chunks.add(number);
-    else if (changes.length > 0) entries.push({ addedFrom: places.addedFrom, changes });
+      : ((mutation as Partial<TableMutation>).record?.changes ?? changesIn(table, rowIds));
+    if (changes === undefined) for (const number of chunksOf(rowIds, table, chunkRows)) chunks.add(number);
+    else if (changes.length > 0) entries.push({ addedFrom: rowIds.addedFrom, changes });
   }
   return { entries, chunks };
 }
 
-function isDense(places: ChangedPlaces, table: RowTable, chunkPlaces: number): boolean {
-  const count = places.changed.length + table.places - places.addedFrom;
+function isDense(rowIds: ChangedPlaces, table: RowTable, chunkRows: number): boolean {
+  const count = rowIds.changed.length + table.places - rowIds.addedFrom;
   if (count < DENSE_CHANGES_MIN) return false;
-  return count * DENSE_SHARE >= chunksOf(places, table, chunkPlaces).size * chunkPlaces;
+  return count * DENSE_SHARE >= chunksOf(rowIds, table, chunkRows).size * chunkRows;
 }
 
-function chunksOf({ changed, addedFrom }: ChangedPlaces, { places }: RowTable, size: number): Set<number> {
+function chunksOf(
+  { changed, addedFrom }: ChangedPlaces,
+  { places: end }: RowTable,
+  size: number,
+): Set<number> {
   const numbers = new Set<number>();
   for (const rowId of changed) numbers.add(Math.floor(rowId / size));
-  for (let rowId = addedFrom; rowId < places; rowId += size - (rowId % size))
+  for (let rowId = addedFrom; rowId < end; rowId += size - (rowId % size))
     numbers.add(Math.floor(rowId / size));
   return numbers;
 }

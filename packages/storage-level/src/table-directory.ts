@@ -53,14 +53,14 @@ export class TableDirectory {
     if (mutations === undefined) return this.#writeWhole(key, write);
     const stored = this.#tables.get(key) ?? this.#create(key, write);
     const { log, header } = stored;
-    const { chunkPlaces } = header;
-    if (!log.isReplayed || !(table instanceof TableView || table.chunkPlaces === chunkPlaces))
+    const { chunkRows } = header;
+    if (!log.isReplayed || !(table instanceof TableView || table.chunkPlaces === chunkRows))
       return this.#writeWhole(key, write);
-    const { entries, chunks } = planWrite(mutations, chunkPlaces);
+    const { entries, chunks } = planWrite(mutations, chunkRows);
     if (entries.length > 0) stored.writeLog(entries, write);
     const chunkCount = chunks.size + (log.dueChunk() === undefined ? 0 : 1);
     // The rows may be wider than at first. Smaller chunks cost nothing extra when all are written anyway.
-    if (chunkCount > 0 && chunkCount * chunkPlaces >= table.places && chunkPlacesFor(table) < chunkPlaces)
+    if (chunkCount > 0 && chunkCount * chunkRows >= table.places && chunkRowsFor(table) < chunkRows)
       return this.#writeWhole(key, write);
     const areSegmentsObsolete = chunkCount > 0 && writeChunks(stored, chunks, write);
     const hasTrimmed = stored.trim(write);
@@ -79,7 +79,7 @@ export class TableDirectory {
 
   #create(key: string, write: TableWrite): StoredTable {
     const { table, timestamp } = write;
-    const header = { timestamp, chunkPlaces: chunkPlacesFor(table), keyColumn: table.keyColumn };
+    const header = { timestamp, chunkRows: chunkRowsFor(table), keyColumn: table.keyColumn };
     const stored = new StoredTable(key, this.#counter, header);
     stored.writeHeader(write);
     this.#tables.set(key, stored);
@@ -89,7 +89,7 @@ export class TableDirectory {
   #writeWhole(key: string, write: TableWrite): true {
     this.delete(key, write.batch);
     const stored = this.#create(key, write);
-    const count = Math.max(1, Math.ceil(write.table.places / stored.header.chunkPlaces));
+    const count = Math.max(1, Math.ceil(write.table.places / stored.header.chunkRows));
     const whole = { ...write, segments: NO_SEGMENTS };
     for (let number = 0; number < count; number++) stored.writeChunk(number, whole);
     return true;
@@ -116,6 +116,6 @@ function writeChunks(stored: StoredTable, chunks: ReadonlySet<number>, write: Ta
   return rest !== undefined && rest.length <= count;
 }
 
-function chunkPlacesFor(table: RowTable): number {
+function chunkRowsFor(table: RowTable): number {
   return table instanceof TableView ? storedChunkRowsFor(table.rows()) : table.chunkPlaces;
 }

@@ -32,15 +32,15 @@ export class TableLog {
   readonly records: LogRecord[] = [];
   /** False while the dirty chunks are unknown, between opening and loading. */
   isReplayed = true;
-  readonly #chunkPlaces: number;
+  readonly #chunkRows: number;
   /** By chunk number: the timestamp of the first record that the chunk lacks. Oldest first. */
   readonly #dirty = new Map<number, number>();
   #weight = 0;
   /** Negative after a chunk that has cost more than there was. */
   #credit = 0;
 
-  constructor(chunkPlaces: number) {
-    this.#chunkPlaces = chunkPlaces;
+  constructor(chunkRows: number) {
+    this.#chunkRows = chunkRows;
   }
 
   get nextNumber(): number {
@@ -85,7 +85,7 @@ export class TableLog {
   ): void {
     record.weight = RECORD_WEIGHT + record.counted.bytes;
     forEachChange(entries, (rowId, { cells }) => {
-      const chunk = Math.floor(rowId / this.#chunkPlaces);
+      const chunk = Math.floor(rowId / this.#chunkRows);
       if (hasRecord(chunk)) return;
       if (!this.#dirty.has(chunk)) this.#dirty.set(chunk, record.timestamp);
       if (cells === undefined) record.weight += rowBytes;

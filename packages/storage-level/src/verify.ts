@@ -114,14 +114,14 @@ class Verification {
 
   #onSegment(recordKey: Uint8Array, value: Uint8Array, checksum: number | undefined): void {
     const { key, number } = numberedKeyOf(recordKey);
-    const place = `segment ${number} of key ${quoted(key)}`;
+    const name = `segment ${number} of key ${quoted(key)}`;
     const header = checksum === undefined ? undefined : decodeSegmentHeader(value);
     if (checksum === undefined || header === undefined)
-      throw corrupt(`the checksum of ${place} does not match`);
+      throw corrupt(`the checksum of ${name} does not match`);
     const expected = this.#contents.segments(key).length;
     if (number !== expected)
       throw corrupt(`segment ${expected} of key ${quoted(key)} is missing: found ${number}`);
-    this.#checkSchema(header, place);
+    this.#checkSchema(header, name);
     this.#contents.restore(key, {
       rows: header.rows,
       bytes: value.byteLength,
@@ -141,33 +141,33 @@ class Verification {
   #onRows(recordKey: Uint8Array, value: Uint8Array, checksum: number | undefined): void {
     const { key, number } = numberedKeyOf(recordKey);
     const isRow = recordKey[0] === TAG.row;
-    const place = `${isRow ? "row" : "chunk"} ${number} of table ${quoted(key)}`;
+    const name = `${isRow ? "row" : "chunk"} ${number} of table ${quoted(key)}`;
     const header = checksum === undefined ? undefined : decodeSegmentHeader(value);
     if (checksum === undefined || header === undefined)
-      throw corrupt(`the checksum of ${place} does not match`);
-    this.#checkSchema(header, place);
+      throw corrupt(`the checksum of ${name} does not match`);
+    this.#checkSchema(header, name);
     const record = { rows: header.rows, bytes: value.byteLength, checksum, schema: header.schema };
     const table = this.#contents.tables.restorePart(key, record);
-    if (table === undefined) throw corrupt(`there is ${place}, but no such table`);
+    if (table === undefined) throw corrupt(`there is ${name}, but no such table`);
     if (isRow) table.addRow(number, record);
     else table.addChunk(number, header.timestamp, record);
   }
 
   #onLog(recordKey: Uint8Array, value: Uint8Array, checksum: number | undefined): void {
     const { key, number } = numberedKeyOf(recordKey);
-    const place = () => `log record ${number} of table ${quoted(key)}`;
+    const name = () => `log record ${number} of table ${quoted(key)}`;
     const timestamp = checksum === undefined ? undefined : timestampOfLog(value);
     if (checksum === undefined || timestamp === undefined)
-      throw corrupt(`the checksum of ${place()} does not match`);
+      throw corrupt(`the checksum of ${name()} does not match`);
     const record = { rows: 0, bytes: value.byteLength, checksum, schema: 0 };
     const table = this.#contents.tables.restorePart(key, record);
-    if (table === undefined) throw corrupt(`there is ${place()}, but no such table`);
+    if (table === undefined) throw corrupt(`there is ${name()}, but no such table`);
     table.log.restore(number, timestamp, record);
   }
 
-  #checkSchema({ kind, schema }: SegmentHeader, place: string): void {
+  #checkSchema({ kind, schema }: SegmentHeader, name: string): void {
     if (kind !== SEGMENT_KIND.messages || this.#contents.schemas.message(schema) !== undefined) return;
-    throw corrupt(`${place} refers to schema ${schema}, which is missing`);
+    throw corrupt(`${name} refers to schema ${schema}, which is missing`);
   }
 
   #checkTotals(head: Head): void {

@@ -28,8 +28,8 @@ async function work(group: number, storage: AcceptorStorage, recovered: Recovere
     await persist(...recordsOf(slot));
     writeSync(1, `${group} ${slot}\n`);
     if (slot % 10 !== 0) continue;
-    const { checkpoint, image } = checkpointDataAt(slot, 2000);
-    await storage.saveImage(slot, image);
+    const { checkpoint, checkpointData } = checkpointDataAt(slot, 2000);
+    await storage.saveImage(slot, checkpointData);
     await persist({ kind: "checkpoint", checkpoint, trimmed: (slot - 5) as Slot });
   }
 }

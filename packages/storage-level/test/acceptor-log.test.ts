@@ -136,19 +136,21 @@ test("trimming deletes the beginning of the stream, and does not change the reco
       { kind: "decided", slot: slot as Slot, chain: slot },
     ];
     if (slot % 10 === 0) {
-      const { checkpoint, image } = checkpointDataAt(slot, 50);
-      await storage.saveImage(checkpoint.slot, image);
+      const { checkpoint, checkpointData } = checkpointDataAt(slot, 50);
+      await storage.saveImage(checkpoint.slot, checkpointData);
       records.push({ kind: "checkpoint", checkpoint, trimmed: (slot - 5) as Slot });
     }
     all.push(...records);
     await storage.write(batchOf(...records));
   }
   expect(await recordsOf(database, LOG_TAG.log, "g")).toHaveLength(5);
-  expect(await recordsOf(database, LOG_TAG.image, "g")).toHaveLength(1);
+  expect(await recordsOf(database, LOG_TAG.checkpointData, "g")).toHaveLength(1);
   log = await LevelAcceptorLog.over(database);
   const reopened = await opened(log, "g");
   storage = reopened.storage;
-  expect(reopened.recovered).toEqual(recover(all, () => checkpointDataAt(100, 50).image.slice(0, 8)));
+  expect(reopened.recovered).toEqual(
+    recover(all, () => checkpointDataAt(100, 50).checkpointData.slice(0, 8)),
+  );
 });
 
 test("a lost write, at the end or in the middle, and a modified write are detected", async () => {
@@ -156,8 +158,8 @@ test("a lost write, at the end or in the middle, and a modified write are detect
   const log = await LevelAcceptorLog.over(database);
   for (const group of ["g", "h"]) {
     const { storage } = await opened(log, group);
-    for (const { image, records } of randomStream(5, 30)) {
-      if (image !== undefined) await storage.saveImage(image.slot, image.bytes);
+    for (const { checkpointData, records } of randomStream(5, 30)) {
+      if (checkpointData !== undefined) await storage.saveImage(checkpointData.slot, checkpointData.bytes);
       await storage.write(batchOf(...records));
     }
   }
@@ -182,16 +184,16 @@ test("a lost write, at the end or in the middle, and a modified write are detect
 test("a checkpoint stops being written when a newer one replaces it, and the newer one is complete", async () => {
   const log = await LevelAcceptorLog.over(memoryDatabase());
   const { storage } = await opened(log, "g");
-  const { checkpoint, image } = checkpointDataAt(9, 5000);
+  const { checkpoint, checkpointData } = checkpointDataAt(9, 5000);
   const pieces = async function* () {
     yield new Uint8Array(2 ** 20);
-    await storage.saveImage(checkpoint.slot, image);
+    await storage.saveImage(checkpoint.slot, checkpointData);
     await storage.write(batchOf(identity, { kind: "checkpoint", checkpoint, trimmed: 9 as Slot }));
     yield new Uint8Array(2 ** 20);
   };
   await storage.saveImageFrom!(5 as Slot, pieces());
   await storage.write(batchOf(promised(3)));
-  expect(await storage.readImage(9 as Slot, 0, 100)).toEqual(image.subarray(0, 100));
+  expect(await storage.readImage(9 as Slot, 0, 100)).toEqual(checkpointData.subarray(0, 100));
   await storage.close();
   expect((await opened(log, "g")).recovered.checkpoint).toEqual(checkpoint);
 });

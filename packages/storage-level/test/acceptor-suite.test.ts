@@ -46,7 +46,7 @@ async function diskHarness(): Promise<AcceptorStorageHarness> {
     },
     corruptImage: async (slot) => {
       await opened.at(-1)?.close();
-      await edit(location(), LOG_TAG.image, (key, value) => {
+      await edit(location(), LOG_TAG.checkpointData, (key, value) => {
         if (integersIn(key, 2)[0] === slot) value[value.byteLength - 1]! ^= 1;
       });
     },

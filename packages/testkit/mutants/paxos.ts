@@ -278,8 +278,8 @@ const readMutants: readonly Mutant[] = [
     profile: "leases",
     description: "A leader holds its lease for ten times as long as it was granted.",
     file: source("reads/lease.ts"),
-    search: "askedAt + Math.floor((leaseTicks - 1) / (1 + clockDriftMax))",
-    replace: "askedAt + 10 * leaseTicks",
+    search: "requestedAt + Math.floor((leaseTicks - 1) / (1 + clockDriftMax))",
+    replace: "requestedAt + 10 * leaseTicks",
   },
 ];
 
@@ -390,8 +390,8 @@ const electionMutants: readonly Mutant[] = [
     profile: "one-way-link",
     description: "A voter that gets no heartbeats takes over, although the others report that they do.",
     file: source("election/leader-election.ts"),
-    search: "if (this.replies.get(voter)?.standing.healthy === true) return false;",
-    replace: "if (this.replies.get(voter)?.standing.healthy === undefined) continue;",
+    search: "if (this.replies.get(voter)?.heartbeat.healthy === true) return false;",
+    replace: "if (this.replies.get(voter)?.heartbeat.healthy === undefined) continue;",
   },
   {
     name: "listener-never-asks",
@@ -413,7 +413,7 @@ const electionMutants: readonly Mutant[] = [
     name: "laggard-never-asks",
     description: "A replica that has fallen behind waits for the next proposal to catch up.",
     file: source("replication/catch-up.ts"),
-    search: "    if (lagLasts) this.ask(leader);\n",
+    search: "    if (lagLasts) this.sendRequest(leader);\n",
     replace: "    void lagLasts;\n    void leader;\n",
   },
   {

@@ -12,15 +12,15 @@ const certificationMutants: readonly Mutant[] = [
   {
     name: "tx-1-certified-twice",
     description: "A one-shard commit that is repeated is certified again.",
-    file: table("outcome-rules.ts"),
-    search: '  committed: {\n    prepare: "answer",\n    commit: "answer",',
-    replace: '  committed: {\n    prepare: "answer",\n    commit: "certify",',
+    file: table("outcome-transitions.ts"),
+    search: '  committed: {\n    prepare: "respond",\n    commit: "respond",',
+    replace: '  committed: {\n    prepare: "respond",\n    commit: "certify",',
   },
   {
     name: "tx-1-zombie-prepare",
     description: "A prepare that arrives after the abort is certified.",
-    file: table("outcome-rules.ts"),
-    search: '  aborted: {\n    prepare: "answer",',
+    file: table("outcome-transitions.ts"),
+    search: '  aborted: {\n    prepare: "respond",',
     replace: '  aborted: {\n    prepare: "certify",',
   },
   {
@@ -107,8 +107,8 @@ const certificationMutants: readonly Mutant[] = [
   {
     name: "tx-10-expired-certified",
     description: "An expired id is certified.",
-    file: table("outcome-rules.ts"),
-    search: '  expired: {\n    prepare: "answer",\n    commit: "answer",',
+    file: table("outcome-transitions.ts"),
+    search: '  expired: {\n    prepare: "respond",\n    commit: "respond",',
     replace: '  expired: {\n    prepare: "certify",\n    commit: "certify",',
   },
 ];
@@ -240,18 +240,18 @@ const decisionMutants: readonly Mutant[] = [
   {
     name: "tx-12-outcome-overwritten",
     description: "A commit is accepted although the abort is recorded.",
-    file: table("outcome-rules.ts"),
-    search: '  aborted: {\n    prepare: "answer",\n    commit: "answer",',
-    replace: '  aborted: {\n    prepare: "answer",\n    commit: "certify",',
+    file: table("outcome-transitions.ts"),
+    search: '  aborted: {\n    prepare: "respond",\n    commit: "respond",',
+    replace: '  aborted: {\n    prepare: "respond",\n    commit: "certify",',
   },
   {
     name: "tx-12-abort-leaves-nothing",
     description: "The abort of an unknown transaction is not recorded, and its prepare arrives later.",
-    file: table("outcome-rules.ts"),
+    file: table("outcome-transitions.ts"),
     search:
-      '    decideAborted: "settle",\n    decideExpired: "answer",\n    acknowledge: "answer",\n  },\n  expired',
+      '    decideAborted: "settle",\n    decideExpired: "respond",\n    acknowledge: "respond",\n  },\n  expired',
     replace:
-      '    decideAborted: "answer",\n    decideExpired: "answer",\n    acknowledge: "answer",\n  },\n  expired',
+      '    decideAborted: "respond",\n    decideExpired: "respond",\n    acknowledge: "respond",\n  },\n  expired',
   },
   {
     name: "tx-13-told-before-decided",
@@ -302,14 +302,15 @@ const retentionMutants: readonly Mutant[] = [
     name: "tx-16-forgotten-by-age",
     description: "Outcomes are deleted before the id expiry threshold has passed them.",
     file: table("outcome-table.ts"),
-    search: "this.#settled.deleteUpTo(floor)",
+    search: "this.#settled.deleteUpTo(threshold)",
     replace: "this.#settled.deleteUpTo(Number.MAX_SAFE_INTEGER)",
   },
   {
     name: "tx-16-forgotten-once-acknowledged",
     description: "The home shard forgets a commit as soon as all participants have applied it.",
     file: table("outcome-table.ts"),
-    search: "    if (unacknowledged.length === 0 && id.birth <= this.#floor) this.#unfinished.delete(id);",
+    search:
+      "    if (unacknowledged.length === 0 && id.birth <= this.#threshold) this.#unfinished.delete(id);",
     replace: "    if (unacknowledged.length === 0) this.#unfinished.delete(id);",
   },
   {

@@ -73,7 +73,7 @@ const mutants: readonly Mutant[] = [
     name: "empty-chunk-uncovers-segment",
     description: "An empty chunk has no record although a segment has rows with its ids.",
     file: source("stored-table.ts"),
-    search: "number === 0 || number * this.header.chunkPlaces < segments.rows",
+    search: "number === 0 || number * this.header.chunkRows < segments.rows",
     replace: "number === 0",
   },
   {

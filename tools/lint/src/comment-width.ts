@@ -17,8 +17,8 @@ const listed = readFileSync(LIST, "utf8")
   .split("\n")
   .map((line) => line.trim())
   .filter((line) => line !== "" && !line.startsWith("#"));
-const asked = process.argv.slice(2);
-const folders = asked.length > 0 ? asked : listed;
+const requested = process.argv.slice(2);
+const folders = requested.length > 0 ? requested : listed;
 
 let found = 0;
 for (const folder of folders) {

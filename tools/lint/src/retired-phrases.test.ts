@@ -36,7 +36,7 @@ test("a retired phrase is reported with its replacement", () => {
 });
 
 test("no source or document has a retired phrase", () => {
-  const patterns = ["*.ts", "*.md", "*.proto", ":!*/gen/*", ":!proto/arrow", ":!*/retired-phrases.test.ts"];
+  const patterns = ["*.ts", "*.md", "*.proto", ":!*/gen/*", ":!proto/arrow", ":!tools/lint/src/retired-*"];
   const files = execFileSync("git", ["ls-files", ...patterns], { cwd: ROOT, encoding: "utf8" }).trim();
   const found = files
     .split("\n")

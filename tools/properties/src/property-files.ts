@@ -22,7 +22,7 @@ const IMPORTED = /(?:^|\n)\s*(?:import|export)(?!\s+type\b)[^;"]*?"([^"]+)"|\bim
 
 /** @param root the root of the repository, absolute */
 export function propertyFiles(root: string): PackageFiles[] {
-  const manifests = PACKAGES.flatMap((place) => globSync(`${place}/package.json`, { cwd: root }).sort());
+  const manifests = PACKAGES.flatMap((pattern) => globSync(`${pattern}/package.json`, { cwd: root }).sort());
   const packages = new Map(
     manifests.map((manifest) => {
       const directory = dirname(join(root, manifest));

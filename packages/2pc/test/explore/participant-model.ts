@@ -73,23 +73,23 @@ export function applyRequest(
 }
 
 /** Raises the expiry threshold to the transaction's start timestamp. */
-export function raiseFloor(
+export function raiseThreshold(
   self: ParticipantId,
   before: ParticipantState,
   id: TransactionId,
 ): ParticipantState {
-  const table = new OutcomeTable<null, number, string>(self, neverAsked, before.table);
-  table.raiseFloor(id.birth);
+  const table = new OutcomeTable<null, number, string>(self, neverCalled, before.table);
+  table.raiseThreshold(id.birth);
   const after = { ...before, table: table.checkpoint() };
   assertKept(before, after);
   return after;
 }
 
 export function tableOf(self: ParticipantId, { table }: ParticipantState): ModelTable {
-  return new OutcomeTable<null, number, string>(self, neverAsked, table);
+  return new OutcomeTable<null, number, string>(self, neverCalled, table);
 }
 
-function neverAsked(): never {
+function neverCalled(): never {
   throw new Error("Nothing is certified here");
 }
 

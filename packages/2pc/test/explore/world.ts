@@ -19,7 +19,7 @@ import {
   type ModelStatus,
   type ModelVote,
   type ParticipantState,
-  raiseFloor,
+  raiseThreshold,
 } from "./participant-model.ts";
 import { agreementProblem, reportProblem } from "./verdict.ts";
 
@@ -31,7 +31,7 @@ export interface Configuration {
   /** Coordinators that start by querying home. */
   readonly recoverers: number;
   /** The participants whose expiry thresholds may pass the transaction. */
-  readonly floors: readonly ParticipantId[];
+  readonly thresholds: readonly ParticipantId[];
   /**
    * Whether home may be asked to prepare, as in the protocol before home voted last: its log may contain such
    * a record.
@@ -44,7 +44,7 @@ export interface WorldState {
   readonly participants: readonly number[];
   readonly coordinators: readonly number[];
   readonly requests: number;
-  readonly answers: number;
+  readonly responses: number;
   readonly reports: number;
 }
 
@@ -92,13 +92,13 @@ export class World implements Model<WorldState> {
       participants: participants.map(() => fresh),
       coordinators: new Array<number>(coordinators + recoverers).fill(dead),
       requests: configuration.mayPrepareHome === true ? this.#prepareHome() : 0,
-      answers: 0,
+      responses: 0,
       reports: 0,
     };
   }
 
-  key({ participants, coordinators, requests, answers, reports }: WorldState): string {
-    return `${participants.join()} ${coordinators.join()} ${requests} ${answers} ${reports}`;
+  key({ participants, coordinators, requests, responses, reports }: WorldState): string {
+    return `${participants.join()} ${coordinators.join()} ${requests} ${responses} ${reports}`;
   }
 
   *steps(state: WorldState): Generator<{ readonly label: string; readonly next: WorldState }> {
@@ -106,7 +106,7 @@ export class World implements Model<WorldState> {
     for (const sent of this.#requests.members(state.requests)) {
       yield { label: `${sent.to} <- ${describe(sent.request)}`, next: this.#deliver(state, sent) };
     }
-    for (const participant of this.#configuration.floors) {
+    for (const participant of this.#configuration.thresholds) {
       const after = this.#afterThreshold(participant, state.participants[participant]!);
       yield { label: `floor of ${participant}`, next: withParticipant(state, participant, after) };
     }
@@ -151,7 +151,7 @@ export class World implements Model<WorldState> {
     }
     yield { label: `${name} crashes`, next: withCoordinator(state, index, this.initial.coordinators[0]!) };
     const inputs: ModelInput[] = [{ kind: "timedOut" }, { kind: "cancelled" }];
-    for (const response of this.#responses.members(state.answers))
+    for (const response of this.#responses.members(state.responses))
       inputs.push({ kind: "answered", ...response });
     for (const input of inputs) {
       const next = this.#follow(state, index, this.#stepped(number, this.#inputs.number(input)));
@@ -173,18 +173,18 @@ export class World implements Model<WorldState> {
     const { after, status } = applyRequest(participant, this.#votes[participant]!, before, request);
     return {
       after: this.#participants.number(after),
-      answer: this.#responses.bit({ from: participant, status }),
+      responseBit: this.#responses.bit({ from: participant, status }),
     };
   });
 
   readonly #afterThreshold = remembered((participant: number, state: number) =>
-    this.#participants.number(raiseFloor(participant, this.#participants.value(state), ID)),
+    this.#participants.number(raiseThreshold(participant, this.#participants.value(state), ID)),
   );
 
   #deliver(state: WorldState, sent: Sent): WorldState {
     const { to } = sent;
-    const { after, answer } = this.#applied(to, state.participants[to]!, this.#requests.number(sent));
-    return { ...withParticipant(state, to, after), answers: state.answers | answer };
+    const { after, responseBit } = this.#applied(to, state.participants[to]!, this.#requests.number(sent));
+    return { ...withParticipant(state, to, after), responses: state.responses | responseBit };
   }
 
   /** Applies a coordinator's step. */

@@ -14,7 +14,7 @@ export interface Mutant {
 }
 
 const TABLE = "outcome-table.ts";
-const RULES = "outcome-rules.ts";
+const TRANSITIONS = "outcome-transitions.ts";
 const COORDINATOR = "coordinator.ts";
 
 export const MUTANTS: readonly Mutant[] = [
@@ -22,20 +22,20 @@ export const MUTANTS: readonly Mutant[] = [
     rule: "TP-2",
     description: "home lets an abort overwrite a commit",
     world: "one participant, twins",
-    file: RULES,
-    find: 'decideAborted: "answerHome"',
+    file: TRANSITIONS,
+    find: 'decideAborted: "respondAtHome"',
     replace: 'decideAborted: "settle"',
   },
   {
     rule: "TP-2",
     description: "home lets a commit overwrite an abort",
     world: "two participants, twins",
-    file: RULES,
+    file: TRANSITIONS,
     find: `aborted: {
-    prepare: "answer",
-    commit: "answer"`,
+    prepare: "respond",
+    commit: "respond"`,
     replace: `aborted: {
-    prepare: "answer",
+    prepare: "respond",
     commit: "certify"`,
   },
   {
@@ -50,23 +50,23 @@ export const MUTANTS: readonly Mutant[] = [
     rule: "TP-3",
     description: "home commits an expired transaction",
     world: "two participants, home's floor",
-    file: RULES,
+    file: TRANSITIONS,
     find: `expired: {
-    prepare: "answer",
-    commit: "answer",
-    decideCommitted: "answer"`,
+    prepare: "respond",
+    commit: "respond",
+    decideCommitted: "respond"`,
     replace: `expired: {
-    prepare: "answer",
-    commit: "answer",
+    prepare: "respond",
+    commit: "respond",
     decideCommitted: "settle"`,
   },
   {
     rule: "TP-4",
     description: "a second prepare is certified again",
     world: "two participants, twins",
-    file: RULES,
+    file: TRANSITIONS,
     find: `prepared: {
-    prepare: "answer"`,
+    prepare: "respond"`,
     replace: `prepared: {
     prepare: "certify"`,
   },
@@ -74,9 +74,9 @@ export const MUTANTS: readonly Mutant[] = [
     rule: "TP-4",
     description: "a prepare after the abort is certified",
     world: "two participants, twins",
-    file: RULES,
+    file: TRANSITIONS,
     find: `aborted: {
-    prepare: "answer"`,
+    prepare: "respond"`,
     replace: `aborted: {
     prepare: "certify"`,
   },
@@ -84,21 +84,21 @@ export const MUTANTS: readonly Mutant[] = [
     rule: "TP-4",
     description: "a second one-participant commit is certified again",
     world: "one participant, twins",
-    file: RULES,
+    file: TRANSITIONS,
     find: `committed: {
-    prepare: "answer",
-    commit: "answer"`,
+    prepare: "respond",
+    commit: "respond"`,
     replace: `committed: {
-    prepare: "answer",
+    prepare: "respond",
     commit: "certify"`,
   },
   {
     rule: "TP-5",
     description: "an expired prepare is certified",
     world: "two participants, the other's floor",
-    file: RULES,
+    file: TRANSITIONS,
     find: `expired: {
-    prepare: "answer"`,
+    prepare: "respond"`,
     replace: `expired: {
     prepare: "certify"`,
   },
@@ -107,8 +107,8 @@ export const MUTANTS: readonly Mutant[] = [
     description: "an id at the expiry threshold is not expired",
     world: "one participant, twins",
     file: TABLE,
-    find: 'entry?.state ?? (id.birth <= this.#floor ? "expired" : "unknown")',
-    replace: 'entry?.state ?? (id.birth < this.#floor ? "expired" : "unknown")',
+    find: 'entry?.state ?? (id.birth <= this.#threshold ? "expired" : "unknown")',
+    replace: 'entry?.state ?? (id.birth < this.#threshold ? "expired" : "unknown")',
   },
   {
     rule: "TP-6",
@@ -187,8 +187,8 @@ export const MUTANTS: readonly Mutant[] = [
     description: "the expiry threshold discards prepared transactions",
     world: "two participants, home's floor",
     file: TABLE,
-    find: "    this.#finished.deleteUpTo(floor);",
-    replace: "    this.#finished.deleteUpTo(floor);\n    this.#unfinished.deleteUpTo(floor);",
+    find: "    this.#finished.deleteUpTo(threshold);",
+    replace: "    this.#finished.deleteUpTo(threshold);\n    this.#unfinished.deleteUpTo(threshold);",
   },
   {
     rule: "TP-9",
@@ -203,10 +203,10 @@ export const MUTANTS: readonly Mutant[] = [
     rule: "TP-10",
     description: "expired undoes a commit",
     world: "two participants, home's floor",
-    file: RULES,
-    find: `decideAborted: "answerHome",
-    decideExpired: "answer"`,
-    replace: `decideAborted: "answerHome",
+    file: TRANSITIONS,
+    find: `decideAborted: "respondAtHome",
+    decideExpired: "respond"`,
+    replace: `decideAborted: "respondAtHome",
     decideExpired: "settle"`,
   },
   {
@@ -221,11 +221,11 @@ export const MUTANTS: readonly Mutant[] = [
     rule: "TP-11",
     description: "a participant stays prepared after learning that the id has expired at home",
     world: "two participants, home's floor",
-    file: RULES,
+    file: TRANSITIONS,
     find: `decideAborted: "settle",
     decideExpired: "settle"`,
     replace: `decideAborted: "settle",
-    decideExpired: "answer"`,
+    decideExpired: "respond"`,
   },
   {
     rule: "TP-12",
@@ -251,8 +251,8 @@ export const MUTANTS: readonly Mutant[] = [
     rule: "TP-13",
     description: "the abort of an unknown transaction is not recorded",
     world: "two participants, twins",
-    file: RULES,
-    find: 'decideAborted: "settle",\n    decideExpired: "answer"',
-    replace: 'decideAborted: "answer",\n    decideExpired: "answer"',
+    file: TRANSITIONS,
+    find: 'decideAborted: "settle",\n    decideExpired: "respond"',
+    replace: 'decideAborted: "respond",\n    decideExpired: "respond"',
   },
 ];

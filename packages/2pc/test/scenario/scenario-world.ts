@@ -68,7 +68,7 @@ export class ScenarioWorld {
       answer: (given) => this.#deliver(this.#take("answer", given)),
       run: () => this.#run(),
       lose: (given) => this.#lose(given),
-      floor: ({ words }) => this.#tables[Number(words[0])]!.raiseFloor(Number(words[1])),
+      floor: ({ words }) => this.#tables[Number(words[0])]!.raiseThreshold(Number(words[1])),
       status: () => this.#status(),
     };
     const verb = verbs[directive.verb];

@@ -9,6 +9,8 @@ import { quotaInMetrics } from "./quota.ts";
 /** PEM-encoded strings. */
 export interface EtcdTls {
   /** The CA of the members' certificates. Default: those that Node trusts. */
+  readonly ca?: string | undefined;
+  /** @deprecated Use `ca`. */
   readonly authority?: string | undefined;
   /** The certificate and key of this client, if etcd requires one. */
   readonly certificate?: string | undefined;
@@ -35,8 +37,9 @@ export class Endpoint {
   constructor(text: string, tls: EtcdTls | undefined) {
     const url = urlOf(text, tls !== undefined);
     this.address = url.host;
+    const ca = tls?.ca ?? tls?.authority;
     const options: SecureClientSessionOptions = {
-      ...(tls?.authority !== undefined && { ca: tls.authority }),
+      ...(ca !== undefined && { ca }),
       ...(tls?.certificate !== undefined && { cert: tls.certificate }),
       ...(tls?.key !== undefined && { key: tls.key }),
       ...(url.protocol === "https:" && { minVersion: "TLSv1.2" }),

@@ -75,7 +75,7 @@ interface Batch {
   /** Whether a request with the entry is in progress. */
   isSent: boolean;
   /** The log position of the last attempt. */
-  place: number;
+  entryNumber: number;
   /** Whether an attempt at `place` has an unknown outcome. */
   isInDoubt: boolean;
   /** Set once etcd has stored the entry. This replica may still lack an earlier one. */
@@ -127,8 +127,8 @@ export class Appender implements Append {
     const batch = this.#again() ?? this.#begin(bytesMax);
     if (batch === undefined || batch.value.length > bytesMax) return undefined;
     batch.isSent = true;
-    const question = this.#attemptOf(batch);
-    return { question, bytes: batch.value.length, settle: (response) => this.#onResponse(batch, response) };
+    const request = this.#attemptOf(batch);
+    return { request, bytes: batch.value.length, settle: (response) => this.#onResponse(batch, response) };
   }
 
   /** Called for every entry that was applied. */
@@ -149,8 +149,9 @@ export class Appender implements Append {
   }
 
   /** The entry at `place`, if this replica has appended it and not applied it yet. */
-  storedAt(place: number): StoredEntry | undefined {
-    return this.#batches.find((batch) => batch.stored !== undefined && batch.place === place)?.stored;
+  storedAt(entryNumber: number): StoredEntry | undefined {
+    return this.#batches.find((batch) => batch.stored !== undefined && batch.entryNumber === entryNumber)
+      ?.stored;
   }
 
   /**
@@ -160,7 +161,7 @@ export class Appender implements Append {
   onRestored(number: number): void {
     this.#jumpedTo = number;
     for (const batch of [...this.#batches])
-      if (batch.stored !== undefined && batch.place <= number) this.#settleUnseen(batch);
+      if (batch.stored !== undefined && batch.entryNumber <= number) this.#settleUnseen(batch);
   }
 
   /**
@@ -199,9 +200,9 @@ export class Appender implements Append {
     if (first === undefined || !isToBeSent(first)) return undefined;
     // All entries before it are applied. If another entry occupies the position of the last attempt, that
     // attempt can no longer succeed.
-    const place = this.#options.applier.position.number + 1;
-    if (!first.isInDoubt || first.place < place) {
-      first.place = place;
+    const entryNumber = this.#options.applier.position.number + 1;
+    if (!first.isInDoubt || first.entryNumber < entryNumber) {
+      first.entryNumber = entryNumber;
       first.isInDoubt = false;
     }
     return first;
@@ -214,8 +215,8 @@ export class Appender implements Append {
     if (this.#waiting.length === 0 || isBlocked || this.#batches.length >= BATCHES_MAX) return undefined;
     const taken = this.#take(bytesMax);
     if (taken === undefined) return undefined;
-    const place = (last?.place ?? this.#options.applier.position.number) + 1;
-    const batch: Batch = { ...taken, isSent: false, place, isInDoubt: false, stored: undefined };
+    const entryNumber = (last?.entryNumber ?? this.#options.applier.position.number) + 1;
+    const batch: Batch = { ...taken, isSent: false, entryNumber, isInDoubt: false, stored: undefined };
     this.#batches.push(batch);
     return batch;
   }
@@ -255,13 +256,13 @@ export class Appender implements Append {
   }
 
   /** The request that creates the entry of `batch`, if the conditions of ET-2 hold. */
-  #attemptOf({ place, value }: Batch): Txn {
+  #attemptOf({ entryNumber, value }: Batch): Txn {
     const { applier, group, keys } = this.#options;
     const { number, revision } = applier.position;
-    const { end, key } = keys.entries(group, place, place + READ_MAX);
-    const before = keys.entry(group, place - 1);
+    const { end, key } = keys.entries(group, entryNumber, entryNumber + READ_MAX);
+    const before = keys.entry(group, entryNumber - 1);
     const follows: Compare =
-      place === number + 1 ? compareModified(before, revision) : comparePresent(before);
+      entryNumber === number + 1 ? compareModified(before, revision) : comparePresent(before);
     return {
       compare: [follows, compareAbsent(key)],
       success: [put(key, value)],
@@ -283,10 +284,11 @@ export class Appender implements Append {
   #onStored(batch: Batch, modRevision: bigint): void {
     const { applier, group, keys, learn } = this.#options;
     // It is applied later if an entry before it is missing here, or while a checkpoint replaces the state.
-    batch.stored = { key: keys.entry(group, batch.place), modRevision, value: batch.value };
+    batch.stored = { key: keys.entry(group, batch.entryNumber), modRevision, value: batch.value };
     learn([]);
     // A checkpoint that includes the entry may have arrived first.
-    if (batch.place <= applier.position.number && this.#batches.includes(batch)) this.#settleUnseen(batch);
+    if (batch.entryNumber <= applier.position.number && this.#batches.includes(batch))
+      this.#settleUnseen(batch);
     this.#offer();
   }
 
@@ -339,7 +341,7 @@ export class Appender implements Append {
    */
   #giveUpLost(): void {
     for (const batch of [...this.#batches]) {
-      if (!batch.isInDoubt || batch.isSent || batch.place > this.#jumpedTo) continue;
+      if (!batch.isInDoubt || batch.isSent || batch.entryNumber > this.#jumpedTo) continue;
       const message = "The log continued without this replica: it is not known whether a command was applied";
       this.#remove(batch);
       this.#refuse(batch.proposals, new EtcdError("KHONSU_OUTCOME_UNKNOWN", message));

@@ -11,6 +11,7 @@ export interface CheckpointRecord {
   readonly first: number;
   /** The index of the last command that it includes. */
   readonly applied: number;
+  /** The name under which its pieces are stored. */
   readonly image: string;
   readonly pieces: number;
   readonly bytes: number;

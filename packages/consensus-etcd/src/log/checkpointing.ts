@@ -91,7 +91,7 @@ export class Checkpointing {
     this.onWritten();
     if (position.number <= checkpoints.entry) return;
     const name = `${String(position.number).padStart(16, "0")}-${writer}`;
-    const state = { applied, position, remainder: applier.save(), image: application.save() };
+    const state = { applied, position, remainder: applier.save(), checkpointData: application.save() };
     await checkpoints.write(name, state, this.#firstKept(position.number)).catch(onFailure);
   }
 

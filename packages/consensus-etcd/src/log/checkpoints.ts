@@ -16,7 +16,7 @@ import type { KeyValue, TxnResponse } from "../gen/etcdserverpb/rpc_pb.ts";
 import type { Position } from "./applier.ts";
 import { type CheckpointRecord, decodeRecord, encodeRecord } from "./checkpoint-record.ts";
 import { type Keys, numberIn } from "./keys.ts";
-import { persistently } from "./persistently.ts";
+import { retrying } from "./retrying.ts";
 import { StoredCheckpoint } from "./stored-checkpoint.ts";
 
 /** The state of a replica between two entries. */
@@ -25,7 +25,7 @@ export interface SavedState {
   /** The index of the last command that was applied. */
   readonly applied: number;
   /** The pieces of the application's checkpoint data, which are consumed lazily. */
-  readonly image: Iterable<Uint8Array>;
+  readonly checkpointData: Iterable<Uint8Array>;
   /** The result of `Applier.save`. */
   readonly remainder: Uint8Array;
 }
@@ -92,7 +92,7 @@ export class EtcdCheckpoints {
     const { group, keys } = this.#options;
     const checkpointData = new StoredCheckpoint(
       checkpoint,
-      async (piece) => (await this.#get(keys.imagePiece(group, checkpoint.image, piece)))[0]?.value,
+      async (piece) => (await this.#get(keys.checkpointPiece(group, checkpoint.image, piece)))[0]?.value,
     );
     this.#opened = checkpointData;
     return take(checkpointData).finally(() => {
@@ -109,30 +109,29 @@ export class EtcdCheckpoints {
    */
   async write(
     name: string,
-    { applied, image, position, remainder }: SavedState,
+    { applied, checkpointData, position, remainder }: SavedState,
     first: number,
   ): Promise<void> {
     const { group, keys } = this.#options;
     const replaced = this.#newest?.modRevision ?? 0n;
     const written = { pieces: 0, bytes: 0, crc32: 0 };
-    for (const piece of inPieces(image, remainder)) {
+    for (const piece of inPieces(checkpointData, remainder)) {
       written.bytes += piece.length;
       written.crc32 = crc32(piece, written.crc32);
-      const success = [put(keys.imagePiece(group, name, written.pieces++), piece)];
+      const success = [put(keys.checkpointPiece(group, name, written.pieces++), piece)];
       if (!(await this.#change(replaced, success)).succeeded) return;
     }
     const { number: entry, revision } = position;
-    const imageBytes = written.bytes - remainder.length;
     const record: CheckpointRecord = {
       entry,
       revision: String(revision),
       first,
       applied,
       image: name,
-      imageBytes,
+      imageBytes: written.bytes - remainder.length,
       ...written,
     };
-    const others = keys.otherImages(group, name).map(({ end, key }) => remove(key, end));
+    const others = keys.otherCheckpoints(group, name).map(({ end, key }) => remove(key, end));
     await this.#change(replaced, [put(this.#key, encodeRecord(record)), ...others]);
     if (this.#newest?.image === name) await this.#trim(first);
   }
@@ -140,7 +139,7 @@ export class EtcdCheckpoints {
   /** Applies a change only if the record still has revision `replaced`, and refreshes the cached record. */
   async #change(replaced: bigint, success: NonNullable<Txn["success"]>): Promise<TxnResponse> {
     const read = rangeOf({ key: this.#key });
-    const response = await this.#persistently((etcd) =>
+    const response = await this.#retrying((etcd) =>
       etcd.txn({
         compare: [compareModified(this.#key, replaced)],
         success: [...success, read],
@@ -158,20 +157,20 @@ export class EtcdCheckpoints {
     for (;;) {
       const { end: last, key } = keys.entries(group, 0, end);
       const request = { key, rangeEnd: last, limit: 1n, keysOnly: true };
-      const [oldest] = (await this.#persistently((etcd) => etcd.range(request))).kvs;
+      const [oldest] = (await this.#retrying((etcd) => etcd.range(request))).kvs;
       if (oldest === undefined) return;
       const some = keys.entries(group, 0, Math.min(end, numberIn(oldest.key) + DELETED_MAX));
-      await this.#persistently((etcd) => etcd.txn({ success: [remove(some.key, some.end)] }));
+      await this.#retrying((etcd) => etcd.txn({ success: [remove(some.key, some.end)] }));
     }
   }
 
   async #get(key: Uint8Array): Promise<readonly KeyValue[]> {
-    return (await this.#persistently((etcd) => etcd.range({ key }))).kvs;
+    return (await this.#retrying((etcd) => etcd.range({ key }))).kvs;
   }
 
-  #persistently<T>(attempt: (etcd: Etcd) => Promise<T>): Promise<T> {
+  #retrying<T>(attempt: (etcd: Etcd) => Promise<T>): Promise<T> {
     const { etcd, runtime } = this.#options;
-    return persistently(runtime, runtime.now() + TIMEOUT_MS, () => attempt(etcd));
+    return retrying(runtime, runtime.now() + TIMEOUT_MS, () => attempt(etcd));
   }
 }
 

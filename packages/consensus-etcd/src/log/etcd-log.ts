@@ -27,8 +27,8 @@ import { type GroupRecord, type Keys, type Named, RECORDS } from "./keys.ts";
 import { EtcdLeadership } from "./leadership.ts";
 import { EtcdMembership, findMembers, found } from "./membership.ts";
 import type { NodeLease } from "./node-lease.ts";
-import { persistently } from "./persistently.ts";
 import { LogReplay } from "./replay.ts";
+import { retrying } from "./retrying.ts";
 import type { SharedRequests } from "./shared-requests.ts";
 
 /** When a group writes a checkpoint, and how long its commands are retried. */
@@ -101,12 +101,12 @@ export class EtcdLog implements Consensus {
     const { etcd, group, how, keys, limits, runtime } = options;
     const { start } = how;
     const until = runtime.now() + limits.proposeMs;
-    const members = await persistently(runtime, until, () =>
+    const members = await retrying(runtime, until, () =>
       start.kind === "found" ? found(etcd, keys, group, start.voters) : findMembers(etcd, keys, group),
     );
     const log = new EtcdLog(options, members);
     try {
-      await persistently(runtime, until, () => log.refresh());
+      await retrying(runtime, until, () => log.refresh());
     } catch (error) {
       log.#fence.stop(asError(error));
     }

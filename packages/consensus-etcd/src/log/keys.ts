@@ -52,12 +52,12 @@ export class Keys {
     return this.#key(`group/${group}/${record}`);
   }
 
-  imagePiece(group: number, name: string, piece: number): Uint8Array {
+  checkpointPiece(group: number, name: string, piece: number): Uint8Array {
     return this.#key(`image/${group}/${name}/${padded(piece)}`);
   }
 
   /** All checkpoints of a group except the one called `name`. */
-  otherImages(group: number, name: string): readonly [KeyRange, KeyRange] {
+  otherCheckpoints(group: number, name: string): readonly [KeyRange, KeyRange] {
     return [
       { key: this.#key(`image/${group}/`), end: this.#key(`image/${group}/${name}/`) },
       { key: this.#key(`image/${group}/${name}0`), end: this.#key(`image/${group}0`) },

@@ -129,7 +129,7 @@ export class LogReplay {
         const { position } = applier;
         const { end, key } = keys.entries(group, position.number + 1, position.number + 1 + READ_MAX);
         return {
-          question: [
+          request: [
             { key: keys.entry(group, position.number), keysOnly: true },
             { key, rangeEnd: end },
           ],

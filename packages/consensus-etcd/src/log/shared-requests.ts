@@ -38,7 +38,7 @@ export interface Appended {
 
 /** A part of a request, for one group. */
 export interface Part<Q, A> {
-  readonly question: Q;
+  readonly request: Q;
   /** The bytes of its values. */
   readonly bytes: number;
   /** Called once, with the response or with the error of the whole request. */
@@ -95,7 +95,7 @@ class RequestBatcher<Q, A> {
   }
 
   async #request(parts: readonly Part<Q, A>[]): Promise<void> {
-    const requests = parts.map(({ question }) => question);
+    const requests = parts.map(({ request }) => request);
     let responses: readonly (A | EtcdError)[];
     try {
       responses = await this.#send(requests);
@@ -155,11 +155,11 @@ export class SharedRequests {
     this.#reads = new RequestBatcher(async (pairs) => {
       const success = pairs.flat().map((value) => ({ request: { case: "requestRange", value } }) as const);
       const { responses } = await etcd.txn({ success });
-      const answers = responses.map(({ response }): RangeRead => {
+      const reads = responses.map(({ response }): RangeRead => {
         if (response.case !== "responseRange") throw unexpected();
         return { kvs: response.value.kvs };
       });
-      return pairs.map((_, index) => [answers[2 * index]!, answers[2 * index + 1]!] as const);
+      return pairs.map((_, index) => [reads[2 * index]!, reads[2 * index + 1]!] as const);
     });
   }
 

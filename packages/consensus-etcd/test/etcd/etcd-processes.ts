@@ -90,12 +90,12 @@ export class EtcdProcesses {
    *
    * @param path for example `/v3/auth/enable`
    */
-  async ask(path: string, body: object): Promise<Readonly<Record<string, unknown>>> {
+  async call(path: string, body: object): Promise<Readonly<Record<string, unknown>>> {
     const url = `http://${this.endpoints[0]}${path}`;
     const response = await fetch(url, { method: "POST", body: JSON.stringify(body) });
-    const answer = await response.text();
-    if (!response.ok) throw new Error(`${path}: ${answer}`);
-    return JSON.parse(answer);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${path}: ${text}`);
+    return JSON.parse(text);
   }
 
   /** Waits until the members serve writes. */

@@ -25,9 +25,9 @@ function untilDue(pace: CheckpointPace, bytes: number): number {
 test("the first checkpoint is due after 8,192 entries, the next once the log has grown to three times its size", () => {
   const pace = new CheckpointPace(options());
   expect(untilDue(pace, 100)).toBe(8192);
-  pace.onImage(600_000);
+  pace.onCheckpoint(600_000);
   expect(untilDue(pace, 100)).toBe(18_000);
-  pace.onImage(1000);
+  pace.onCheckpoint(1000);
   expect(untilDue(pace, 100)).toBe(8192);
 });
 
@@ -35,7 +35,7 @@ test("for a state that grows with every write, checkpoints total at most four th
   const pace = new CheckpointPace(options({ checkpointEntries: 1e9, checkpointBytes: 1e12 }));
   let [entries, checkpointData] = [untilDue(pace, 100), 0];
   while (entries < 500_000) {
-    pace.onImage(100 * entries);
+    pace.onCheckpoint(100 * entries);
     entries += untilDue(pace, 100);
     checkpointData += 100 * entries;
   }
@@ -44,11 +44,11 @@ test("for a state that grows with every write, checkpoints total at most four th
 
 test("the limits request a checkpoint once replaying the log costs three times the last one, or as much for a long log", () => {
   const pace = new CheckpointPace(options({ checkpointEntries: 600 }));
-  pace.onImage(600 * 1128);
+  pace.onCheckpoint(600 * 1128);
   expect(untilDue(pace, 1000)).toBe(1800);
-  pace.onImage(2e8);
+  pace.onCheckpoint(2e8);
   expect(untilDue(pace, 1000)).toBe(Math.ceil(2 ** 28 / 1128));
-  pace.onImage(1e9);
+  pace.onCheckpoint(1e9);
   expect(untilDue(pace, 1000)).toBe(Math.ceil(1e9 / 1128));
 });
 

@@ -40,7 +40,7 @@ export class CheckpointPace {
   private entriesSince = 0;
   private bytesSince = 0;
   /** The size of the last checkpoint; 0 before the first. */
-  private imageBytes = 0;
+  private checkpointBytes = 0;
 
   constructor(options: ResolvedOptions) {
     this.options = options;
@@ -60,12 +60,13 @@ export class CheckpointPace {
     const { checkpointBytes, checkpointEntries } = this.options;
     const isAtLimit = this.entriesSince >= checkpointEntries || this.bytesSince >= checkpointBytes;
     const logBytes = this.bytesSince + ENTRY_BYTES * this.entriesSince;
-    const wanted = logBytes < LONG_LOG_BYTES ? LOG_TO_CHECKPOINT_RATIO * this.imageBytes : this.imageBytes;
+    const wanted =
+      logBytes < LONG_LOG_BYTES ? LOG_TO_CHECKPOINT_RATIO * this.checkpointBytes : this.checkpointBytes;
     if (isAtLimit && logBytes >= wanted) return true;
     return (
       !inProgress &&
       this.entriesSince >= CHEAP_ENTRIES &&
-      this.bytesSince >= LOG_TO_CHECKPOINT_RATIO * this.imageBytes
+      this.bytesSince >= LOG_TO_CHECKPOINT_RATIO * this.checkpointBytes
     );
   }
 
@@ -76,13 +77,13 @@ export class CheckpointPace {
   }
 
   /** Records the size of a checkpoint that was written or received. */
-  onImage(bytes: number): void {
-    this.imageBytes = bytes;
+  onCheckpoint(bytes: number): void {
+    this.checkpointBytes = bytes;
   }
 }
 
 /**
- * The last slot to trim when a checkpoint of `imageBytes` at `slot` becomes current; 0 if the whole log is
+ * The last slot to trim when a checkpoint of that size at `slot` becomes current; 0 if the whole log is
  * retained.
  */
 export function trimmedBelow(

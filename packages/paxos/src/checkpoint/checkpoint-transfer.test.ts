@@ -12,7 +12,7 @@ import type { Checkpoint } from "./checkpoint.ts";
 import { CheckpointTransfer } from "./checkpoint-transfer.ts";
 
 const [SELF, SOURCE, OTHER] = [replicaId(1), replicaId(2), replicaId(3)];
-const { checkpoint, image } = checkpointDataAt(30, 100);
+const { checkpoint, checkpointData } = checkpointDataAt(30, 100);
 
 function contextOf(): Context {
   const options = resolveOptions({ self: SELF, seed: 1, start: { kind: "join" } });
@@ -20,7 +20,7 @@ function contextOf(): Context {
 }
 
 function piece(offset: number, length = 40, of: Checkpoint = checkpoint): MessageOf<"chunk"> {
-  const bytes = image.slice(offset, offset + length);
+  const bytes = checkpointData.slice(offset, offset + length);
   return { kind: "chunk", checkpoint: of, offset, bytes, checksum: crc32c(bytes) };
 }
 
@@ -57,11 +57,11 @@ test("a checkpoint with valid chunks but a wrong overall checksum yields to anot
 });
 
 test("PX-10 chunks received before a restart are reused, even all of them, but not those of another checkpoint", () => {
-  const half = { checkpoint, received: 40, running: crc32c(image.subarray(0, 40)) };
+  const half = { checkpoint, received: 40, running: crc32c(checkpointData.subarray(0, 40)) };
   const transfer = new CheckpointTransfer(contextOf(), half);
   transfer.onOffer(SOURCE, checkpoint);
   expect(transfer.progress?.received).toBe(40);
-  const whole = { checkpoint, received: 100, running: crc32c(image) };
+  const whole = { checkpoint, received: 100, running: crc32c(checkpointData) };
   expect(new CheckpointTransfer(contextOf(), whole).onOffer(SOURCE, checkpoint)).toBe(checkpoint);
   const newer = new CheckpointTransfer(contextOf(), whole);
   newer.onOffer(SOURCE, { ...checkpoint, slot: slot(31) });

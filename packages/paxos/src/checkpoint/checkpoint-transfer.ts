@@ -20,7 +20,7 @@ export class CheckpointTransfer {
   private staged: StagedCheckpoint | undefined;
   /** The member from which chunks are requested; undefined while no transfer is in progress. */
   private source: ReplicaId | undefined;
-  private askedAt = 0;
+  private requestedAt = 0;
   private requestCount = 0;
   /**
    * For each source whose chunks did not match the offered checkpoint: that checkpoint, and when it failed.
@@ -59,7 +59,7 @@ export class CheckpointTransfer {
     this.source = from;
     this.requestCount = 0;
     if (this.staged.received === checkpoint.size) return this.complete(this.staged);
-    this.ask();
+    this.sendRequest();
     return undefined;
   }
 
@@ -73,10 +73,10 @@ export class CheckpointTransfer {
     return this.active || this.context.now - refused.at < 2 * this.context.options.electionTimeoutTicks;
   }
 
-  private ask(): void {
+  private sendRequest(): void {
     const { staged, source } = this;
     if (staged === undefined || source === undefined) return;
-    this.askedAt = this.context.now;
+    this.requestedAt = this.context.now;
     this.requestCount++;
     const { slot } = staged.checkpoint;
     this.context.outbox.send(source, { kind: "fetchChunk", slot, offset: staged.received });
@@ -85,9 +85,9 @@ export class CheckpointTransfer {
   /** Resends an unanswered request. Abandons the source after an election timeout without a response. */
   onTick(): void {
     const { electionTimeoutTicks, retryTicks } = this.context.options;
-    if (!this.active || this.context.now - this.askedAt < retryTicks) return;
+    if (!this.active || this.context.now - this.requestedAt < retryTicks) return;
     if (this.requestCount * retryTicks >= electionTimeoutTicks) this.source = undefined;
-    else this.ask();
+    else this.sendRequest();
   }
 
   /**
@@ -119,7 +119,7 @@ export class CheckpointTransfer {
     this.staged = { checkpoint, received: offset + bytes.length, running };
     this.requestCount = 0;
     if (this.staged.received < checkpoint.size) {
-      this.ask();
+      this.sendRequest();
       return undefined;
     }
     return this.complete(this.staged);

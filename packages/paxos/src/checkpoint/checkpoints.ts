@@ -23,7 +23,7 @@ export interface CheckpointRoles {
   readonly context: Context;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
-  readonly images: CheckpointTransfer;
+  readonly checkpointTransfer: CheckpointTransfer;
   readonly catchUp: CatchUp;
 }
 
@@ -92,8 +92,8 @@ export class Checkpoints {
   /** Makes a fully received checkpoint current. It then replaces the state of the state machine. */
   install(checkpoint: Checkpoint | undefined): void {
     if (checkpoint === undefined) return;
-    this.roles.images.stop();
-    this.roles.catchUp.onImage();
+    this.roles.checkpointTransfer.stop();
+    this.roles.catchUp.onCheckpoint();
     if (checkpoint.slot <= this.learner.applied) return;
     this.beforeRestore();
     this.learner.beginRestore(checkpoint);
@@ -106,7 +106,7 @@ export class Checkpoints {
     this.context.outbox.record({ kind: "checkpoint", checkpoint, trimmed });
     this.current = checkpoint;
     this.adoptedBy = this.context.outbox.barrier;
-    this.roles.images.supersede(checkpoint.slot);
+    this.roles.checkpointTransfer.supersede(checkpoint.slot);
     this.roles.acceptor.forget(checkpoint.slot);
     this.context.log.trim(trimmed);
   }

@@ -16,7 +16,7 @@ import type { DriverClock, StateMachine } from "./interfaces.ts";
  * several milliseconds, so that the pauses of a millisecond or more between them do not slow down startup.
  */
 const READ_BYTES = 2 ** 20;
-const TURN_BYTES = 2 ** 19;
+const SLICE_BYTES = 2 ** 19;
 
 export interface CheckpointSource {
   readonly clock: DriverClock;
@@ -43,7 +43,7 @@ export async function takeCheckpoint(
         size += next.value.length;
         checksum = crc32c(next.value, checksum);
         yield next.value;
-        await aTurn(clock);
+        await nextTurn(clock);
         next = saved.next();
       }
     } finally {
@@ -72,7 +72,7 @@ export async function restore(
   const preface = new Uint8Array(checkpoint.prefaceSize);
   const pieces = readState(storage, checkpoint, preface);
   if (stateMachine.restoreFrom === undefined) stateMachine.restore(await joined(pieces));
-  else await stateMachine.restoreFrom(inTurns(clock, pieces));
+  else await stateMachine.restoreFrom(inSlices(clock, pieces));
   return { kind: "restored", slot: checkpoint.slot, preface };
 }
 
@@ -99,14 +99,14 @@ async function* readState(
 }
 
 /** Yields a small part of the data in each event loop turn. */
-async function* inTurns(
+async function* inSlices(
   clock: DriverClock,
   pieces: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void> {
   for await (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += TURN_BYTES) {
-      yield piece.subarray(at, at + TURN_BYTES);
-      await aTurn(clock);
+    for (let at = 0; at < piece.length; at += SLICE_BYTES) {
+      yield piece.subarray(at, at + SLICE_BYTES);
+      await nextTurn(clock);
     }
   }
 }
@@ -116,7 +116,7 @@ function damaged(slot: number): PaxosError {
   return new PaxosError("KHONSU_STORAGE_CORRUPT", message);
 }
 
-function aTurn(clock: DriverClock): Promise<void> {
+function nextTurn(clock: DriverClock): Promise<void> {
   return new Promise<void>((resolve) => clock.after(0, resolve));
 }
 

@@ -28,15 +28,15 @@ export class CheckpointGain {
   }
 
   /** Records a checkpoint of the current state. */
-  onImage(bytes: number): void {
+  onCheckpoint(bytes: number): void {
     this.startBytes = bytes;
     this.isPostponed = false;
   }
 
   /** Whether the driver writes the checkpoint that the replica requests. Otherwise it is postponed. */
   admit(): boolean {
-    const bytes = this.imageBytes;
-    if (this.pays(bytes)) this.onImage(bytes);
+    const bytes = this.checkpointBytes;
+    if (this.pays(bytes)) this.onCheckpoint(bytes);
     else this.isPostponed = true;
     return !this.isPostponed;
   }
@@ -46,10 +46,10 @@ export class CheckpointGain {
    * memory.
    */
   get isDue(): boolean {
-    return this.isPostponed && this.pays(this.imageBytes);
+    return this.isPostponed && this.pays(this.checkpointBytes);
   }
 
-  private get imageBytes(): number {
+  private get checkpointBytes(): number {
     return this.application.savedBytes?.() ?? 0;
   }
 

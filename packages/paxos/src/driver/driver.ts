@@ -78,7 +78,7 @@ export class Driver {
   private readSequence = 0;
   private isTakingCheckpoint = false;
   private readonly checkpointGain: CheckpointGain;
-  private readonly answers = new PendingResults();
+  private readonly results = new PendingResults();
   private readonly applying: ApplyQueue;
   /** The last slot that the application has. During a pause the replica has delivered later ones. */
   private applied: Slot;
@@ -93,7 +93,7 @@ export class Driver {
       await restore(options, checkpoint);
     }
     const driver = new Driver(options, new Replica(options.replica, recovered));
-    driver.checkpointGain.onImage(checkpoint?.size ?? 0);
+    driver.checkpointGain.onCheckpoint(checkpoint?.size ?? 0);
     driver.begin();
     return driver;
   }
@@ -122,7 +122,7 @@ export class Driver {
       carryOut: (effect) => {
         if (effect.kind === "takeCheckpoint") this.takeCheckpoint(effect);
         else if (effect.kind === "restore") this.restore(effect);
-        else this.answers.onEffect(effect);
+        else this.results.onEffect(effect);
       },
       resume: (work) => {
         if (!this.closed) this.run(work);
@@ -186,7 +186,7 @@ export class Driver {
       waiter.reject(stopped(CLOSED));
       return;
     }
-    this.answers.outcomes.wait(proposal, waiter);
+    this.results.outcomes.wait(proposal, waiter);
     if (this.gathering.push(proposal)) void Promise.resolve().then(() => this.feedProposals());
   }
 
@@ -206,7 +206,7 @@ export class Driver {
    */
   readBarrier(): Promise<Slot> {
     const id = ++this.readSequence;
-    const index = this.answers.reads.wait(id);
+    const index = this.results.reads.wait(id);
     this.feed({ kind: "readRequested", id });
     return index;
   }
@@ -217,7 +217,7 @@ export class Driver {
    * `KHONSU_TRANSFER_TARGET_BEHIND` or `KHONSU_MEMBERSHIP_BUSY`.
    */
   transferLeadership(to: ReplicaId): Promise<void> {
-    const done = this.answers.transfers.wait(to);
+    const done = this.results.transfers.wait(to);
     this.feed({ kind: "transferRequested", to });
     return done;
   }
@@ -229,7 +229,7 @@ export class Driver {
    * `KHONSU_LEARNER_BEHIND`, or `KHONSU_OUTCOME_UNKNOWN` if leadership was lost meanwhile.
    */
   changeMembership(change: MembershipChange): Promise<Configuration> {
-    const configuration = this.answers.changes.wait(JSON.stringify(change));
+    const configuration = this.results.changes.wait(JSON.stringify(change));
     this.feed({ kind: "membershipRequested", change });
     return configuration;
   }
@@ -243,7 +243,7 @@ export class Driver {
     this.reserves.releaseAll();
     this.cancelHope();
     await this.writes.stop();
-    this.answers.rejectAll(CLOSED);
+    this.results.rejectAll(CLOSED);
   }
 
   /**
@@ -252,7 +252,7 @@ export class Driver {
    */
   private feed(input?: Input): void {
     if (this.closed) {
-      this.answers.rejectAll(CLOSED);
+      this.results.rejectAll(CLOSED);
       return;
     }
     const ticks = this.ticks.take();
@@ -310,7 +310,7 @@ export class Driver {
     this.ticks.stop();
     this.reserves.releaseAll();
     this.cancelHope();
-    this.answers.rejectAll(error.message);
+    this.results.rejectAll(error.message);
     this.options.onFenced(error);
   }
 
@@ -351,7 +351,7 @@ export class Driver {
         this.onLeaderChanged(effect.leader);
         break;
       default:
-        this.answers.onEffect(effect);
+        this.results.onEffect(effect);
     }
   }
 
@@ -362,28 +362,28 @@ export class Driver {
   private onLeaderChanged(leader: ReplicaId | undefined): void {
     this.cancelHope();
     if (leader !== undefined) {
-      this.answers.onLeadershipLost(leader);
+      this.results.onLeadershipLost(leader);
       return;
     }
     const { electionTimeoutTicks } = limitsOf(this.options.replica);
     const timeout = electionTimeoutTicks * this.tickMilliseconds;
-    this.cancelHope = this.options.clock.after(timeout, () => this.answers.onLeadershipLost(undefined));
+    this.cancelHope = this.options.clock.after(timeout, () => this.results.onLeadershipLost(undefined));
   }
 
   private apply(slot: Slot, entry: DecidedEntry): void {
-    const { outcomes } = this.answers;
+    const { outcomes } = this.results;
     this.applied = slot;
     if (entry.kind === "command") {
       const result = this.options.stateMachine.apply(slot, entry.command);
       this.checkpointGain.onApplied(entry.command.length);
       if (!outcomes.isEmpty) outcomes.resolve(entry, { slot, result });
     } else if (entry.kind === "duplicate") {
-      this.answers.onDuplicate(entry);
+      this.results.onDuplicate(entry);
     }
   }
 
   private restore({ checkpoint }: EffectOf<"restore">): void {
-    this.checkpointGain.onImage(checkpoint.size);
+    this.checkpointGain.onCheckpoint(checkpoint.size);
     const restored = restore(this.options, checkpoint).then((input) => {
       this.applied = checkpoint.slot;
       return input;

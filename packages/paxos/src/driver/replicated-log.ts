@@ -56,7 +56,7 @@ export class ReplicatedLog {
   readonly #client: number;
   #sequence = 0;
   /** 1 for each sequence that is still unanswered, modulo the window. `#oldest` is not above any of them. */
-  readonly #unanswered: Uint8Array;
+  readonly #pending: Uint8Array;
   #oldest = 1;
   /**
    * Commands that wait for room in the session window, in order. Each gets its sequence when there is room,
@@ -71,7 +71,7 @@ export class ReplicatedLog {
     this.admin = new LogAdmin(driver);
     this.#options = options;
     this.#window = options.replica.sessionWindow ?? DEFAULT_LIMITS.sessionWindow;
-    this.#unanswered = new Uint8Array(this.#window);
+    this.#pending = new Uint8Array(this.#window);
     this.#client = Math.floor(options.random() * 2 ** 52);
     this.#pursuits = this.#pursuitContext();
   }
@@ -89,7 +89,7 @@ export class ReplicatedLog {
         return isClosed();
       },
       ended: (sequence) => {
-        this.#unanswered[sequence % this.#window] = 0;
+        this.#pending[sequence % this.#window] = 0;
         if (this.#waiting.length > 0) this.#admit();
       },
     };
@@ -129,13 +129,12 @@ export class ReplicatedLog {
 
   /** Whether the next sequence is within the session window of the oldest unanswered one. */
   get #hasRoom(): boolean {
-    while (this.#oldest <= this.#sequence && this.#unanswered[this.#oldest % this.#window] === 0)
-      this.#oldest++;
+    while (this.#oldest <= this.#sequence && this.#pending[this.#oldest % this.#window] === 0) this.#oldest++;
     return this.#sequence + 1 - this.#oldest < this.#window;
   }
 
   #take(): number {
-    this.#unanswered[++this.#sequence % this.#window] = 1;
+    this.#pending[++this.#sequence % this.#window] = 1;
     return this.#sequence;
   }
 

@@ -30,7 +30,7 @@ export class Campaign {
   private readonly learner: Learner;
   private readonly transfer: boolean;
   private readonly promisedBy: WriteId;
-  private askedAt: number;
+  private requestedAt: number;
   private progressAt: number;
   /** When a voter last reported that it had promised the ballot while its promise had not arrived. */
   private promisedAt = Number.NEGATIVE_INFINITY;
@@ -44,9 +44,9 @@ export class Campaign {
     this.proposer = new Proposer(ballot, slotAfter(learner.decided));
     acceptor.promise(ballot);
     this.promisedBy = context.outbox.barrier;
-    this.askedAt = context.now;
+    this.requestedAt = context.now;
     this.progressAt = context.now;
-    this.ask();
+    this.sendRequest();
   }
 
   get ballot(): Ballot {
@@ -64,7 +64,7 @@ export class Campaign {
   }
 
   /** Records the highest ballot that a voter has promised. */
-  onStanding(from: ReplicaId, promised: Ballot): void {
+  onHeartbeat(from: ReplicaId, promised: Ballot): void {
     const isAwaited = sameBallot(promised, this.ballot) && this.proposer.nextFor(from) !== undefined;
     if (isAwaited) this.promisedAt = this.context.now;
   }
@@ -74,12 +74,12 @@ export class Campaign {
   }
 
   /** Sends a prepare to every voter that has not responded for all slots. */
-  ask(): void {
-    this.askedAt = this.context.now;
-    for (const voter of this.learner.configuration?.voters ?? []) this.askOne(voter);
+  sendRequest(): void {
+    this.requestedAt = this.context.now;
+    for (const voter of this.learner.configuration?.voters ?? []) this.sendTo(voter);
   }
 
-  private askOne(voter: ReplicaId): void {
+  private sendTo(voter: ReplicaId): void {
     const from = this.proposer.nextFor(voter);
     if (voter === this.context.self || from === undefined) return;
     const { ballot, transfer } = this;
@@ -89,7 +89,7 @@ export class Campaign {
   onPromise(from: ReplicaId, message: MessageOf<"promise">): void {
     if (!this.proposer.onPromise(from, message)) return;
     this.touch();
-    this.askOne(from);
+    this.sendTo(from);
   }
 
   /** Counts the candidate's own promise once it is durable (PX-3). */
@@ -102,7 +102,7 @@ export class Campaign {
   }
 
   onTick(): void {
-    if (this.context.now - this.askedAt >= this.context.options.retryTicks) this.ask();
+    if (this.context.now - this.requestedAt >= this.context.options.retryTicks) this.sendRequest();
   }
 
   /**

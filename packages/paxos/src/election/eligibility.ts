@@ -5,7 +5,7 @@
 import type { Ballot } from "../ballot.ts";
 import type { Context } from "../context.ts";
 import { isVoter } from "../membership/membership.ts";
-import type { Standing } from "../message.ts";
+import type { HeartbeatState } from "../message.ts";
 import type { Lease } from "../reads/lease.ts";
 import type { Acceptor } from "../replication/acceptor.ts";
 import type { Admission } from "../replication/admission.ts";
@@ -66,7 +66,7 @@ export class Eligibility {
   }
 
   /** @param leading the ballot under which this replica leads; `ZERO_BALLOT` if it does not lead */
-  standing(leading: Ballot): Standing {
+  heartbeat(leading: Ballot): HeartbeatState {
     const { acceptor, admission, context, election, learner } = this.roles;
     const { applied, chain, decided } = learner;
     return {

@@ -16,7 +16,7 @@ import { type Ballot, compareBallots, maxBallot, sameBallot, ZERO_BALLOT } from 
 import type { Context } from "../context.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import { acceptQuorumSize, countVoters, isAcceptQuorum, prepareQuorumSize } from "../membership/quorum.ts";
-import type { Standing } from "../message.ts";
+import type { HeartbeatState } from "../message.ts";
 import { Random } from "../random.ts";
 import type { ReplicaId } from "../replica-id.ts";
 
@@ -64,7 +64,7 @@ export interface ElectionView {
 /** A member's last response, and the round of its request. */
 interface HeartbeatReply {
   readonly round: number;
-  readonly standing: Standing;
+  readonly heartbeat: HeartbeatState;
 }
 
 export class LeaderElection {
@@ -82,7 +82,7 @@ export class LeaderElection {
    */
   private lag = 0;
   /** Whether any response has arrived in this round. */
-  private isAnswered = false;
+  private hasResponse = false;
   private unhealthyRounds = 0;
   private yielded = 0;
   private backoffRounds = 0;
@@ -183,11 +183,11 @@ export class LeaderElection {
   }
 
   /** Handles the state that a member reports in a heartbeat. */
-  onStanding(from: ReplicaId, standing: Standing): void {
-    this.noteBallot(standing.promised);
+  onHeartbeat(from: ReplicaId, heartbeat: HeartbeatState): void {
+    this.noteBallot(heartbeat.promised);
     const known = this.followed;
-    if (compareBallots(standing.leading, known) > 0) this.follow(standing.leading);
-    else if (known.replica === from && !sameBallot(standing.leading, known)) this.followed = ZERO_BALLOT;
+    if (compareBallots(heartbeat.leading, known) > 0) this.follow(heartbeat.leading);
+    else if (known.replica === from && !sameBallot(heartbeat.leading, known)) this.followed = ZERO_BALLOT;
   }
 
   /**
@@ -195,23 +195,23 @@ export class LeaderElection {
    * this round.
    */
   onPing(
-    standing: Standing,
+    heartbeat: HeartbeatState,
     { ballot, configuration, promised }: Pick<ElectionView, "ballot" | "configuration" | "promised">,
   ): void {
-    if (ballot.round > 0 || configuration === undefined || !isHealthyLeader(standing, promised)) return;
+    if (ballot.round > 0 || configuration === undefined || !isHealthyLeader(heartbeat, promised)) return;
     this.begin();
     this.isListening = true;
     this.roundEndsAt = this.context.now + this.roundTicks + LATE_TICKS;
   }
 
-  onPong(from: ReplicaId, round: number, standing: Standing): void {
+  onPong(from: ReplicaId, round: number, heartbeat: HeartbeatState): void {
     const lag = this.roundNumber - round;
     if (lag < 0 || lag > LATE_ROUNDS) return;
     this.lag = lag;
-    this.isAnswered = true;
+    this.hasResponse = true;
     if (lag > 0 && round < this.lateFrom) return;
     if (round < (this.replies.get(from)?.round ?? 0)) return;
-    this.replies.set(from, { round, standing });
+    this.replies.set(from, { round, heartbeat });
   }
 
   /** Waits a random number of rounds before the next campaign. */
@@ -244,7 +244,7 @@ export class LeaderElection {
     this.roundNumber++;
     this.roundEndsAt = this.context.now + this.roundTicks;
     this.replies.clear();
-    this.isAnswered = false;
+    this.hasResponse = false;
     this.expecting = false;
     this.isListening = false;
     return verdict;
@@ -279,7 +279,7 @@ export class LeaderElection {
     this.reachesQuorum = this.reaches(configuration);
     // A lack of responses does not indicate a busy member. A partitioned leader must not keep waiting as long
     // as one late response once took.
-    if (!this.isAnswered) this.lag >>= 1;
+    if (!this.hasResponse) this.lag >>= 1;
     // The responses of this round may predate the ballot that appeared in it, so the next round decides.
     if (!this.expecting) {
       this.isHealthy = engaged ? this.hasSupport(view, configuration) : this.hearsHealthyLeader(view);
@@ -298,8 +298,8 @@ export class LeaderElection {
     return configuration.voters.every((voter) => {
       const response = this.replies.get(voter);
       if (response?.round !== this.roundNumber) return voter === self;
-      const { standing } = response;
-      return !standing.healthy && !(standing.electable && standing.priority > options.priority);
+      const { heartbeat } = response;
+      return !heartbeat.healthy && !(heartbeat.electable && heartbeat.priority > options.priority);
     });
   }
 
@@ -312,22 +312,22 @@ export class LeaderElection {
   private hasSupport(view: ElectionView, configuration: Configuration): boolean {
     const supporters = new Set<ReplicaId>();
     if (!view.stalled) supporters.add(this.context.self);
-    for (const [replica, { standing }] of this.replies) {
-      if (!standing.stalled && compareBallots(standing.promised, view.ballot) <= 0) supporters.add(replica);
+    for (const [replica, { heartbeat }] of this.replies) {
+      if (!heartbeat.stalled && compareBallots(heartbeat.promised, view.ballot) <= 0) supporters.add(replica);
     }
     return isAcceptQuorum(configuration, supporters);
   }
 
   /** Whether a response that arrived in this round came from a leader that reaches a quorum. */
   private hearsHealthyLeader({ promised }: ElectionView): boolean {
-    for (const { standing } of this.replies.values()) if (isHealthyLeader(standing, promised)) return true;
+    for (const { heartbeat } of this.replies.values()) if (isHealthyLeader(heartbeat, promised)) return true;
     return false;
   }
 
   private shouldCampaign(view: ElectionView, configuration: Configuration): boolean {
     if (this.isHealthy || this.expecting || !this.reachesQuorum || !view.mayLead) return false;
     for (const voter of configuration.voters)
-      if (this.replies.get(voter)?.standing.healthy === true) return false;
+      if (this.replies.get(voter)?.heartbeat.healthy === true) return false;
     if (this.backoffRounds > 0) {
       this.backoffRounds--;
       return false;
@@ -339,8 +339,8 @@ export class LeaderElection {
     if (this.yielded >= YIELD_ROUNDS) return false;
     const { priority } = this.context.options;
     const better = configuration.voters.some((voter) => {
-      const standing = this.replies.get(voter)?.standing;
-      return standing?.electable === true && standing.priority > priority;
+      const heartbeat = this.replies.get(voter)?.heartbeat;
+      return heartbeat?.electable === true && heartbeat.priority > priority;
     });
     if (better) this.yielded++;
     return better;
@@ -348,6 +348,6 @@ export class LeaderElection {
 }
 
 /** Whether a member with this state leads, reaches a quorum, and has a ballot of at least `promised`. */
-function isHealthyLeader({ healthy, leading }: Standing, promised: Ballot): boolean {
+function isHealthyLeader({ healthy, leading }: HeartbeatState, promised: Ballot): boolean {
   return healthy && leading.round > 0 && compareBallots(leading, promised) >= 0;
 }

@@ -12,7 +12,7 @@ import type { Context } from "../context.ts";
 import type { Entry } from "../log/entry.ts";
 import { slotAfter } from "../log/slot.ts";
 import { isMember, isVoter, membersOf } from "../membership/membership.ts";
-import type { MessageOf, Standing } from "../message.ts";
+import type { HeartbeatState, MessageOf } from "../message.ts";
 import type { Lease } from "../reads/lease.ts";
 import type { ReadConfirmation } from "../reads/read-confirmation.ts";
 import type { Reads } from "../reads/reads.ts";
@@ -43,7 +43,7 @@ export interface LeadershipRoles {
   readonly transfer: Transfer;
   readonly catchUp: CatchUp;
   readonly replay: Replay;
-  readonly images: CheckpointTransfer;
+  readonly checkpointTransfer: CheckpointTransfer;
 }
 
 export class Leadership {
@@ -90,8 +90,8 @@ export class Leadership {
   }
 
   /** The state that this replica reports in heartbeats. */
-  get standing(): Standing {
-    return this.eligibility.standing(this.ownLeader?.ballot ?? ZERO_BALLOT);
+  get heartbeat(): HeartbeatState {
+    return this.eligibility.heartbeat(this.ownLeader?.ballot ?? ZERO_BALLOT);
   }
 
   /** Ends the election round if it is over, acts on the result, and polls all members for the next round. */
@@ -109,10 +109,10 @@ export class Leadership {
     if (verdict === "resign") this.resign();
     if (verdict === "campaign") this.begin(false);
     if (!isMember(configuration, this.context.self)) return;
-    const { standing } = this;
+    const { heartbeat } = this;
     for (const member of membersOf(configuration)) {
       if (member !== this.context.self)
-        this.context.outbox.send(member, { kind: "ping", round: election.round, standing });
+        this.context.outbox.send(member, { kind: "ping", round: election.round, standing: heartbeat });
     }
   }
 
@@ -139,7 +139,7 @@ export class Leadership {
     const flushed = Math.max(acceptor.through, learner.decided) >= through;
     if (follows && flushed && this.eligibility.isFit) this.begin(true);
     else if (replay.active)
-      this.context.outbox.send(from, { kind: "ping", round: election.round, standing: this.standing });
+      this.context.outbox.send(from, { kind: "ping", round: election.round, standing: this.heartbeat });
   }
 
   /** PX-23: a candidate that has fetched a backlog leaves the election to those that have applied it. */
@@ -148,11 +148,11 @@ export class Leadership {
   }
 
   onTick(): void {
-    const { catchUp, election, images, learner } = this.roles;
+    const { catchUp, election, checkpointTransfer, learner } = this.roles;
     const { ownCampaign: campaign } = this;
     if (campaign === undefined) return;
-    if (catchUp.isBehind) catchUp.ask(this.sourceForCampaign);
-    if (images.active || learner.restoring) campaign.touch();
+    if (catchUp.isLagging) catchUp.sendRequest(this.sourceForCampaign);
+    if (checkpointTransfer.active || learner.restoring) campaign.touch();
     if (!campaign.isIdle(this.context.options.electionTimeoutTicks + election.lateTicks)) {
       campaign.onTick();
       return;
@@ -170,7 +170,7 @@ export class Leadership {
     const { catchUp } = this.roles;
     (this.ownCampaign ?? this.ownLeader?.campaign)?.onPromise(from, message);
     catchUp.note(from, message.decided);
-    if (this.ownCampaign !== undefined && catchUp.isBehind) catchUp.ask(this.sourceForCampaign);
+    if (this.ownCampaign !== undefined && catchUp.isLagging) catchUp.sendRequest(this.sourceForCampaign);
   }
 
   onNack({ ballot, promised }: MessageOf<"nack">): void {
@@ -208,7 +208,7 @@ export class Leadership {
     const leader = this.known;
     if (leader === undefined || leader === this.context.self) return;
     this.roles.proposals.forward(leader);
-    this.roles.reads.ask(leader);
+    this.roles.reads.sendRequest(leader);
   }
 
   private becomeLeader(campaign: Campaign): void {

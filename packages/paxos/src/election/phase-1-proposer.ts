@@ -34,7 +34,7 @@ export class Proposer {
   readonly ballot: Ballot;
   /** The first slot of this phase 1. */
   readonly from: Slot;
-  private readonly answers = new Map<ReplicaId, ReceivedPromise>();
+  private readonly promises = new Map<ReplicaId, ReceivedPromise>();
   private readonly reports = new Map<Slot, Report>();
   private highest: Slot = NO_SLOT;
 
@@ -45,7 +45,7 @@ export class Proposer {
 
   /** The next slot to request from `acceptor`; undefined once it has responded for all slots. */
   nextFor(acceptor: ReplicaId): Slot | undefined {
-    const response = this.answers.get(acceptor);
+    const response = this.promises.get(acceptor);
     if (response === undefined) return this.from;
     return response.next === NO_SLOT ? undefined : response.next;
   }
@@ -54,9 +54,9 @@ export class Proposer {
   onPromise(from: ReplicaId, message: MessageOf<"promise">): boolean {
     if (!sameBallot(message.ballot, this.ballot)) return false;
     const { decided, doubtBound } = message;
-    const response = this.answers.get(from) ?? { decided, next: this.from, doubtful: new Set(), doubtBound };
+    const response = this.promises.get(from) ?? { decided, next: this.from, doubtful: new Set(), doubtBound };
     if (response.next === NO_SLOT || message.from !== response.next) return false;
-    this.answers.set(from, response);
+    this.promises.set(from, response);
     if (decided > response.decided) response.decided = decided;
     for (const { slot, ballot, entry } of message.entries) this.report(slot, ballot, entry);
     for (const at of message.doubtful) response.doubtful.add(at);
@@ -85,13 +85,13 @@ export class Proposer {
    */
   get decided(): Slot {
     let decided: Slot = NO_SLOT;
-    for (const response of this.answers.values()) if (response.decided > decided) decided = response.decided;
+    for (const response of this.promises.values()) if (response.decided > decided) decided = response.decided;
     return decided;
   }
 
   /** The acceptors that reported a decided index of at least `at`, in ascending order. */
   knowing(at: Slot): ReplicaId[] {
-    const knowing = [...this.answers]
+    const knowing = [...this.promises]
       .filter(([, response]) => response.decided >= at)
       .map(([replica]) => replica);
     return knowing.sort((a, b) => a - b);
@@ -114,17 +114,17 @@ export class Proposer {
     if (at <= this.decided) return false;
     const reported = this.reports.get(at)?.ballot ?? ZERO_BALLOT;
     const definite = new Set<ReplicaId>();
-    for (const [replica, response] of this.answers) {
-      const answered = response.next === NO_SLOT || at < response.next;
+    for (const [replica, response] of this.promises) {
+      const hasResponded = response.next === NO_SLOT || at < response.next;
       const known = !response.doubtful.has(at) || compareBallots(reported, response.doubtBound) >= 0;
-      if (answered && known) definite.add(replica);
+      if (hasResponded && known) definite.add(replica);
     }
     return isPrepareQuorum(configuration, definite);
   }
 
   /** Whether phase 1 is complete for `first` and all later slots, if `configuration` governs them. */
   isPreparedFrom(first: Slot, configuration: Configuration): boolean {
-    const clear = [...this.answers].filter(
+    const clear = [...this.promises].filter(
       ([, response]) => response.next === NO_SLOT && response.doubtful.size === 0,
     );
     const quorum = isPrepareQuorum(configuration, new Set(clear.map(([replica]) => replica)));

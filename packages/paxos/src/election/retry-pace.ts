@@ -14,7 +14,7 @@ const FACTOR_MAX = 32;
 /** Tracks the responses in flight, so that a repeated request does not cause a large one to be sent twice. */
 export class LargeResponses {
   private readonly context: Context;
-  private readonly sent = new Map<ReplicaId, { readonly question: string; readonly until: number }>();
+  private readonly sent = new Map<ReplicaId, { readonly request: string; readonly until: number }>();
 
   constructor(context: Context) {
     this.context = context;
@@ -22,15 +22,15 @@ export class LargeResponses {
 
   isInFlight(to: ReplicaId, request: string): boolean {
     const response = this.sent.get(to);
-    return response?.question === request && this.context.now < response.until;
+    return response?.request === request && this.context.now < response.until;
   }
 
   /** @param bytes the size of the commands in the response */
-  note(to: ReplicaId, question: string, bytes: number): void {
+  note(to: ReplicaId, request: string, bytes: number): void {
     const { now, options } = this.context;
     // The other replica retries after `retryTicks`.
     const until = now + timeoutFor(bytes, options.retryTicks) - options.retryTicks;
-    if (until > now) this.sent.set(to, { question, until });
+    if (until > now) this.sent.set(to, { request, until });
     else this.sent.delete(to);
   }
 }

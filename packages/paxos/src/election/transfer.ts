@@ -13,7 +13,7 @@ import { type RefusalCode, refusal } from "../errors.ts";
 import type { Slot } from "../log/slot.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import { isVoter } from "../membership/membership.ts";
-import type { Standing } from "../message.ts";
+import type { HeartbeatState } from "../message.ts";
 import type { Lease } from "../reads/lease.ts";
 import { cannotServe } from "../reads/read-confirmation.ts";
 import { formatReplica, type ReplicaId } from "../replica-id.ts";
@@ -106,7 +106,7 @@ export class Transfer {
   }
 
   /** PX-23: the target declines with a heartbeat in which it still follows this leader and cannot lead. */
-  onPing(from: ReplicaId, { electable, promised }: Standing, leader: Leader): void {
+  onPing(from: ReplicaId, { electable, promised }: HeartbeatState, leader: Leader): void {
     if (this.pending?.to !== from || !this.pending.isRequested) return;
     if (!electable && sameBallot(promised, leader.ballot)) this.abort(leader, from, "it cannot lead yet");
   }

@@ -71,7 +71,7 @@ export class MembershipChanges {
   }
 
   private isCaughtUp(leader: Leader, replica: ReplicaId): boolean {
-    const answered = leader.matchOf(replica) > NO_SLOT;
-    return answered && leader.lagOf(replica) <= this.context.options.promotionLagMax;
+    const hasResponded = leader.matchOf(replica) > NO_SLOT;
+    return hasResponded && leader.lagOf(replica) <= this.context.options.promotionLagMax;
   }
 }

@@ -41,13 +41,11 @@ export class Lease {
     return this.context.elapsed < this.grantedUntil && this.grantedTo?.replica !== ballot.replica;
   }
 
-  /**
-   * Extends the leader's lease: an accept quorum has confirmed the request that it sent at tick `askedAt`.
-   */
-  extend(askedAt: number): void {
+  /** Extends the leader's lease: an accept quorum has confirmed the request of tick `requestedAt`. */
+  extend(requestedAt: number): void {
     if (!this.enabled || this.surrendered) return;
     const { leaseTicks, clockDriftMax } = this.context.options.lease;
-    const until = askedAt + Math.floor((leaseTicks - 1) / (1 + clockDriftMax));
+    const until = requestedAt + Math.floor((leaseTicks - 1) / (1 + clockDriftMax));
     if (until > this.heldUntil) this.heldUntil = until;
   }
 

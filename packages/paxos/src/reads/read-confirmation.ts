@@ -44,17 +44,17 @@ export class ReadConfirmation {
     if (this.lease.held) this.reads.respondToWaiting(decided);
     const sequence = this.reads.beginConfirmation(decided, this.lease.isDue);
     if (sequence === undefined) return;
-    this.ask(leader, sequence);
+    this.sendRequest(leader, sequence);
     this.onConfirmed(this.context.self, sequence);
   }
 
   /** Resends the request to the voters if their responses are late. */
   repeat(leader: Leader): void {
     const sequence = this.reads.retryConfirmation();
-    if (sequence !== undefined) this.ask(leader, sequence);
+    if (sequence !== undefined) this.sendRequest(leader, sequence);
   }
 
-  private ask(leader: Leader, sequence: number): void {
+  private sendRequest(leader: Leader, sequence: number): void {
     for (const voter of this.learner.configuration?.voters ?? []) {
       if (voter === this.context.self) continue;
       this.context.outbox.send(voter, { kind: "confirm", ballot: leader.ballot, sequence });

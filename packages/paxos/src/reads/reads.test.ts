@@ -61,25 +61,25 @@ test("a confirmation request is resent once per response timeout", () => {
 });
 
 /** A follower whose read 1 waits for a response from replica 2, and the sequence of its request. */
-function asking(run = 0) {
+function reading(run = 0) {
   const context = contextOf();
   const reads = new Reads(context, run);
-  const ask = () => {
-    reads.ask(replicaId(2));
+  const sendRequest = () => {
+    reads.sendRequest(replicaId(2));
     const [effect] = context.outbox.take(context.now);
     return effect?.kind === "send" && effect.envelope.message.kind === "readRequest"
       ? effect.envelope.message.sequence
       : undefined;
   };
   reads.add({ kind: "own", id: 1, since: 0 });
-  return { context, reads, ask, sequence: ask()! };
+  return { context, reads, sendRequest, sequence: sendRequest()! };
 }
 
 test("PX-17 a follower does not use the response to an earlier request", () => {
-  const { context, reads, ask, sequence } = asking();
+  const { context, reads, sendRequest, sequence } = reading();
   reads.abandonRequest();
   reads.add({ kind: "own", id: 2, since: 0 });
-  const next = ask()!;
+  const next = sendRequest()!;
   reads.onResponse(sequence, slot(5));
   reads.release(slot(9));
   expect(context.outbox.take(0)).toEqual([]);
@@ -92,18 +92,18 @@ test("PX-17 a follower does not use the response to an earlier request", () => {
 });
 
 test("PX-17 a restarted follower does not use the response to a request from before the restart", () => {
-  const { context, reads } = asking(1);
-  reads.onResponse(asking(0).sequence, slot(5));
+  const { context, reads } = reading(1);
+  reads.onResponse(reading(0).sequence, slot(5));
   reads.release(slot(9));
   expect(context.outbox.take(0)).toEqual([]);
 });
 
 test("a follower retries if the replica that it asked is no longer the leader", () => {
-  const { context, reads, ask, sequence } = asking();
+  const { context, reads, sendRequest, sequence } = reading();
   reads.onResponse(sequence, NO_SLOT);
   reads.release(slot(9));
   expect(context.outbox.take(0)).toEqual([]);
-  expect(ask()).toBe(sequence + 1);
+  expect(sendRequest()).toBe(sequence + 1);
 });
 
 test("a request is abandoned once all its reads have timed out, and a later read keeps waiting", () => {
@@ -111,7 +111,7 @@ test("a request is abandoned once all its reads have timed out, and a later read
   const reads = new Reads(context, 0);
   reads.add({ kind: "own", id: 1, since: 0 });
   reads.add({ kind: "own", id: 2, since: 4 });
-  reads.ask(replicaId(2));
+  reads.sendRequest(replicaId(2));
   context.outbox.take(0);
   const refusedAt = (now: number) => {
     context.elapsed = now;

@@ -67,7 +67,7 @@ export class Reads {
   respondToWaiting(index: Slot): void {
     const readers = this.waiting;
     this.waiting = [];
-    this.answer(readers, index);
+    this.respond(readers, index);
   }
 
   /**
@@ -118,10 +118,10 @@ export class Reads {
   completeConfirmation(): void {
     const { confirmation } = this;
     this.confirmation = undefined;
-    if (confirmation !== undefined) this.answer(confirmation.readers, confirmation.index);
+    if (confirmation !== undefined) this.respond(confirmation.readers, confirmation.index);
   }
 
-  private answer(readers: readonly Reader[], index: Slot): void {
+  private respond(readers: readonly Reader[], index: Slot): void {
     for (const reader of readers) {
       if (reader.kind === "own") this.indexed.push({ id: reader.id, index });
       else
@@ -137,14 +137,14 @@ export class Reads {
     const readers = [...(this.confirmation?.readers ?? []), ...this.waiting];
     this.confirmation = undefined;
     this.waiting = readers.filter((reader) => reader.kind === "own");
-    this.answer(
+    this.respond(
       readers.filter((reader) => reader.kind === "remote"),
       0 as Slot,
     );
   }
 
   /** Requests an index from `leader`, or resends an overdue request. */
-  ask(leader: ReplicaId): void {
+  sendRequest(leader: ReplicaId): void {
     const { now, options, outbox } = this.context;
     if (this.request === undefined) {
       if (this.waiting.length === 0) return;
@@ -170,7 +170,7 @@ export class Reads {
       return;
     }
     this.request = undefined;
-    this.answer(request.readers, index);
+    this.respond(request.readers, index);
   }
 
   /** Reports the reads whose index is applied as ready. */

@@ -30,12 +30,12 @@ export class CatchUp {
    * goes to another member.
    */
   private fruitless: ReplicaId | undefined;
-  private readonly answers: LargeResponses;
+  private readonly responses: LargeResponses;
 
   constructor(context: Context, learner: Learner) {
     this.context = context;
     this.learner = learner;
-    this.answers = new LargeResponses(context);
+    this.responses = new LargeResponses(context);
   }
 
   note(from: ReplicaId, decided: Slot): void {
@@ -55,22 +55,22 @@ export class CatchUp {
     return target;
   }
 
-  get isBehind(): boolean {
+  get isLagging(): boolean {
     return !this.learner.restoring && this.learner.applied < this.target;
   }
 
   /** Requests missing entries if this replica has lagged since the last tick. Called once per tick. */
   onTick(leader: ReplicaId | undefined): void {
     const { applied } = this.learner;
-    const lagLasts = this.isBehind && applied === this.appliedLastTick;
+    const lagLasts = this.isLagging && applied === this.appliedLastTick;
     this.appliedLastTick = applied;
-    if (lagLasts) this.ask(leader);
+    if (lagLasts) this.sendRequest(leader);
   }
 
   /** Requests the first gap immediately, unless a response to an earlier request may still arrive. */
-  ask(leader: ReplicaId | undefined): void {
+  sendRequest(leader: ReplicaId | undefined): void {
     const { now, options } = this.context;
-    if (!this.isBehind) return;
+    if (!this.isLagging) return;
     if (this.outstanding !== undefined && now - this.outstanding.since < options.retryTicks) return;
     const first = slotAfter(this.learner.applied);
     const source = this.sourceFor(first, leader);
@@ -100,12 +100,12 @@ export class CatchUp {
   }
 
   /** Records that `from` has responded to the request. */
-  onAnswer(from: ReplicaId): void {
+  onResponse(from: ReplicaId): void {
     if (this.outstanding?.from === from) this.outstanding = undefined;
   }
 
   /** Records that a complete checkpoint has arrived, so the member that sent it was useful. */
-  onImage(): void {
+  onCheckpoint(): void {
     this.fruitless = undefined;
   }
 
@@ -140,15 +140,15 @@ export class CatchUp {
   }
 
   /** Whether a large response to this request may still be in flight to `to`. */
-  isAnswering(to: ReplicaId, { from }: MessageOf<"fetch">): boolean {
-    return this.answers.isInFlight(to, `${from}`);
+  isResponding(to: ReplicaId, { from }: MessageOf<"fetch">): boolean {
+    return this.responses.isInFlight(to, `${from}`);
   }
 
   /**
    * Responds to a fetch with as many decided entries as fit into one message. The entries may lie beyond a
    * gap in this replica's log. Returns undefined if the first requested entry is not here.
    */
-  answer(to: ReplicaId, message: MessageOf<"fetch">): MessageOf<"learn"> | undefined {
+  respond(to: ReplicaId, message: MessageOf<"fetch">): MessageOf<"learn"> | undefined {
     const { log, options } = this.context;
     const { decided } = this.learner;
     if (message.from <= decided && log.entryAt(message.from) === undefined) return undefined;
@@ -161,7 +161,7 @@ export class CatchUp {
       last = slotAfter(last);
       bytes += sizeOf(entry);
     }
-    this.answers.note(to, `${message.from}`, bytes);
+    this.responses.note(to, `${message.from}`, bytes);
     const entries = last < message.from ? [] : log.slice(message.from, last);
     return {
       kind: "learn",

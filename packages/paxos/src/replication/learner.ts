@@ -41,7 +41,7 @@ export class Learner {
    * The checkpoints that the driver has not reported yet, by slot. A driver may ignore a request, or still be
    * writing a checkpoint when the next one is requested.
    */
-  private readonly asked = new Map<Slot, PartialCheckpoint>();
+  private readonly requested = new Map<Slot, PartialCheckpoint>();
   private restoringTo: Checkpoint | undefined;
   private readonly pace: CheckpointPace;
 
@@ -111,7 +111,7 @@ export class Learner {
       return;
     }
     this.emit(first, batch);
-    if (this.pace.isDue(this.asked.size > 0)) this.requestCheckpoint();
+    if (this.pace.isDue(this.requested.size > 0)) this.requestCheckpoint();
   }
 
   private apply(at: Slot, entry: Entry): DecidedEntry {
@@ -142,7 +142,7 @@ export class Learner {
 
   /** Does nothing if a checkpoint was written or received since the last request. */
   requestCheckpointAgain(): void {
-    if (this.asked.size > 0) this.requestCheckpoint();
+    if (this.requested.size > 0) this.requestCheckpoint();
   }
 
   private requestCheckpoint(): void {
@@ -150,18 +150,18 @@ export class Learner {
     const preface = this.sessions.encode();
     const slot = this.appliedThrough;
     const { chainNow: chain, current: configuration } = this;
-    this.asked.set(slot, { slot, chain, configuration, prefaceSize: preface.length });
+    this.requested.set(slot, { slot, chain, configuration, prefaceSize: preface.length });
     this.pace.restart();
     this.context.outbox.emit({ kind: "takeCheckpoint", slot, preface });
   }
 
   /** The checkpoint for data that the driver reports; undefined if it was not requested or is outdated. */
   checkpointOf(slot: Slot, size: number, checksum: number): Checkpoint | undefined {
-    const asked = this.asked.get(slot);
-    if (asked === undefined) return undefined;
-    for (const older of this.asked.keys()) if (older <= slot) this.asked.delete(older);
-    this.pace.onImage(size);
-    return { ...asked, size, checksum };
+    const requested = this.requested.get(slot);
+    if (requested === undefined) return undefined;
+    for (const older of this.requested.keys()) if (older <= slot) this.requested.delete(older);
+    this.pace.onCheckpoint(size);
+    return { ...requested, size, checksum };
   }
 
   /** Pauses delivery until a checkpoint above the applied index has replaced the state machine. */
@@ -172,7 +172,7 @@ export class Learner {
       "a checkpoint at or below the applied index is not installed",
     );
     this.restoringTo = checkpoint;
-    this.asked.clear();
+    this.requested.clear();
     this.decide(checkpoint.slot);
   }
 
@@ -194,7 +194,7 @@ export class Learner {
     this.current = checkpoint.configuration;
     this.configuredAtSlot = NO_SLOT;
     this.pace.restart();
-    this.pace.onImage(checkpoint.size);
+    this.pace.onCheckpoint(checkpoint.size);
     this.context.log.setChain(checkpoint.slot, checkpoint.chain);
     this.decide(checkpoint.slot);
   }

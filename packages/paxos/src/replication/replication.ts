@@ -96,8 +96,8 @@ export class Replication {
     for (const peer of this.peers.values()) {
       if (!peer.isResponsive(now)) continue;
       peer.retry(now, options.retryTicks, proposed, decided, this.bytesOf);
-      const news = peer.sentDecided < decided || peer.isUnsure(now, options.retryTicks, decided);
-      if (news && peer.next > proposed) this.notifyDecided(peer, proposed);
+      const hasUpdate = peer.sentDecided < decided || peer.isUnsure(now, options.retryTicks, decided);
+      if (hasUpdate && peer.next > proposed) this.notifyDecided(peer, proposed);
     }
   }
 

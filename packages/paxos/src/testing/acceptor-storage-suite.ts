@@ -113,16 +113,16 @@ class SuiteDisk {
     this.acknowledged.push(...records);
   }
 
-  async perform({ image, records }: StreamStep): Promise<void> {
-    if (image !== undefined) await this.save(image.slot, image.bytes);
+  async perform({ checkpointData, records }: StreamStep): Promise<void> {
+    if (checkpointData !== undefined) await this.save(checkpointData.slot, checkpointData.bytes);
     await this.write(...records);
   }
 
-  async save(slot: Slot, image: Uint8Array): Promise<void> {
+  async save(slot: Slot, checkpointData: Uint8Array): Promise<void> {
     const { current } = this;
-    if (current.saveImageFrom === undefined || slot % 2 === 0) await current.saveImage(slot, image);
-    else await current.saveImageFrom(slot, inParts(image));
-    this.saved.set(slot, image);
+    if (current.saveImageFrom === undefined || slot % 2 === 0) await current.saveImage(slot, checkpointData);
+    else await current.saveImageFrom(slot, inParts(checkpointData));
+    this.saved.set(slot, checkpointData);
   }
 
   /** The state that must be recovered after `records`. */
@@ -218,8 +218,8 @@ function checkpointData(onDisk: OnDisk): void {
     async (disk) => {
       await disk.open();
       await disk.write(identity, promised(1), accepted(1, 1, 9), decided(8));
-      const { checkpoint, image } = checkpointDataAt(6, 5000);
-      await disk.save(checkpoint.slot, image);
+      const { checkpoint, checkpointData } = checkpointDataAt(6, 5000);
+      await disk.save(checkpoint.slot, checkpointData);
       await disk.write({ kind: "checkpoint", checkpoint, trimmed: 4 as Slot });
       const recovered = await disk.reopen();
       assertRecovered(recovered, disk.expected());
@@ -227,36 +227,40 @@ function checkpointData(onDisk: OnDisk): void {
         recovered.entries.map(({ slot }) => slot),
         [5, 6, 7, 8, 9],
       );
-      await assertCheckpointData(disk, checkpoint, image);
+      await assertCheckpointData(disk, checkpoint, checkpointData);
     },
   );
   onDisk("the previous checkpoint is deleted", async (disk) => {
     await disk.open();
     await disk.write(identity, promised(1), accepted(1, 1, 9), decided(9));
     for (const at of [3, 7]) {
-      const { checkpoint, image } = checkpointDataAt(at, 100 + at);
-      await disk.save(checkpoint.slot, image);
+      const { checkpoint, checkpointData } = checkpointDataAt(at, 100 + at);
+      await disk.save(checkpoint.slot, checkpointData);
       await disk.write({ kind: "checkpoint", checkpoint, trimmed: at as Slot });
     }
     assert.equal(await disk.current.readImage(3 as Slot, 0, 10), undefined);
-    await assertCheckpointData(disk, checkpointDataAt(7, 107).checkpoint, checkpointDataAt(7, 107).image);
+    await assertCheckpointData(
+      disk,
+      checkpointDataAt(7, 107).checkpoint,
+      checkpointDataAt(7, 107).checkpointData,
+    );
     assertRecovered(await disk.reopen(), disk.expected());
     assert.equal(await disk.current.readImage(3 as Slot, 0, 10), undefined);
   });
   onDisk("a checkpoint is received in chunks, also across a restart", async (disk) => {
     await disk.open();
-    const { checkpoint, image } = checkpointDataAt(50, 1000);
-    const pieces = chunksOf(checkpoint, image, 300);
+    const { checkpoint, checkpointData } = checkpointDataAt(50, 1000);
+    const pieces = chunksOf(checkpoint, checkpointData, 300);
     await disk.write(identity, promised(1), pieces[0]!);
     await disk.write(pieces[1]!);
     const staged = (await disk.reopen()).staged;
-    assert.deepEqual([staged?.received, staged?.running], [600, crc32c(image.subarray(0, 600))]);
+    assert.deepEqual([staged?.received, staged?.running], [600, crc32c(checkpointData.subarray(0, 600))]);
     await disk.write(pieces[2]!);
     await disk.write(pieces[3]!, { kind: "checkpoint", checkpoint, trimmed: 50 as Slot });
     const recovered = await disk.reopen();
     assertRecovered(recovered, disk.expected());
     assert.equal(recovered.staged, undefined);
-    await assertCheckpointData(disk, checkpoint, image);
+    await assertCheckpointData(disk, checkpoint, checkpointData);
   });
   onDisk("the first chunk of another checkpoint discards the chunks of the previous one", async (disk) => {
     await disk.open();
@@ -264,29 +268,29 @@ function checkpointData(onDisk: OnDisk): void {
     await disk.write(
       identity,
       promised(1),
-      ...chunksOf(before.checkpoint, before.image.subarray(0, 200), 100),
+      ...chunksOf(before.checkpoint, before.checkpointData.subarray(0, 200), 100),
     );
-    await disk.write(...chunksOf(after.checkpoint, after.image, 100));
+    await disk.write(...chunksOf(after.checkpoint, after.checkpointData, 100));
     const staged = (await disk.reopen()).staged;
     assert.deepEqual([staged?.checkpoint.slot, staged?.received], [60, 500]);
     await disk.write({ kind: "checkpoint", checkpoint: after.checkpoint, trimmed: 60 as Slot });
-    await assertCheckpointData(disk, after.checkpoint, after.image);
+    await assertCheckpointData(disk, after.checkpoint, after.checkpointData);
   });
 }
 
 async function assertCheckpointData(
   disk: SuiteDisk,
   { slot, size }: Checkpoint,
-  image: Uint8Array,
+  checkpointData: Uint8Array,
 ): Promise<void> {
   const whole = await disk.current.readImage(slot, 0, size);
   assert(
-    whole !== undefined && Buffer.compare(whole, image) === 0,
+    whole !== undefined && Buffer.compare(whole, checkpointData) === 0,
     "the checkpoint data equals what was stored",
   );
   const middle = await disk.current.readImage(slot, 10, 20);
   assert(
-    middle !== undefined && Buffer.compare(middle, image.subarray(10, 30)) === 0,
+    middle !== undefined && Buffer.compare(middle, checkpointData.subarray(10, 30)) === 0,
     "a chunk is read by offset",
   );
   const tail = await disk.current.readImage(slot, size - 5, 100);
@@ -316,7 +320,7 @@ function crashes(onDisk: OnDisk): void {
     const stream = randomStream(3, 30);
     for (const step of stream.slice(0, 20)) await disk.perform(step);
     const before = [...disk.acknowledged];
-    const rest = stream.slice(20).filter(({ image }) => image === undefined);
+    const rest = stream.slice(20).filter(({ checkpointData }) => checkpointData === undefined);
     const attempts = rest.map((step) => disk.perform(step).catch(() => undefined));
     await disk.harness.crash?.();
     await Promise.all(attempts);
@@ -363,8 +367,8 @@ async function damagedEntry(disk: SuiteDisk): Promise<void> {
 async function damagedCheckpoint(disk: SuiteDisk): Promise<void> {
   await disk.open();
   await disk.write(identity, promised(1), accepted(1, 1, 9), decided(8));
-  const { checkpoint, image } = checkpointDataAt(6, 500);
-  await disk.save(checkpoint.slot, image);
+  const { checkpoint, checkpointData } = checkpointDataAt(6, 500);
+  await disk.save(checkpoint.slot, checkpointData);
   await disk.write({ kind: "checkpoint", checkpoint, trimmed: 6 as Slot });
   await disk.current.close();
   await disk.harness.corruptImage?.(6 as Slot);
@@ -389,8 +393,8 @@ async function failedWrite(disk: SuiteDisk): Promise<void> {
 }
 
 /** Parts of several sizes, as a state machine produces them. */
-async function* inParts(image: Uint8Array): AsyncGenerator<Uint8Array, void> {
-  for (let at = 0, size = 1; at < image.length; at += size, size = (size * 3) % 1000) {
-    yield image.subarray(at, at + size);
+async function* inParts(checkpointData: Uint8Array): AsyncGenerator<Uint8Array, void> {
+  for (let at = 0, size = 1; at < checkpointData.length; at += size, size = (size * 3) % 1000) {
+    yield checkpointData.subarray(at, at + size);
   }
 }

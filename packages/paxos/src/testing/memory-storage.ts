@@ -23,7 +23,7 @@ interface PendingWrite {
 export class MemoryDisk {
   private records: StoredRecord[] = [];
   private pending: PendingWrite[] = [];
-  private readonly images = new Map<Slot, Uint8Array>();
+  private readonly checkpointTransfer = new Map<Slot, Uint8Array>();
   private staged: Uint8Array[] = [];
   private failAfter = Number.POSITIVE_INFINITY;
   private broken = false;
@@ -76,18 +76,18 @@ export class MemoryDisk {
 
   /** Flips a bit in the checkpoint at `slot`. */
   corruptImage(slot: Slot): void {
-    const checkpointData = this.images.get(slot)?.slice();
+    const checkpointData = this.checkpointTransfer.get(slot)?.slice();
     if (checkpointData === undefined)
       throw new RangeError(`Cannot corrupt the checkpoint at slot ${slot}: there is none`);
     checkpointData[checkpointData.length - 1]! ^= 1;
-    this.images.set(slot, checkpointData);
+    this.checkpointTransfer.set(slot, checkpointData);
   }
 
   /** Deletes everything. */
   wipe(): void {
     this.records = [];
     this.pending = [];
-    this.images.clear();
+    this.checkpointTransfer.clear();
     this.staged = [];
     this.opened++;
   }
@@ -125,24 +125,26 @@ export class MemoryDisk {
    */
   private makeCurrent({ slot, size }: Checkpoint): void {
     const received = join(this.staged);
-    if (!this.images.has(slot) && received.length === size) this.images.set(slot, received);
-    for (const other of this.images.keys()) if (other < slot) this.images.delete(other);
+    if (!this.checkpointTransfer.has(slot) && received.length === size)
+      this.checkpointTransfer.set(slot, received);
+    for (const other of this.checkpointTransfer.keys())
+      if (other < slot) this.checkpointTransfer.delete(other);
   }
 
   /** @internal */
   saveImage(slot: Slot, checkpointData: Uint8Array): void {
-    this.images.set(slot, checkpointData.slice());
+    this.checkpointTransfer.set(slot, checkpointData.slice());
   }
 
   /** @internal */
-  image(slot: Slot): Uint8Array | undefined {
-    return this.images.get(slot);
+  checkpointData(slot: Slot): Uint8Array | undefined {
+    return this.checkpointTransfer.get(slot);
   }
 
   /** The durable state that a newly opened storage would recover. */
   recover(): Recovered {
     return recover(this.records, (checkpoint) => {
-      const checkpointData = this.images.get(checkpoint.slot);
+      const checkpointData = this.checkpointTransfer.get(checkpoint.slot);
       if (checkpointData === undefined || crc32c(checkpointData) !== checkpoint.checksum) return undefined;
       return checkpointData.slice(0, checkpoint.prefaceSize);
     });
@@ -182,7 +184,7 @@ class MemoryAcceptorStorage implements AcceptorStorage {
   async readImage(slot: Slot, offset: number, length: number): Promise<Uint8Array | undefined> {
     this.requireOpen();
     const isCurrent = this.disk.recover().checkpoint?.slot === slot;
-    return isCurrent ? this.disk.image(slot)?.slice(offset, offset + length) : undefined;
+    return isCurrent ? this.disk.checkpointData(slot)?.slice(offset, offset + length) : undefined;
   }
 
   async close(): Promise<void> {

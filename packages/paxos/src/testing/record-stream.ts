@@ -41,23 +41,23 @@ export function membershipAt(at: number, configuration = SUITE_CONFIGURATION): E
 export function checkpointDataAt(
   at: number,
   size: number,
-): { readonly checkpoint: Checkpoint; readonly image: Uint8Array } {
-  const image = Uint8Array.from({ length: size }, (_, i) => (i * 31 + at) & 0xff);
+): { readonly checkpoint: Checkpoint; readonly checkpointData: Uint8Array } {
+  const checkpointData = Uint8Array.from({ length: size }, (_, i) => (i * 31 + at) & 0xff);
   const checkpoint = {
     slot: at as Slot,
     chain: at * 1_000_003,
     configuration: SUITE_CONFIGURATION,
     size,
-    checksum: crc32c(image),
+    checksum: crc32c(checkpointData),
     prefaceSize: Math.min(8, size),
   };
-  return { checkpoint, image };
+  return { checkpoint, checkpointData };
 }
 
 export interface StreamStep {
   readonly records: readonly DurableRecord[];
   /** Must be saved before the records are written. */
-  readonly image?: { readonly slot: Slot; readonly bytes: Uint8Array };
+  readonly checkpointData?: { readonly slot: Slot; readonly bytes: Uint8Array };
 }
 
 /**
@@ -143,12 +143,12 @@ class StreamBuilder {
   private checkpointStep(): StreamStep {
     if (this.decided <= this.checkpoint) return { records: [this.promise()] };
     this.checkpoint += 1 + this.random.below(this.decided - this.checkpoint);
-    const { checkpoint, image } = checkpointDataAt(this.checkpoint, 8 + this.random.below(100));
+    const { checkpoint, checkpointData } = checkpointDataAt(this.checkpoint, 8 + this.random.below(100));
     this.trimmed = Math.max(this.trimmed, this.checkpoint - this.random.below(6));
     const slot = checkpoint.slot;
     return {
       records: [{ kind: "checkpoint", checkpoint, trimmed: this.trimmed as Slot }],
-      image: { slot, bytes: image },
+      checkpointData: { slot, bytes: checkpointData },
     };
   }
 
@@ -159,13 +159,13 @@ class StreamBuilder {
 
   /** Receives some or all chunks of a checkpoint. A complete checkpoint becomes current. */
   private receiveStep(): StreamStep {
-    const { checkpoint, image } = checkpointDataAt(
+    const { checkpoint, checkpointData } = checkpointDataAt(
       this.last + 1 + this.random.below(3),
       30 + this.random.below(60),
     );
     const complete = this.random.below(2) === 0;
-    const end = complete ? image.length : 1 + this.random.below(image.length - 1);
-    const records = chunksOf(checkpoint, image.subarray(0, end), 1 + this.random.below(20));
+    const end = complete ? checkpointData.length : 1 + this.random.below(checkpointData.length - 1);
+    const records = chunksOf(checkpoint, checkpointData.subarray(0, end), 1 + this.random.below(20));
     if (!complete) return { records };
     this.checkpoint = this.trimmed = this.decided = this.last = checkpoint.slot;
     return { records: [...records, { kind: "checkpoint", checkpoint, trimmed: checkpoint.slot }] };

@@ -36,7 +36,7 @@ export class FoundRecords {
     const opened = openWhole(key, value);
     const { checksum, header, content } = opened;
     const bytes = value.byteLength;
-    if (key[0] === LOG_TAG.image) this.#groupOf(key).pieces.push(foundPiece(key, opened, bytes));
+    if (key[0] === LOG_TAG.checkpointData) this.#groupOf(key).pieces.push(foundPiece(key, opened, bytes));
     else if (key[0] === LOG_TAG.log) {
       this.#groupOf(key).writes.push({ checksum, header, content, sequence: integerIn(key), bytes });
     }
@@ -48,7 +48,7 @@ export class FoundRecords {
     const known = this.forget(group);
     if (known !== undefined) return known;
     const again = new FoundRecords(this.#database);
-    for (const tag of [LOG_TAG.log, LOG_TAG.image]) {
+    for (const tag of [LOG_TAG.log, LOG_TAG.checkpointData]) {
       for await (const [key, value] of this.#database.iterator(rangeOf(tag, group))) again.add(key, value);
     }
     return again.forget(group) ?? { writes: [], pieces: [] };

@@ -6,7 +6,7 @@
 import { escapeKey, KEY_END } from "../key-codec.ts";
 
 /** The kinds of records: the first byte of their keys. 1 and 2 are the format and the head, as in a store. */
-export const LOG_TAG = { base: 5, log: 6, image: 7 } as const;
+export const LOG_TAG = { base: 5, log: 6, checkpointData: 7 } as const;
 
 const INTEGER_BYTES = 8;
 
@@ -28,7 +28,7 @@ export function logKeysOf(group: string): (sequence: number) => Uint8Array {
 
 /** The key of the piece at `offset` of the group's checkpoint at `slot`. */
 export function checkpointKey(group: string, slot: number, offset: number): Uint8Array {
-  return keyOf(LOG_TAG.image, group, slot, offset);
+  return keyOf(LOG_TAG.checkpointData, group, slot, offset);
 }
 
 /** The range of all keys of one kind and group. */
@@ -41,7 +41,7 @@ export function rangeOf(tag: number, group: string): { gte: Uint8Array; lt: Uint
 
 /** A string that is equal for the keys of all writes and checkpoints of one group. */
 export function groupIn(key: Uint8Array): string {
-  const integers = key[0] === LOG_TAG.image ? 2 : 1;
+  const integers = key[0] === LOG_TAG.checkpointData ? 2 : 1;
   const view = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
   return view.toString("latin1", 1, key.byteLength - integers * INTEGER_BYTES);
 }

@@ -90,7 +90,7 @@ export class Journal {
     const { end } = this.#current;
     if (end === FILE_HEADER_BYTES || end + bytes <= this.#limits.fileBytesMax)
       return this.#write(operations, bytes);
-    return this.#turn(settle).then(() => this.#write(operations, bytes));
+    return this.#switchFile(settle).then(() => this.#write(operations, bytes));
   }
 
   /** Empties the journal once LevelDB has all its records on disk. */
@@ -113,7 +113,7 @@ export class Journal {
   }
 
   /** Switches to the other file. LevelDB then writes the records of this one to its tables. */
-  async #turn(settle: Settle): Promise<void> {
+  async #switchFile(settle: Settle): Promise<void> {
     await this.#settling;
     await this.#begin(this.#current.header.first);
     this.#settling = settle();

@@ -39,7 +39,7 @@ export class JournaledDatabase implements LevelDatabase {
   /** Resolves once LevelDB has applied all submitted batches. */
   #applied: Promise<void> = Promise.resolve();
   /** The number of batches that are in the journal but not in LevelDB. */
-  #behind = 0;
+  #unapplied = 0;
   #isApplicationDue = false;
 
   private constructor(below: Below, journal: Journal, limits: JournalLimits) {
@@ -107,7 +107,9 @@ export class JournaledDatabase implements LevelDatabase {
   }
 
   iterator(options: IteratorOptions): AsyncIterable<[Uint8Array, Uint8Array]> {
-    return this.#behind === 0 ? this.#below.database.iterator(options) : this.#iteratorOnceApplied(options);
+    return this.#unapplied === 0
+      ? this.#below.database.iterator(options)
+      : this.#iteratorOnceApplied(options);
   }
 
   /** Closes both. A LevelDB error does not matter here, because the journal has the batch. */
@@ -137,7 +139,7 @@ export class JournaledDatabase implements LevelDatabase {
   };
 
   #gather(operations: readonly Operation[], bytes: number): void {
-    if (this.#pending === undefined) this.#behind++;
+    if (this.#pending === undefined) this.#unapplied++;
     this.#pending ??= [];
     for (const operation of operations) this.#pending.push(operation);
     this.#pendingBytes += bytes;
@@ -157,7 +159,7 @@ export class JournaledDatabase implements LevelDatabase {
 
   async #hand(operations: Operation[]): Promise<void> {
     await this.#below.database.batch(operations, UNSYNCED);
-    this.#behind--;
+    this.#unapplied--;
   }
 }
 

@@ -61,7 +61,7 @@ function readRecords(
   for (let sequence = first; ; sequence++) {
     const end = endOfRecord(file, at, sequence, salt);
     if (end === undefined) {
-      if (isRecordBehind(file, at, sequence, salt))
+      if (isRecordAfter(file, at, sequence, salt))
         throw damaged(location, `record ${sequence} cannot be read, and others follow it`);
       return sequence;
     }
@@ -74,7 +74,7 @@ function readRecords(
 const RECORDS_MAX = 2 ** 20;
 
 /** Whether there is a complete record with a number above `sequence` anywhere after `at`. */
-function isRecordBehind(file: Buffer, at: number, sequence: number, salt: number): boolean {
+function isRecordAfter(file: Buffer, at: number, sequence: number, salt: number): boolean {
   for (
     let candidate = at + ALIGNMENT;
     candidate + RECORD_HEADER_BYTES <= file.byteLength;

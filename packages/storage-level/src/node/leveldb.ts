@@ -33,7 +33,7 @@ export function plain(level: OpenLevel, pristine: boolean): LevelDatabase {
 }
 
 /** A key that sorts after all record keys. */
-const BEHIND_ALL = Uint8Array.of(0xff);
+const AFTER_ALL = Uint8Array.of(0xff);
 
 /** LevelDB may still be deleting an old log when the first attempt ends. */
 const FLUSHES_MAX = 3;
@@ -44,8 +44,8 @@ export async function flush(level: OpenLevel): Promise<void> {
   for (let attempt = 0; attempt < FLUSHES_MAX; attempt++) {
     // Compacting any range first flushes the memtable to disk. It reports no failure, but after most failures
     // the next write fails.
-    await level.compactRange(BEHIND_ALL, BEHIND_ALL);
-    await level.batch().del(BEHIND_ALL).write();
+    await level.compactRange(AFTER_ALL, AFTER_ALL);
+    await level.batch().del(AFTER_ALL).write();
     // Writes do not fail when LevelDB cannot start its next log. But it deletes a log only once all of its
     // records are in tables.
     const after = await logsOf(level);

@@ -62,10 +62,10 @@ export function decodeChunk(
   });
 }
 
-/** The record of a row as stored in the database. */
+/** The record of a row, a chunk or a part of the log, as stored in the database. */
 export interface RowRecord {
-  /** The row id. */
-  readonly place: number;
+  /** For a row, its id. */
+  readonly number: number;
   readonly recordKey: Uint8Array;
   readonly value: Uint8Array;
 }
@@ -78,29 +78,29 @@ export function decodeRows(
 ): { readonly rows: TableRow[]; readonly timestamp: number } {
   const rows: TableRow[] = [];
   /** Rows under one schema, which are decoded together: opening a reader costs more than a row. */
-  const together = new Map<number, { readonly places: number[]; readonly contents: Uint8Array[] }>();
+  const together = new Map<number, { readonly rowIds: number[]; readonly contents: Uint8Array[] }>();
   let timestamp = 0;
-  for (const { place, recordKey, value } of records) {
-    const name = `row ${place} of table ${quoted(key)}`;
+  for (const { number: rowId, recordKey, value } of records) {
+    const name = `row ${rowId} of table ${quoted(key)}`;
     const header = headerOf(name, recordKey, value);
     const content = value.subarray(SEGMENT_HEADER_BYTES);
     timestamp = Math.max(timestamp, header.timestamp);
     if (header.kind === SEGMENT_KIND.none) {
-      rows.push({ place, row: undefined });
+      rows.push({ place: rowId, row: undefined });
     } else if (header.kind === SEGMENT_KIND.streams) {
-      rows.push({ place, row: decoded(name, () => decodeContent(header, content, schemas)[0]) });
+      rows.push({ place: rowId, row: decoded(name, () => decodeContent(header, content, schemas)[0]) });
     } else {
-      const known = together.get(header.schema) ?? { places: [], contents: [] };
+      const known = together.get(header.schema) ?? { rowIds: [], contents: [] };
       together.set(header.schema, known);
-      known.places.push(place);
+      known.rowIds.push(rowId);
       known.contents.push(content);
     }
   }
-  for (const [schema, { places, contents }] of together) {
+  for (const [schema, { rowIds, contents }] of together) {
     const batches = decoded(`rows of table ${quoted(key)}`, () =>
       decodeSingleBatches(schemas.message(schema)!, contents),
     );
-    for (const [i, place] of places.entries()) rows.push({ place, row: batches[i] });
+    for (const [i, rowId] of rowIds.entries()) rows.push({ place: rowId, row: batches[i] });
   }
   return { rows, timestamp };
 }

@@ -63,7 +63,7 @@ export const CRASH_CASES: Cases = {
         .consensus(id)
         .propose(command(name))
         .catch(() => {});
-      for (let turn = 0; turn < round; turn++) await Promise.resolve();
+      for (let tick = 0; tick < round; tick++) await Promise.resolve();
       await replicas.crash(id);
       await replicas.open(id);
       await replicas.propose(id, name);

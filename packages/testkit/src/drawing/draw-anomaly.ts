@@ -1,7 +1,7 @@
 // Draws an anomaly of transactions. The transactions are boxes from top to bottom, in the order of the cycle.
 // Each edge is an arrow with its reason beside it, and the edge that closes the cycle is at the left.
 import type { Dependency, DependencyKind } from "../checkers/transactions/anomaly.ts";
-import { describeMicroOp, describePlace, operationName } from "../history/describe.ts";
+import { describeMicroOp, describeOrigin, operationName } from "../history/describe.ts";
 import type { History, Key, MicroOp, ScanRange } from "../history/operation.ts";
 import {
   arrow,
@@ -142,7 +142,7 @@ function drawBox({ index, top, height, lines }: Box, history: History): string[]
     rectangle({ x: LEFT + MARGIN, y: top }, width, height, 'rx="6" fill="#f4f4f4" stroke="#8d8d8d"'),
     textAt(operationName(index), at(0), 'font-weight="bold"'),
     textAt(
-      describePlace(history[index]!),
+      describeOrigin(history[index]!),
       { ...at(0), x: at(0).x + widthOf(`${operationName(index)}  `) },
       'fill="#6f6f6f"',
     ),

@@ -2,7 +2,7 @@
 // operation that cannot be linearized is red, and the ones in flight with it are yellow. The last steps of
 // the longest possible order are below.
 import type { LinearizabilityFailure } from "../checkers/linearizability/linearizability.ts";
-import { describeMicroOp, describePlace, operationName } from "../history/describe.ts";
+import { describeMicroOp, describeOrigin, operationName } from "../history/describe.ts";
 import type { History, MicroOp } from "../history/operation.ts";
 import { LINE_HEIGHT, picture, rectangle, shortened, textAt, widthOf, wrapped } from "./svg.ts";
 
@@ -75,7 +75,7 @@ function drawBar(
   const stroke = index === failure.blocked ? "#da1e28" : "#8d8d8d";
   const isOpen = outcome === "unknown" ? ' stroke-dasharray="4 3"' : "";
   const label = shortened(withoutKey(ops[0]!), Math.max(4, Math.floor(width / widthOf("x"))));
-  const title = `${operationName(index)} (${describePlace(history[index]!)}): ${ops.map(describeMicroOp).join(" ")}`;
+  const title = `${operationName(index)} (${describeOrigin(history[index]!)}): ${ops.map(describeMicroOp).join(" ")}`;
   return [
     `<g><title>${title.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`)}</title>`,
     rectangle({ x, y }, width, ROW_HEIGHT - 8, `rx="4" fill="${fill}" stroke="${stroke}"${isOpen}`),

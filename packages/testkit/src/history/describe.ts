@@ -38,7 +38,7 @@ export function operationName(index: number): string {
 }
 
 /** The process and the times of an operation, and its outcome unless it is ok. */
-export function describePlace(operation: Operation): string {
+export function describeOrigin(operation: Operation): string {
   const end = operation.outcome === "unknown" ? "?" : operation.complete;
   const outcome = operation.outcome === "ok" ? "" : `, ${operation.outcome}`;
   return `process ${operation.process}, ${operation.invoke} to ${end}${outcome}`;
@@ -47,7 +47,7 @@ export function describePlace(operation: Operation): string {
 /** The name, process, times and micro-operations of an operation on one line. */
 export function describeOperation(operation: Operation, index: number): string {
   const ops = operation.ops.map(describeMicroOp).join(" · ");
-  return `${operationName(index)} (${describePlace(operation)}): ${ops}`;
+  return `${operationName(index)} (${describeOrigin(operation)}): ${ops}`;
 }
 
 export function isList(observed: Observed | undefined): observed is readonly Value[] {

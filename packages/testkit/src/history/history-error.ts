@@ -9,11 +9,11 @@ export class HistoryError extends Error {
   /** The line of the input, from 1. */
   readonly line: number | undefined;
 
-  constructor(problem: string, place: { source?: string | undefined; line?: number | undefined } = {}) {
-    const at = [place.source, place.line].filter((part) => part !== undefined).join(":");
+  constructor(problem: string, location: { source?: string | undefined; line?: number | undefined } = {}) {
+    const at = [location.source, location.line].filter((part) => part !== undefined).join(":");
     super(at === "" ? problem : `${at}: ${problem}`);
     this.name = "HistoryError";
-    this.source = place.source;
-    this.line = place.line;
+    this.source = location.source;
+    this.line = location.line;
   }
 }

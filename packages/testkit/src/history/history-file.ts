@@ -46,7 +46,8 @@ export async function readHistory(
   const values = head.trimStart().startsWith("[") ? arrayValues(all, source) : lineValues(all, source);
   if (format === "json") return readEvents(values);
   const operations: Operation[] = [];
-  for await (const { value, place } of values) operations.push(atPlace(place, () => parsePorcupine(value)));
+  for await (const { value, location } of values)
+    operations.push(atLocation(location, () => parsePorcupine(value)));
   return operations;
 }
 
@@ -76,15 +77,15 @@ export function detectFormat(head: string, source?: string): Format {
   throw new HistoryError("this is not a history: it begins with neither JSON nor EDN", { source, line: 1 });
 }
 
-interface Placed {
+interface Located {
   readonly value: unknown;
-  readonly place: { readonly source?: string | undefined; readonly line?: number };
+  readonly location: { readonly source?: string | undefined; readonly line?: number };
 }
 
-async function readEvents(values: AsyncIterable<Placed>): Promise<Operation[]> {
+async function readEvents(values: AsyncIterable<Located>): Promise<Operation[]> {
   const pairing = new JepsenPairing();
-  for await (const { value, place } of values) {
-    atPlace(place, () => {
+  for await (const { value, location } of values) {
+    atLocation(location, () => {
       if (!isRecord(value)) throw new HistoryError("an event is an object");
       pairing.push(value as unknown as JepsenEvent);
     });
@@ -92,44 +93,44 @@ async function readEvents(values: AsyncIterable<Placed>): Promise<Operation[]> {
   return pairing.operations();
 }
 
-async function* ednValues(chunks: Chunks, source: string | undefined): AsyncGenerator<Placed> {
+async function* ednValues(chunks: Chunks, source: string | undefined): AsyncGenerator<Located> {
   for await (const { text, line } of ednForms(chunks, source)) {
-    const place = { source, line };
-    yield { value: atPlace(place, () => parseEdnEvent(text)), place };
+    const location = { source, line };
+    yield { value: atLocation(location, () => parseEdnEvent(text)), location };
   }
 }
 
-async function* lineValues(chunks: Chunks, source: string | undefined): AsyncGenerator<Placed> {
+async function* lineValues(chunks: Chunks, source: string | undefined): AsyncGenerator<Located> {
   for await (const lines of linesOf(chunks)) {
     for (const { text, number: line } of lines) {
-      if (text.trim() !== "") yield { value: parseJson(text, { source, line }), place: { source, line } };
+      if (text.trim() !== "") yield { value: parseJson(text, { source, line }), location: { source, line } };
     }
   }
 }
 
 /** Reads a whole array, which must fit into memory. Errors name its items by number. */
-async function* arrayValues(chunks: Chunks, source: string | undefined): AsyncGenerator<Placed> {
+async function* arrayValues(chunks: Chunks, source: string | undefined): AsyncGenerator<Located> {
   const text = (await collect(chunks)).join("");
   const values = parseJson(text, { source }) as unknown[];
   for (const [item, value] of values.entries())
-    yield { value, place: { source: `${source ?? "input"} item ${item}` } };
+    yield { value, location: { source: `${source ?? "input"} item ${item}` } };
 }
 
-function parseJson(text: string, place: Placed["place"]): unknown {
+function parseJson(text: string, location: Located["location"]): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new HistoryError(`not JSON: ${(error as Error).message}`, place);
+    throw new HistoryError(`not JSON: ${(error as Error).message}`, location);
   }
 }
 
 /** Adds the location in the input to errors about one value. */
-function atPlace<T>(place: Placed["place"], parse: () => T): T {
+function atLocation<T>(location: Located["location"], parse: () => T): T {
   try {
     return parse();
   } catch (error) {
     if (error instanceof HistoryError && error.line === undefined)
-      throw new HistoryError(error.message, place);
+      throw new HistoryError(error.message, location);
     throw error;
   }
 }

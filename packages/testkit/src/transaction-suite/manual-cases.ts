@@ -32,12 +32,12 @@ export const MANUAL_CASES: Cases = {
 
   "a manual transaction rolls back on request and at the end of its scope": async (stores) => {
     const calls: string[] = [];
-    const asked = stores.first.begin();
-    asked.onRollback(() => void calls.push("asked"));
-    asked.write("a", one(1));
-    asked.rollback();
-    asked.rollback();
-    assert.equal(asked.status, "rolled back");
+    const requested = stores.first.begin();
+    requested.onRollback(() => void calls.push("asked"));
+    requested.write("a", one(1));
+    requested.rollback();
+    requested.rollback();
+    assert.equal(requested.status, "rolled back");
     {
       using tx = stores.first.begin();
       tx.onRollback(() => void calls.push("left"));

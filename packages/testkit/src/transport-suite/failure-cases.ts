@@ -12,51 +12,51 @@ const same = (a: ShardResponse, b: ShardResponse) =>
 
 export const FAILURE_CASES: Cases = {
   "a request to an unknown node is rejected": async (network) => {
-    const asking = await network.start(1, echo);
-    await assert.rejects(asking.ask(2, 0, request(1)));
+    const calling = await network.start(1, echo);
+    await assert.rejects(calling.ask(2, 0, request(1)));
   },
 
   "a request to a stopped node is rejected, and succeeds after its restart": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     await network.start(2, echo);
-    same(await asking.ask(2, 0, request(1)), responseTo(1));
+    same(await calling.ask(2, 0, request(1)), responseTo(1));
     await network.stop(2);
-    await assert.rejects(asking.ask(2, 0, request(2)));
+    await assert.rejects(calling.ask(2, 0, request(2)));
     await network.start(2, echo);
-    same(await eventually(() => asking.ask(2, 0, request(3))), responseTo(3));
+    same(await eventually(() => calling.ask(2, 0, request(3))), responseTo(3));
   },
 
   "a request to a node that stops before it responds is rejected": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     const arrived = gate();
     await network.start(2, async () => {
       arrived.open();
       return new Promise(() => {});
     });
-    const asked = asking.ask(2, 0, request(1));
-    asked.catch(() => {});
+    const called = calling.ask(2, 0, request(1));
+    called.catch(() => {});
     await arrived.opened;
     await network.stop(2);
-    await assert.rejects(asked);
+    await assert.rejects(called);
   },
 
   "a node that stops does not affect other nodes": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     const isGone = gate();
     await network.start(2, echo);
     await network.start(3, async (shard, request) => {
       await isGone.opened;
       return echo(shard, request);
     });
-    const slow = asking.ask(3, 0, request(3));
-    same(await asking.ask(2, 0, request(2)), responseTo(2));
+    const slow = calling.ask(3, 0, request(3));
+    same(await calling.ask(2, 0, request(2)), responseTo(2));
     await network.stop(2);
     isGone.open();
     same(await slow, responseTo(3));
   },
 
   "responses from before a node's restart are not mistaken for later ones": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     const held = gate();
     const arrived = gate();
     await network.start(2, async () => {
@@ -64,7 +64,7 @@ export const FAILURE_CASES: Cases = {
       await held.opened;
       return responseTo(1000);
     });
-    const before = asking.ask(2, 0, request(1));
+    const before = calling.ask(2, 0, request(1));
     before.catch(() => {});
     await arrived.opened;
     await network.stop(2);
@@ -72,12 +72,12 @@ export const FAILURE_CASES: Cases = {
     await network.start(2, echo);
     held.open();
     for (let number = 1; number < 20; number++) {
-      same(await eventually(() => asking.ask(2, 0, request(number))), responseTo(number));
+      same(await eventually(() => calling.ask(2, 0, request(number))), responseTo(number));
     }
   },
 
   "a late response is harmless and does not delay others": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     const held = gate();
     await network.start(2, async (_shard, request) => {
       const number = numberIn(request);
@@ -85,12 +85,12 @@ export const FAILURE_CASES: Cases = {
       return responseTo(number);
     });
     let isLate = true;
-    const late = asking.ask(2, 0, request(0)).then((response) => {
+    const late = calling.ask(2, 0, request(0)).then((response) => {
       isLate = false;
       return response;
     });
     for (let number = 1; number < 50; number++) {
-      same(await asking.ask(2, 0, request(number)), responseTo(number));
+      same(await calling.ask(2, 0, request(number)), responseTo(number));
     }
     assert.equal(isLate, true);
     held.open();
@@ -98,14 +98,14 @@ export const FAILURE_CASES: Cases = {
   },
 
   "a failure at the receiving node is reported, and the node keeps serving": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     await network.start(2, async (shard, request) => {
       if (numberIn(request) === 0) throw new Error("the disk is on fire");
       return echo(shard, request);
     });
-    const failed = await asking.ask(2, 0, request(0)).catch(() => undefined);
+    const failed = await calling.ask(2, 0, request(0)).catch(() => undefined);
     assert.ok(failed === undefined || failed.kind === "unavailable", "an unsolicited response");
-    same(await asking.ask(2, 0, request(1)), responseTo(1));
+    same(await calling.ask(2, 0, request(1)), responseTo(1));
   },
 };
 

@@ -48,7 +48,7 @@ export class MemoryNetwork implements TransportNetwork {
     });
     gone.catch(() => {});
     this.#nodes.set(id, { serve, gone, stop, isStopped: false });
-    return { ask: (to, shard, request) => this.#ask(to, shard, encodeShardRequest(request)) };
+    return { ask: (to, shard, request) => this.#call(to, shard, encodeShardRequest(request)) };
   }
 
   stop(id: number): void {
@@ -61,7 +61,7 @@ export class MemoryNetwork implements TransportNetwork {
     }
   }
 
-  async #ask(to: number, shard: number, request: Uint8Array) {
+  async #call(to: number, shard: number, request: Uint8Array) {
     const node = this.#nodes.get(to);
     if (node === undefined || node.isStopped || this.#isBroken) {
       if (this.#fault === "never reports an unreachable node") await new Promise(() => {});
@@ -84,9 +84,9 @@ export class MemoryNetwork implements TransportNetwork {
     if (this.#fault === "allows only one request at a time") await before;
     await null;
     const isCut = this.#fault === "cuts large messages" && request.length > 65_536;
-    const asked = decodeShardRequest(isCut ? request.slice(0, 65_536) : request);
+    const called = decodeShardRequest(isCut ? request.slice(0, 65_536) : request);
     try {
-      const response = await node.serve(this.#fault === "mixes up shards" ? 0 : shard, asked);
+      const response = await node.serve(this.#fault === "mixes up shards" ? 0 : shard, called);
       if (node.isStopped && this.#fault === "delivers old responses to the next node with that number") {
         const successor = [...this.#nodes.values()].at(-1)!;
         this.#nodes.set(2, { ...successor, serve: async () => response });

@@ -39,19 +39,19 @@ const same = (a: ShardResponse, b: ShardResponse) =>
 
 export const REQUEST_CASES: Cases = {
   "requests and responses of every kind arrive unchanged, at the right shard": async (network) => {
-    const asked: { shard: number; bytes: Buffer }[] = [];
-    const asking = await network.start(1, echo);
+    const called: { shard: number; bytes: Buffer }[] = [];
+    const calling = await network.start(1, echo);
     await network.start(2, async (shard, request) => {
-      asked.push({ shard, bytes: Buffer.from(encodeShardRequest(request)) });
+      called.push({ shard, bytes: Buffer.from(encodeShardRequest(request)) });
       return RESPONSES[shard % RESPONSES.length]!;
     });
     const count = Math.max(REQUESTS.length, RESPONSES.length);
     for (let i = 0; i < count; i++) {
       const request = REQUESTS[i % REQUESTS.length]!;
       const shard = i === 0 ? 2 ** 20 - (2 ** 20 % RESPONSES.length) : i;
-      const response = await asking.ask(2, shard, request);
-      assert.equal(asked.at(-1)!.shard, shard);
-      assert.deepEqual(asked.at(-1)!.bytes, Buffer.from(encodeShardRequest(request)));
+      const response = await calling.ask(2, shard, request);
+      assert.equal(called.at(-1)!.shard, shard);
+      assert.deepEqual(called.at(-1)!.bytes, Buffer.from(encodeShardRequest(request)));
       same(response, RESPONSES[i % RESPONSES.length]!);
     }
   },
@@ -73,7 +73,7 @@ export const REQUEST_CASES: Cases = {
   },
 
   "responses match their requests, in any order": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     const gates = [gate(), gate(), gate()];
     await network.start(2, async (_shard, request) => {
       const number = numberIn(request);
@@ -81,20 +81,20 @@ export const REQUEST_CASES: Cases = {
       return responseTo(number);
     });
     const completed: number[] = [];
-    const asked = gates.map(async (_, number) => {
-      const response = await asking.ask(2, 0, request(number));
+    const called = gates.map(async (_, number) => {
+      const response = await calling.ask(2, 0, request(number));
       completed.push(number);
       same(response, responseTo(number));
     });
     for (const number of [2, 0, 1]) {
       gates[number]!.open();
-      await asked[number];
+      await called[number];
     }
     assert.deepEqual(completed, [2, 0, 1]);
   },
 
   "many requests are in flight at once, to several nodes": async (network) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     const isEnough = gate();
     let waiting = 0;
     for (const node of [2, 3]) {
@@ -104,14 +104,15 @@ export const REQUEST_CASES: Cases = {
         return echo(shard, request);
       });
     }
-    const asked = Array.from({ length: 500 }, (_, number) =>
-      asking.ask(2 + (number % 2), 0, request(number)),
+    const called = Array.from({ length: 500 }, (_, number) =>
+      calling.ask(2 + (number % 2), 0, request(number)),
     );
-    for (const [number, response] of (await Promise.all(asked)).entries()) same(response, responseTo(number));
+    for (const [number, response] of (await Promise.all(called)).entries())
+      same(response, responseTo(number));
   },
 
   "large messages arrive intact in both directions, alongside small ones": async (network, largestBytes) => {
-    const asking = await network.start(1, echo);
+    const calling = await network.start(1, echo);
     await network.start(2, async (_shard, request) => {
       if (request.kind === "identities") return echo(0, request);
       assert.ok(request.kind === "commit" && request.request.kind === "prepare");
@@ -133,11 +134,12 @@ export const REQUEST_CASES: Cases = {
       };
     });
     const large = async (bytes: number, fill: number) => {
-      const response = await asking.ask(2, 0, prepareOf(new Uint8Array(bytes).fill(fill)));
+      const response = await calling.ask(2, 0, prepareOf(new Uint8Array(bytes).fill(fill)));
       assert.ok(response.kind === "read");
       assert.equal(response.entries[0]!.value!.hash, shardValueOf(bytes, fill).hash);
     };
-    const small = async (number: number) => same(await asking.ask(2, 0, request(number)), responseTo(number));
+    const small = async (number: number) =>
+      same(await calling.ask(2, 0, request(number)), responseTo(number));
     for (const bytes of [1, 65_535, 65_536, largestBytes]) await large(bytes, bytes % 251);
     await Promise.all([large(largestBytes, 1), small(1), large(100_000, 2), small(2), small(3)]);
   },

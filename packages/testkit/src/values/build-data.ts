@@ -201,7 +201,7 @@ function buildDictionary(type: Dictionary, models: readonly Model[], random: Ran
   if (values.length > indexCapacity(type.indices))
     throw new DictionaryFull(`${values.length} values in ${type}`);
   const texts = values.map((value) => JSON.stringify(value, showBytes));
-  const placeOf = (model: Model) => {
+  const indexOf = (model: Model) => {
     const text = JSON.stringify(model, showBytes);
     return random.chance() ? texts.indexOf(text) : texts.lastIndexOf(text);
   };
@@ -211,7 +211,7 @@ function buildDictionary(type: Dictionary, models: readonly Model[], random: Ran
   const byDictionary = models.map((model) => model === null && nullAt >= 0 && random.chance());
   const isValid = models.map((model, row) => model !== null || byDictionary[row]!);
   const indices = models.map((model, row) =>
-    model === null ? (byDictionary[row] ? nullAt : random.below(100)) : placeOf(model),
+    model === null ? (byDictionary[row] ? nullAt : random.below(100)) : indexOf(model),
   );
   return makeData({
     type,

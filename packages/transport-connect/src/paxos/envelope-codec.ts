@@ -23,19 +23,19 @@ import {
 import type {
   Checkpoint,
   Envelope,
+  HeartbeatState,
   Message,
   MessageKind,
   MessageOf,
   ProposalId,
   RefusalCode,
-  Standing,
 } from "@khonsu/paxos";
 import { malformed, readerOf } from "../wire/malformed.ts";
 import { ballot } from "./ballot-codec.ts";
 import { acceptedEntry, configuration, entries, proposals } from "./entry-codec.ts";
 import { accept, accepted } from "./phase-2-codec.ts";
 
-const standing: Codec<Standing> = record("a standing", {
+const standing: Codec<HeartbeatState> = record("a standing", {
   leading: ballot(1),
   promised: ballot(2),
   healthy: bool(3),

@@ -7,6 +7,7 @@ import {
   type Entry,
   type Envelope,
   entryChecksum,
+  type HeartbeatState,
   type Message,
   type MessageKind,
   type MessageOf,
@@ -14,7 +15,6 @@ import {
   type RefusalCode,
   type ReplicaId,
   type Slot,
-  type Standing,
 } from "@khonsu/paxos";
 import fc from "fast-check";
 
@@ -57,7 +57,7 @@ const acceptedEntry: fc.Arbitrary<AcceptedEntry> = slot.chain((at) =>
   fc.record({ slot: fc.constant(at), ballot, entry: entryAt(at) }),
 );
 
-const standing: fc.Arbitrary<Standing> = fc.record({
+const standing: fc.Arbitrary<HeartbeatState> = fc.record({
   leading: ballot,
   promised: ballot,
   healthy: fc.boolean(),

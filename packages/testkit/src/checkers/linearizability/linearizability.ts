@@ -9,7 +9,7 @@
 import {
   describeMicroOp,
   describeOperation,
-  describePlace,
+  describeOrigin,
   isList,
   operationName,
 } from "../../history/describe.ts";
@@ -121,9 +121,9 @@ function failureOf<S>(
   // Calls with unknown outcome add nothing at the end of the order.
   const end = found.longest.findLastIndex((at) => calls[at]!.complete !== Number.POSITIVE_INFINITY);
   const longest = found.longest.slice(0, end + 1);
-  const placed = new Set(longest);
+  const linearized = new Set(longest);
   const concurrent = calls.filter(
-    (call, at) => at !== found.blocked && !placed.has(at) && call.invoke <= blocked.complete,
+    (call, at) => at !== found.blocked && !linearized.has(at) && call.invoke <= blocked.complete,
   );
   const state = longest.reduce<S>((s, at) => model.step(s, calls[at]!.op) ?? s, model.initial);
   const name = (call: Call): string => describeOperation(history[call.index]!, call.index);
@@ -131,7 +131,7 @@ function failureOf<S>(
   const explanation = [
     `No order of the operations on ${model.name} ${JSON.stringify(key)} explains what they returned.`,
     `The longest order that does has ${longest.length} ${longest.length === 1 ? "operation" : "operations"}${last === undefined ? "" : ` and ends with ${name(last)}`}; the ${model.name} then holds ${model.describe(state)}.`,
-    `${operationName(blocked.index)} (${describePlace(history[blocked.index]!)}) had to take effect by ${blocked.complete}, and "${describeMicroOp(blocked.op)}" is not possible there.`,
+    `${operationName(blocked.index)} (${describeOrigin(history[blocked.index]!)}) had to take effect by ${blocked.complete}, and "${describeMicroOp(blocked.op)}" is not possible there.`,
     concurrent.length === 0
       ? "No other operation was in flight that could have come between."
       : `Nor after any of the operations in flight: ${concurrent.map(name).join("; ")}.`,

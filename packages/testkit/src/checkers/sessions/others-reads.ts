@@ -21,7 +21,7 @@ export function checkWritesFollowReads(history: History): CheckResult {
 
 /** The newest version of a key that a process had read or written, up to each of its transactions. */
 interface Progress {
-  readonly places: number[];
+  readonly positions: number[];
   readonly ranks: number[];
   readonly indices: number[];
 }
@@ -29,7 +29,7 @@ interface Progress {
 interface Write {
   readonly process: number;
   /** The position of the transaction in its session. */
-  readonly place: number;
+  readonly position: number;
   readonly index: number;
 }
 
@@ -53,15 +53,15 @@ function checkOthersReads(history: History, kind: Event["kind"], verb: string): 
   for (const [process, transactions] of sessions) {
     const own = new Map<Key, Progress>();
     progress.set(process, own);
-    for (const [place, { index, events }] of transactions.entries()) {
+    for (const [position, { index, events }] of transactions.entries()) {
       for (const event of events) {
         const before = own.get(event.key);
         if (event.kind === "write" && before !== undefined) {
           judgement.judged++;
           if (before.ranks.at(-1)! > event.rank) blame(before.indices.at(-1)!, index, undefined, event.key);
         }
-        if (event.kind === kind) advance(own, event, place, index);
-        if (event.kind === "write") rememberWrite(writes, event, { process, place, index });
+        if (event.kind === kind) advance(own, event, position, index);
+        if (event.kind === "write") rememberWrite(writes, event, { process, position, index });
       }
     }
   }
@@ -71,11 +71,11 @@ function checkOthersReads(history: History, kind: Event["kind"], verb: string): 
   return judgement.result();
 }
 
-function advance(own: Map<Key, Progress>, { key, rank }: Event, place: number, index: number): void {
-  const known = own.get(key) ?? { places: [], ranks: [], indices: [] };
+function advance(own: Map<Key, Progress>, { key, rank }: Event, position: number, index: number): void {
+  const known = own.get(key) ?? { positions: [], ranks: [], indices: [] };
   own.set(key, known);
   if (known.ranks.length > 0 && known.ranks.at(-1)! >= rank) return;
-  known.places.push(place);
+  known.positions.push(position);
   known.ranks.push(rank);
   known.indices.push(index);
 }
@@ -102,7 +102,8 @@ function checkReader(
     if (kind === "write") continue;
     for (const [process, write] of last) {
       const known = progress.get(process)!.get(key);
-      const at = known === undefined ? -1 : known.places.findLastIndex((place) => place <= write.place);
+      const at =
+        known === undefined ? -1 : known.positions.findLastIndex((position) => position <= write.position);
       if (at < 0) continue;
       judgement.judged++;
       if (known!.ranks[at]! > rank) blame(known!.indices[at]!, write.index, reader.index, key);
@@ -119,7 +120,7 @@ function noteSeenWrites(
   if (byRank === undefined) return;
   for (let seen = 1; seen <= rank; seen++) {
     const write = byRank.get(seen);
-    if (write !== undefined && write.place >= (last.get(write.process)?.place ?? 0))
+    if (write !== undefined && write.position >= (last.get(write.process)?.position ?? 0))
       last.set(write.process, write);
   }
 }

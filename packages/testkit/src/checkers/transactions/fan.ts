@@ -21,24 +21,24 @@ export function addFan(
   }
   const onwards = chain(graph, targets);
   const backwards = chain(graph, targets.toReversed()).reverse();
-  const placeOf = new Map(targets.map((target, place) => [target, place]));
+  const positionOf = new Map(targets.map((target, position) => [target, position]));
   for (const source of sources) {
-    const place = placeOf.get(source);
-    if (place === undefined) {
+    const position = positionOf.get(source);
+    if (position === undefined) {
       graph.addEdge(source, onwards[0]!, code, key);
       continue;
     }
-    if (place + 1 < targets.length) graph.addEdge(source, onwards[place + 1]!, code, key);
-    if (place > 0) graph.addEdge(source, backwards[place - 1]!, code, key);
+    if (position + 1 < targets.length) graph.addEdge(source, onwards[position + 1]!, code, key);
+    if (position > 0) graph.addEdge(source, backwards[position - 1]!, code, key);
   }
 }
 
 /** A chain of helper nodes. The i-th one leads to the i-th target and to the next helper. */
 function chain(graph: GraphBuilder, targets: readonly number[]): number[] {
   const helpers = targets.map(() => graph.addNode());
-  for (const [place, helper] of helpers.entries()) {
-    graph.addEdge(helper, targets[place]!, EDGE.link, -1);
-    if (place + 1 < helpers.length) graph.addEdge(helper, helpers[place + 1]!, EDGE.link, -1);
+  for (const [position, helper] of helpers.entries()) {
+    graph.addEdge(helper, targets[position]!, EDGE.link, -1);
+    if (position + 1 < helpers.length) graph.addEdge(helper, helpers[position + 1]!, EDGE.link, -1);
   }
   return helpers;
 }

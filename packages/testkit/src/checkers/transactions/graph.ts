@@ -96,14 +96,14 @@ function graphOf(nodes: number, from: Int32Array, to: Int32Array, code: Uint8Arr
   const first = new Int32Array(nodes + 1);
   for (let edge = 0; edge < from.length; edge++) first[from[edge]! + 1]!++;
   for (let node = 0; node < nodes; node++) first[node + 1]! += first[node]!;
-  const place = first.slice(0, nodes);
+  const position = first.slice(0, nodes);
   const sorted = {
     to: new Int32Array(from.length),
     code: new Uint8Array(from.length),
     key: new Int32Array(from.length),
   };
   for (let edge = 0; edge < from.length; edge++) {
-    const at = place[from[edge]!]!++;
+    const at = position[from[edge]!]!++;
     sorted.to[at] = to[edge]!;
     sorted.code[at] = code[edge]!;
     sorted.key[at] = key[edge]!;

@@ -145,12 +145,12 @@ function findReversedAppends(order: ListOrder, findings: Findings): void {
 function findReadsOfTheFuture(order: ListOrder, findings: Findings): void {
   const { list } = order;
   if (list.readThenAppend.length === 0) return;
-  const placeOf = new Map<number, number>();
-  for (const [place, append] of order.appends.entries()) if (append >= 0) placeOf.set(append, place);
+  const positionOf = new Map<number, number>();
+  for (const [position, append] of order.appends.entries()) if (append >= 0) positionOf.set(append, position);
   const isOfThisOrder = new Set(order.reads);
   for (const [read, append] of list.readThenAppend) {
-    const place = placeOf.get(append);
-    if (place === undefined || !isOfThisOrder.has(read) || place >= order.lengthOf(read)) continue;
+    const position = positionOf.get(append);
+    if (position === undefined || !isOfThisOrder.has(read) || position >= order.lengthOf(read)) continue;
     const reader = list.readBy[read]!;
     findings.add(
       "internal",

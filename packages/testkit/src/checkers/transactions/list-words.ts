@@ -25,12 +25,12 @@ export function explainListEdge(
 
 function wordsOfWw(order: ListOrder, from: number, to: number): string | undefined {
   const key = JSON.stringify(order.list.key);
-  const first = lastPlaceOf(order, from, order.elements.length);
+  const first = lastPositionOf(order, from, order.elements.length);
   if (first < 0) return undefined;
-  const places = placesOf(order, to);
-  const after = places.find((place) => lastPlaceOf(order, from, place) >= 0);
+  const positions = positionsOf(order, to);
+  const after = positions.find((position) => lastPositionOf(order, from, position) >= 0);
   if (after !== undefined) {
-    const before = lastPlaceOf(order, from, after);
+    const before = lastPositionOf(order, from, after);
     return `${operationName(from)} appended ${shown(order, before)} to ${key} before ${operationName(to)} appended ${shown(order, after)}: it was read as ${around(order, after)}`;
   }
   const unseen = unseenOf(order, to);
@@ -41,9 +41,9 @@ function wordsOfWw(order: ListOrder, from: number, to: number): string | undefin
 function wordsOfWr(order: ListOrder, from: number, to: number): string | undefined {
   for (const read of order.reads) {
     if (order.list.readBy[read] !== to) continue;
-    const place = lastPlaceOf(order, from, order.lengthOf(read));
-    if (place < 0) continue;
-    return `${operationName(to)} read ${JSON.stringify(order.list.key)} = ${describeObserved(order.list.lists[read])}, with ${shown(order, place)} that ${operationName(from)} appended`;
+    const position = lastPositionOf(order, from, order.lengthOf(read));
+    if (position < 0) continue;
+    return `${operationName(to)} read ${JSON.stringify(order.list.key)} = ${describeObserved(order.list.lists[read])}, with ${shown(order, position)} that ${operationName(from)} appended`;
   }
   return undefined;
 }
@@ -64,21 +64,21 @@ function wordsOfRw(order: ListOrder, from: number, to: number, code: number): st
 }
 
 function firstMissing(order: ListOrder, writer: number, length: number): Value | undefined {
-  const place = placesOf(order, writer).find((at) => at >= length);
-  return place === undefined ? unseenOf(order, writer) : order.elements[place];
+  const position = positionsOf(order, writer).find((at) => at >= length);
+  return position === undefined ? unseenOf(order, writer) : order.elements[position];
 }
 
-function placesOf({ list, appends }: ListOrder, writer: number): number[] {
-  const places: number[] = [];
-  for (const [place, append] of appends.entries()) {
-    if (append !== NO_WRITER && list.appendedBy[append] === writer) places.push(place);
+function positionsOf({ list, appends }: ListOrder, writer: number): number[] {
+  const positions: number[] = [];
+  for (const [position, append] of appends.entries()) {
+    if (append !== NO_WRITER && list.appendedBy[append] === writer) positions.push(position);
   }
-  return places;
+  return positions;
 }
 
 /** The last position below `end` with an element of the writer, or -1. */
-function lastPlaceOf(order: ListOrder, writer: number, end: number): number {
-  return placesOf(order, writer).findLast((place) => place < end) ?? -1;
+function lastPositionOf(order: ListOrder, writer: number, end: number): number {
+  return positionsOf(order, writer).findLast((position) => position < end) ?? -1;
 }
 
 function unseenOf({ list, appends }: ListOrder, writer: number): Value | undefined {
@@ -87,10 +87,10 @@ function unseenOf({ list, appends }: ListOrder, writer: number): Value | undefin
   return append < 0 ? undefined : list.elements[append];
 }
 
-function shown(order: ListOrder, place: number): string {
-  return JSON.stringify(order.elements[place]);
+function shown(order: ListOrder, position: number): string {
+  return JSON.stringify(order.elements[position]);
 }
 
-function around(order: ListOrder, place: number): string {
-  return describeObserved(order.elements.slice(0, place + 1));
+function around(order: ListOrder, position: number): string {
+  return describeObserved(order.elements.slice(0, position + 1));
 }

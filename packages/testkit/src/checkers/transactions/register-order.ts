@@ -61,14 +61,14 @@ export function registerOrder(
   isByTime: boolean,
 ): RegisterOrder {
   const after = new Map<number, number[]>();
-  const isPlaced = new Set<number>();
+  const isOrdered = new Set<number>();
   for (const [read, write] of register.readThenWrite) {
     if (seen[read]! < 0) continue;
     append(after, seen[read]!, write);
-    isPlaced.add(register.writtenBy[write]!);
+    isOrdered.add(register.writtenBy[write]!);
   }
   for (const [write, writer] of register.writtenBy.entries()) {
-    if (committed[writer] === 1 && register.isLast[write] && !isPlaced.has(writer))
+    if (committed[writer] === 1 && register.isLast[write] && !isOrdered.has(writer))
       append(after, INITIAL, write);
   }
   const afterByTime = isByTime ? orderByTime(register, seen, history, committed) : new Map();
@@ -88,10 +88,10 @@ function orderByTime(
   history: History,
   committed: Uint8Array,
 ): Map<number, number[]> {
-  const inPlace = Float64Array.from(register.writtenBy, (writer) => completionOf(history[writer]!));
+  const visibleBy = Float64Array.from(register.writtenBy, (writer) => completionOf(history[writer]!));
   for (const [read, write] of seen.entries()) {
     if (write >= 0)
-      inPlace[write] = Math.min(inPlace[write]!, completionOf(history[register.readBy[read]!]!));
+      visibleBy[write] = Math.min(visibleBy[write]!, completionOf(history[register.readBy[read]!]!));
   }
   const invoked = (write: number): number => history[register.writtenBy[write]!]!.invoke;
   const writes = [...register.writtenBy.keys()]
@@ -100,11 +100,11 @@ function orderByTime(
   const after = new Map<number, number[]>();
   for (const write of writes) {
     let earliest = Number.POSITIVE_INFINITY;
-    for (let at = firstAfter(writes, invoked, inPlace[write]!); at < writes.length; at++) {
+    for (let at = firstAfter(writes, invoked, visibleBy[write]!); at < writes.length; at++) {
       const later = writes[at]!;
       if (invoked(later) > earliest) break;
       append(after, write, later);
-      earliest = Math.min(earliest, inPlace[later]!);
+      earliest = Math.min(earliest, visibleBy[later]!);
     }
   }
   return after;

@@ -19,7 +19,7 @@ export interface Session {
   readonly client: number;
   lastSequence: number;
   /** Commands without a response. The next command must stay within the session's window of the oldest. */
-  readonly unanswered: Set<number>;
+  readonly pendingSequences: Set<number>;
 }
 
 /**
@@ -149,13 +149,13 @@ export class Client {
   }
 
   #hasRoom(): boolean {
-    const { lastSequence, unanswered } = this.#session;
-    return unanswered.size === 0 || lastSequence - Math.min(...unanswered) < SESSION_LEAD_MAX;
+    const { lastSequence, pendingSequences } = this.#session;
+    return pendingSequences.size === 0 || lastSequence - Math.min(...pendingSequences) < SESSION_LEAD_MAX;
   }
 
   #nextSequence(): number {
     this.#session.lastSequence += 1;
-    this.#session.unanswered.add(this.#session.lastSequence);
+    this.#session.pendingSequences.add(this.#session.lastSequence);
     return this.#session.lastSequence;
   }
 
@@ -215,7 +215,7 @@ export class Client {
     this.#retry?.cancel();
     this.#pending = undefined;
     this.#finished += 1;
-    this.#session.unanswered.delete(pending.sequence);
+    this.#session.pendingSequences.delete(pending.sequence);
     this.#noteSeen(op);
     onCompleted(
       { process, invoke: pending.invoke, complete: stamp(), outcome: "ok", ops: [op] },
@@ -237,7 +237,7 @@ export class Client {
     this.#retry?.cancel();
     this.#pending = undefined;
     this.#finished += 1;
-    this.#session.unanswered.delete(pending.sequence);
+    this.#session.pendingSequences.delete(pending.sequence);
     this.#session = newSession();
     this.#recordUnknown(pending);
     this.#scheduleNext();

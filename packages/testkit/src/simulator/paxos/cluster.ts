@@ -105,7 +105,7 @@ export class PaxosCluster {
 
   newSession(): Session {
     this.#lastClient += 1;
-    return { client: this.#lastClient, lastSequence: 0, unanswered: new Set() };
+    return { client: this.#lastClient, lastSequence: 0, pendingSequences: new Set() };
   }
 
   /**

@@ -48,8 +48,8 @@ export class LateCopies {
     }
   }
 
-  #responses<K extends Message["kind"]>(asker: number, answerer: number, kind: K) {
-    return this.#to(asker, kind).filter(({ from }) => from === answerer);
+  #responses<K extends Message["kind"]>(caller: number, responder: number, kind: K) {
+    return this.#to(caller, kind).filter(({ from }) => from === responder);
   }
 
   #to<K extends Message["kind"]>(receiver: number, kind: K) {

@@ -76,7 +76,7 @@ export class RegisterMachine {
         index: this.#index,
         hash: this.#hash,
         registers: [...this.#registers].sort(([one], [other]) => (one < other ? -1 : 1)),
-        answers: [...this.#responses]
+        results: [...this.#responses]
           .sort(([one], [other]) => one - other)
           .map(([client, kept]) => [client, [...kept]]),
       }),
@@ -88,13 +88,13 @@ export class RegisterMachine {
       index: number;
       hash: number;
       registers: [string, string][];
-      answers: [number, [number, RegisterResponse][]][];
+      results: [number, [number, RegisterResponse][]][];
     };
     const machine = new RegisterMachine();
     machine.#index = checkpointData.index;
     machine.#hash = checkpointData.hash;
     for (const [key, value] of checkpointData.registers) machine.#registers.set(key, value);
-    for (const [client, kept] of checkpointData.answers) machine.#responses.set(client, new Map(kept));
+    for (const [client, kept] of checkpointData.results) machine.#responses.set(client, new Map(kept));
     return machine;
   }
 

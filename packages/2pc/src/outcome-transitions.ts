@@ -10,64 +10,64 @@ export type State = Entry<unknown, unknown, unknown>["state"] | "unknown" | "exp
 
 /**
  * The action for each kind of record:
- * - `answer`: respond with the recorded status.
+ * - `respond`: respond with the recorded status.
  * - `certify`: certify the request, and record the vote.
  * - `settle`: record the outcome that the record carries.
- * - `answerHome`: like `answer` at home. Elsewhere the record is an error, because other participants get
+ * - `respondAtHome`: like `respond` at home. Elsewhere the record is an error, because other participants get
  *   only home's outcome.
  * - `note`: record which participants have applied the commit.
  */
-export interface Rules {
-  readonly prepare: "answer" | "certify";
-  readonly commit: "answer" | "certify";
-  readonly decideCommitted: "answer" | "answerHome" | "settle";
-  readonly decideAborted: "answer" | "answerHome" | "settle";
-  readonly decideExpired: "answer" | "settle";
-  readonly acknowledge: "answer" | "note";
+export interface Transitions {
+  readonly prepare: "respond" | "certify";
+  readonly commit: "respond" | "certify";
+  readonly decideCommitted: "respond" | "respondAtHome" | "settle";
+  readonly decideAborted: "respond" | "respondAtHome" | "settle";
+  readonly decideExpired: "respond" | "settle";
+  readonly acknowledge: "respond" | "note";
 }
 
 /** A row for each state, and a cell for each kind of record. The compiler reports a missing one. */
-export const RULES: Readonly<Record<State, Rules>> = {
+export const TRANSITIONS: Readonly<Record<State, Transitions>> = {
   unknown: {
     prepare: "certify",
     commit: "certify",
-    decideCommitted: "answerHome",
+    decideCommitted: "respondAtHome",
     // The abort is recorded although nothing is prepared, so that a late prepare finds it (TP-13).
     decideAborted: "settle",
-    decideExpired: "answer",
-    acknowledge: "answer",
+    decideExpired: "respond",
+    acknowledge: "respond",
   },
   expired: {
-    prepare: "answer",
-    commit: "answer",
-    decideCommitted: "answer",
-    decideAborted: "answer",
-    decideExpired: "answer",
-    acknowledge: "answer",
+    prepare: "respond",
+    commit: "respond",
+    decideCommitted: "respond",
+    decideAborted: "respond",
+    decideExpired: "respond",
+    acknowledge: "respond",
   },
   prepared: {
-    prepare: "answer",
-    commit: "answer",
+    prepare: "respond",
+    commit: "respond",
     decideCommitted: "settle",
     decideAborted: "settle",
     decideExpired: "settle",
-    acknowledge: "answer",
+    acknowledge: "respond",
   },
   committed: {
-    prepare: "answer",
-    commit: "answer",
-    decideCommitted: "answer",
-    decideAborted: "answerHome",
-    decideExpired: "answer",
+    prepare: "respond",
+    commit: "respond",
+    decideCommitted: "respond",
+    decideAborted: "respondAtHome",
+    decideExpired: "respond",
     acknowledge: "note",
   },
   aborted: {
-    prepare: "answer",
-    commit: "answer",
-    decideCommitted: "answerHome",
-    decideAborted: "answer",
-    decideExpired: "answer",
-    acknowledge: "answer",
+    prepare: "respond",
+    commit: "respond",
+    decideCommitted: "respondAtHome",
+    decideAborted: "respond",
+    decideExpired: "respond",
+    acknowledge: "respond",
   },
 };
 
@@ -76,4 +76,4 @@ export const DECIDE = {
   committed: "decideCommitted",
   aborted: "decideAborted",
   expired: "decideExpired",
-} as const satisfies Record<Outcome<unknown, unknown>["kind"], keyof Rules>;
+} as const satisfies Record<Outcome<unknown, unknown>["kind"], keyof Transitions>;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { HashRing } from "./hash-ring.ts";
-import { ReplicaTable } from "./seats.ts";
+import { ReplicaTable } from "./replica-table.ts";
 
 test("a node that has received a shard can still receive each of the others", () => {
   const ring = new HashRing([{ id: 1 }, { id: 2 }]);

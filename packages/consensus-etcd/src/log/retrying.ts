@@ -6,17 +6,13 @@ import { EtcdError } from "../errors.ts";
 const AGAIN_MS = 20;
 
 /** @param until the deadline, by the runtime's clock, after which errors are thrown */
-export async function persistently<T>(
-  runtime: Runtime,
-  until: number,
-  attempt: () => Promise<T>,
-): Promise<T> {
+export async function retrying<T>(runtime: Runtime, until: number, attempt: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await attempt();
     } catch (error) {
-      const isUnanswered = error instanceof EtcdError && error.code === "KHONSU_ETCD_UNREACHABLE";
-      if (!isUnanswered || runtime.now() > until) throw error;
+      const isUnreachable = error instanceof EtcdError && error.code === "KHONSU_ETCD_UNREACHABLE";
+      if (!isUnreachable || runtime.now() > until) throw error;
       await pause(runtime, AGAIN_MS);
     }
   }

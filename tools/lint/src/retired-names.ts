@@ -1,0 +1,103 @@
+/**
+ * Finds declarations whose names contain a retired word. Uses of a name are not reported, so that a package
+ * can call another one that still has old names.
+ */
+import ts from "typescript";
+
+/** Each pattern matches whole words of a name, in lower case and separated by spaces. */
+const RETIRED: readonly (readonly [words: string, term: string])[] = [
+  ["places|place(?! (shards|virtual nodes))", "row id, or position"],
+  ["ask(s|ed|er|ing)?", "call"],
+  ["questions?", "request"],
+  ["(un)?answer(s|ed|er|ing)?", "response"],
+  ["shifts?", "migration"],
+  ["giver", "source"],
+  ["taker", "target"],
+  ["floors?", "threshold"],
+  ["birth", "start timestamp"],
+  ["rules", "feature version"],
+  ["editions?", "epoch"],
+  ["standings?", "ownership, or state"],
+  ["coming", "incoming"],
+  ["news", "recent changes"],
+  ["patience", "timeout"],
+  ["images?", "checkpoint data"],
+  ["(?<!(next|end of) )turns?", "advisory lock; a turn of the event loop is `nextTurn` or `endOfTurn`"],
+  ["table head", "table metadata"],
+  ["load of", "size bound"],
+  ["kept rows?", "stored row"],
+  ["knows tables", "supports tables"],
+  ["about rows", "wrap row errors"],
+  ["commits here", "one-phase commit"],
+  ["workplaces?", "pooled connection"],
+  ["outlook", "planned action"],
+  ["tenure", "threshold keeper"],
+  ["reception", "inbound handshake"],
+  ["enrolment", "registration"],
+  ["leader board", "leader hints"],
+  ["credible date", "bounded clock"],
+  ["fair cut", "split point"],
+  ["let go", "release"],
+  ["by hand", "manual"],
+  ["under way", "in flight"],
+  ["going on", "running"],
+  ["persistently", "retry"],
+  ["courtesy", "dial delay"],
+  ["behind", "after, or lagging"],
+  ["rest ms", "cooldown"],
+  ["(peer|client) authority", "CA"],
+  ["everybody", "public"],
+];
+
+const PATTERNS = RETIRED.map(([words, term]) => [new RegExp(`\\b(${words})\\b`), term] as const);
+
+export interface RetiredName {
+  readonly name: string;
+  /** What to write instead of the retired word. */
+  readonly term: string;
+}
+
+/** The term for the first retired word in an identifier or a file name. */
+export function termFor(name: string): string | undefined {
+  const words = name
+    .replaceAll(/([a-z\d])([A-Z])/g, "$1 $2")
+    .replaceAll(/[-_]/g, " ")
+    .toLowerCase();
+  return PATTERNS.find(([pattern]) => pattern.test(words))?.[1];
+}
+
+/** The retired names that a source file declares, apart from those marked as deprecated. */
+export function retiredNames(source: string): RetiredName[] {
+  const found: RetiredName[] = [];
+  const visit = (node: ts.Node): void => {
+    const name = declaredName(node);
+    const term = name === undefined ? undefined : termFor(name);
+    if (term !== undefined && !isDeprecated(node, source)) found.push({ name: name!, term });
+    ts.forEachChild(node, visit);
+  };
+  visit(ts.createSourceFile("source.ts", source, ts.ScriptTarget.Latest));
+  return found;
+}
+
+function declaredName(node: ts.Node): string | undefined {
+  // `const { a } = b` uses a name, whereas `const { a: c } = b` declares one.
+  const isAlias =
+    (ts.isBindingElement(node) || ts.isImportSpecifier(node)) && node.propertyName !== undefined;
+  const declares =
+    isAlias ||
+    ts.isVariableDeclaration(node) ||
+    ts.isParameter(node) ||
+    ts.isFunctionDeclaration(node) ||
+    ts.isClassDeclaration(node) ||
+    ts.isInterfaceDeclaration(node) ||
+    ts.isTypeAliasDeclaration(node) ||
+    ts.isClassElement(node) ||
+    ts.isTypeElement(node);
+  const name = declares ? (node as ts.NamedDeclaration).name : undefined;
+  return name !== undefined && ts.isMemberName(name) ? name.text : undefined;
+}
+
+function isDeprecated(node: ts.Node, source: string): boolean {
+  const comments = ts.getLeadingCommentRanges(source, node.pos) ?? [];
+  return comments.some(({ pos, end }) => source.slice(pos, end).includes("@deprecated"));
+}
