@@ -10,7 +10,7 @@ import { loadConfig } from "../src/node/config/load.ts";
 import { openChosenNode, type StartChoice } from "../src/start/choose-node.ts";
 import { homeFolder } from "../src/start/home.ts";
 import { CONFIG_FILE, createNode, moveNode, nodeIn } from "../src/start/node-folder.ts";
-import { addressesHere, runningNodes } from "../src/start/running-nodes.ts";
+import { addressesHere, announce, runningNodes } from "../src/start/running-nodes.ts";
 import { survival, welcome } from "../src/start/welcome.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { sampleStatus } from "./page/sample-status.ts";
@@ -103,6 +103,16 @@ test("commands use one cluster, preferring that of the home folder, and ignore n
   record("second", { address: "second:1", clusterId: "b", startedAt: 3, data: "/elsewhere/2" });
   expect(addressesHere(home)).toEqual(["first:1", "second:1"]);
   expect(runningNodes(home)).toHaveLength(3);
+});
+
+test.runIf(process.platform === "linux")("a record is ignored if another process has got its id", () => {
+  using home = new TemporaryDirectory("khonsu-start-");
+  announce({ node: 1, address: "dead:1", clusterId: "a", data: "/data", startedAt: 1 }, home.path);
+  const [record] = runningNodes(home.path);
+  expect(record?.pid).toBe(process.pid);
+  const file = join(home.path, "running", `${process.pid}.json`);
+  writeFileSync(file, JSON.stringify({ ...record, pid: process.ppid }));
+  expect(addressesHere(home.path)).toEqual([]);
 });
 
 test("it reports the tolerated failures with one, two, three and more nodes", () => {

@@ -110,6 +110,8 @@ test.each([
   ["14-Mar-68 9:30", "dmy", "2068-03-14T09:30:00"],
   ["26/03/14", "ymd", "2026-03-14"],
   ["1.2.10", "dmy", "1.2.10"],
+  ["01/02/2024", "ymd", "01/02/2024"],
+  ["01/02/2024 9:30", "ymd", "01/02/2024 9:30"],
 ] as const)("%s with --dates %s is %s, and text without", async (cell, dates, value) => {
   expect((await csv(`day\n${cell}\n`, { dates })).rows).toEqual([[value]]);
   expect((await csv(`day\n${cell}\n`)).rows).toEqual([[cell]]);

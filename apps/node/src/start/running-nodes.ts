@@ -9,6 +9,8 @@ import type { OpenedNode } from "./open-node.ts";
 
 export interface RunningRecord {
   readonly pid: number;
+  /** Tells the process from a later one with the same id. Earlier releases did not record it. */
+  readonly processStart?: string | undefined;
   readonly node: number;
   /** The address on which the node listens, as "host:port". */
   readonly address: string;
@@ -21,13 +23,13 @@ export interface RunningRecord {
 }
 
 /** Writes the record of this process, and removes it when the process ends. */
-export function announce(record: Omit<RunningRecord, "pid">, home = homeFolder()): void {
+export function announce(record: Omit<RunningRecord, "pid" | "processStart">, home = homeFolder()): void {
   const { pid } = process;
   const folder = folderOf(home);
   mkdirSync(folder, { recursive: true });
-  for (const { file, record } of read(folder)) if (!isAlive(record.pid)) rmSync(file, { force: true });
+  for (const { file, record } of read(folder)) if (!isAlive(record)) rmSync(file, { force: true });
   const file = join(folder, `${pid}.json`);
-  writeFileSync(file, `${JSON.stringify({ pid, ...record })}\n`);
+  writeFileSync(file, `${JSON.stringify({ pid, processStart: processStartOf(pid), ...record })}\n`);
   process.once("exit", () => rmSync(file, { force: true }));
 }
 
@@ -45,7 +47,7 @@ export function announceNode({ folder, node }: Pick<OpenedNode, "folder" | "node
 export function runningNodes(home = homeFolder()): readonly RunningRecord[] {
   return read(folderOf(home))
     .map(({ record }) => record)
-    .filter(({ pid }) => isAlive(pid))
+    .filter(isAlive)
     .sort((a, b) => a.startedAt - b.startedAt);
 }
 
@@ -84,10 +86,22 @@ function read(folder: string): { readonly file: string; readonly record: Running
 }
 
 /** Whether the process is running. A process of another user with the same id is not the recorded node. */
-function isAlive(pid: number): boolean {
+function isAlive({ pid, processStart }: RunningRecord): boolean {
   try {
-    return process.kill(pid, 0);
+    return process.kill(pid, 0) && (processStart === undefined || processStart === processStartOf(pid));
   } catch {
     return false;
+  }
+}
+
+/** The boot of the machine and the start of the process since then. Only Linux reports them. */
+function processStartOf(pid: number): string | undefined {
+  try {
+    const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+    // The program's name, in brackets, may contain spaces. The start is the 20th field after it.
+    return `${boot}/${stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]}`;
+  } catch {
+    return undefined;
   }
 }

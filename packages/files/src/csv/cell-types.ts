@@ -43,7 +43,7 @@ export const COMMAS = WHOLE_COMMA | FLOAT_COMMA;
 /** Dates and times in any order. */
 export const TIMES = TIME_YMD | TIME_DMY | TIME_MDY;
 
-const BY_ORDER = { ymd: TIME_YMD, dmy: TIME_DMY, mdy: TIME_MDY };
+export const BY_ORDER = { ymd: TIME_YMD, dmy: TIME_DMY, mdy: TIME_MDY };
 const INT64_MAX = 2n ** 63n - 1n;
 /** No number, date or boolean is longer than this. */
 const LENGTH_MAX = 120;

@@ -5,6 +5,7 @@ import type { TextOptions } from "../text/text-options.ts";
 import type { DateOrder } from "../values/cell-format.ts";
 import {
   BOOL,
+  BY_ORDER,
   COMMAS,
   FLOAT_COMMA,
   FLOAT_POINT,
@@ -62,7 +63,7 @@ export function settleTypes(
     const found = (fits & TIMES) === TIMES ? (order ?? "ymd") : (orderOf(column) ?? order);
     if (found === undefined)
       return textWithNote("may have the day or the month first: specify --dates dmy or --dates mdy");
-    const contradictsOption = dates !== undefined && found !== dates && (fits & TIMES) !== TIMES;
+    const contradictsOption = dates !== undefined && (fits & BY_ORDER[dates]) === 0;
     const hasMixedZones = (seen & SEEN_ZONE) !== 0 && (seen & SEEN_NO_ZONE) !== 0;
     if (contradictsOption || hasMixedZones || (seen & SEEN_FINE && seen & SEEN_FAR)) return text;
     const unit = seen & SEEN_FINE ? TimeUnit.NANOSECOND : TimeUnit.MICROSECOND;
