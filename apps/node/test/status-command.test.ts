@@ -23,7 +23,7 @@ describe("of a running cluster", () => {
     expect(all.stdout).toMatch(/^test-[\d-]+ {2}3 of 3 nodes ready, 4 shards, all well\n/);
     for (const { node, address } of [1, 2, 3].map((id) => cluster.node(id)))
       expect(all.stdout).toMatch(new RegExp(`│ +${node} │ ${address} +│ ready`));
-    expect(all.stdout.match(/│ +[0-3] │ +[123] │ [123 ]+│.*well/g)).toHaveLength(4);
+    expect(all.stdout.match(/│ +[0-3] │ +[123] │ [123 ]+│.*healthy/g)).toHaveLength(4);
     expect(all.status).toBe(0);
 
     await cluster.stop(3);
@@ -71,7 +71,7 @@ test("a dead node is reported with its consequences, and a node's strings cannot
     /^flights-eu {2}3 of 4 nodes ready, 16 shards, 12 in trouble\nNode 4 is missing: all data/,
   );
   expect(text).toContain("  No further node may fail: without node 1, 2 or 3 up to");
-  expect(text).toMatch(/│ +4 │ 127\.0\.0\.1:50055 │ no answer/);
+  expect(text).toMatch(/│ +4 │ 127\.0\.0\.1:50055 │ unreachable/);
   expect(text).toContain("zone a\\u001b[2Jb");
   expect(text).not.toContain("\u001b[2J");
 });
@@ -121,7 +121,7 @@ test("with very many shards only those with problems are listed, unless all are 
   const short = statusText({ ...report, shards });
   expect(short).toContain("199 more shards are healthy");
   expect(short.match(/no leader/g)).toHaveLength(1);
-  expect(statusText({ ...report, shards }, { isAll: true }).match(/well/g)!.length).toBeGreaterThanOrEqual(
+  expect(statusText({ ...report, shards }, { isAll: true }).match(/healthy/g)!.length).toBeGreaterThanOrEqual(
     199,
   );
 });

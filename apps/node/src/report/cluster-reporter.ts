@@ -5,7 +5,7 @@
 
 import type { ShardStateMachine } from "@khonsu/cluster";
 import { codeOf, messageOf } from "@khonsu/core/errors";
-import type { RecentTraffic } from "../node/metrics/recent-traffic.ts";
+import type { RecentEvents } from "../node/metrics/recent-events.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import type { ClusterReport } from "./cluster-report.ts";
 import { LargestTables } from "./largest-tables.ts";
@@ -19,7 +19,7 @@ const AGE_MAX_MS = 500;
 
 export interface ClusterReporterOptions {
   readonly status: () => NodeStatus;
-  readonly traffic: RecentTraffic;
+  readonly traffic: RecentEvents;
   /** The states of the replicas on this node. Default: none. */
   readonly machines?: () => readonly ShardStateMachine[];
   /** Calls another node over this channel. */
@@ -66,7 +66,7 @@ export class ClusterReporter {
   #digest(status: NodeStatus): NodeDigest {
     const { machines, traffic } = this.#options;
     const now = traffic.time();
-    return { ...digestOf(status, traffic.read(), now), tables: this.#tables.of(machines?.() ?? [], now) };
+    return { ...digestOf(status, traffic.slots(), now), tables: this.#tables.of(machines?.() ?? [], now) };
   }
 
   async #ask(node: number): Promise<NodeResponse> {

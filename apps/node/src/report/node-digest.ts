@@ -1,6 +1,6 @@
 /** A node's contribution to the cluster report: its status, without the parts that others know better. */
 
-import type { TrafficSlot } from "../node/metrics/recent-traffic.ts";
+import type { TrafficSlot } from "../node/metrics/recent-events.ts";
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
 import type { TableReport } from "./cluster-report.ts";
 

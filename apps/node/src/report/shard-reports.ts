@@ -35,13 +35,13 @@ export function shardReports(
   }
   const responding = new Set(digests.map(({ node }) => node));
   return placement.map(({ leader, replicas, shard }) => {
-    const told = (heard.get(shard) ?? []).filter(({ node }) => replicas.includes(node));
+    const reported = (heard.get(shard) ?? []).filter(({ node }) => replicas.includes(node));
     const isVoting = (node: number): boolean => {
-      const here = told.find((replica) => replica.node === node)?.here;
+      const here = reported.find((replica) => replica.node === node)?.here;
       // A node that only others reach, or one of an older release, is assumed to vote.
       return here === undefined ? reached.has(node) && !responding.has(node) : VOTING.has(here.role);
     };
-    return reportOf(shard, replicas, replicas.filter(isVoting), told, leader);
+    return reportOf(shard, replicas, replicas.filter(isVoting), reported, leader);
   });
 }
 
@@ -55,11 +55,11 @@ function reportOf(
   const spare = voting.length - (Math.floor(replicas.length / 2) + 1);
   const byApplied = [...heard].sort((a, b) => b.here.applied - a.here.applied);
   const leader = byApplied.find(({ here }) => here.role === "leader");
-  const isToldOf = heard.some(({ node }) => node === assumedLeader);
-  const silentLeader =
-    assumedLeader !== null && !isToldOf && voting.includes(assumedLeader) ? assumedLeader : null;
+  const hasReported = heard.some(({ node }) => node === assumedLeader);
+  const unreachedLeader =
+    assumedLeader !== null && !hasReported && voting.includes(assumedLeader) ? assumedLeader : null;
   // A leader that has lost its majority may not have noticed it yet.
-  const leads = spare < 0 ? null : (leader?.node ?? silentLeader);
+  const leads = spare < 0 ? null : (leader?.node ?? unreachedLeader);
   const applied = (leader ?? byApplied[0])?.here.applied ?? null;
   const lags = [
     ...heard.map(({ here }) => Math.max(here.lag, (applied ?? 0) - here.applied)),
@@ -93,15 +93,15 @@ function troublesOf({ heard, lag, leads, replicas, spare, voting }: Findings): s
   const troubles = spare < 0 ? ["no majority"] : leads === null ? ["no leader"] : [];
   for (const { node, here } of heard) {
     if (here.fencedBecause !== null) troubles.push(`fenced on ${node}: ${here.fencedBecause}`);
-    else if (here.fetching !== null) troubles.push(`${node} fetches an image${shareOf(here.fetching)}`);
+    else if (here.fetching !== null) troubles.push(`${node} fetches a checkpoint${shareOf(here.fetching)}`);
     else if (!voting.includes(node)) troubles.push(`${node} does not vote yet`);
     else if (here.recovering) troubles.push(`${node} replays its log`);
     troubles.push(...leaderFindings(node, here));
   }
-  const silent = replicas.filter(
+  const unreachable = replicas.filter(
     (node) => !voting.includes(node) && !heard.some((replica) => replica.node === node),
   );
-  if (silent.length > 0) troubles.push(`unreachable: ${silent.join(" ")}`);
+  if (unreachable.length > 0) troubles.push(`unreachable: ${unreachable.join(" ")}`);
   if (lag !== null && lag > LAG_MAX) troubles.push("a replica is far behind");
   return troubles;
 }

@@ -27,41 +27,42 @@ export function verdictOf(facts: VerdictFacts): Verdict {
   const { nodes, seenBy, shards } = facts;
   const stopped = shards.filter(({ leader }) => leader === null);
   const troubled = shards.filter(({ troubles }) => troubles.length > 0);
-  const silent = nodes.filter(({ standing }) => standing === "silent");
+  const unreachable = nodes.filter(({ standing }) => standing === "silent");
   const unready = nodes.filter(({ standing }) => standing === "not ready");
   const isCutOff = nodes.length > 1 && 2 * facts.reached.size <= nodes.length;
   const resources = nodes.flatMap(resourceProblems);
-  const isWell = troubled.length + silent.length + unready.length + resources.length === 0;
+  const isHealthy = troubled.length + unreachable.length + unready.length + resources.length === 0;
   const isKnown = shards.length > 0;
   const isFull = unready.some(({ problems }) => problems.some((problem) => problem.includes(ETCD_ALARM)));
   const points = [
-    ...silent.map((node) => silentPoint(node, facts)),
+    ...unreachable.map((node) => unreachablePoint(node, facts)),
     ...unready.map(({ node, problems }) => `Node ${node} is not ready: ${problems.join("; ")}.`),
-    ...(isCutOff && silent.length > 0 ? [cutOffPoint(seenBy, silent)] : []),
-    ...(isKnown && !isFull && !(isWell && stopped.length === 0) ? [workingPoint(shards, stopped)] : []),
-    ...(isKnown && stopped.length < shards.length ? [sparePoint(shards, silent.length > 0)] : []),
+    ...(isCutOff && unreachable.length > 0 ? [cutOffPoint(seenBy, unreachable)] : []),
+    ...(isKnown && !isFull && !(isHealthy && stopped.length === 0) ? [workingPoint(shards, stopped)] : []),
+    ...(isKnown && stopped.length < shards.length ? [sparePoint(shards, unreachable.length > 0)] : []),
     ...directoryPoints(facts),
     ...resources,
   ];
   if (isFull)
     return { level: "stopped", headline: "Nothing can be written: etcd has reached its quota", points };
-  const level = !isKnown || stopped.length > 0 ? "stopped" : isWell ? "well" : "weakened";
-  return { level, headline: headlineOf(nodes, shards, stopped.length, silent, isWell), points };
+  const level = !isKnown || stopped.length > 0 ? "stopped" : isHealthy ? "well" : "weakened";
+  return { level, headline: headlineOf(nodes, shards, stopped.length, unreachable, isHealthy), points };
 }
 
 function headlineOf(
   nodes: readonly NodeReport[],
   shards: readonly ShardReport[],
   stopped: number,
-  silent: readonly NodeReport[],
-  isWell: boolean,
+  unreachable: readonly NodeReport[],
+  isHealthy: boolean,
 ): string {
   if (shards.length === 0) return "The node does not know its cluster yet";
-  const missing = silent.length === 0 ? "" : `${nodeList(silent)} ${verb(silent, "is", "are")} missing`;
+  const missing =
+    unreachable.length === 0 ? "" : `${nodeList(unreachable)} ${verb(unreachable, "is", "are")} missing`;
   if (stopped === shards.length) return joined(missing, "no shard can be read or written");
   if (stopped > 0) return joined(missing, `${stopped} of ${shards.length} shards cannot be read or written`);
   if (missing !== "") return joined(missing, "all data can be read and written");
-  if (!isWell) return "All data can be read and written, but something needs attention";
+  if (!isHealthy) return "All data can be read and written, but something needs attention";
   return nodes.length === 1 ? "The node and its shards are healthy" : `All ${nodes.length} nodes are healthy`;
 }
 
@@ -70,7 +71,7 @@ function joined(missing: string, rest: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-function silentPoint(
+function unreachablePoint(
   { address, node, problems, zone }: NodeReport,
   { reached, seenBy }: VerdictFacts,
 ): string {
@@ -80,9 +81,9 @@ function silentPoint(
   return `Node ${node} (${place}) does not answer node ${seenBy}${why}.${others}`;
 }
 
-function cutOffPoint(seenBy: number, silent: readonly NodeReport[]): string {
-  const them = silent.length === 1 ? "it is" : "they are";
-  return `Node ${seenBy} reaches no majority of the nodes. If ${nodeList(silent)} ${verb(silent, "runs", "run")}, ${them} cut off from node ${seenBy} and may continue without it: check there.`;
+function cutOffPoint(seenBy: number, unreachable: readonly NodeReport[]): string {
+  const them = unreachable.length === 1 ? "it is" : "they are";
+  return `Node ${seenBy} reaches no majority of the nodes. If ${nodeList(unreachable)} ${verb(unreachable, "runs", "run")}, ${them} cut off from node ${seenBy} and may continue without it: check there.`;
 }
 
 function workingPoint(shards: readonly ShardReport[], stopped: readonly ShardReport[]): string {

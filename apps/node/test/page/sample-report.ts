@@ -3,7 +3,7 @@
  * have another status.
  */
 
-import { SLOT_MS, SLOTS, startOf, type TrafficSlot } from "../../src/node/metrics/recent-traffic.ts";
+import { SLOT_MS, SLOTS, startOf, type TrafficSlot } from "../../src/node/metrics/recent-events.ts";
 import type { NodeStatus } from "../../src/node/node-status.ts";
 import type { ClusterReport } from "../../src/report/cluster-report.ts";
 import { makeReport } from "../../src/report/make-report.ts";

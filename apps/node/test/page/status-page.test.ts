@@ -131,13 +131,13 @@ test("names a node that dies, and announces it to screen readers", async (contex
   report = () => sampleReport(300);
   await using opened = await open(context);
   const { page } = opened;
-  await waitForText(page, "header .standing", "well");
+  await waitForText(page, "header .standing", "healthy");
   report = () => sampleReport(301, { silent: [3] });
-  await waitForText(page, "header .standing", "weakened");
+  await waitForText(page, "header .standing", "degraded");
   await waitForText(page, "#announcer", "Node 3 is missing: all data can be read and written.");
   await waitForText(page, ".verdict", "No further node may fail");
   const rows = await page.$$eval(".nodes tbody tr", (rows) => rows.map((row) => row.textContent));
-  expect(rows[2]).toContain("no answer");
+  expect(rows[2]).toContain("unreachable");
   expect(await page.title()).toMatch(/^⚠ /);
 });
 
@@ -257,7 +257,7 @@ test("a running node serves it, and reports which of its files have not changed"
     const page = await browser.newPage();
     await page.goto(`http://${address}/`);
     await waitForText(page, "h1", "paged");
-    await waitForText(page, "header .standing", "well");
+    await waitForText(page, "header .standing", "healthy");
     expect(await page.$$eval(".shards tbody tr", (rows) => rows.length)).toBe(1);
     await page.close();
   } finally {

@@ -3,7 +3,7 @@
  * it can survive.
  */
 import { describe, expect, test } from "vitest";
-import { RecentTraffic, SLOT_MS } from "../../src/node/metrics/recent-traffic.ts";
+import { RecentEvents, SLOT_MS } from "../../src/node/metrics/recent-events.ts";
 import { digestOf } from "../../src/report/node-digest.ts";
 import { trafficHistory } from "../../src/report/traffic-history.ts";
 import { sampleReport, sampleStatuses } from "../page/sample-report.ts";
@@ -94,14 +94,14 @@ test("rates and curves are those of all nodes, and keep a dead node's past traff
   expect(whole.transactions.committed).toBe(4 * status!.transactions.committed);
   expect(whole.history).toHaveLength(60);
   let now = 10_000;
-  const traffic = new RecentTraffic(
+  const traffic = new RecentEvents(
     () => now,
     () => 1_000_000_000,
   );
-  for (const milliseconds of [1, 1, 1, 100]) traffic.onCommit(milliseconds);
-  traffic.onRefusal();
+  for (const milliseconds of [1, 1, 1, 100]) traffic.record(milliseconds);
+  traffic.recordRefusal();
   now += SLOT_MS;
-  const digest = { ...digestOf(sampleStatus(300), traffic.read(), traffic.time()), startedAt: 999_990_000 };
+  const digest = { ...digestOf(sampleStatus(300), traffic.slots(), traffic.time()), startedAt: 999_990_000 };
   // Another node's clock is an hour ahead.
   const ahead = {
     ...digest,
@@ -117,13 +117,13 @@ test("rates and curves are those of all nodes, and keep a dead node's past traff
 
 test("slots older than two minutes are dropped", () => {
   let now = 0;
-  const traffic = new RecentTraffic(() => now);
-  traffic.onRefusal();
+  const traffic = new RecentEvents(() => now);
+  traffic.recordRefusal();
   for (let second = 0; second < 300; second++) {
     now += 1000;
-    traffic.onCommit(1);
+    traffic.record(1);
   }
-  const slots = traffic.read();
+  const slots = traffic.slots();
   expect(slots.length).toBeLessThanOrEqual(60);
   expect(slots.reduce((sum, { refused }) => sum + refused, 0)).toBe(0);
 });

@@ -1,14 +1,13 @@
-/**
- * Fetches the cluster report that the status page shows: `GET /cluster.json` of a node. An older release does
- * not have this route. The client then builds the report itself, from each node's `GET /status.json`.
- */
-import { messageOf } from "@khonsu/core/errors";
-import { CommandError } from "../../failure.ts";
 import type { ClusterReport } from "../../report/cluster-report.ts";
 import { makeReport } from "../../report/make-report.ts";
 import { digestOf } from "../../report/node-digest.ts";
-import { reach } from "../reach.ts";
-import { fetchFrom, refusalOf, type StatusConnection, type StatusResponse } from "./fetch-status.ts";
+import {
+  fetchFrom,
+  firstGood,
+  refusalOf,
+  type StatusConnection,
+  type StatusResponse,
+} from "./fetch-status.ts";
 import { send } from "./send.ts";
 
 /**
@@ -17,20 +16,12 @@ import { send } from "./send.ts";
  *
  * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses responds
  */
-export async function fetchReport(connection: StatusConnection): Promise<ClusterReport> {
-  const problems: string[] = [];
-  let worst: ClusterReport | undefined;
-  for (const address of await reach(connection.addresses, connection.timeoutMs)) {
-    try {
-      const report = await reportOf(address, connection);
-      if (report.verdict.level !== "stopped") return report;
-      worst ??= report;
-    } catch (error) {
-      problems.push(`${address}: ${messageOf(error) || "no connection"}`);
-    }
-  }
-  if (worst !== undefined) return worst;
-  throw new CommandError(`No node answers: ${problems.join("; ")}`, { code: "KHONSU_UNAVAILABLE" });
+export function fetchReport(connection: StatusConnection): Promise<ClusterReport> {
+  return firstGood(
+    connection,
+    (address) => reportOf(address, connection),
+    ({ verdict }) => verdict.level !== "stopped",
+  );
 }
 
 async function reportOf(address: string, connection: StatusConnection): Promise<ClusterReport> {

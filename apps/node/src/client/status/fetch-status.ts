@@ -24,19 +24,31 @@ export type StatusResponse = { readonly address: string } & (
  * @returns a response for each member, by address; at least one has a status
  * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses responds
  */
-export async function fetchCluster(connection: StatusConnection): Promise<readonly StatusResponse[]> {
+export function fetchCluster(connection: StatusConnection): Promise<readonly StatusResponse[]> {
+  return firstGood(connection, (address) => fetchFrom(address, connection), knowsCluster);
+}
+
+/**
+ * Queries the addresses in turn until a response is good. If none is, it returns the first.
+ * @throws CommandError `KHONSU_UNAVAILABLE` if none of the addresses responds
+ */
+export async function firstGood<T>(
+  { addresses, timeoutMs }: StatusConnection,
+  query: (address: string) => Promise<T>,
+  isGood: (response: T) => boolean,
+): Promise<T> {
   const problems: string[] = [];
-  let starting: readonly StatusResponse[] | undefined;
-  for (const address of await reach(connection.addresses, connection.timeoutMs)) {
+  let first: T | undefined;
+  for (const address of await reach(addresses, timeoutMs)) {
     try {
-      const responses = await fetchFrom(address, connection);
-      if (knowsCluster(responses)) return responses;
-      starting ??= responses;
+      const response = await query(address);
+      if (isGood(response)) return response;
+      first ??= response;
     } catch (error) {
-      problems.push(`${address}: ${messageOf(error)}`);
+      problems.push(`${address}: ${messageOf(error) || "no connection"}`);
     }
   }
-  if (starting !== undefined) return starting;
+  if (first !== undefined) return first;
   throw new CommandError(`No node answers: ${problems.join("; ")}`, { code: "KHONSU_UNAVAILABLE" });
 }
 
@@ -67,7 +79,7 @@ export async function fetchFrom(
   address: string,
   connection: NodeConnection,
 ): Promise<readonly StatusResponse[]> {
-  const { problem, status } = await ask(address, connection);
+  const { problem, status } = await fetchStatus(address, connection);
   if (status === undefined) throw new Error(problem);
   return withOthers(address, status, connection);
 }
@@ -77,7 +89,7 @@ export function queryNodes(
   addresses: readonly string[],
   connection: NodeConnection,
 ): Promise<readonly StatusResponse[]> {
-  return Promise.all(addresses.map((address) => ask(address, connection)));
+  return Promise.all(addresses.map((address) => fetchStatus(address, connection)));
 }
 
 async function withOthers(
@@ -88,11 +100,11 @@ async function withOthers(
   const members = status.members.filter(({ state }) => state === "active" || state === "leaving");
   const others = members
     .filter(({ node }) => node !== status.node)
-    .map((member) => ask(member.address, connection));
+    .map((member) => fetchStatus(member.address, connection));
   return [{ address, status }, ...(await Promise.all(others))];
 }
 
-async function ask(address: string, connection: NodeConnection): Promise<StatusResponse> {
+async function fetchStatus(address: string, connection: NodeConnection): Promise<StatusResponse> {
   try {
     const status = JSON.parse(await get(address, connection)) as Partial<NodeStatus>;
     if (status.format !== 1) throw new Error(`its status has format ${status.format}; this version knows 1`);

@@ -1,10 +1,10 @@
 /** Prints the shards of a cluster as a table, the migration in progress, and planned changes. */
 import type { Outlook } from "@khonsu/cluster";
-import Table from "cli-table3";
+import type Table from "cli-table3";
 import colors from "picocolors";
 import type { NodeStatus } from "../../node/node-status.ts";
 import { newestOf, type StatusResponse } from "./fetch-status.ts";
-import { bytes as bytesText } from "./status-text.ts";
+import { bytes as bytesText, tableOf } from "./status-text.ts";
 
 const OUTLOOKS: Readonly<Record<Outlook, string>> = {
   large: "is large, and will be split after the cooldown between migrations",
@@ -37,20 +37,17 @@ export function shardsList(responses: readonly StatusResponse[]) {
 }
 
 export function shardsText({ growth, shards, shift }: ReturnType<typeof shardsList>): string {
-  const table = new Table({
-    head: ["Shard", "Keys", "Size", "Load", "Leader", "Replicas"].map((name) => colors.bold(name)),
-    colAligns: ["right", "right", "right", "right", "right", "left"],
-    style: { head: [], border: [], compact: true },
-  });
+  const rows: Table.Cell[][] = [];
   const notes = [migrationText(shift), ...(growth === null ? [] : [growthText(growth)])];
   for (const { bytes, keyShare, leader, load, outlook, replicas, shard } of shards) {
     const figures = [percent(keyShare, 1), bytesText(bytes), percent(load, 0)];
-    table.push([shard, ...figures, leader ?? colors.red("none"), replicas.join(" ")]);
+    rows.push([shard, ...figures, leader ?? colors.red("none"), replicas.join(" ")]);
     if (shard === shift?.from || shard === shift?.to) continue;
     if (keyShare > 0 && outlook !== null) notes.push(`Shard ${shard} ${OUTLOOKS[outlook]}.`);
     if (keyShare === 0 && shard > 0) notes.push(`Shard ${shard} is removed once its outcomes have expired.`);
   }
-  return `${[table.toString(), ...notes].join("\n")}\n`;
+  const table = tableOf(["Shard", "Keys", "Size", "Load", "Leader", "Replicas"], rows, [0, 1, 2, 3, 4]);
+  return `${[table, ...notes].join("\n")}\n`;
 }
 
 function percent(share: number | null, maximumFractionDigits: number): string {

@@ -27,10 +27,11 @@ export function statusText(report: ClusterReport, { isAll = false } = {}): strin
 
 function heading({ cluster, nodes, shards, verdict }: ClusterReport, troubled: number): string {
   const ready = nodes.filter(({ standing }) => standing === "ready").length;
-  const standing = `${ready} of ${nodes.length} nodes ready`;
-  const well = verdict.level === "well" ? ", all well" : "";
-  const rest = `${counted(shards.length, "shard")}${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : well}`;
-  return `${colors.bold(printable(cluster))}  ${ready === nodes.length ? colors.green(standing) : colors.red(standing)}, ${rest}`;
+  const readiness = `${ready} of ${nodes.length} nodes ready`;
+  // Scripts wait for these words.
+  const allWell = verdict.level === "well" ? ", all well" : "";
+  const rest = `${counted(shards.length, "shard")}${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : allWell}`;
+  return `${colors.bold(printable(cluster))}  ${ready === nodes.length ? colors.green(readiness) : colors.red(readiness)}, ${rest}`;
 }
 
 /** The lines of the verdict. There are none if the cluster is healthy, because the heading says so. */
@@ -63,7 +64,7 @@ function nodeRow(node: NodeReport): Table.Cell[] {
   const { committedPerSecond, inDoubt, latencyMs, memory, standing, storage } = node;
   const start = [String(node.node), printable(node.address)];
   // The reason for the missing response is printed above the table.
-  if (standing === "silent") return [...start, { content: colors.red("no answer"), colSpan: 9 }];
+  if (standing === "silent") return [...start, { content: colors.red("unreachable"), colSpan: 9 }];
   return [
     ...start,
     standing === "ready" ? colors.green("ready") : colors.yellow(standing),
@@ -86,7 +87,7 @@ function shardsTable(shards: readonly ShardReport[]): string {
     numberText(applied),
     numberText(lag),
     String(inDoubt),
-    troubles.length === 0 ? colors.green("well") : colors.red(printable(troubles.join(", "))),
+    troubles.length === 0 ? colors.green("healthy") : colors.red(printable(troubles.join(", "))),
   ]);
   return tableOf(
     ["Shard", "Leader", "Replicas", "Applied", "Lag", "In doubt", "State"],
@@ -95,7 +96,12 @@ function shardsTable(shards: readonly ShardReport[]): string {
   );
 }
 
-function tableOf(head: readonly string[], rows: readonly Table.Cell[][], numeric: readonly number[]): string {
+/** @param numeric the columns that are aligned to the right */
+export function tableOf(
+  head: readonly string[],
+  rows: readonly Table.Cell[][],
+  numeric: readonly number[],
+): string {
   const table = new Table({
     head: head.map((name) => colors.bold(name)),
     colAligns: head.map((_, i) => (numeric.includes(i) ? "right" : "left")),

@@ -1,8 +1,8 @@
 /** Finds the correct name for a misspelt one. */
-import distance from "damerau-levenshtein";
+import { editDistance } from "@khonsu/files/values";
 
 /** Up to this many changed letters count as a typing error. With more, it is another name. */
-const SLIPS_MAX = 2;
+const EDITS_MAX = 2;
 
 /**
  * The candidate that `name` most likely means. It differs by a typing error, or has all words of `name`, in
@@ -12,14 +12,14 @@ export function nearest(name: string, candidates: Iterable<string>): string | un
   const words = wordsOf(name);
   let best: { readonly candidate: string; readonly cost: number } | undefined;
   for (const candidate of candidates) {
-    const slips = distance(name.toLowerCase(), candidate.toLowerCase()).steps;
+    const edits = editDistance(name.toLowerCase(), candidate.toLowerCase());
     const others = wordsOf(candidate);
     const isPart = words.every((word) => others.includes(word));
-    const isSlip = slips <= Math.min(SLIPS_MAX, Math.floor(name.length / 3));
-    const cost = isSlip
-      ? slips
+    const isTypo = edits <= Math.min(EDITS_MAX, Math.floor(name.length / 3));
+    const cost = isTypo
+      ? edits
       : isPart
-        ? SLIPS_MAX + others.length - words.length + 1
+        ? EDITS_MAX + others.length - words.length + 1
         : Number.POSITIVE_INFINITY;
     if (cost < (best?.cost ?? Number.POSITIVE_INFINITY)) best = { candidate, cost };
   }

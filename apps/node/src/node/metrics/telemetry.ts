@@ -5,14 +5,14 @@ import type { Logger } from "../logger.ts";
 import { NodeResources } from "../node-resources.ts";
 import type { MemoryStatus, NodeStatus, StorageStatus } from "../node-status.ts";
 import { NodeMetrics } from "./node-metrics.ts";
-import { RecentQuantiles } from "./recent-quantiles.ts";
+import { RecentEvents } from "./recent-events.ts";
 import { TransactionMeter } from "./transaction-meter.ts";
 
 export class Telemetry {
   readonly log: Logger;
   readonly metrics: NodeMetrics;
   readonly meter: TransactionMeter;
-  readonly #syncMs: RecentQuantiles;
+  readonly #syncMs: RecentEvents;
   readonly #resources: NodeResources;
   #syncs = 0;
 
@@ -23,7 +23,7 @@ export class Telemetry {
   constructor(node: number, log: Logger, now: () => number, status: () => NodeStatus, isProcess: boolean) {
     this.log = log;
     this.metrics = new NodeMetrics(node, status, isProcess);
-    this.#syncMs = new RecentQuantiles(now);
+    this.#syncMs = new RecentEvents(now);
     this.#resources = new NodeResources(now);
     this.meter = new TransactionMeter(now, {
       onCommit: (result, milliseconds) => this.metrics.onCommit(result, milliseconds),
@@ -64,7 +64,12 @@ export class Telemetry {
   }
 
   storage(directory: string): StorageStatus {
-    return { directory, syncs: this.#syncs, syncMs: this.#syncMs.read(), ...this.#resources.disk(directory) };
+    return {
+      directory,
+      syncs: this.#syncs,
+      syncMs: this.#syncMs.quantiles(),
+      ...this.#resources.disk(directory),
+    };
   }
 
   memory(): MemoryStatus {

@@ -4,9 +4,7 @@
  */
 import type { CommitCoordinator, CommitResult, ServedResponse, ShardAccess } from "@khonsu/cluster";
 import type { TransactionCounters } from "../node-status.ts";
-import { RecentQuantiles } from "./recent-quantiles.ts";
-import { RecentRate } from "./recent-rate.ts";
-import { RecentTraffic } from "./recent-traffic.ts";
+import { RecentEvents } from "./recent-events.ts";
 
 /** Receives every commit attempt, for metrics. */
 export interface MeterEvents {
@@ -22,18 +20,14 @@ export class TransactionMeter {
   #committed = 0;
   #readOnly = 0;
   readonly #refused = new Map<string, number>();
-  readonly #latency: RecentQuantiles;
-  readonly #rate: RecentRate;
-  /** The same counts over the last minutes, for charts. */
-  readonly traffic: RecentTraffic;
+  /** The same counts over the last minutes. */
+  readonly traffic: RecentEvents;
 
   /** @param now returns milliseconds from a monotonic clock */
   constructor(now: () => number, events: MeterEvents) {
     this.#now = now;
     this.#events = events;
-    this.#latency = new RecentQuantiles(now);
-    this.#rate = new RecentRate(now);
-    this.traffic = new RecentTraffic(now);
+    this.traffic = new RecentEvents(now);
   }
 
   coordinator(inner: CommitCoordinator): CommitCoordinator {
@@ -64,8 +58,8 @@ export class TransactionMeter {
       committed: this.#committed,
       readOnly: this.#readOnly,
       refused: Object.fromEntries([...this.#refused].sort(([a], [b]) => (a < b ? -1 : 1))),
-      committedPerSecond: this.#rate.read(),
-      latencyMs: this.#latency.read(),
+      committedPerSecond: this.traffic.rate(),
+      latencyMs: this.traffic.quantiles(),
     };
   }
 
@@ -74,9 +68,7 @@ export class TransactionMeter {
     this.#events.onCommit(name, milliseconds);
     if (name === "committed") {
       this.#committed++;
-      this.#rate.add();
-      this.#latency.record(milliseconds);
-      this.traffic.onCommit(milliseconds);
+      this.traffic.record(milliseconds);
     } else this.#refuse(name);
   }
 
@@ -89,7 +81,7 @@ export class TransactionMeter {
 
   #refuse(name: string): void {
     this.#refused.set(name, (this.#refused.get(name) ?? 0) + 1);
-    this.traffic.onRefusal();
+    this.traffic.recordRefusal();
   }
 }
 

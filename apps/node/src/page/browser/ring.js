@@ -24,8 +24,8 @@ const BAND_GAP = 3;
  */
 export function ring({ shards, nodes }, colorOf, selected, select) {
   const leaderless = shards.filter(({ leader }) => leader === null).length;
-  const silent = nodes.filter(({ standing }) => standing === "silent").length;
-  const on = `${plural(nodes.length, "node")}${silent > 0 ? `, ${silent} silent` : ""}`;
+  const unreachable = nodes.filter(({ standing }) => standing === "silent").length;
+  const on = `${plural(nodes.length, "node")}${unreachable > 0 ? `, ${unreachable} unreachable` : ""}`;
   const summary = `${plural(shards.length, "shard")} on ${on}${leaderless > 0 ? `, ${leaderless} without a leader` : ""}`;
   const shown = shards.find(({ shard }) => shard === selected);
   return html`<div class="ring" @pointerleave=${() => select(undefined)}>

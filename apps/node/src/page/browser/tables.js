@@ -13,7 +13,7 @@ import { bytes, count, duration, percent, rate } from "./format.js";
 const STANDINGS = {
   ready: ["good", "ready"],
   "not ready": ["warn", "not ready"],
-  silent: ["bad", "no answer"],
+  silent: ["bad", "unreachable"],
   older: ["none", "older release"],
 };
 
@@ -108,7 +108,7 @@ function shardRow(
   const level = leader === null ? "bad" : "warn";
   return html`<tr role="row" class=${isSelected ? "selected" : ""}>
     <th role="rowheader" scope="row"><span class="narrow-only">Shard </span>${shard}</th>
-    ${cell("State", troubles.length === 0 ? html`<span class="state good">well</span>` : html`<span class="state ${level}">${troubles.join(", ")}</span>`, "wide")}
+    ${cell("State", troubles.length === 0 ? html`<span class="state good">healthy</span>` : html`<span class="state ${level}">${troubles.join(", ")}</span>`, "wide")}
     ${cell("Leader", leader === null ? html`<span class="bad">none</span>` : badge(leader, colorOf))}
     ${cell(
       "Replicas",

@@ -26,6 +26,8 @@ import { badge, nodesTable, shardsTable, storedTables } from "./tables.js";
 import { tiles } from "./tiles.js";
 
 const LEVELS = { well: "good", weakened: "warn", stopped: "bad", unreachable: "bad" };
+/** The report keeps the words that it was released with. */
+const LABELS = { well: "healthy", weakened: "degraded", stopped: "stopped", unreachable: "unreachable" };
 
 /**
  * @param {View} view
@@ -106,7 +108,7 @@ function header({ report, problem, isPaused }, { togglePause }) {
       <p title=${`cluster id ${report.clusterId}`}>seen by node ${report.seenBy}${self === undefined ? "" : html` at ${self.address} · up ${duration(self.upMs ?? 0)}`}</p>
     </div>
     <div class="standing">
-      <span class="pill ${LEVELS[level]}">${level}</span>
+      <span class="pill ${LEVELS[level]}">${LABELS[level]}</span>
       <button type="button" class="pill ${live[0]}" aria-pressed=${isPaused ? "true" : "false"} @click=${togglePause} title=${isPaused ? "Resume" : "Pause"}>
         <i class="dot"></i>${live[1]}
       </button>
