@@ -60,8 +60,8 @@ def free_port():
 def serve(folder):
     address = f"127.0.0.1:{free_port()}"
     config = folder / "khonsu.json"
-    found = [{"node": 1, "address": address}]
-    settings = {"node": 1, "cluster": "flight", "data": "data", "found": found, "listen": {"port": int(address.split(":")[1])}}
+    bootstrap = [{"node": 1, "address": address}]
+    settings = {"node": 1, "cluster": "flight", "data": "data", "bootstrap": bootstrap, "listen": {"port": int(address.split(":")[1])}}
     config.write_text(json.dumps(settings))
     node = subprocess.Popen([*KHONSU, "serve", "--config", config], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
     if "serves" not in node.stdout.readline():

@@ -32,9 +32,9 @@ afterAll(() => directory[Symbol.dispose]());
 test("two nodes and a client authenticate each other with the certificates and the printed settings", async () => {
   const sections = printed.split("\n\n").filter((text) => text.includes("\ntls:"));
   const ports = await freePorts(2);
-  const found = ports.map((port, i) => ({ node: i + 1, address: `127.0.0.1:${port}` }));
+  const bootstrap = ports.map((port, i) => ({ node: i + 1, address: `127.0.0.1:${port}` }));
   const nodes = await Promise.all(
-    found.map(({ node }, i) => {
+    bootstrap.map(({ node }, i) => {
       const paths = Object.entries(parse(sections[i]!).tls).map(([name, file]) => [
         name,
         join(folder, String(file)),
@@ -47,7 +47,7 @@ test("two nodes and a client authenticate each other with the certificates and t
         cluster: "certified",
         log: { level: "silent" },
         node,
-        found,
+        bootstrap,
         data,
         listen,
         tls,
@@ -56,7 +56,7 @@ test("two nodes and a client authenticate each other with the certificates and t
   );
   try {
     await Promise.all(nodes.map((node) => node.ready()));
-    const addresses = found.map(({ address }) => address);
+    const addresses = bootstrap.map(({ address }) => address);
     const ca = textOf("nodes-authority.pem");
     const tls = { ca, certificate: textOf("client-loader.pem"), key: textOf("client-loader.key") };
     await using client = await connectCluster({ addresses, tls });
@@ -99,8 +99,8 @@ test("nothing is replaced without --renew, and renewing keeps the CAs and the ho
 
 test("a configuration's nodes get certificates, and mistakes are reported before anything is written", async () => {
   const config = join(directory.path, "khonsu.yaml");
-  const found = [{ node: 7, address: "db-7.example:50058" }];
-  writeFileSync(config, JSON.stringify({ node: 7, cluster: "c", data: "d", found }));
+  const bootstrap = [{ node: 7, address: "db-7.example:50058" }];
+  writeFileSync(config, JSON.stringify({ node: 7, cluster: "c", data: "d", bootstrap }));
   const other = join(directory.path, "other");
   expect(await runKhonsu("certificates", other, "--config", config)).toMatchObject({ status: 0 });
   expect(readdirSync(other)).toContain("node-7.pem");

@@ -63,7 +63,7 @@ test("each container of compose.yaml has a configuration, and an address at whic
       environment: { ...environment, KHONSU_SECRET: "0123456789abcdef" },
     });
     expect(config.node).toBe(index + 1);
-    expect(config.found?.[index]).toEqual({ node: index + 1, address: `${name}:50052` });
+    expect(config.bootstrap?.[index]).toEqual({ node: index + 1, address: `${name}:50052` });
     expect(Number.parseInt(grace, 10) * 1000).toBeGreaterThan(config.timing.shutdownMs);
     expect(mounts).toContain(`data-${index + 1}:${config.data}`);
   }

@@ -31,11 +31,11 @@ function run(example: string) {
 
 beforeAll(async () => {
   const [port] = await freePorts(1);
-  const found = [{ node: 1, address: `127.0.0.1:${port}` }];
+  const bootstrap = [{ node: 1, address: `127.0.0.1:${port}` }];
   const files = {
     "accounts.csv": "id,name\n1,Ada\n",
     "flights.csv": "city,delay\nBasel,3\nOslo,-2\n",
-    "khonsu.config.yaml": JSON.stringify({ node: 1, cluster: "served", data: "served", found }),
+    "khonsu.config.yaml": JSON.stringify({ node: 1, cluster: "served", data: "served", bootstrap }),
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory.path, name), text);
 });

@@ -17,7 +17,7 @@ const authenticator: Authenticator = {
   authenticate: (token) => (token === TOKEN ? { name: "reader", expiresAt: undefined } : undefined),
 };
 
-let audience: NodeConfig["pages"] = "everybody";
+let audience: NodeConfig["pages"] = "public";
 const server = createServer((request, response) => {
   const serve = httpRoutes({
     status,
@@ -43,7 +43,7 @@ async function statuses(authorization?: string): Promise<number[]> {
 }
 
 test("everyone by default", async () => {
-  audience = "everybody";
+  audience = "public";
   expect(await statuses()).toEqual([200, 200, 200, 200]);
 });
 

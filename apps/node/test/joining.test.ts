@@ -138,7 +138,7 @@ test("a node joins a cluster that uses TLS and disables its pages", async () => 
   const tls = [
     `tls.certificate=${place("node.pem")}`,
     `tls.key=${place("node.key")}`,
-    `tls.peerAuthority=${place("nodes.pem")}`,
+    `tls.peerCa=${place("nodes.pem")}`,
   ];
   const first = await start({ data: place("c1"), settings: [...tls, "pages=nobody"] });
   const target = { join: first.node.address, data: place("c2") };
@@ -228,7 +228,7 @@ test("the output has the command that joins from another machine", () => {
   expect(welcome({ ...parts, secret })).toContain(withSecret);
   expect(welcome({ ...parts, secret })).toContain("can read and write;");
   expect(welcome({ ...parts, secret: undefined })).toContain("can read, write and join");
-  const tls = { certificate: "c", key: "k", peerAuthority: "p", clientAuthority: "a" };
+  const tls = { certificate: "c", key: "k", peerCa: "p", clientCa: "a" };
   const guarded = welcome({ ...parts, secret, config: { listen, tls, tokens: "t" } });
   expect(guarded).toContain("need --ca, --certificate, --key, --token-file as well");
   expect(guarded).toContain(`${join} --set tls.certificate=`);
@@ -242,11 +242,11 @@ test("the output has the command that joins from another machine", () => {
 });
 
 test("the command that joins from another machine has the client authentication settings", () => {
-  const tls = { certificate: "c", key: "k", peerAuthority: "p", clientAuthority: "a" };
+  const tls = { certificate: "c", key: "k", peerCa: "p", clientCa: "a" };
   const config = { listen: { host: "10.0.0.1" }, tls, tokens: "t", pages: "clients" } as const;
   const parts = { command: "khonsu", status: sampleStatus(1), folder: "f", isFound: true, secret: undefined };
   expect(welcome({ ...parts, config })).toMatch(
-    /start --join .*tls\.clientAuthority=\S+ --tokens tokens\.json --set pages=clients\n/,
+    /start --join .*tls\.clientCa=\S+ --tokens tokens\.json --set pages=clients\n/,
   );
 });
 
@@ -262,8 +262,8 @@ test("a node joins a cluster with mutual TLS and tokens, given only its own cert
   };
   const token = "0123456789abcdef";
   const shared = [
-    `tls.peerAuthority=${write("peers.pem", nodes.certificate)}`,
-    `tls.clientAuthority=${write("clients.pem", clients.certificate)}`,
+    `tls.peerCa=${write("peers.pem", nodes.certificate)}`,
+    `tls.clientCa=${write("clients.pem", clients.certificate)}`,
     `tokens=${write("both.json", JSON.stringify({ tokens: [{ name: "a", token }] }))}`,
   ];
   const first = await start({ data: place("m1"), settings: [...(await own("m1")), ...shared] });

@@ -13,7 +13,7 @@ const page = textOf("docs/settings.md");
 
 test("every setting is in the table, and nothing else is", () => {
   const listed = [...page.matchAll(/^\| `([a-zA-Z.]+)` +\|/gm)].map(([, setting]) => setting!);
-  expect(new Set(listed)).toEqual(new Set([...SETTINGS.keys(), "found"]));
+  expect(new Set(listed)).toEqual(new Set([...SETTINGS.keys(), "bootstrap"]));
 });
 
 test("every setting has its variable beside it", () => {

@@ -16,8 +16,8 @@ async function serveWithHeap(mebibytes: number) {
   const directory = new TemporaryDirectory("khonsu-memory-");
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const file = join(directory.path, "node.json");
-  const found = [{ node: 1, address }];
-  writeFileSync(file, JSON.stringify({ node: 1, cluster: "small", data: "data", found }));
+  const bootstrap = [{ node: 1, address }];
+  writeFileSync(file, JSON.stringify({ node: 1, cluster: "small", data: "data", bootstrap }));
   const child = spawn(process.execPath, [testPath("../bin/khonsu.mjs"), "serve", "--config", file], {
     env: { ...khonsuEnvironment(), NODE_OPTIONS: `--max-old-space-size=${mebibytes}` },
     stdio: ["ignore", "pipe", "ignore"],

@@ -27,8 +27,8 @@ beforeAll(async () => {
   const tls = {
     certificate: place("node.pem"),
     key: place("node-key.pem"),
-    peerAuthority: place("nodes.pem"),
-    clientAuthority: place("clients.pem"),
+    peerCa: place("nodes.pem"),
+    clientCa: place("clients.pem"),
   };
   cluster = await LocalCluster.open(2, { ...CALM, tls });
 });

@@ -8,7 +8,7 @@ import { boardPage } from "./board-page.ts";
 const address = "127.0.0.1:50052";
 const data = await mkdtemp(join(tmpdir(), "khonsu-board-"));
 const node = await startNode(
-  { node: 1, cluster: "board", data, found: [{ node: 1, address }], log: { level: "warn" } },
+  { node: 1, cluster: "board", data, bootstrap: [{ node: 1, address }], log: { level: "warn" } },
   { pages: [await boardPage()] },
 );
 await node.ready();

@@ -32,20 +32,20 @@ afterAll(async () => {
 
 async function startNodes(): Promise<RunningNode[]> {
   const ports = await Promise.all([1, 2, 3].map(freePort));
-  const found = ports.map((port, i) => ({ node: i + 1, address: `127.0.0.1:${port}` }));
+  const bootstrap = ports.map((port, i) => ({ node: i + 1, address: `127.0.0.1:${port}` }));
   const pages = [await boardPage()];
   const started = await Promise.all(
-    found.map(({ node }, i) =>
+    bootstrap.map(({ node }, i) =>
       startNode(
         {
           node,
           cluster: "board",
           data: join(directory, `${node}`),
-          found,
+          bootstrap,
           listen: { port: ports[i]! },
           log: { level: "error" },
           // A page continues with a node other than the one that served it. That node has another origin.
-          browserOrigins: found.map(({ address }) => `http://${address}`),
+          browserOrigins: bootstrap.map(({ address }) => `http://${address}`),
         },
         { pages },
       ),

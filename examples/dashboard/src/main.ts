@@ -8,7 +8,7 @@ import { dashboardPage } from "./dashboard-page.ts";
 const address = "127.0.0.1:50052";
 const data = await mkdtemp(join(tmpdir(), "khonsu-dashboard-"));
 const node = await startNode(
-  { node: 1, cluster: "dashboard", data, found: [{ node: 1, address }], log: { level: "warn" } },
+  { node: 1, cluster: "dashboard", data, bootstrap: [{ node: 1, address }], log: { level: "warn" } },
   { pages: [await dashboardPage()] },
 );
 await node.ready();

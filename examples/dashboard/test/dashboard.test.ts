@@ -29,12 +29,12 @@ afterAll(async () => {
 });
 
 async function start(): Promise<RunningNode> {
-  const found = [{ node: 1, address: `127.0.0.1:${port}` }];
+  const bootstrap = [{ node: 1, address: `127.0.0.1:${port}` }];
   const config = {
     node: 1,
     cluster: "dashboard",
     data,
-    found,
+    bootstrap,
     listen: { port },
     log: { level: "error" },
   } as const;

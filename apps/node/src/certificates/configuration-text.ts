@@ -22,8 +22,8 @@ export function configurationText(folder: string, written: readonly Written[]): 
       "tls:",
       `  certificate: ${file}.pem`,
       `  key: ${file}.key`,
-      `  peerAuthority: ${CAS.node}.pem`,
-      `  clientAuthority: ${CAS.client}.pem # without this line clients need no certificate`,
+      `  peerCa: ${CAS.node}.pem`,
+      `  clientCa: ${CAS.client}.pem # without this line clients need no certificate`,
     );
   }
   for (const { file, holder } of clients) {

@@ -31,9 +31,9 @@ export function clientOf(name: string): Holder | undefined {
 
 /** The nodes that bootstrap the cluster according to a configuration. */
 export function initialMembersOf(
-  found: readonly { readonly node: number; readonly address: string }[],
+  bootstrap: readonly { readonly node: number; readonly address: string }[],
 ): Holder[] {
-  return found.map(({ address, node }) => ({
+  return bootstrap.map(({ address, node }) => ({
     kind: "node",
     name: String(node),
     hosts: withLocal([hostOf(address) ?? address]),

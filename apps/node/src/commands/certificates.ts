@@ -30,7 +30,7 @@ export function certificatesCommand(): Command {
       collect(clientOf, "Expected letters, digits, dots and dashes."),
       [],
     )
-    .option("--config <file>", "a node's configuration: all nodes under `found` get a certificate")
+    .option("--config <file>", "a node's configuration: all nodes under `bootstrap` get a certificate")
     .option("--days <days>", "validity of the certificates in days", wholeNumber(1, 3650), 397)
     .option(
       "--renew",
@@ -83,5 +83,5 @@ function isSame(a: Holder, b: Holder): boolean {
 async function initialMembersIn(file: string | undefined) {
   if (file === undefined) return [];
   const { loadConfig } = await import("../node/config/load.ts");
-  return (await loadConfig({ file })).found ?? [];
+  return (await loadConfig({ file })).bootstrap ?? [];
 }

@@ -18,7 +18,7 @@ interface StartFlags {
 const SETTING_FLAGS = {
   certificate: "tls.certificate",
   key: "tls.key",
-  ca: "tls.peerAuthority",
+  ca: "tls.peerCa",
   tokens: "tokens",
 } as const;
 

@@ -22,10 +22,10 @@ export async function configureNodes(
   settings: NodeSettings,
 ): Promise<NodeProcess[]> {
   const ports = await freePorts(count);
-  const found = ports.map((port, index) => ({ node: index + 1, address: loopbackAddress(port) }));
+  const bootstrap = ports.map((port, index) => ({ node: index + 1, address: loopbackAddress(port) }));
   await mkdir(directory, { recursive: true });
   return Promise.all(
-    ports.map((port, index) => NodeProcess.configure(directory, index + 1, port, { ...settings, found })),
+    ports.map((port, index) => NodeProcess.configure(directory, index + 1, port, { ...settings, bootstrap })),
   );
 }
 

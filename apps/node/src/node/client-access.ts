@@ -36,7 +36,7 @@ export function clientAccess(
     describe: () => describe(config, directory.state),
     leaderOf: (shard) => node.replicaOf(shard)?.consensus.status().leader,
     authenticate,
-    needsCertificate: tls?.clientAuthority !== undefined,
+    needsCertificate: tls?.clientCa !== undefined,
     origins: browserOrigins,
     limits: {
       questionsMax: limits.requestsInFlight,

@@ -23,9 +23,9 @@ test("leaving members are not listed, and the number of a removed member stays r
 });
 
 test("clients are asked for a token or a certificate", () => {
-  const tls = { certificate: "c", key: "k", peerAuthority: "p" };
+  const tls = { certificate: "c", key: "k", peerCa: "p" };
   const asks = (more: Partial<NodeConfigInput>) => introductionTo(config(more), state).asksClients;
-  expect([asks({ tls }), asks({ tokens: "t" }), asks({ tls: { ...tls, clientAuthority: "a" } })]).toEqual([
+  expect([asks({ tls }), asks({ tokens: "t" }), asks({ tls: { ...tls, clientCa: "a" } })]).toEqual([
     false,
     true,
     true,

@@ -16,7 +16,7 @@ export function introductionTo(
     members: members
       .filter((member) => member.state === "active")
       .map(({ address, node }) => ({ address, node })),
-    asksClients: tokens !== undefined || tls?.clientAuthority !== undefined,
+    asksClients: tokens !== undefined || tls?.clientCa !== undefined,
     freeNumber: Math.max(...members.map(({ node }) => node)) + 1,
   };
 }

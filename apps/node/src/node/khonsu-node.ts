@@ -364,13 +364,13 @@ export class KhonsuNode implements RunningNode {
   }
 
   async #openMember(peers: PeerNetwork): Promise<ClusterMember> {
-    const { data, found, node, placement, retention, weight, zone } = this.#config;
+    const { data, bootstrap, node, placement, retention, weight, zone } = this.#config;
     const { log } = this.#telemetry;
     const { delimiter, replicas, shardBytes = SHARD_BYTES_DEFAULT, shards } = placement;
     const seeds = seedsOf(this.#config);
     const member = await ClusterMember.open({
       self: { node, address: this.address, zone, weight },
-      founders: found?.map((initialMember) => initialMember.node),
+      founders: bootstrap?.map((initialMember) => initialMember.node),
       seeds: [...seeds.keys()],
       layout: { shardCount: shards, delimiter, replicas },
       store: new RecordFile(join(data, "node.json")),
@@ -388,7 +388,7 @@ export class KhonsuNode implements RunningNode {
       onMigrationStalled: (migration) => log.error(migration, "a key migration makes no progress"),
       onShiftProblem: (shard, err) => log.warn({ shard, err }, "keys could not move to another shard yet"),
       shardBytesMax: shardBytes === 0 ? undefined : shardBytes,
-      restMs: placement.restMs,
+      restMs: placement.cooldownMs,
       processorMs,
       transport: shardTransport(peers),
       runtime: systemRuntime,

@@ -6,7 +6,7 @@ import type { NodeConfigInput } from "./config/schema.ts";
 import { ownAddress } from "./own-address.ts";
 
 const JOINS = { node: 2, cluster: "small", data: "data", join: ["1@127.0.0.1:50052"] };
-const found = (address: string) => ({ join: undefined, found: [{ node: 2, address }] });
+const bootstrap = (address: string) => ({ join: undefined, bootstrap: [{ node: 2, address }] });
 
 test.each<[Partial<NodeConfigInput>, string]>([
   [{}, "127.0.0.1:7000"],
@@ -15,17 +15,17 @@ test.each<[Partial<NodeConfigInput>, string]>([
   [{ listen: { host: "[::1]" } }, "[::1]:7000"],
   [{ listen: { host: "0.0.0.0" }, advertise: "db.example:50052" }, "db.example:50052"],
   [{ listen: { host: "0.0.0.0", port: 0 }, advertise: "db.example:0" }, "db.example:7000"],
-  [{ ...found("db.example:50052"), listen: { host: "10.0.0.1" } }, "db.example:50052"],
-  [{ ...found("db.example:50052"), listen: { host: "0.0.0.0", port: 0 } }, "db.example:7000"],
-  [found("localhost:50052"), "localhost:50052"],
-  [{ ...found("127.0.0.1:50052"), listen: { host: "localhost" } }, "127.0.0.1:50052"],
+  [{ ...bootstrap("db.example:50052"), listen: { host: "10.0.0.1" } }, "db.example:50052"],
+  [{ ...bootstrap("db.example:50052"), listen: { host: "0.0.0.0", port: 0 } }, "db.example:7000"],
+  [bootstrap("localhost:50052"), "localhost:50052"],
+  [{ ...bootstrap("127.0.0.1:50052"), listen: { host: "localhost" } }, "127.0.0.1:50052"],
 ])("a node with %j advertises %s", (config, address) => {
   expect(ownAddress(resolveConfig({ ...JOINS, ...config }), 7000)).toEqual({ address, problem: undefined });
 });
 
 test.each([
-  [found("[::1]:50052"), "[::1]:50052"],
-  [found("10.0.0.1:50052"), "10.0.0.1:50052"],
+  [bootstrap("[::1]:50052"), "[::1]:50052"],
+  [bootstrap("10.0.0.1:50052"), "10.0.0.1:50052"],
   [{ advertise: "db.example:50052", listen: { host: "localhost" } }, "db.example:50052"],
 ])("a node with %j listens on an address that others cannot reach", (config, address) => {
   const problem = expect.stringContaining("set `listen.host`");
@@ -36,7 +36,7 @@ test.each<Partial<NodeConfigInput>>([
   { listen: { host: "0.0.0.0" } },
   { listen: { host: "::" } },
   { advertise: "[::]:7000", listen: { host: "::" } },
-  { ...found("0.0.0.0:7000"), listen: { host: "0.0.0.0" } },
+  { ...bootstrap("0.0.0.0:7000"), listen: { host: "0.0.0.0" } },
 ])("a node with %j advertises the address of an interface", (config) => {
   const { address, problem } = ownAddress(resolveConfig({ ...JOINS, ...config }), 7000);
   const { hostname, port } = new URL(`http://${address}`);

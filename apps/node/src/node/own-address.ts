@@ -20,8 +20,8 @@ const HIDDEN =
 
 /** @param port the port that the node listens on. Default: the configured one, which may be 0 */
 export function ownAddress(config: NodeConfig, port = portOf(config)): OwnAddress {
-  const { advertise, found, listen, node } = config;
-  const initialMember = found?.find((member) => member.node === node)?.address;
+  const { advertise, bootstrap, listen, node } = config;
+  const initialMember = bootstrap?.find((member) => member.node === node)?.address;
   const told = advertise ?? initialMember ?? addressOf(listen.host, port);
   const colon = told.lastIndexOf(":");
   const host = bareHost(told.slice(0, colon));

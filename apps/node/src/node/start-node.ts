@@ -1,7 +1,7 @@
 /** Starts a node in the current process, for programs that embed one. */
 import type { ProtocolRange } from "@khonsu/transport-connect";
+import type { NodeConfigInput } from "../deprecated.ts";
 import { resolveConfig } from "./config/load.ts";
-import type { NodeConfigInput } from "./config/schema.ts";
 import type { HttpRoute } from "./http/http-routes.ts";
 import { KhonsuNode } from "./khonsu-node.ts";
 import type { RunningNode } from "./running-node.ts";
@@ -32,8 +32,8 @@ export interface StartNodeOptions {
  *   `KHONSU_IDENTITY_CORRUPT`, `KHONSU_IDENTITY_MISMATCH`
  * @example
  * ```ts
- * const found = [{ node: 1, address: "127.0.0.1:50052" }];
- * const node = await startNode({ node: 1, cluster: "demo", data: "./data/1", found });
+ * const bootstrap = [{ node: 1, address: "127.0.0.1:50052" }];
+ * const node = await startNode({ node: 1, cluster: "demo", data: "./data/1", bootstrap });
  * await node.transact((tx) => tx.write("greeting", batch));
  * await node.stop();
  * ```

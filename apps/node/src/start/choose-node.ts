@@ -36,7 +36,7 @@ export interface StartChoice extends Wishes {
 }
 
 const OPEN_TO_CLIENTS =
-  "ANYBODY WHO REACHES THIS NODE CAN READ AND WRITE, although the cluster requires a token or a certificate from clients: add `tokens` or `tls.clientAuthority` to its configuration, as on the other nodes";
+  "ANYBODY WHO REACHES THIS NODE CAN READ AND WRITE, although the cluster requires a token or a certificate from clients: add `tokens` or `tls.clientCa` to its configuration, as on the other nodes";
 /** The port of node 1. Further nodes on a machine use the ports after it. */
 const FIRST_PORT = 50_052;
 

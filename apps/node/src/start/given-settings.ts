@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { SETTINGS, variableOf } from "../node/config/overrides.ts";
+import { settingsIn } from "../node/config/overrides.ts";
 
 /** The folder and the options of the command determine these settings. */
 const OF_THE_FOLDER: ReadonlySet<string> = new Set(["node", "data", "join", "listen.host", "listen.port"]);
@@ -16,10 +16,7 @@ export function givenSettings(
   folder: string,
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): string[] {
-  const variables = [...SETTINGS.keys()].flatMap((name) => {
-    const text = environment[variableOf(name)];
-    return text === undefined || OF_THE_FOLDER.has(name) ? [] : [`${name}=${text}`];
-  });
+  const variables = settingsIn(environment).filter((setting) => !OF_THE_FOLDER.has(setting.split("=")[0]!));
   return [...variables, ...flags].map((setting) => withWholePath(setting, folder));
 }
 

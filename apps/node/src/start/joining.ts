@@ -143,7 +143,7 @@ function refused(addresses: readonly string[], failures: readonly unknown[], gua
 }
 
 function hintFor(told: string, isRefusal: boolean, { secret, tls }: Guards): string {
-  const certificate = "with --set tls.certificate=…, --set tls.key=… and --set tls.peerAuthority=…";
+  const certificate = "with --set tls.certificate=…, --set tls.key=… and --set tls.peerCa=…";
   if (isRefusal && !told.includes("secret"))
     return `Give this node a certificate from the cluster's CA, ${certificate}`;
   if (isRefusal && secret === undefined)

@@ -7,6 +7,7 @@ import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterSecret } from "@khonsu/transport-connect";
 import { Document, parseDocument } from "yaml";
+import { namesOf } from "../deprecated.ts";
 import { CommandError } from "../failure.ts";
 import { readSecret } from "../node/config/cluster-secret.ts";
 import { resolveConfig } from "../node/config/load.ts";
@@ -27,7 +28,7 @@ export interface Guards extends Partial<Pick<NodeConfig, "pages" | "tls" | "toke
 
 /** Whether every client that reaches the node is accepted. */
 export function isOpenToClients({ tls, tokens }: Pick<Guards, "tls" | "tokens">): boolean {
-  return tokens === undefined && tls?.clientAuthority === undefined;
+  return tokens === undefined && tls?.clientCa === undefined;
 }
 
 export interface NewNode {
@@ -83,7 +84,9 @@ export async function createNode(
   { node, cluster, host, port, join: members, guards: { secret, ...guards } }: NewNode,
 ): Promise<void> {
   const membership =
-    members === undefined ? { found: [{ node, address: addressOf(host, port) }] } : { join: [...members] };
+    members === undefined
+      ? { bootstrap: [{ node, address: addressOf(host, port) }] }
+      : { join: [...members] };
   const given = {
     node,
     cluster,
@@ -110,7 +113,9 @@ export async function moveNode(folder: string, host: string, port: number): Prom
   if (settings.getIn(["listen", "host"]) === host && settings.getIn(["listen", "port"]) === port) return;
   settings.setIn(["listen", "host"], host);
   settings.setIn(["listen", "port"], port);
-  if (settings.hasIn(["found", 0])) settings.setIn(["found", 0, "address"], addressOf(host, port));
+  for (const name of namesOf("bootstrap")) {
+    if (settings.hasIn([name, 0])) settings.setIn([name, 0, "address"], addressOf(host, port));
+  }
   await write(folder, settings);
 }
 

@@ -46,7 +46,7 @@ export async function openNode(
   const loaded = await loadConfig({ file: join(folder, CONFIG_FILE), flags: settings });
   const { config, given } = withOwnSecret(loaded, folder);
   const others = members?.filter((member) => !member.startsWith(`${config.node}@`)) ?? [];
-  const seeds = others.length === 0 ? undefined : { found: undefined, join: others };
+  const seeds = others.length === 0 ? undefined : { bootstrap: undefined, join: others };
   const host = wishes.host ?? config.listen.host;
   const first = wishes.port ?? config.listen.port!;
   for (let port = first; ; port++) {

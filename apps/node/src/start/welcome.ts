@@ -23,7 +23,7 @@ export interface WelcomeParts {
 
 /** The settings with which a node joins a cluster that uses TLS. The files are those of the new node. */
 const CERTIFICATES =
-  " --set tls.certificate=node.pem --set tls.key=node.key --set tls.peerAuthority=nodes-authority.pem";
+  " --set tls.certificate=node.pem --set tls.key=node.key --set tls.peerCa=nodes-authority.pem";
 
 export function welcome(parts: WelcomeParts): string {
   const { command, config, status, folder } = parts;
@@ -94,7 +94,7 @@ function membersOf({ members }: NodeStatus): number {
 function credentials({ tls, tokens }: WelcomeParts["config"]): string[] {
   const options = [
     ...(tls === undefined ? [] : ["--ca"]),
-    ...(tls?.clientAuthority === undefined ? [] : ["--certificate", "--key"]),
+    ...(tls?.clientCa === undefined ? [] : ["--certificate", "--key"]),
     ...(tokens === undefined ? [] : ["--token-file"]),
   ];
   return options.length === 0
@@ -104,14 +104,14 @@ function credentials({ tls, tokens }: WelcomeParts["config"]): string[] {
 
 /** The command that joins the cluster from another machine, with its credentials. */
 function joinFromElsewhere({ config, secret, status }: WelcomeParts): string {
-  const { pages = "everybody", tls, tokens } = config;
+  const { pages = "public", tls, tokens } = config;
   // Without the settings for clients, the new node would serve the cluster's data to everybody.
   const command = [
     `khonsu start --join ${status.address}`,
     tls === undefined ? "" : CERTIFICATES,
-    tls?.clientAuthority === undefined ? "" : " --set tls.clientAuthority=clients-authority.pem",
+    tls?.clientCa === undefined ? "" : " --set tls.clientCa=clients-authority.pem",
     tokens === undefined ? "" : " --tokens tokens.json",
-    pages === "everybody" ? "" : ` --set pages=${pages}`,
+    pages === "public" ? "" : ` --set pages=${pages}`,
   ].join("");
   if (secret === undefined) return command;
   const [text] = secret.texts;
@@ -123,7 +123,7 @@ function joinFromElsewhere({ config, secret, status }: WelcomeParts): string {
 /** The access that anyone who reaches the node has; undefined if there is none. */
 function openAccess({ config, secret, status }: WelcomeParts): string | undefined {
   const { tls } = config;
-  const isOpenToNodes = (secret === undefined || secret.isOptional) && tls?.peerAuthority === undefined;
+  const isOpenToNodes = (secret === undefined || secret.isOptional) && tls?.peerCa === undefined;
   if (!isOpenToClients(config) && !isOpenToNodes) return undefined;
   const may = isOpenToNodes ? "read, write and join" : "read and write";
   return `anyone who reaches ${status.address} can ${may}; docs/security.md explains how to prevent that`;

@@ -6,8 +6,8 @@ import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import { HostCheck } from "../../src/node/security/host-check.ts";
 
 function checkOf(settings: Partial<NodeConfigInput> = {}, token?: string) {
-  const found = [{ node: 1, address: "db-1.example:50052" }];
-  const config = resolveConfig({ node: 1, cluster: "c", data: "d", found, ...settings });
+  const bootstrap = [{ node: 1, address: "db-1.example:50052" }];
+  const config = resolveConfig({ node: 1, cluster: "c", data: "d", bootstrap, ...settings });
   const authenticate = (given?: string) =>
     given === token ? { name: "a", expiresAt: undefined } : undefined;
   const access = {

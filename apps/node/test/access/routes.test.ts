@@ -158,14 +158,14 @@ function writeTokens(...names: readonly (keyof typeof TOKENS)[]): void {
 }
 
 async function start(cluster: string, port: number, settings: Partial<NodeConfigInput>): Promise<KhonsuNode> {
-  const found = [{ node: 1, address: `127.0.0.1:${port}` }];
+  const bootstrap = [{ node: 1, address: `127.0.0.1:${port}` }];
   const limits = { messageBytes: MESSAGE_BYTES };
   const config = {
     ...CALM,
     node: 1,
     cluster,
     data: join(directory.path, cluster),
-    found,
+    bootstrap,
     limits,
     ...settings,
   };

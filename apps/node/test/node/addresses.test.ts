@@ -41,7 +41,7 @@ const LONG_TIMEOUTS = { timeout: 30_000 };
 const membersOf = (node: RunningNode) => node.status().members.map(({ address }) => address);
 
 test("clients reach a node at an IPv6 address", async () => {
-  const node = await start(1, { found: [{ node: 1, address: "[::1]:0" }], listen: { host: "::1" } });
+  const node = await start(1, { bootstrap: [{ node: 1, address: "[::1]:0" }], listen: { host: "::1" } });
   expect(node.address).toMatch(/^\[::1\]:[1-9]\d*$/);
   const client = await connectCluster({ addresses: [node.address] });
   try {
@@ -55,7 +55,7 @@ test("clients reach a node at an IPv6 address", async () => {
 
 test("a node that joins is known at the address where it listens", async () => {
   const [port] = await freePorts(1);
-  const first = await start(1, { found: [{ node: 1, address: `127.0.0.1:${port}` }] });
+  const first = await start(1, { bootstrap: [{ node: 1, address: `127.0.0.1:${port}` }] });
   const seeds = { join: [`1@${first.address}`] };
   const others = [
     await start(2, { ...seeds, listen: { port: 0 } }),
@@ -72,10 +72,10 @@ test("a node that joins is known at the address where it listens", async () => {
 /** How the nodes know each other: all initial members know all, and nodes that join know the first one. */
 const WAYS = {
   founders: (addresses: readonly string[]) => ({
-    found: addresses.map((address, index) => ({ node: index + 1, address })),
+    bootstrap: addresses.map((address, index) => ({ node: index + 1, address })),
   }),
   joined: ([first]: readonly string[], node: number) =>
-    node === 1 ? { found: [{ node, address: first! }] } : { join: [`1@${first}`] },
+    node === 1 ? { bootstrap: [{ node, address: first! }] } : { join: [`1@${first}`] },
 };
 
 test.each(["founders", "joined"] as const)("%s find each other after all have moved", async (way) => {

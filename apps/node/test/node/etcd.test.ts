@@ -73,10 +73,10 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     await (await cluster.start(3)).ready();
 
     const alone = { ...config, data: join(config.data, "other"), node: 1, listen: { port: 0 } };
-    const found = [{ node: 1, address: "127.0.0.1:1" }];
-    const node = await startNode({ ...alone, found });
+    const bootstrap = [{ node: 1, address: "127.0.0.1:1" }];
+    const node = await startNode({ ...alone, bootstrap });
     await node.stop();
-    await expect(startNode({ ...alone, found, ...settings })).rejects.toMatchObject(refused);
+    await expect(startNode({ ...alone, bootstrap, ...settings })).rejects.toMatchObject(refused);
   });
 
   test.runIf(isLong)("a shard is split while all its keys are being incremented", async () => {

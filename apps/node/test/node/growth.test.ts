@@ -18,7 +18,7 @@ test.runIf(isLong)(
   async () => {
     const cluster = await LocalCluster.open(3, {
       ...CALM,
-      placement: { restMs: 1000 },
+      placement: { cooldownMs: 1000 },
       retention: { outcomeMs: 1000 },
     });
     onTestFinished(() => cluster.close());

@@ -15,14 +15,14 @@ export class LocalCluster {
 
   private constructor(directory: string, ports: readonly number[], options: Partial<NodeConfigInput>) {
     this.#directory = directory;
-    const found = ports.map((port, index) => ({ node: index + 1, address: `127.0.0.1:${port}` }));
-    this.configs = found.map(({ node }, index) => ({
+    const bootstrap = ports.map((port, index) => ({ node: index + 1, address: `127.0.0.1:${port}` }));
+    this.configs = bootstrap.map(({ node }, index) => ({
       cluster: `test-${ports.join("-")}`,
       placement: { shards: 4 },
       log: { level: "error" },
       ...options,
       node,
-      found,
+      bootstrap,
       data: join(directory, `node-${node}`),
       listen: { port: ports[index]! },
     }));

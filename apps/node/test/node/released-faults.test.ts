@@ -35,12 +35,12 @@ async function upgrade(name: string, config: Partial<NodeConfigInput>): Promise<
     await writeFile(join(data, path), contents, "latin1");
   }
   const [port] = await freePorts(1);
-  const found = [{ node: 1, address: `127.0.0.1:${port}` }];
+  const bootstrap = [{ node: 1, address: `127.0.0.1:${port}` }];
   const node = await startNode({
     ...config,
     cluster: stored.cluster,
     node: 1,
-    found,
+    bootstrap,
     data,
     log: { level: "fatal" },
   });

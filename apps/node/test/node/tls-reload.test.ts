@@ -85,7 +85,7 @@ test("a running node presents renewed certificates to clients and to other nodes
   const former = await use();
   await using node = await startNode({
     ...{ node: 1, cluster: "renewed", data: join(folder, "data"), tls: files, log: { level: "fatal" } },
-    found: [{ node: 1, address: "127.0.0.1:0" }],
+    bootstrap: [{ node: 1, address: "127.0.0.1:0" }],
   });
   expect(await shownBy(node.address)).toBe(serialOf(former));
   const renewed = await use();

@@ -236,7 +236,7 @@ test("a running node serves it, and reports which of its files have not changed"
       node: 1,
       cluster: "paged",
       data: data.path,
-      found: [{ node: 1, address }],
+      bootstrap: [{ node: 1, address }],
       listen: { port: port! },
       log: { level: "error" },
     },

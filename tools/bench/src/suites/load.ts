@@ -89,11 +89,11 @@ function tripsWithIds(rows: number): RecordBatch[] {
 
 export async function startNode(directory: string, address: string): Promise<ChildProcess> {
   const config = join(directory, "node.json");
-  const found = [{ node: 1, address }];
+  const bootstrap = [{ node: 1, address }];
   const data = join(directory, "data");
   await writeFile(
     config,
-    JSON.stringify({ node: 1, cluster: "load", data, found, placement: { replicas: 1 } }),
+    JSON.stringify({ node: 1, cluster: "load", data, bootstrap, placement: { replicas: 1 } }),
   );
   const node = fork(KHONSU, ["serve", "--config", config], {
     execArgv: PROBE,

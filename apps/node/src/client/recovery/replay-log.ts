@@ -14,8 +14,8 @@ const IDLE_POLLS_MAX = 2000;
 
 /** The groups in `directory`. Opening them modifies it, so it must be a copy. */
 export function groupsIn(directory: string): PaxosGroups {
-  const found = [{ node: 1, address: "127.0.0.1:0" }];
-  const defaults = resolveConfig({ node: 1, cluster: "stopped", data: directory, found });
+  const bootstrap = [{ node: 1, address: "127.0.0.1:0" }];
+  const defaults = resolveConfig({ node: 1, cluster: "stopped", data: directory, bootstrap });
   return new PaxosGroups({
     directory,
     runtime: systemRuntime,

@@ -9,7 +9,12 @@ import { loadConfig, resolveConfig } from "./load.ts";
 const directory = mkdtempSync(join(tmpdir(), "khonsu-secret-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const SMALL = { node: 1, cluster: "small", data: "data", found: [{ node: 1, address: "127.0.0.1:50052" }] };
+const SMALL = {
+  node: 1,
+  cluster: "small",
+  data: "data",
+  bootstrap: [{ node: 1, address: "127.0.0.1:50052" }],
+};
 const [first, second] = ["first-0123456789", "second-0123456789"];
 const secretFile = join(directory, "cluster.secret");
 const both = { texts: [first, second], isOptional: false };

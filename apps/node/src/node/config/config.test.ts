@@ -16,7 +16,12 @@ import { portOf } from "./parts.ts";
 const directory = mkdtempSync(join(tmpdir(), "khonsu-config-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const SMALL = { node: 1, cluster: "small", data: "data", found: [{ node: 1, address: "127.0.0.1:50052" }] };
+const SMALL = {
+  node: 1,
+  cluster: "small",
+  data: "data",
+  bootstrap: [{ node: 1, address: "127.0.0.1:50052" }],
+};
 
 function file(name: string, text: string): string {
   const path = join(directory, name);
@@ -59,7 +64,7 @@ test("flags override the environment, which overrides the file", async () => {
 });
 
 test("addresses to join are a comma-separated list", async () => {
-  const { found: _, ...rest } = SMALL;
+  const { bootstrap: _, ...rest } = SMALL;
   const config = await loadConfig({
     file: file("c.json", JSON.stringify(rest)),
     environment: { KHONSU_JOIN: "1@10.0.0.1:50052, 2@[::1]:50053" },
@@ -68,7 +73,7 @@ test("addresses to join are a comma-separated list", async () => {
 });
 
 test("etcd is chosen in the environment, and its files are relative to the configuration", async () => {
-  const consensus = { tls: { authority: "etcd.pem" }, user: "khonsu", passwordFile: "secret" };
+  const consensus = { tls: { ca: "etcd.pem" }, user: "khonsu", passwordFile: "secret" };
   const config = await loadConfig({
     file: file("d.json", JSON.stringify({ ...SMALL, consensus })),
     environment: {
@@ -82,7 +87,7 @@ test("etcd is chosen in the environment, and its files are relative to the confi
     prefix: "khonsu",
     user: "khonsu",
     passwordFile: join(directory, "secret"),
-    tls: { authority: join(directory, "etcd.pem") },
+    tls: { ca: join(directory, "etcd.pem") },
     leaseSeconds: 3,
     historyMs: 60_000,
   });
@@ -92,7 +97,7 @@ test("every setting has its own variable", () => {
   const variables = [...SETTINGS.keys()].map(variableOf);
   expect(new Set(variables).size).toBe(variables.length);
   expect(variables).toContain("KHONSU_CHECKPOINTS_RETAIN_ENTRIES");
-  expect(SETTINGS.has("found")).toBe(false);
+  expect(SETTINGS.has("bootstrap")).toBe(false);
 });
 
 test.each([
@@ -100,15 +105,21 @@ test.each([
   [{ ...SMALL, listen: { port: 70_000 } }, /listen\.port: /],
   [{ ...SMALL, lisen: {} }, /lisen/],
   [{ ...SMALL, advertise: "localhost" }, /advertise: expected "host:port"/],
-  [{ ...SMALL, found: [{ node: 1, address: "a:99999" }] }, /found\.0\.address: the port is above 65535/],
+  [
+    { ...SMALL, bootstrap: [{ node: 1, address: "a:99999" }] },
+    /bootstrap\.0\.address: the port is above 65535/,
+  ],
   [{ ...SMALL, placement: { delimiter: "ab" } }, /placement\.delimiter: expected one ASCII character/],
   [{ ...SMALL, tls: { certificate: "c" } }, /tls\.key: /],
-  [{ ...SMALL, tls: { certificate: "c", key: "k", clientAuthority: "a" } }, /without tls\.peerAuthority/],
-  [{ ...SMALL, found: [{ node: 2, address: "a:1" }] }, /found: node 1, this one, is missing/],
-  [{ ...SMALL, found: [...SMALL.found, ...SMALL.found] }, /found: node 1 or its address is listed twice/],
-  [{ ...SMALL, found: undefined }, /exactly one of them/],
+  [{ ...SMALL, tls: { certificate: "c", key: "k", clientCa: "a" } }, /without tls\.peerCa/],
+  [{ ...SMALL, bootstrap: [{ node: 2, address: "a:1" }] }, /bootstrap: node 1, this one, is missing/],
+  [
+    { ...SMALL, bootstrap: [...SMALL.bootstrap, ...SMALL.bootstrap] },
+    /bootstrap: node 1 or its address is listed twice/,
+  ],
+  [{ ...SMALL, bootstrap: undefined }, /exactly one of them/],
   [{ ...SMALL, join: ["2@a:1"] }, /exactly one of them/],
-  [{ ...SMALL, found: undefined, join: ["a:1"] }, /join\.0: expected "node@host:port"/],
+  [{ ...SMALL, bootstrap: undefined, join: ["a:1"] }, /join\.0: expected "node@host:port"/],
   [{ ...SMALL, timing: { tickMs: 1, electionTicks: 4 } }, /timing: .*40 ms/],
   [{ ...SMALL, consensus: { kind: "etcd" } }, /consensus\.endpoints: the members of etcd are needed/],
   [{ ...SMALL, consensus: { endpoints: ["a:1"] } }, /consensus\.endpoints: only etcd has endpoints/],
@@ -178,7 +189,7 @@ test("a misspelt variable is reported with the correct name, and other programs'
 });
 
 test("a node listens on the configured port, else on its bootstrap address, else on the default for its number", () => {
-  const initialMember = { ...SMALL, found: [{ node: 1, address: "127.0.0.1:6000" }] };
+  const initialMember = { ...SMALL, bootstrap: [{ node: 1, address: "127.0.0.1:6000" }] };
   expect(portOf(resolveConfig({ ...initialMember, listen: { port: 7000 } }))).toBe(7000);
   expect(portOf(resolveConfig(initialMember))).toBe(6000);
   expect(portOf(resolveConfig({ node: 4, cluster: "c", data: "d", join: ["1@a:1"] }))).toBe(50_055);

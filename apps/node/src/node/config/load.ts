@@ -5,10 +5,11 @@
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { parse } from "yaml";
+import { type NodeConfigInput, withCurrentNames } from "../../deprecated.ts";
 import { NodeError } from "./errors.ts";
-import { fromEnvironment, fromFlags } from "./overrides.ts";
+import { fromFlags, settingsIn } from "./overrides.ts";
 import { inPlainWords } from "./plain-words.ts";
-import { configSchema, type NodeConfig, type NodeConfigInput } from "./schema.ts";
+import { configSchema, type NodeConfig } from "./schema.ts";
 
 export interface ConfigSources {
   /**
@@ -28,8 +29,8 @@ export interface ConfigSources {
  */
 export async function loadConfig({ file, environment = {}, flags = [] }: ConfigSources): Promise<NodeConfig> {
   const base = file === undefined ? process.cwd() : dirname(resolve(file));
-  const given = file === undefined ? {} : await read(file);
-  return checkConfig(fromFlags(fromEnvironment(given, environment), flags), base, file);
+  const given = file === undefined ? {} : withCurrentNames(await read(file));
+  return checkConfig(fromFlags(given, [...settingsIn(environment), ...flags]), base, file);
 }
 
 /**
@@ -37,7 +38,7 @@ export async function loadConfig({ file, environment = {}, flags = [] }: ConfigS
  * @throws NodeError `KHONSU_CONFIG_INVALID`
  */
 export function resolveConfig(input: NodeConfigInput): NodeConfig {
-  return checkConfig(input, process.cwd(), undefined);
+  return checkConfig(withCurrentNames(input), process.cwd(), undefined);
 }
 
 async function read(file: string): Promise<unknown> {
@@ -92,21 +93,21 @@ function problemsOf({ endpoints, kind, passwordFile, tls, user }: NodeConfig["co
 }
 
 /** Checks the settings that depend on each other. */
-function contradictions({ consensus, found, join, node, timing, tls }: NodeConfig): string[] {
+function contradictions({ consensus, bootstrap, join, node, timing, tls }: NodeConfig): string[] {
   const problems = problemsOf(consensus);
-  if (tls?.clientAuthority !== undefined && tls.peerAuthority === undefined) {
-    problems.push("tls.clientAuthority: without tls.peerAuthority anyone can act as a node");
+  if (tls?.clientCa !== undefined && tls.peerCa === undefined) {
+    problems.push("tls.clientCa: without tls.peerCa anyone can act as a node");
   }
-  if ((found === undefined) === (join === undefined)) {
-    problems.push("found, join: exactly one of them must be set");
+  if ((bootstrap === undefined) === (join === undefined)) {
+    problems.push("bootstrap, join: exactly one of them must be set");
   }
-  if (found !== undefined) {
-    if (!found.some((member) => member.node === node))
-      problems.push(`found: node ${node}, this one, is missing`);
-    const twice = found.find(({ node, address }, index) =>
-      found.slice(0, index).some((other) => other.node === node || other.address === address),
+  if (bootstrap !== undefined) {
+    if (!bootstrap.some((member) => member.node === node))
+      problems.push(`bootstrap: node ${node}, this one, is missing`);
+    const twice = bootstrap.find(({ node, address }, index) =>
+      bootstrap.slice(0, index).some((other) => other.node === node || other.address === address),
     );
-    if (twice !== undefined) problems.push(`found: node ${twice.node} or its address is listed twice`);
+    if (twice !== undefined) problems.push(`bootstrap: node ${twice.node} or its address is listed twice`);
   }
   if (timing.tickMs * timing.electionTicks < 40) {
     problems.push(
@@ -141,8 +142,8 @@ function withAbsolutePaths(config: NodeConfig, base: string): NodeConfig {
           tls: {
             certificate: absolute(tls.certificate),
             key: absolute(tls.key),
-            ...(tls.peerAuthority === undefined ? {} : { peerAuthority: absolute(tls.peerAuthority) }),
-            ...(tls.clientAuthority === undefined ? {} : { clientAuthority: absolute(tls.clientAuthority) }),
+            ...(tls.peerCa === undefined ? {} : { peerCa: absolute(tls.peerCa) }),
+            ...(tls.clientCa === undefined ? {} : { clientCa: absolute(tls.clientCa) }),
           },
         }),
   };

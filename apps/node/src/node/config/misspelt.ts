@@ -3,7 +3,7 @@
  * Otherwise a node would refuse to start because of another program's variable.
  */
 import { nearest } from "./nearest.ts";
-import { SETTINGS, variableOf } from "./overrides.ts";
+import { VARIABLES } from "./overrides.ts";
 
 export interface Misspelt {
   readonly variable: string;
@@ -33,7 +33,7 @@ export function misspeltVariables(
   environment: Readonly<Record<string, string | undefined>>,
   others: Iterable<string>,
 ): readonly Misspelt[] {
-  const known = new Set([...others, ...[...SETTINGS.keys()].map(variableOf)]);
+  const known = new Set([...others, ...VARIABLES.keys()]);
   return Object.entries(environment).flatMap(([variable, value = ""]) => {
     const isOurs = variable.startsWith(PREFIX) && !known.has(variable) && !INTERNAL.has(variable);
     if (!isOurs || isOfKubernetes(variable, value)) return [];

@@ -4,6 +4,7 @@
  */
 import { parse } from "yaml";
 import type { z } from "zod";
+import { currentName, currentValue, namesOf } from "../../deprecated.ts";
 import { NodeError } from "./errors.ts";
 import { nearest } from "./nearest.ts";
 import { configSchema } from "./schema.ts";
@@ -14,18 +15,17 @@ import { configSchema } from "./schema.ts";
  */
 export const SETTINGS: ReadonlyMap<string, "text" | "list" | "value"> = new Map(leaves(configSchema, ""));
 
-/** Adds the settings of `environment` to `config`. Other variables are ignored. */
-export function fromEnvironment(
-  config: unknown,
-  environment: Readonly<Record<string, string | undefined>>,
-): unknown {
-  const paths = new Map([...SETTINGS.keys()].map((path) => [variableOf(path), path]));
-  let result = config;
-  for (const [variable, text] of Object.entries(environment)) {
-    const path = paths.get(variable);
-    if (path !== undefined && text !== undefined) result = withValue(result, path, parsed(path, text));
-  }
-  return result;
+/** The setting of each environment variable, in increasing order of precedence. */
+export const VARIABLES: ReadonlyMap<string, string> = new Map(
+  [...SETTINGS.keys()].flatMap((path) => namesOf(path).map((name) => [variableOf(name), path] as const)),
+);
+
+/** The settings of `environment`, as "path=value". Other variables are ignored. */
+export function settingsIn(environment: Readonly<Record<string, string | undefined>>): string[] {
+  return [...VARIABLES].flatMap(([variable, path]) => {
+    const text = environment[variable];
+    return text === undefined ? [] : [`${path}=${text}`];
+  });
 }
 
 /**
@@ -36,7 +36,7 @@ export function fromFlags(config: unknown, flags: readonly string[]): unknown {
   let result = config;
   for (const flag of flags) {
     const equals = flag.indexOf("=");
-    const path = equals < 0 ? flag : flag.slice(0, equals);
+    const path = currentName(equals < 0 ? flag : flag.slice(0, equals));
     if (equals < 0 || !SETTINGS.has(path)) {
       const meant = SETTINGS.has(path) ? undefined : nearest(path, SETTINGS.keys());
       const expected = `expected path=value with one of ${[...SETTINGS.keys()].join(", ")}`;
@@ -61,7 +61,7 @@ export function variableOf(path: string): string {
 function parsed(path: string, text: string): unknown {
   switch (SETTINGS.get(path)) {
     case "text":
-      return text;
+      return currentValue(path, text);
     case "list":
       return text.split(",").map((item) => item.trim());
     default:

@@ -17,8 +17,8 @@ const SESSIONS = { sessionWindow: 4096, sessionsMax: 64 };
  * The port to listen on: the configured one, or that of this node's address among the initial members, or the
  * default for its number.
  */
-export function portOf({ found, listen, node }: NodeConfig): number {
-  const initialMember = found?.find((member) => member.node === node);
+export function portOf({ bootstrap, listen, node }: NodeConfig): number {
+  const initialMember = bootstrap?.find((member) => member.node === node);
   const known =
     initialMember && Number(initialMember.address.slice(initialMember.address.lastIndexOf(":") + 1));
   return listen.port ?? known ?? DEFAULT_PORT_BASE + node;
@@ -38,11 +38,11 @@ export function limitsOf({ checkpoints, limits, timing }: NodeConfig): Partial<R
 /** @throws TransportError `KHONSU_TLS_INVALID` */
 export async function readIdentity(tls: NodeConfig["tls"]): Promise<TlsIdentity | undefined> {
   if (tls === undefined) return undefined;
-  const { certificate, clientAuthority, key, peerAuthority } = tls;
+  const { certificate, clientCa, key, peerCa } = tls;
   return readTlsFiles({
     certificateFile: certificate,
     keyFile: key,
-    peerAuthorityFile: peerAuthority,
-    clientAuthorityFile: clientAuthority,
+    peerAuthorityFile: peerCa,
+    clientAuthorityFile: clientCa,
   });
 }

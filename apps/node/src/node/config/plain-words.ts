@@ -50,7 +50,7 @@ function howToSet(path: string): string {
 
 function unknownSetting(path: string, key: string): string {
   const full = path === "" ? key : `${path}.${key}`;
-  const groups = [...SETTINGS.keys(), "found"].flatMap((name) => prefixesOf(name));
+  const groups = [...SETTINGS.keys(), "bootstrap"].flatMap((name) => prefixesOf(name));
   const meant = nearest(full, new Set(groups)) ?? nearest(key, new Set(groups));
   return `${full}: there is no such setting${meant === undefined ? "" : `: did you mean ${meant}?`}`;
 }

@@ -59,7 +59,7 @@ const consensus = z.strictObject({
   passwordFile: path.optional().describe("etcd: the file with that user's password."),
   tls: z
     .strictObject({
-      authority: path
+      ca: path
         .optional()
         .describe("CA certificate (PEM) used to verify the etcd members. Default: the CAs that Node trusts."),
       certificate: path.optional().describe("Client certificate (PEM) of this node, if etcd requires one."),
@@ -83,21 +83,21 @@ const consensus = z.strictObject({
     ),
 });
 
-const initialMember = z.strictObject({ node: nodeId, address }).describe("A founding member.");
+const initialMember = z.strictObject({ node: nodeId, address }).describe("A bootstrap member.");
 
 const tls = z
   .strictObject({
     certificate: path.describe("PEM file: the certificate, followed by any intermediate certificates."),
     key: path.describe("PEM file: its private key."),
-    peerAuthority: path
+    peerCa: path
       .optional()
       .describe(
         "CA certificate (PEM) used to verify other nodes (mutual TLS). Without it or a secret, anyone who can reach the port can act as a node.",
       ),
-    clientAuthority: path
+    clientCa: path
       .optional()
       .describe(
-        "CA certificate (PEM) used to verify clients, in addition to any token. Requires peerAuthority, and must be a different CA.",
+        "CA certificate (PEM) used to verify clients, in addition to any token. Requires peerCa, and must be a different CA.",
       ),
   })
   .describe("TLS for clients and for other nodes. Without TLS, traffic is unencrypted.");
@@ -119,7 +119,7 @@ export const configSchema = z
       )
       .describe("A display name for the cluster, shown in the log and in the status."),
     data: path.describe("The directory for all durable data, relative to the configuration file."),
-    found: z
+    bootstrap: z
       .array(initialMember)
       .min(1)
       .max(64)
@@ -135,7 +135,7 @@ export const configSchema = z
       .max(64)
       .optional()
       .describe(
-        'Members of a cluster that this node is to join, instead of founding one, as "node@host:port", such as "1@10.0.0.1:50052".',
+        'Members of a cluster that this node is to join, instead of bootstrapping one, as "node@host:port", such as "1@10.0.0.1:50052".',
       ),
     listen: z
       .strictObject({
@@ -145,13 +145,13 @@ export const configSchema = z
           .min(0)
           .max(65_535)
           .optional()
-          .describe("Default: this node's port in `found`, or else 50051 + node. 0: any free port."),
+          .describe("Default: this node's port in `bootstrap`, or else 50051 + node. 0: any free port."),
       })
       .prefault({}),
     advertise: address
       .optional()
       .describe(
-        "The address at which others reach this node. Default: its address in `found`, or else listen.host and the port that it listens on. Set it when listening on 0.0.0.0 or `::`.",
+        "The address at which others reach this node. Default: its address in `bootstrap`, or else listen.host and the port that it listens on. Set it when listening on 0.0.0.0 or `::`.",
       ),
     zone: zone
       .optional()
@@ -174,7 +174,7 @@ export const configSchema = z
           .describe(
             "A shard larger than this many bytes is split. 0 disables automatic splits and merges. `khonsu shards limit` and `auto` override this setting.",
           ),
-        restMs: z
+        cooldownMs: z
           .int()
           .min(1000)
           .max(86_400_000)
@@ -213,10 +213,10 @@ export const configSchema = z
         "A JSON file with the bearer tokens of authorized clients. Reloaded when it changes. Without it, no token is required.",
       ),
     pages: z
-      .enum(["everybody", "clients", "nobody"])
-      .default("everybody")
+      .enum(["public", "clients", "nobody"])
+      .default("public")
       .describe(
-        "Access to `/`, `/status.json`, `/cluster.json` and `/metrics`: for everyone, only for authenticated clients, or disabled.",
+        "Access to `/`, `/status.json`, `/cluster.json` and `/metrics`: public, only for authenticated clients, or disabled.",
       ),
     browserOrigins: z
       .array(z.string().min(1))

@@ -133,12 +133,12 @@ export class EtcdGroups implements HostedGroups {
 }
 
 async function readTls({
-  authority,
+  ca,
   certificate,
   key,
 }: NonNullable<NodeConfig["consensus"]["tls"]>): Promise<EtcdTls> {
   return {
-    authority: authority && (await read(authority, "tls.authority")),
+    authority: ca && (await read(ca, "tls.ca")),
     certificate: certificate && (await read(certificate, "tls.certificate")),
     key: key && (await read(key, "tls.key")),
   };

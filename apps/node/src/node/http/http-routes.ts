@@ -39,7 +39,7 @@ export function httpRoutes(
     if (admin(path, request, response)) return true;
     if (audience === "nobody" || (request.method !== "GET" && request.method !== "HEAD")) return false;
     const refusal =
-      audience === "everybody" ? undefined : unauthenticated(request, access, { takesPassword: true });
+      audience === "public" ? undefined : unauthenticated(request, access, { takesPassword: true });
     if (refusal === undefined) return routes.some((route) => route(path, request, response));
     response.setHeader("www-authenticate", PAGE_CHALLENGES);
     respond(response, 401, "text/plain; charset=utf-8", `${refusal}\n`);

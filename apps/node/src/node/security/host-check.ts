@@ -35,8 +35,8 @@ export class HostCheck {
   #loggedSince = Number.NEGATIVE_INFINITY;
 
   constructor(options: HostCheckOptions) {
-    const { advertise = "", allowedHosts = [], found = [], listen } = options.config;
-    const members = [...found.map(({ address }) => address), ...seedsOf(options.config).values()];
+    const { advertise = "", allowedHosts = [], bootstrap = [], listen } = options.config;
+    const members = [...bootstrap.map(({ address }) => address), ...seedsOf(options.config).values()];
     const own = [listen.host, advertise, hostname(), ...members];
     this.#options = options;
     this.#names = [...PRIVATE_NAMES, ...allowedHosts, ...own].map(nameIn);
@@ -79,7 +79,7 @@ export class HostCheck {
     const { access, config } = this.#options;
     if (connectionOf(request).isEncrypted) return true;
     if (access.authenticator === undefined) return false;
-    if (config.pages !== "everybody" || GUARDED_PATHS.test(request.url ?? "")) return true;
+    if (config.pages !== "public" || GUARDED_PATHS.test(request.url ?? "")) return true;
     return unauthenticated(request, access, { takesPassword: true }) === undefined;
   }
 

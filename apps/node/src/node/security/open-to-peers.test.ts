@@ -12,7 +12,7 @@ test.each<[Partial<NodeConfigInput>, typeof secret | undefined, string, boolean]
   [{ tokens: "tokens.json" }, undefined, "0.0.0.0", true],
   [{}, undefined, "::", true],
   [{ tls }, undefined, "10.0.0.1", true],
-  [{ tls: { ...tls, peerAuthority: "nodes.pem" } }, undefined, "10.0.0.1", false],
+  [{ tls: { ...tls, peerCa: "nodes.pem" } }, undefined, "10.0.0.1", false],
   [{}, secret, "0.0.0.0", false],
   [{}, { ...secret, isOptional: true } as typeof secret, "0.0.0.0", true],
   [{ tokens: "tokens.json" }, undefined, "127.0.0.2", false],

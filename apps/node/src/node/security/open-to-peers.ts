@@ -7,10 +7,10 @@ import type { NodeConfig } from "../config/schema.ts";
 import { isLoopback } from "../own-address.ts";
 
 export const OPEN_TO_PEERS =
-  "ANYBODY WHO REACHES THIS PORT CAN JOIN AS A NODE and read everything: set `secretFile` or `tls.peerAuthority` on all nodes, or let only the nodes reach the port";
+  "ANYBODY WHO REACHES THIS PORT CAN JOIN AS A NODE and read everything: set `secretFile` or `tls.peerCa` on all nodes, or let only the nodes reach the port";
 
 /** @param host the IP address that the node listens on */
 export function isOpenToPeers({ tls }: NodeConfig, secret: ClusterSecret | undefined, host: string): boolean {
   const needsSecret = secret !== undefined && secret.isOptional !== true;
-  return !needsSecret && tls?.peerAuthority === undefined && !isLoopback(host);
+  return !needsSecret && tls?.peerCa === undefined && !isLoopback(host);
 }

@@ -23,6 +23,12 @@ export interface TlsReloaderOptions {
   readonly now?: () => number;
 }
 
+const SETTING_OF = {
+  certificate: "certificate",
+  peerAuthority: "peerCa",
+  clientAuthority: "clientCa",
+} as const;
+
 export class TlsReloader {
   readonly #options: TlsReloaderOptions;
   #identity: TlsIdentity;
@@ -83,7 +89,7 @@ export class TlsReloader {
       if (end - now() > SOON_MS) continue;
       const expires = new Date(end).toISOString();
       log.warn(
-        { file: files[kind], expires },
+        { file: files[SETTING_OF[kind]], expires },
         "A CERTIFICATE EXPIRES SOON, or has expired: replace the file",
       );
     }
