@@ -1,86 +1,80 @@
 /**
- * `@khonsu/transport-connect`: cluster networking, between nodes and from clients to nodes.
- *
- * - `clients/`: the client of a cluster. Start at `cluster-client.ts`.
- * - `clients/server/`: what a node offers to clients. Start at `client-routes.ts`.
- * - `peers/`: the links between nodes. Start at `peer-network.ts`.
- * - `paxos/`: the encoding of the messages between replicas.
- * - `server/`: the port of a node, which serves all protocols. Start at `start-server.ts`.
- * - `wire/`: the reader of protobuf bytes from other nodes.
+ * `@khonsu/transport-connect`: the client of a cluster. Start at `clients/cluster-client.ts`. What a node
+ * needs is in `internal.ts`.
  */
 export { type ClientOptions, ClusterClient } from "./clients/cluster-client.ts";
 export { type ClientTls, type ConnectOptions, connectCluster } from "./clients/connect-cluster.ts";
 export type { TransactionOutcome } from "./clients/outcome.ts";
 export {
-  DEFAULT_REMOTE_TIMEOUTS,
-  /** @deprecated Use `DEFAULT_REMOTE_TIMEOUTS`. */
-  DEFAULT_REMOTE_TIMEOUTS as DEFAULT_REMOTE_PATIENCE,
-  type RemoteTimeouts,
-  /** @deprecated Use `RemoteTimeouts`. */
-  type RemoteTimeouts as RemotePatience,
+  type ClientTimeouts,
+  DEFAULT_CLIENT_TIMEOUTS,
 } from "./clients/remote-cluster.ts";
-export { toConnectError } from "./clients/server/client-error.ts";
 export {
+  type Authenticator,
+  allowAnybody,
+  answerShard,
+  askIntroduction,
   type ClientLimits,
   type ClientRoutes,
   type ClientRoutesOptions,
-  clientRoutes,
-  DEFAULT_CLIENT_LIMITS,
-} from "./clients/server/client-routes.ts";
-export type { Description } from "./clients/server/client-service.ts";
-export { type Authenticator, allowAnybody, type Principal } from "./clients/server/principal.ts";
-export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts";
-export { TransportError, type TransportErrorCode } from "./errors.ts";
-export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";
-export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
-export type { ClusterSecret } from "./peers/cluster-secret.ts";
-export {
-  fetchIntroduction,
-  /** @deprecated Use `fetchIntroduction`. */
-  fetchIntroduction as askIntroduction,
-  type IntroducedCluster,
-  type IntroductionOptions,
-} from "./peers/fetch-introduction.ts";
-export {
   type ClusterIntroduction,
-  DEFAULT_PEER_LIMITS,
-  type PeerIdentity,
-  type PeerLimits,
-  type PeerNetworkOptions,
-  type ProtocolRange,
-  type StartMemory,
-} from "./peers/options.ts";
-export { PeerNetwork } from "./peers/peer-network.ts";
-export {
-  type LargeResponses,
-  /** @deprecated Use `LargeResponses`. */
-  type LargeResponses as LargeAnswers,
-  SHARD_CHANNEL,
-  type ShardTransportOptions,
-  serveShardRequest,
-  /** @deprecated Use `serveShardRequest`. */
-  serveShardRequest as answerShard,
-  shardTransport,
-} from "./peers/shard-transport.ts";
-export type { Dropped, LinkState, PeerEvent, PeerStatus, Traffic } from "./peers/status.ts";
-export { expiriesOf } from "./server/certificate.ts";
-export type { NodeResponse } from "./server/connect-handler.ts";
-export {
+  type ClusterSecret,
   type ConnectionInfo,
+  clientRoutes,
   connectionKey,
   connectionOf,
-  type NodeRequest,
-} from "./server/connection-info.ts";
-export { keepOpenWhile } from "./server/http2-sessions.ts";
-export { DEFAULT_SERVER_LIMITS, type ServerLimits } from "./server/limits.ts";
-export { type RunningServer, type ServerOptions, startServer } from "./server/start-server.ts";
-export type { StreamCall, StreamHandler, StreamRoutes } from "./server/stream-routes.ts";
-export { readTlsFiles, type TlsFiles, type TlsIdentity } from "./server/tls.ts";
-export {
+  DEFAULT_CLIENT_LIMITS,
+  DEFAULT_PEER_LIMITS,
+  DEFAULT_REMOTE_PATIENCE,
+  DEFAULT_REMOTE_TIMEOUTS,
+  DEFAULT_SERVER_LIMITS,
+  type Description,
+  type Dropped,
+  decodeEnvelope,
+  EnvelopeEncoder,
+  encodeEnvelope,
+  expiriesOf,
+  fetchIntroduction,
+  HeldAnswers,
+  type HeldAnswersOptions,
   HeldResponses,
-  /** @deprecated Use `HeldResponses`. */
-  HeldResponses as HeldAnswers,
   type HeldResponsesOptions,
-  /** @deprecated Use `HeldResponsesOptions`. */
-  type HeldResponsesOptions as HeldAnswersOptions,
-} from "./wire/held-responses.ts";
+  type IntroducedCluster,
+  type IntroductionOptions,
+  keepOpenWhile,
+  type LargeAnswers,
+  type LargeResponses,
+  type LinkState,
+  type NodeRequest,
+  type NodeResponse,
+  type PeerEvent,
+  type PeerIdentity,
+  type PeerLimits,
+  PeerNetwork,
+  type PeerNetworkOptions,
+  type PeerStatus,
+  type Principal,
+  type ProtocolRange,
+  type RemotePatience,
+  type RemoteTimeouts,
+  type RunningServer,
+  readTlsFiles,
+  type ServerLimits,
+  type ServerOptions,
+  SHARD_CHANNEL,
+  type ShardTransportOptions,
+  type StartMemory,
+  type StreamCall,
+  type StreamHandler,
+  type StreamRoutes,
+  serveShardRequest,
+  shardTransport,
+  startServer,
+  type TlsFiles,
+  type TlsIdentity,
+  TokenFile,
+  type TokenFileOptions,
+  type Traffic,
+  toConnectError,
+} from "./deprecated.ts";
+export { TransportError, type TransportErrorCode } from "./errors.ts";

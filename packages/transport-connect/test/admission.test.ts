@@ -21,7 +21,8 @@ import { ServerReflection } from "../src/gen/grpc/reflection/v1/reflection_pb.ts
 import { ClientService } from "../src/gen/khonsu/client/v1/client_pb.ts";
 import { FailureSchema } from "../src/gen/khonsu/client/v1/failure_pb.ts";
 import { KhonsuService } from "../src/gen/khonsu/client/v1/khonsu_pb.ts";
-import { type ClientTls, connectCluster, TokenFile } from "../src/index.ts";
+import { type ClientTls, connectCluster } from "../src/index.ts";
+import { TokenFile } from "../src/internal.ts";
 import { isSignedBy } from "../src/server/certificate.ts";
 import { one, valuesOf } from "./helpers/batches.ts";
 import { makeCa, signedBy } from "./helpers/certificates.ts";
@@ -209,7 +210,7 @@ describe("the token file", () => {
 });
 
 describe("a page in a browser", () => {
-  const ask = (origin: string, method = "OPTIONS") =>
+  const call = (origin: string, method = "OPTIONS") =>
     fetch(`${cluster.url}/khonsu.client.v1.KhonsuService/Get`, {
       method,
       headers: { origin, "content-type": "application/json", authorization: `Bearer ${TOKEN}` },
@@ -217,25 +218,27 @@ describe("a page in a browser", () => {
     });
 
   test("from an allowed origin may send requests and read the responses", async () => {
-    const preflight = await ask("https://app.example");
+    const preflight = await call("https://app.example");
     expect(preflight.status).toBe(204);
     expect(preflight.headers.get("access-control-allow-origin")).toBe("https://app.example");
     expect(preflight.headers.get("access-control-allow-headers")).toContain("authorization");
-    const response = await ask("https://app.example", "POST");
+    const response = await call("https://app.example", "POST");
     expect(response.status).toBe(200);
     expect(response.headers.get("access-control-allow-origin")).toBe("https://app.example");
   });
 
   test("from another origin may not", async () => {
-    expect((await ask("https://evil.example")).status).toBe(403);
-    expect((await ask("https://evil.example", "POST")).headers.get("access-control-allow-origin")).toBeNull();
+    expect((await call("https://evil.example")).status).toBe(403);
+    expect(
+      (await call("https://evil.example", "POST")).headers.get("access-control-allow-origin"),
+    ).toBeNull();
   });
 });
 
 describe("when clients must present a certificate", () => {
   const makeWorld = async () => {
     const [peers, clients] = [await makeCa("peers"), await makeCa("clients")];
-    const tls = { ...(await signedBy(peers)), clientAuthority: clients.certificate };
+    const tls = { ...(await signedBy(peers)), clientCa: clients.certificate };
     const cluster = await MemoryCluster.open({
       tls,
       routes: { authenticate: tokens, needsCertificate: true },
@@ -245,7 +248,7 @@ describe("when clients must present a certificate", () => {
         addresses: cluster.addresses,
         token,
         tls: { ca: peers.certificate, ...shown },
-        patience: { totalMs: 100 },
+        timeouts: { totalMs: 100 },
       });
     return { peers, clients, cluster, connect };
   };
@@ -300,10 +303,10 @@ test("over TLS only a client that trusts the CA connects", async () => {
   await client.transact((tx) => tx.write("k", one(1)));
   expect(valuesOf(await client.transact((tx) => tx.read("k")))).toEqual([1]);
   await client.close();
-  const patience = { totalMs: 100 };
-  const wary = connectCluster({ addresses: secret.addresses, token: TOKEN, tls: {}, patience });
+  const timeouts = { totalMs: 100 };
+  const wary = connectCluster({ addresses: secret.addresses, token: TOKEN, tls: {}, timeouts });
   await expect(wary).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
-  const plain = connectCluster({ addresses: secret.addresses, token: TOKEN, patience, connectMs: 100 });
+  const plain = connectCluster({ addresses: secret.addresses, token: TOKEN, timeouts, connectMs: 100 });
   await expect(plain).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
   await secret.close();
 });

@@ -116,7 +116,7 @@ test("with waitForReady, a page that opens while the node is down connects once 
   let failures = 0;
   const options: BrowserOptions = {
     addresses: [cluster.url],
-    patience: { totalMs: 1 },
+    timeouts: { totalMs: 1 },
     fetch: (...request) => (failures-- > 0 ? Promise.reject(new TypeError("down")) : fetch(...request)),
   };
   failures = 5;

@@ -36,7 +36,7 @@ class Churn {
         this.introduce(what.node, what.other);
         break;
       case "ask":
-        this.ask(what.node, what.other);
+        this.call(what.node, what.other);
         break;
       case "wait":
         for (let i = 0; i < what.turns; i++) await new Promise((resolve) => setImmediate(resolve));
@@ -45,7 +45,7 @@ class Churn {
 
   async start(id: number): Promise<void> {
     this.known.set(id, new Map());
-    this.nodes.set(id, await startNode(id, { limits: { courtesyMs: 3, heartbeatMs: 20 } }));
+    this.nodes.set(id, await startNode(id, { limits: { dialDelayMs: 3, heartbeatMs: 20 } }));
   }
 
   /** Tells one node the address of another. */
@@ -57,10 +57,10 @@ class Churn {
     told.network.setPeers(known);
   }
 
-  ask(from: number, to: number): void {
+  call(from: number, to: number): void {
     const asking = this.nodes.get(from);
     if (asking === undefined) return;
-    const response = asking.network.ask(to, "shard", bytes("?"), 5000).then(
+    const response = asking.network.call(to, "shard", bytes("?"), 5000).then(
       (body) => text(body),
       ({ code }: { code: string }) => code,
     );
@@ -92,7 +92,7 @@ test("all pairs end up linked after any sequence of events", async () => {
           ),
         );
         for (const outcome of await Promise.all(churn.asked)) expect(OUTCOMES).toContain(outcome);
-        for (const a of NODES) for (const b of NODES) churn.ask(a, b);
+        for (const a of NODES) for (const b of NODES) churn.call(a, b);
         expect(new Set(await Promise.all(churn.asked.slice(-16)))).toEqual(new Set(["answered"]));
       })
       .afterEach(stopAll),

@@ -36,7 +36,7 @@ test("an address may be a URL, and https never connects without TLS", async () =
   const cluster = await MemoryCluster.open();
   await using client = await connectCluster({ addresses: [cluster.url] });
   expect(client.address).toBe(cluster.addresses[0]);
-  const secure = connectCluster({ addresses: [`https://${client.address}`], patience: { totalMs: 1 } });
+  const secure = connectCluster({ addresses: [`https://${client.address}`], timeouts: { totalMs: 1 } });
   await expect(secure).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
   await cluster.close();
 });
@@ -82,7 +82,7 @@ test("requests of all sizes up to the maximum are batched, and no frame exceeds 
   let commits = 0;
   const cluster = await MemoryCluster.open({
     server: { messageBytesMax: 400_000 },
-    routes: { limits: { questionBytesMax: 390_000 } },
+    routes: { limits: { callBytesMax: 390_000 } },
     around: ({ coordinators }) => ({
       coordinator: {
         commit: (...call) => {

@@ -7,7 +7,7 @@ import {
   PeerService,
   WelcomeSchema,
 } from "../src/gen/khonsu/peer/v1/peer_pb.ts";
-import { fetchIntroduction, type PeerEvent, startServer } from "../src/index.ts";
+import { fetchIntroduction, type PeerEvent, startServer } from "../src/internal.ts";
 import { Transcript } from "../src/peers/cluster-secret.ts";
 import {
   bytes,
@@ -45,7 +45,7 @@ test("nodes with the same secret prove it to each other, whichever dials", async
   const [a, b] = [await startNode(1, { secret }), await startNode(2, { secret })];
   introduce(a, b);
   await up(a, b);
-  expect(text(await b.network.ask(1, "shard", bytes("?")))).toBe("1 to 2: shard ?");
+  expect(text(await b.network.call(1, "shard", bytes("?")))).toBe("1 to 2: shard ?");
   expect([a, b].map(({ network }) => network.status()[0]!.link?.knowsSecret)).toEqual([true, true]);
 });
 

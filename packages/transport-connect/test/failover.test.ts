@@ -87,7 +87,7 @@ describe("with a single node", () => {
    */
   async function connectHasty(cluster: MemoryCluster): ReturnType<typeof connect> {
     try {
-      return await connect(cluster, { patience: { totalMs: 200 } });
+      return await connect(cluster, { timeouts: { totalMs: 200 } });
     } catch (error) {
       if (!(error instanceof Error && "code" in error && error.code === "KHONSU_UNAVAILABLE")) throw error;
       return connectHasty(cluster);
@@ -144,7 +144,7 @@ describe("with a single node", () => {
       began.resolve();
       return never();
     });
-    const cluster = await openCluster({ ...alone, routes: { limits: { questionsTotalMax: 1 } }, around });
+    const cluster = await openCluster({ ...alone, routes: { limits: { callsTotalMax: 1 } }, around });
     const first = await connect(cluster);
     const second = await connectHasty(cluster);
     const doubtful = first.transact((tx) => tx.append("k", one(1))).catch((error: unknown) => error);
@@ -233,7 +233,7 @@ test("acknowledged commits are applied once, others at most once, and the id rev
     cluster.addresses.map(async (address) => closing(await CutProxy.open(address))),
   );
   const addresses = proxies.map(({ address }) => address);
-  const client = closing(await connectCluster({ addresses, connectMs: 300, patience: { totalMs: 5000 } }));
+  const client = closing(await connectCluster({ addresses, connectMs: 300, timeouts: { totalMs: 5000 } }));
   const outcomes = new Map<number, boolean>();
   let cuts = 0;
   const note = (value: number, isCommitted: boolean) => {

@@ -248,7 +248,7 @@ describe("limits", () => {
 
   test("a message that is too large is rejected by the node and by the client before it sends it", () =>
     withCluster(
-      { server: { messageBytesMax: 100_000 }, routes: { limits: { questionBytesMax: 50_000 } } },
+      { server: { messageBytesMax: 100_000 }, routes: { limits: { callBytesMax: 50_000 } } },
       async (cluster) => {
         const khonsu = createClient(
           KhonsuService,
@@ -281,7 +281,7 @@ describe("limits", () => {
 
   test("session requests beyond the concurrency limit each get an error", () => {
     const never = { commit: () => new Promise<never>(() => {}), recover: () => new Promise<never>(() => {}) };
-    const limits = { questionsMax: 3, waitsMax: 2 };
+    const limits = { callsMax: 3, waitsMax: 2 };
     return withCluster({ routes: { limits }, around: () => ({ coordinator: never }) }, async (cluster) => {
       const commit = { case: "coordinator", value: commitOf("k") } as const;
       const wait = { case: "shard", value: { shard: 0, request: waitOf(), patienceMs: 0 } } as const;
@@ -343,7 +343,7 @@ describe("limits", () => {
     }));
 
   test("a client queues requests that the node would reject, and all are eventually answered", () =>
-    withCluster({ routes: { limits: { questionsMax: 2 } } }, async (cluster) => {
+    withCluster({ routes: { limits: { callsMax: 2 } } }, async (cluster) => {
       const client = await cluster.connect();
       const sessions = Array.from({ length: 20 }, () => client.session());
       await Promise.all(sessions.map((session, i) => session.transact((tx) => tx.append("k", one(i)))));

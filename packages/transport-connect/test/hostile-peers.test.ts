@@ -10,7 +10,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { type LinkResponseSchema, PeerService, WelcomeSchema } from "../src/gen/khonsu/peer/v1/peer_pb.ts";
-import { startServer } from "../src/index.ts";
+import { startServer } from "../src/internal.ts";
 import { makeCa, signedBy } from "./helpers/certificates.ts";
 import {
   bytes,
@@ -36,8 +36,8 @@ async function pair(options: Parameters<typeof startNode>[1] = {}): Promise<[Tes
 }
 
 async function expectUnharmed(a: TestNode, b: TestNode): Promise<void> {
-  expect(text(await b.network.ask(1, "shard", bytes("still there")))).toBe("1 to 2: shard still there");
-  expect(text(await a.network.ask(2, "shard", bytes("still there")))).toBe("2 to 1: shard still there");
+  expect(text(await b.network.call(1, "shard", bytes("still there")))).toBe("1 to 2: shard still there");
+  expect(text(await a.network.call(2, "shard", bytes("still there")))).toBe("2 to 1: shard still there");
   expect(a.network.status().find(({ node }) => node === 2)!.links).toBe(1);
 }
 
@@ -76,7 +76,7 @@ test("both sides of a mismatch report it", async () => {
     'Node 2 belongs to cluster "green", the other to "blue"',
   );
   expect(stateOf(a, b)).not.toBe("up");
-  await expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
+  await expect(a.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({
     code: "KHONSU_PEER_UNREACHABLE",
   });
 });
@@ -100,7 +100,9 @@ test("a node that lost its disk, and does not know its incarnation yet, can conn
   await b.stop();
   const wiped = await startNode(2, { port: b.server.port, clusterId: "", incarnation: 0 });
   introduce(a, wiped);
-  expect(text(await wiped.network.ask(1, "directory", bytes("admit me")))).toBe("1 to 2: directory admit me");
+  expect(text(await wiped.network.call(1, "directory", bytes("admit me")))).toBe(
+    "1 to 2: directory admit me",
+  );
 });
 
 test("a caller that does not begin with hello, or sends nothing, is rejected", async () => {
@@ -165,15 +167,15 @@ test("WIRE-5: an oversized frame is rejected before its body arrives", async () 
   await expectUnharmed(a, b);
   a.network.send(2, 1, new Uint8Array(100_001));
   const large = new Uint8Array(100_001);
-  await expect(a.network.ask(2, "shard", large)).rejects.toMatchObject({ code: "KHONSU_FRAME_TOO_LARGE" });
+  await expect(a.network.call(2, "shard", large)).rejects.toMatchObject({ code: "KHONSU_FRAME_TOO_LARGE" });
   expect(a.network.status()[0]!.dropped.tooLarge).toBe(2);
   await expectUnharmed(a, b);
 });
 
 test("an oversized response is reported as too large", async () => {
   const limits = { messageBytesMax: 1000 };
-  const [a] = await pair({ limits, onAsk: async () => new Uint8Array(1001) });
-  await expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
+  const [a] = await pair({ limits, onCall: async () => new Uint8Array(1001) });
+  await expect(a.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({
     code: "KHONSU_FRAME_TOO_LARGE",
   });
 });
@@ -202,7 +204,7 @@ test("WIRE-7: messages to a peer that does not read are bounded by its queue; th
   const status = a.network.status().find(({ node }) => node === 9)!;
   expect(status.queuedBytes).toBeLessThanOrEqual(300_000);
   expect(status.dropped.full).toBeGreaterThan(1000);
-  await expect(a.network.ask(9, "shard", body)).rejects.toMatchObject({ code: "KHONSU_OVERLOADED" });
+  await expect(a.network.call(9, "shard", body)).rejects.toMatchObject({ code: "KHONSU_OVERLOADED" });
   await expectUnharmed(a, b);
   slow.hangUp();
 });
@@ -212,9 +214,9 @@ test("requests beyond the concurrency limit are rejected", async () => {
   const held = new Promise<Uint8Array>((resolve) => {
     respond = resolve;
   });
-  const [a] = await pair({ limits: { servedMax: 2, asksMax: 4 }, onAsk: () => held });
+  const [a] = await pair({ limits: { servedMax: 2, callsMax: 4 }, onCall: () => held });
   const asked = Array.from({ length: 5 }, () =>
-    a.network.ask(2, "shard", bytes("?")).then(text, ({ code }: { code: string }) => code),
+    a.network.call(2, "shard", bytes("?")).then(text, ({ code }: { code: string }) => code),
   );
   expect(await asked[4]).toBe("KHONSU_OVERLOADED"); // above asksMax, at once
   expect(await Promise.all([asked[2], asked[3]])).toEqual(["KHONSU_OVERLOADED", "KHONSU_OVERLOADED"]);
@@ -348,7 +350,7 @@ test("arbitrary bytes and mutated conversations do not affect other links", asyn
   const c = await startNode(9);
   c.network.setPeers(new Map([[1, proxy.address]]));
   await until(() => c.network.status()[0]!.state === "up");
-  for (let i = 0; i < 20; i++) await c.network.ask(1, "shard", bytes(`question ${i}`));
+  for (let i = 0; i < 20; i++) await c.network.call(1, "shard", bytes(`question ${i}`));
   const conversation = proxy.sent();
   await c.stop();
   proxy.stop();

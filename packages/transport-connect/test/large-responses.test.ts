@@ -3,7 +3,7 @@ import { encodeShardResponse, type Serve, type ShardRequest, type ShardResponse 
 import { systemRuntime } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test } from "vitest";
-import { HeldResponses, serveShardRequest, shardTransport } from "../src/index.ts";
+import { HeldResponses, serveShardRequest, shardTransport } from "../src/internal.ts";
 import { type HeldResponsesOptions, wholeResponse } from "../src/wire/held-responses.ts";
 import { ManualClock } from "./helpers/manual-clock.ts";
 import { MemoryCluster } from "./helpers/memory-cluster.ts";
@@ -18,9 +18,9 @@ test("a node fetches a large response from another in pieces, and reports its pr
   const limits = { messageBytesMax: 2000 };
   const held = new HeldResponses({ runtime: systemRuntime, pieceBytes: 1000 });
   const serve: Serve = async () => response;
-  const onAsk = (_from: number, _channel: string, body: Uint8Array) =>
+  const onCall = (_from: number, _channel: string, body: Uint8Array) =>
     serveShardRequest(serve, body, { held, ...limits });
-  const [a, b] = [await startNode(1, { onAsk, limits }), await startNode(2, { onAsk, limits })];
+  const [a, b] = [await startNode(1, { onCall, limits }), await startNode(2, { onCall, limits })];
   introduce(a, b);
   let progress = 0;
   expect(await shardTransport(a.network).ask(2, 7, request, () => progress++)).toEqual(response);

@@ -32,7 +32,7 @@ test.each([
   const { address, write } = await open();
   const proxy = await CutProxy.open(address);
   onTestFinished(() => proxy.close());
-  const client = await connect({ addresses: [proxy.address], patience: { totalMs: 20, isFinal: true } });
+  const client = await connect({ addresses: [proxy.address], timeouts: { totalMs: 20, isFinal: true } });
   const connections: boolean[] = [];
   const query = valuesOfK(client, connections);
   expect((await query.next()).value).toEqual([1]);

@@ -16,7 +16,7 @@ test("each pair of three nodes has one link, dialled by the lower one, and messa
     );
     for (const other of nodes) {
       network.send(other.node, 7, bytes(`hello ${other.node}`));
-      expect(text(await network.ask(other.node, "shard", bytes("?")))).toBe(
+      expect(text(await network.call(other.node, "shard", bytes("?")))).toBe(
         `${other.node} to ${node}: shard ?`,
       );
     }
@@ -32,7 +32,7 @@ test("messages and requests made before the link is up are sent once it is", asy
   introduce(a, b);
   a.network.send(2, 1, bytes("early"));
   b.network.send(1, 1, bytes("early as well"));
-  const responses = [a.network.ask(2, "shard", bytes("a")), b.network.ask(1, "shard", bytes("b"))];
+  const responses = [a.network.call(2, "shard", bytes("a")), b.network.call(1, "shard", bytes("b"))];
   expect((await Promise.all(responses)).map(text)).toEqual(["2 to 1: shard a", "1 to 2: shard b"]);
   await until(() => a.messages.length + b.messages.length === 2);
   expect([...a.messages, ...b.messages]).toEqual(["2/1/early as well", "1/1/early"]);
@@ -64,10 +64,10 @@ test("a large message on the bulk stream does not hold up the others", async () 
 });
 
 test("the node with the higher number dials when the lower one does not know its address", async () => {
-  const [a, b] = [await startNode(1), await startNode(2, { limits: { courtesyMs: 1 } })];
+  const [a, b] = [await startNode(1), await startNode(2, { limits: { dialDelayMs: 1 } })];
   b.network.setPeers(new Map([[1, a.address]]));
-  expect(text(await b.network.ask(1, "directory", bytes("join")))).toBe("1 to 2: directory join");
-  expect(text(await a.network.ask(2, "directory", bytes("who")))).toBe("2 to 1: directory who");
+  expect(text(await b.network.call(1, "directory", bytes("join")))).toBe("1 to 2: directory join");
+  expect(text(await a.network.call(2, "directory", bytes("who")))).toBe("2 to 1: directory who");
   expect(a.network.status()).toMatchObject([{ node: 2, address: undefined, link: { dialledBy: 2 } }]);
 });
 
@@ -76,19 +76,19 @@ test("each address of a node is tried, even if a different node responds at one"
   const [a, b, c] = nodes as [(typeof nodes)[0], (typeof nodes)[0], (typeof nodes)[0]];
   a.network.setPeers(new Map([[2, ["127.0.0.1:1", c.address, b.address]]]));
   await until(() => stateOf(a, b) === "up");
-  expect(text(await a.network.ask(2, "shard", bytes("?")))).toBe("2 to 1: shard ?");
+  expect(text(await a.network.call(2, "shard", bytes("?")))).toBe("2 to 1: shard ?");
   expect(a.network.status()).toMatchObject([{ node: 2, address: b.address }]);
 });
 
 test("WIRE-6: when both nodes dial, the lower one's link is kept and no request is lost", async () => {
   for (let round = 0; round < 10; round++) {
-    const limits = { courtesyMs: 1, heartbeatMs: 20 };
+    const limits = { dialDelayMs: 1, heartbeatMs: 20 };
     const [a, b] = [await startNode(1, { limits }), await startNode(2, { limits })];
     b.network.setPeers(new Map([[1, a.address]]));
     if (round % 2 === 0) await until(() => stateOf(b, a) === "up");
     a.network.setPeers(new Map([[2, b.address]]));
     const asked = [a, b].flatMap(({ network, node }) =>
-      Array.from({ length: 50 }, (_, i) => network.ask(3 - node, "shard", bytes(`${i}`))),
+      Array.from({ length: 50 }, (_, i) => network.call(3 - node, "shard", bytes(`${i}`))),
     );
     await Promise.all(asked);
     const settled = () => [a, b].every(({ network }) => network.status()[0]?.link?.dialledBy === 1);
@@ -102,11 +102,11 @@ test("a stopped node is detected immediately, and linked again when it returns",
   const [a, b] = [await startNode(1), await startNode(2)];
   introduce(a, b);
   await up(a, b);
-  const asked = expect(a.network.ask(2, "shard", bytes("?"))).resolves.toBeDefined();
+  const asked = expect(a.network.call(2, "shard", bytes("?"))).resolves.toBeDefined();
   await asked;
   await b.stop();
   await until(() => stateOf(a, b) === "down");
-  await expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
+  await expect(a.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({
     code: "KHONSU_PEER_UNREACHABLE",
     retryable: true,
   });
@@ -123,19 +123,19 @@ test("a stopped node is detected immediately, and linked again when it returns",
 
 test("WIRE-9: a request is rejected when the link breaks or the response times out", async () => {
   const never = () => new Promise<Uint8Array>(() => {});
-  const [a, b] = [await startNode(1), await startNode(2, { onAsk: never })];
+  const [a, b] = [await startNode(1), await startNode(2, { onCall: never })];
   introduce(a, b);
   await up(a, b);
-  await expect(a.network.ask(2, "shard", bytes("?"), 20)).rejects.toMatchObject({
+  await expect(a.network.call(2, "shard", bytes("?"), 20)).rejects.toMatchObject({
     code: "KHONSU_PEER_TIMEOUT",
   });
-  const asked = expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
+  const asked = expect(a.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({
     code: "KHONSU_PEER_UNREACHABLE",
   });
   await b.stop();
   await asked;
   a.network.close();
-  await expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
+  await expect(a.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({
     code: "KHONSU_TRANSPORT_CLOSED",
   });
 });
@@ -146,24 +146,24 @@ test("a failed request reports the reason, and a handler that throws does not br
   const throwing = () => {
     throw new Error("a fault");
   };
-  const [a, b] = [await startNode(1), await startNode(2, { onAsk: failing, onMessage: throwing })];
+  const [a, b] = [await startNode(1), await startNode(2, { onCall: failing, onMessage: throwing })];
   introduce(a, b);
   a.network.send(2, 1, bytes("?"));
-  await expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
+  await expect(a.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({
     code: "KHONSU_PEER_FAILED",
     message: "Node 2 failed (KHONSU_UNAVAILABLE): no such shard",
   });
-  await expect(b.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({ code: "KHONSU_PEER_FAILED" });
+  await expect(b.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({ code: "KHONSU_PEER_FAILED" });
   expect(b.events).toContainEqual({ kind: "handler-failed", node: 1, error: new Error("a fault") });
   expect(stateOf(a, b)).toBe("up");
 });
 
 test("the higher-numbered node detects a stopped peer immediately, without waiting to be dialled", async () => {
-  const [a, b] = [await startNode(1), await startNode(2, { limits: { courtesyMs: 1_000_000 } })];
+  const [a, b] = [await startNode(1), await startNode(2, { limits: { dialDelayMs: 1_000_000 } })];
   introduce(a, b);
   await up(a, b);
   await a.stop();
-  await expect(b.network.ask(1, "shard", bytes("?"), 100_000)).rejects.toMatchObject({
+  await expect(b.network.call(1, "shard", bytes("?"), 100_000)).rejects.toMatchObject({
     code: "KHONSU_PEER_UNREACHABLE",
   });
 });
@@ -199,13 +199,13 @@ test("a node that moves is dialled at its new address", async () => {
   a.network.setPeers(new Map([[2, "127.0.0.1:1"]]));
   await until(() => stateOf(a, b) === "down");
   introduce(a, b);
-  expect(text(await a.network.ask(2, "shard", bytes("moved")))).toBe("2 to 1: shard moved");
+  expect(text(await a.network.call(2, "shard", bytes("moved")))).toBe("2 to 1: shard moved");
   // A node that is no longer configured is forgotten once its link has ended.
   a.network.setPeers(new Map());
   expect(stateOf(a, b)).toBe("up");
   await b.stop();
   await until(() => stateOf(a, b) !== "up");
-  await expect(a.network.ask(2, "shard", bytes("?"))).rejects.toMatchObject({
+  await expect(a.network.call(2, "shard", bytes("?"))).rejects.toMatchObject({
     code: "KHONSU_PEER_UNREACHABLE",
   });
 });

@@ -4,7 +4,7 @@ import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect
 import { encodeBatches } from "@khonsu/core/values";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { RequestMemory } from "../src/clients/server/request-memory.ts";
+import { RequestMemory } from "../src/clients/server/call-memory.ts";
 import { KhonsuService } from "../src/gen/khonsu/client/v1/khonsu_pb.ts";
 import { closing } from "./helpers/closing.ts";
 import { MemoryCluster, type MemoryClusterOptions } from "./helpers/memory-cluster.ts";

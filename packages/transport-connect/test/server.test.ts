@@ -7,7 +7,7 @@ import { connect as http2Connect } from "node:http2";
 import { request as httpsRequest } from "node:https";
 import { type Socket, connect as tcpConnect } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { type NodeRequest, type NodeResponse, type RunningServer, startServer } from "../src/index.ts";
+import { type NodeRequest, type NodeResponse, type RunningServer, startServer } from "../src/internal.ts";
 import { makeCa, signedBy } from "./helpers/certificates.ts";
 
 const running: RunningServer[] = [];

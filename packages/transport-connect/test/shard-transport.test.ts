@@ -4,7 +4,7 @@
  */
 import type { Serve, ShardRequest } from "@khonsu/cluster";
 import { afterEach, expect, test } from "vitest";
-import { serveShardRequest, shardTransport } from "../src/index.ts";
+import { serveShardRequest, shardTransport } from "../src/internal.ts";
 import { bytes, introduce, startNode, stopAll } from "./helpers/nodes.ts";
 
 afterEach(stopAll);
@@ -17,8 +17,8 @@ test("a shard of another node, and of this one", async () => {
     asked.push([shard, what]);
     return { kind: "unavailable", message: `shard ${shard} is not here` };
   };
-  const onAsk = (_from: number, _channel: string, body: Uint8Array) => serveShardRequest(serve, body);
-  const [a, b] = [await startNode(1, { onAsk }), await startNode(2, { onAsk })];
+  const onCall = (_from: number, _channel: string, body: Uint8Array) => serveShardRequest(serve, body);
+  const [a, b] = [await startNode(1, { onCall }), await startNode(2, { onCall })];
   introduce(a, b);
   const transport = shardTransport(a.network);
   for (const node of [1, 2]) {

@@ -8,7 +8,7 @@ import {
   serveShardRequest,
   shardTransport,
   startServer,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 
 class Loopback implements TransportNetwork {
   readonly #nodes = new Map<number, { readonly network: PeerNetwork; readonly server: RunningServer }>();
@@ -17,7 +17,7 @@ class Loopback implements TransportNetwork {
     const network = new PeerNetwork({
       identity: () => ({ clusterId: "suite", node, incarnation: 1 }),
       onMessage: () => {},
-      onAsk: (_from, _channel, body) => serveShardRequest(serve, body),
+      onCall: (_from, _channel, body) => serveShardRequest(serve, body),
       limits: { backoffMaxMs: 50 },
     });
     this.#nodes.set(node, { network, server: await startServer({ routes: network.routes }) });

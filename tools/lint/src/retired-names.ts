@@ -50,6 +50,8 @@ const RETIRED: readonly (readonly [words: string, term: string])[] = [
 ];
 
 const PATTERNS = RETIRED.map(([words, term]) => [new RegExp(`\\b(${words})\\b`), term] as const);
+/** Most names have no retired word, and one search shows that. */
+const ANY = new RegExp(`\\b(${RETIRED.map(([words]) => words).join("|")})\\b`);
 
 export interface RetiredName {
   readonly name: string;
@@ -63,7 +65,7 @@ export function termFor(name: string): string | undefined {
     .replaceAll(/([a-z\d])([A-Z])/g, "$1 $2")
     .replaceAll(/[-_]/g, " ")
     .toLowerCase();
-  return PATTERNS.find(([pattern]) => pattern.test(words))?.[1];
+  return ANY.test(words) ? PATTERNS.find(([pattern]) => pattern.test(words))?.[1] : undefined;
 }
 
 /** The retired names that a source file declares, apart from those marked as deprecated. */

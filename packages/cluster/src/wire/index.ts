@@ -6,6 +6,7 @@
  * commit sends are hand-written, because they then take half the time.
  */
 
+export { ByteQueue } from "./byte-queue.ts";
 export type { Tagged } from "./codec.ts";
 export * from "./codec.ts";
 export { type OnMalformed, WireReader } from "./wire-reader.ts";

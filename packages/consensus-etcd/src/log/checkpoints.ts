@@ -9,7 +9,9 @@
  * ET-7: entries are deleted oldest first, after a checkpoint that includes them. The last entry that a
  * checkpoint includes is retained, because appends and reads refer to it.
  */
+
 import { crc32 } from "node:zlib";
+import { ByteQueue } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { compareModified, type Etcd, put, rangeOf, readBy, remove, type Txn } from "../client/etcd.ts";
 import type { KeyValue, TxnResponse } from "../gen/etcdserverpb/rpc_pb.ts";
@@ -176,22 +178,12 @@ export class EtcdCheckpoints {
 
 /** All of `chunks` and then `last`, in pieces that fit into a request. There is at least one piece. */
 function* inPieces(chunks: Iterable<Uint8Array>, last: Uint8Array): Generator<Uint8Array, void, undefined> {
-  let waiting: Uint8Array[] = [];
-  let length = 0;
+  const queue = new ByteQueue();
   for (const chunk of chunks) {
-    waiting.push(chunk);
-    length += chunk.length;
-    if (length < PIECE_BYTES) continue;
-    const joined = Buffer.concat(waiting);
-    let at = 0;
-    for (; length - at >= PIECE_BYTES; at += PIECE_BYTES) yield joined.subarray(at, at + PIECE_BYTES);
-    waiting = [joined.subarray(at)];
-    length -= at;
+    queue.push(chunk);
+    while (queue.length > PIECE_BYTES) yield queue.take(PIECE_BYTES)!;
   }
-  const end = Buffer.concat([...waiting, last]);
-  let at = 0;
-  do {
-    yield end.subarray(at, at + PIECE_BYTES);
-    at += PIECE_BYTES;
-  } while (at < end.length);
+  queue.push(last);
+  do yield queue.take(Math.min(queue.length, PIECE_BYTES))!;
+  while (queue.length > 0);
 }

@@ -12,7 +12,7 @@ export interface ClientRequest {
   /** A `ShardRequest` or a `CoordinatorRequest`. */
   readonly body: Uint8Array;
   /** The timeout for one replica, in milliseconds. 0 lets the node decide. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** Whether this is a long poll: it waits for a change, so the response may take long. */
   readonly isWait: boolean;
   /** Set once the request is sent. From then on the node may have executed it. */
@@ -26,7 +26,7 @@ export interface ClientLink {
    * Sends the request. Rejects with `KHONSU_PEER_UNREACHABLE` if the link breaks before the response, and
    * with `KHONSU_PEER_TIMEOUT` if there is none within `limitMs` milliseconds.
    */
-  ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array>;
+  call(request: ClientRequest, limitMs: number): Promise<Uint8Array>;
   /** Closes the link once all pending requests have their responses. */
   retire(reason: TransportError): void;
   /** Closes the link and rejects its pending requests. */

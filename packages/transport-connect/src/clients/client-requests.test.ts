@@ -13,10 +13,10 @@ import { ClientRequests } from "./client-requests.ts";
 
 const LATE_MS = 1000;
 
-const asking = (isWait = false, bytes = 1): ClientRequest => ({
+const requestOf = (isWait = false, bytes = 1): ClientRequest => ({
   shard: undefined,
   body: new Uint8Array(bytes),
-  patienceMs: 0,
+  timeoutMs: 0,
   isWait,
   isSent: false,
 });
@@ -25,13 +25,13 @@ const asking = (isWait = false, bytes = 1): ClientRequest => ({
 function open(questionsMax: number, waitsMax: number) {
   const sent: { number: number; isWait: boolean }[] = [];
   const clock = new ManualClock();
-  const questions = new ClientRequests({
+  const requests = new ClientRequests({
     address: "a:1",
     limits: { questionsMax, waitsMax, questionBytesMax: 1000 },
     runtime: clock,
     send: (number, { isWait }) => sent.push({ number, isWait }),
   });
-  return { questions, sent, clock };
+  return { requests, sent, clock };
 }
 
 const bytesOf = (...bytes: number[]) => Uint8Array.from(bytes);
@@ -46,8 +46,8 @@ test("each request gets its own response once, in any order and in any parts, an
     waitsMax: fc.integer({ min: 1, max: 4 }),
   });
   const property = fc.asyncProperty(plan, async ({ kinds, order, parts, questionsMax, waitsMax }) => {
-    const { questions, sent } = open(questionsMax, waitsMax);
-    const responses = kinds.map((isWait) => questions.ask(asking(isWait), LATE_MS));
+    const { requests, sent } = open(questionsMax, waitsMax);
+    const responses = kinds.map((isWait) => requests.call(requestOf(isWait), LATE_MS));
     const numbers: number[] = [];
     for (let step = 0; sent.length > 0; step++) {
       for (const isWait of [false, true]) {
@@ -57,54 +57,54 @@ test("each request gets its own response once, in any order and in any parts, an
       const { number } = sent.splice(order[step]! % sent.length, 1)[0]!;
       expect(numbers).not.toContain(number);
       numbers.push(number);
-      for (let part = 0; part < parts[step]!; part++) questions.onPart(number, bytesOf(part));
-      questions.onAnswer(number, bytesOf(number));
+      for (let part = 0; part < parts[step]!; part++) requests.onPart(number, bytesOf(part));
+      requests.onResponse(number, bytesOf(number));
       // A duplicate response finds no pending request.
-      questions.onAnswer(number, bytesOf(99));
+      requests.onResponse(number, bytesOf(99));
     }
     const got = await Promise.all(responses);
     expect(got.map((bytes) => bytes.at(-1)).sort((a, b) => a! - b!)).toEqual(numbers.sort((a, b) => a - b));
-    expect(questions.underWay).toBe(0);
+    expect(requests.inFlight).toBe(0);
   });
   return fc.assert(property, { numRuns: howMany(50, 300) });
 });
 
 test("a restarted response discards the parts received earlier", async () => {
-  const { questions, sent } = open(1, 1);
-  const response = questions.ask(asking(true), LATE_MS);
+  const { requests, sent } = open(1, 1);
+  const response = requests.call(requestOf(true), LATE_MS);
   const { number } = sent[0]!;
-  questions.onPart(number, bytesOf(1));
-  questions.restart(number);
-  questions.onPart(number, bytesOf(2));
-  questions.onAnswer(number, bytesOf(3));
+  requests.onPart(number, bytesOf(1));
+  requests.restart(number);
+  requests.onPart(number, bytesOf(2));
+  requests.onResponse(number, bytesOf(3));
   expect(await response).toEqual(bytesOf(2, 3));
 });
 
 test("ending rejects in-flight, queued and later requests, and queued ones are marked as not sent", async () => {
-  const { questions } = open(1, 1);
-  const asked = [asking(), asking(), asking()];
-  const responses = asked.slice(0, 2).map((each) => questions.ask(each, LATE_MS));
+  const { requests } = open(1, 1);
+  const made = [requestOf(), requestOf(), requestOf()];
+  const responses = made.slice(0, 2).map((each) => requests.call(each, LATE_MS));
   const reason = new TransportError("KHONSU_PEER_UNREACHABLE", "gone");
-  questions.end(reason);
-  responses.push(questions.ask(asked[2]!, LATE_MS));
+  requests.end(reason);
+  responses.push(requests.call(made[2]!, LATE_MS));
   for (const response of responses) await expect(response).rejects.toBe(reason);
-  expect(asked.map(({ isSent }) => isSent)).toEqual([true, false, false]);
-  expect(questions.bytes).toBe(0);
+  expect(made.map(({ isSent }) => isSent)).toEqual([true, false, false]);
+  expect(requests.bytes).toBe(0);
 });
 
 test("a request that is too large for the node is rejected before it is sent", async () => {
-  const { questions, sent } = open(1, 1);
-  const large = questions.ask(asking(false, 1001), LATE_MS);
+  const { requests, sent } = open(1, 1);
+  const large = requests.call(requestOf(false, 1001), LATE_MS);
   await expect(large).rejects.toMatchObject({ code: "KHONSU_FRAME_TOO_LARGE" });
   expect(sent).toEqual([]);
 });
 
 test("each request has its own timeout; a queued one is then never sent, and a sent one counts until its response arrives", async () => {
-  const { questions, sent, clock } = open(1, 1);
-  const asked = [asking(), asking(), asking()];
+  const { requests, sent, clock } = open(1, 1);
+  const made = [requestOf(), requestOf(), requestOf()];
   const errors: unknown[] = [];
-  const settled = asked.map((each, i) =>
-    questions.ask(each, [300, 100, 500][i]!).then(
+  const settled = made.map((each, i) =>
+    requests.call(each, [300, 100, 500][i]!).then(
       (response) => response,
       (error: { code: string }) => errors.push(`${i} ${error.code}`),
     ),
@@ -116,23 +116,33 @@ test("each request has its own timeout; a queued one is then never sent, and a s
   await settled[0];
   expect(errors).toEqual(["1 KHONSU_PEER_TIMEOUT", "0 KHONSU_PEER_TIMEOUT"]);
   expect(sent).toHaveLength(1);
-  expect(questions.underWay).toBe(1);
+  expect(requests.inFlight).toBe(1);
   // A late response makes room for the next request.
-  questions.onPart(sent[0]!.number, bytesOf(1));
-  questions.onAnswer(sent[0]!.number, bytesOf(1));
-  expect(asked.map(({ isSent }) => isSent)).toEqual([true, false, true]);
-  questions.onAnswer(sent[1]!.number, bytesOf(7));
+  requests.onPart(sent[0]!.number, bytesOf(1));
+  requests.onResponse(sent[0]!.number, bytesOf(1));
+  expect(made.map(({ isSent }) => isSent)).toEqual([true, false, true]);
+  requests.onResponse(sent[1]!.number, bytesOf(7));
   expect(await settled[2]).toEqual(bytesOf(7));
-  expect(questions.bytes).toBe(0);
+  expect(requests.bytes).toBe(0);
 });
 
 test("a thousand requests that complete in time share one timer", async () => {
-  const { questions, sent, clock } = open(10, 10);
+  const { requests, sent, clock } = open(10, 10);
   for (let i = 0; i < 1000; i++) {
     clock.pass(1);
-    const response = questions.ask(asking(), LATE_MS);
-    questions.onAnswer(sent[i]!.number, bytesOf(1));
+    const response = requests.call(requestOf(), LATE_MS);
+    requests.onResponse(sent[i]!.number, bytesOf(1));
     await response;
   }
   expect(clock.scheduled).toBeLessThanOrEqual(2);
+});
+
+test("a reply for a request that is still queued is ignored", async () => {
+  const { requests, sent } = open(1, 1);
+  const responses = [requestOf(), requestOf()].map((each) => requests.call(each, LATE_MS));
+  requests.onPart(sent[0]!.number + 1, bytesOf(8));
+  requests.onResponse(sent[0]!.number + 1, bytesOf(9));
+  requests.onResponse(sent[0]!.number, bytesOf(1));
+  requests.onResponse(sent[1]!.number, bytesOf(2));
+  expect(await Promise.all(responses)).toEqual([bytesOf(1), bytesOf(2)]);
 });

@@ -20,10 +20,11 @@ import { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { OpenLink } from "./client-link.ts";
 import { Connections } from "./connections.ts";
+import { fromPatience, type RemoteTimeouts } from "./deprecated.ts";
 import { NodeClock } from "./node-clock.ts";
 import { outcomeOf, parseOutcomeId, type TransactionOutcome } from "./outcome.ts";
 import { probesOf } from "./protocol.ts";
-import { DEFAULT_REMOTE_TIMEOUTS, RemoteCluster, type RemoteTimeouts } from "./remote-cluster.ts";
+import { type ClientTimeouts, RemoteCluster, resolveTimeouts } from "./remote-cluster.ts";
 import type { LeaderHints } from "./session-codec.ts";
 
 /** The options of clients in Node and in browsers. */
@@ -44,6 +45,8 @@ export interface ClientOptions {
   readonly token?: string | (() => string) | undefined;
   /** The timeout for connecting to one node, in milliseconds. Default 2,000. */
   readonly connectMs?: number;
+  readonly timeouts?: Partial<ClientTimeouts>;
+  /** @deprecated Use `timeouts`. */
   readonly patience?: Partial<RemoteTimeouts>;
   /** Default: the system runtime. */
   readonly runtime?: Runtime;
@@ -61,7 +64,7 @@ export class ClusterClient {
   readonly #remote: RemoteCluster;
   readonly #clock: HybridClock;
   readonly #runtime: Runtime;
-  readonly #turnBoard = new AdvisoryLockTable();
+  readonly #advisoryLocks = new AdvisoryLockTable();
   readonly #session: ClusterSession;
   readonly #description: DescribeResponse;
 
@@ -90,7 +93,7 @@ export class ClusterClient {
       runtime,
       connectMs: options.connectMs ?? 2000,
     });
-    const timeouts = { ...DEFAULT_REMOTE_TIMEOUTS, ...options.patience };
+    const timeouts = resolveTimeouts(options.timeouts ?? fromPatience(options.patience));
     const { signal, waitForReady = false } = options;
     const giveUp = (): void =>
       connections.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "The client could not connect"));
@@ -162,7 +165,7 @@ export class ClusterClient {
       coordinator: this.#remote,
       clock: this.#clock,
       runtime: this.#runtime,
-      turnBoard: this.#turnBoard,
+      turnBoard: this.#advisoryLocks,
       connection: this.#connections,
     });
   }

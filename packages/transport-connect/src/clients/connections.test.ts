@@ -25,7 +25,7 @@ function connectionsOf(...addresses: string[]) {
       broken: promise,
       retire: () => {},
       close: () => {},
-      ask: () => Promise.reject(LOST),
+      call: () => Promise.reject(LOST),
     };
   };
   return {

@@ -31,7 +31,7 @@ export interface ExchangeLinkOptions {
 }
 
 interface Sized {
-  readonly question: Question;
+  readonly request: Question;
   readonly bytes: number;
 }
 
@@ -42,7 +42,7 @@ export class ExchangeLink implements ClientLink {
   readonly #options: ExchangeLinkOptions;
   readonly #requests: ClientRequests;
   readonly #abort = new AbortController();
-  #turn: Sized[] = [];
+  #batch: Sized[] = [];
   /** Long polls that have no reply yet. */
   readonly #waits = new Map<number, Sized>();
   #waiting = new AbortController();
@@ -59,8 +59,8 @@ export class ExchangeLink implements ClientLink {
       this.#onBroken = resolve;
     });
     const { address, description: limits, runtime } = options;
-    const send = (number: number, asked: ClientRequest) =>
-      this.#send(toRequest(number, asked), asked.body.length, asked.isWait);
+    const send = (number: number, request: ClientRequest) =>
+      this.#send(toRequest(number, request), request.body.length, request.isWait);
     this.#requests = new ClientRequests({ address, limits, runtime, send });
     this.#socket =
       options.socket &&
@@ -76,8 +76,8 @@ export class ExchangeLink implements ClientLink {
       });
   }
 
-  ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array> {
-    return this.#requests.ask(asked, limitMs);
+  call(request: ClientRequest, limitMs: number): Promise<Uint8Array> {
+    return this.#requests.call(request, limitMs);
   }
 
   retire(reason: TransportError): void {
@@ -94,21 +94,21 @@ export class ExchangeLink implements ClientLink {
     this.#options.onEnd();
   }
 
-  #send(question: Question, bytes: number, isWait: boolean): void {
+  #send(request: Question, bytes: number, isWait: boolean): void {
     if (isWait) {
-      this.#waits.set(question.number, { question, bytes });
+      this.#waits.set(request.number, { request, bytes });
       if (this.#socket === undefined) this.#resend();
-      else this.#socket.send(question);
+      else this.#socket.send(request);
       return;
     }
-    if (this.#turn.length === 0) {
+    if (this.#batch.length === 0) {
       queueMicrotask(() => {
-        const turn = this.#turn;
-        this.#turn = [];
-        this.#exchangeAll(turn, this.#abort.signal);
+        const batch = this.#batch;
+        this.#batch = [];
+        this.#exchangeAll(batch, this.#abort.signal);
       });
     }
-    this.#turn.push({ question, bytes });
+    this.#batch.push({ request, bytes });
   }
 
   /** Sends all long polls in a new HTTP request, which replaces the previous one. */
@@ -129,23 +129,23 @@ export class ExchangeLink implements ClientLink {
   #exchangeAll(all: readonly Sized[], signal: AbortSignal): void {
     let requests: Question[] = [];
     let size = 0;
-    for (const { question, bytes } of all) {
+    for (const { request, bytes } of all) {
       if (size + bytes > this.description.questionBytesMax && requests.length > 0) {
         void this.#exchange(requests, signal);
         requests = [];
         size = 0;
       }
-      requests.push(question);
+      requests.push(request);
       size += bytes;
     }
     if (requests.length > 0) void this.#exchange(requests, signal);
   }
 
-  async #exchange(questions: Question[], signal: AbortSignal): Promise<void> {
-    const open = new Set(questions.map(({ number }) => number));
+  async #exchange(requests: Question[], signal: AbortSignal): Promise<void> {
+    const open = new Set(requests.map(({ number }) => number));
     try {
       for await (const { replies } of this.#options.client.exchange(
-        create(ExchangeRequestSchema, { questions }),
+        create(ExchangeRequestSchema, { questions: requests }),
         { signal },
       )) {
         if (signal.aborted) return;
@@ -162,16 +162,16 @@ export class ExchangeLink implements ClientLink {
 
   #onReply({ number, reply }: Reply): void {
     if (reply.case !== "part") this.#waits.delete(number);
-    if (reply.case === "answer") this.#requests.onAnswer(number, reply.value);
+    if (reply.case === "answer") this.#requests.onResponse(number, reply.value);
     else if (reply.case === "part") this.#requests.onPart(number, reply.value);
     else this.#requests.onFailure(number, reply.value);
   }
 }
 
-function toRequest(number: number, { shard, body, patienceMs }: ClientRequest): Question {
+function toRequest(number: number, { shard, body, timeoutMs }: ClientRequest): Question {
   if (shard === undefined) {
     return create(QuestionSchema, { number, question: { case: "coordinator", value: body } });
   }
-  const value = { shard, request: body, patienceMs };
+  const value = { shard, request: body, patienceMs: timeoutMs };
   return create(QuestionSchema, { number, question: { case: "shard", value } });
 }

@@ -13,7 +13,7 @@ import { TransportError, type TransportErrorCode } from "../errors.ts";
 import { DescribeResponseSchema } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { ClientLink } from "./client-link.ts";
 import { Connections } from "./connections.ts";
-import { DEFAULT_REMOTE_TIMEOUTS, RemoteCluster } from "./remote-cluster.ts";
+import { DEFAULT_CLIENT_TIMEOUTS, RemoteCluster } from "./remote-cluster.ts";
 
 const ID = { birth: 5, random: 7, home: 0 };
 const ABORTED: CommitResult = { kind: "aborted", reason: { kind: "timeout" } };
@@ -40,7 +40,7 @@ async function callWith(
     broken: new Promise(() => {}),
     retire: () => {},
     close: () => {},
-    ask: async (request) => {
+    call: async (request) => {
       request.isSent = true;
       const response = responses[Math.min(asked.length, responses.length - 1)]!;
       asked.push(address);
@@ -54,7 +54,7 @@ async function callWith(
   };
   const connections = new Connections({ addresses: ["a:1", "a:2"], open, runtime: clock, connectMs: 100 });
   const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0] };
-  const cluster = new RemoteCluster(placement, connections, clock, DEFAULT_REMOTE_TIMEOUTS);
+  const cluster = new RemoteCluster(placement, connections, clock, DEFAULT_CLIENT_TIMEOUTS);
   let result: unknown;
   const settled = ask(cluster).then(
     (value) => {
@@ -137,10 +137,10 @@ test("a long poll is retried for longer than other requests", async () => {
   const identities = { kind: "identities", keys: ["a"] } as const;
   const take = (timeoutMs: number) =>
     callWith(["KHONSU_OVERLOADED"], (cluster) => cluster.ask(0, identities, timeoutMs));
-  const { answerMs, totalMs } = DEFAULT_REMOTE_TIMEOUTS;
+  const { responseMs, totalMs } = DEFAULT_CLIENT_TIMEOUTS;
   const [usual, patient] = [await take(0), await take(15_000)];
   expect(Math.floor(usual.tookMs / 1000) * 1000).toBe(totalMs);
-  expect(Math.floor(patient.tookMs / 1000) * 1000).toBe(15_000 + answerMs);
+  expect(Math.floor(patient.tookMs / 1000) * 1000).toBe(15_000 + responseMs);
 });
 
 test("a final deadline ends the last attempt, and a slow request is reported once", async () => {
@@ -151,14 +151,14 @@ test("a final deadline ends the last attempt, and a slow request is reported onc
     broken: new Promise(() => {}),
     retire: () => {},
     close: () => {},
-    ask: (_, limitMs) =>
+    call: (_, limitMs) =>
       new Promise((_, reject) => {
         clock.schedule(limitMs, () => reject(new TransportError("KHONSU_PEER_TIMEOUT", "no answer")));
       }),
   });
   const connections = new Connections({ addresses: ["a:1"], open, runtime: clock, connectMs: 100 });
   const slowAt: number[] = [];
-  const timeouts = { ...DEFAULT_REMOTE_TIMEOUTS, isFinal: true, onSlow: () => slowAt.push(clock.now()) };
+  const timeouts = { ...DEFAULT_CLIENT_TIMEOUTS, isFinal: true, onSlow: () => slowAt.push(clock.now()) };
   const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0] };
   let endedAt: number | undefined;
   new RemoteCluster(placement, connections, clock, timeouts)

@@ -34,9 +34,9 @@ import type { ClientLink, ClientRequest } from "./client-link.ts";
 import type { Connections } from "./connections.ts";
 import { isCoded } from "./failure.ts";
 
-export interface RemoteTimeouts {
+export interface ClientTimeouts {
   /** How long one node may take to respond, in milliseconds. Default 3,000. */
-  readonly answerMs: number;
+  readonly responseMs: number;
   /** How long one node may take to commit, in milliseconds. Default 5,000. */
   readonly commitMs: number;
   /** How long all nodes together may take, in milliseconds. Default 10,000. */
@@ -50,11 +50,17 @@ export interface RemoteTimeouts {
   readonly onSlow?: () => void;
 }
 
-export const DEFAULT_REMOTE_TIMEOUTS: RemoteTimeouts = Object.freeze({
-  answerMs: 3000,
+export const DEFAULT_CLIENT_TIMEOUTS: ClientTimeouts = Object.freeze({
+  responseMs: 3000,
   commitMs: 5000,
   totalMs: 10_000,
 });
+
+/** The given timeouts, with the default for each one that is missing or undefined. */
+export function resolveTimeouts(given: Partial<ClientTimeouts> = {}): ClientTimeouts {
+  const defined = Object.entries(given).filter(([, value]) => value !== undefined);
+  return { ...DEFAULT_CLIENT_TIMEOUTS, ...Object.fromEntries(defined) };
+}
 
 /** Codes after which another node, or a later attempt, may succeed. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
@@ -86,9 +92,9 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   readonly placement: KeyPlacement;
   readonly #connections: Connections;
   readonly #runtime: Runtime;
-  readonly #timeouts: RemoteTimeouts;
+  readonly #timeouts: ClientTimeouts;
 
-  constructor(placement: KeyPlacement, connections: Connections, runtime: Runtime, timeouts: RemoteTimeouts) {
+  constructor(placement: KeyPlacement, connections: Connections, runtime: Runtime, timeouts: ClientTimeouts) {
     this.placement = placement;
     this.#connections = connections;
     this.#runtime = runtime;
@@ -97,7 +103,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
 
   ask(shard: number, request: ShardRequest, timeoutMs = 0): Promise<ServedResponse> {
     const isWait = request.kind === "changes" || request.kind === "awaitChange";
-    const response = this.#ask(shard, request, timeoutMs, isWait);
+    const response = this.#callShard(shard, request, timeoutMs, isWait);
     // Renewals continue while the shard applies a large commit, and no caller waits for them.
     const isRenewal = request.kind === "upload" && request.step === "renew";
     return isWait || isRenewal ? response : this.#watched(response);
@@ -114,32 +120,32 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
     return Math.max(1, Math.min(limitMs, Math.ceil(deadline - this.#runtime.now())));
   }
 
-  async #ask(
+  async #callShard(
     shard: number,
     request: ShardRequest,
-    patienceMs: number,
+    timeoutMs: number,
     isWait: boolean,
   ): Promise<ServedResponse> {
-    const asked: ClientRequest = {
+    const call: ClientRequest = {
       shard,
       body: encodeShardRequest(request),
-      patienceMs,
+      timeoutMs,
       isWait,
       isSent: false,
     };
-    const { answerMs, totalMs } = this.#timeouts;
-    const limitMs = answerMs + patienceMs;
+    const { responseMs, totalMs } = this.#timeouts;
+    const limitMs = responseMs + timeoutMs;
     const fromNow = () => this.#runtime.now() + Math.max(totalMs, limitMs);
     let deadline = fromNow();
     for (let attempt = 0; ; attempt++) {
       const link = this.#connections.linkTo(shard) ?? (await this.#anyLink(deadline));
       try {
         const fetchPiece = async (body: Uint8Array) => {
-          const piece = await link.ask({ ...asked, body, isWait: false }, limitMs);
+          const piece = await link.call({ ...call, body, isWait: false }, limitMs);
           deadline = fromNow();
           return piece;
         };
-        const first = await link.ask(asked, isWait ? limitMs : this.#limitWithin(limitMs, deadline));
+        const first = await link.call(call, isWait ? limitMs : this.#limitWithin(limitMs, deadline));
         return toResponse(await wholeResponse(first, fetchPiece));
       } catch (error) {
         // A node that cannot reach a replica reports that immediately, and the transaction reads the other
@@ -181,22 +187,22 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
    */
   async #coordinate(request: CoordinatorRequest, extraMs = 0, resendMs = 0): Promise<CommitResult> {
     const body = encodeCoordinatorRequest(request);
-    const asked: ClientRequest = { shard: undefined, body, patienceMs: 0, isWait: false, isSent: false };
+    const call: ClientRequest = { shard: undefined, body, timeoutMs: 0, isWait: false, isSent: false };
     const deadline = this.#runtime.now() + this.#timeouts.totalMs + extraMs + resendMs;
     for (let attempt = 0; ; attempt++) {
-      const wasSent = asked.isSent;
+      const wasSent = call.isSent;
       let link: ClientLink | undefined;
       try {
         link = this.#connections.linkTo(request.id.home) ?? (await this.#connections.link(deadline));
         const limitMs = this.#limitWithin(this.#timeouts.commitMs + Math.ceil(extraMs), deadline);
-        const result = decodeCommitResult(await link.ask(asked, limitMs));
+        const result = decodeCommitResult(await link.call(call, limitMs));
         if (result.kind !== "inDoubt" || this.#runtime.now() >= deadline) return result;
         this.#connections.leave(link);
       } catch (error) {
-        if (isCoded(error) && UNTOUCHED.has(error.code)) asked.isSent = wasSent;
+        if (isCoded(error) && UNTOUCHED.has(error.code)) call.isSent = wasSent;
         const goesOn =
           link !== undefined && this.#goesElsewhere(error, link) && this.#runtime.now() < deadline;
-        if (!goesOn && asked.isSent) return { kind: "inDoubt" };
+        if (!goesOn && call.isSent) return { kind: "inDoubt" };
         if (!goesOn) throw await this.#notApplied(request.id, error);
       }
       await pause(this.#runtime, backoff(this.#runtime, attempt, PAUSE_MIN_MS, PAUSE_MAX_MS));

@@ -27,8 +27,8 @@ const uint32 = fc.nat({ max: 0xffff_ffff });
 const body = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.constant(new Uint8Array(300).fill(7)));
 
 const request: fc.Arbitrary<ReceivedRequest & { body: Uint8Array }> = fc.oneof(
-  fc.record({ number: uint32, shard: fc.nat({ max: 70_000 }), body, patienceMs: uint32 }),
-  fc.record({ number: uint32, shard: fc.constant(undefined), body, patienceMs: fc.constant(0) }),
+  fc.record({ number: uint32, shard: fc.nat({ max: 70_000 }), body, timeoutMs: uint32 }),
+  fc.record({ number: uint32, shard: fc.constant(undefined), body, timeoutMs: fc.constant(0) }),
 );
 
 const failure = fc
@@ -43,12 +43,12 @@ const reply: fc.Arbitrary<ReplyItem> = fc.oneof(
   fc.record({ kind: fc.constant("failure" as const), number: uint32, failure }),
 );
 
-function toMessage({ number, shard, body, patienceMs }: ReceivedRequest & { body: Uint8Array }) {
+function toMessage({ number, shard, body, timeoutMs }: ReceivedRequest & { body: Uint8Array }) {
   if (shard === undefined)
     return create(QuestionSchema, { number, question: { case: "coordinator", value: body } });
   return create(QuestionSchema, {
     number,
-    question: { case: "shard", value: { shard, request: body, patienceMs } },
+    question: { case: "shard", value: { shard, request: body, patienceMs: timeoutMs } },
   });
 }
 
@@ -63,7 +63,7 @@ function toReply(item: ReplyItem) {
 function read(bytes: Uint8Array): (ReplyItem | { kind: "empty"; number: number })[] {
   const items: (ReplyItem | { kind: "empty"; number: number })[] = [];
   readResponse(bytes, {
-    onAnswer: (number, body) => items.push({ kind: "answer", number, body }),
+    onResponse: (number, body) => items.push({ kind: "answer", number, body }),
     onPart: (number, body) => items.push({ kind: "part", number, body }),
     onFailure: (number, failure) =>
       items.push(failure === undefined ? { kind: "empty", number } : { kind: "failure", number, failure }),
@@ -143,7 +143,7 @@ test("fields from a later version are skipped, whatever their type", () => {
     create(SessionRequestSchema, { questions: [{ number: 3 }] }),
   );
   expect(readRequest(Buffer.concat([later, request, later]))).toEqual([
-    { number: 3, shard: undefined, body: undefined, patienceMs: 0 },
+    { number: 3, shard: undefined, body: undefined, timeoutMs: 0 },
   ]);
   const response = encodeResponse([{ kind: "answer", number: 3, body: Uint8Array.of(9) }]);
   expect(read(Buffer.concat([later, response, later]))).toEqual([

@@ -17,7 +17,7 @@ export interface ReceivedRequest {
   /** The request body, as a view of the message; undefined if the request is empty. */
   readonly body: Uint8Array | undefined;
   /** The timeout for one replica, in milliseconds. 0 lets the node decide. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** A reply from a node. */
@@ -36,7 +36,7 @@ export interface LeaderHints {
 
 /** Called for each part of a `SessionResponse`, in order. Bodies are views of the message. */
 export interface ResponseHandlers {
-  readonly onAnswer: (number: number, body: Uint8Array) => void;
+  readonly onResponse: (number: number, body: Uint8Array) => void;
   readonly onPart: (number: number, body: Uint8Array) => void;
   readonly onFailure: (number: number, failure: Failure | undefined) => void;
   readonly onClock: (milliseconds: number) => void;
@@ -51,7 +51,7 @@ const OVERHEAD = 32;
 export function writeRequest(
   writer: WireWriter,
   number: number,
-  { shard, body, patienceMs }: ClientRequest,
+  { shard, body, timeoutMs }: ClientRequest,
 ): void {
   const lengthMax = body.length + OVERHEAD;
   const request = writer.begin(1, lengthMax);
@@ -61,7 +61,7 @@ export function writeRequest(
     const inner = writer.begin(2, lengthMax);
     writer.uint(1, shard);
     writer.bytes(2, body);
-    writer.uint(3, patienceMs);
+    writer.uint(3, timeoutMs);
     writer.end(inner, lengthMax);
   }
   writer.end(request, lengthMax);
@@ -84,31 +84,31 @@ export function readRequest(bytes: Uint8Array): ReceivedRequest[] {
 
 function readOneRequest(reader: WireReader): ReceivedRequest {
   let number = 0;
-  let asked = {
+  let fields = {
     shard: undefined as number | undefined,
     body: undefined as Uint8Array | undefined,
-    patienceMs: 0,
+    timeoutMs: 0,
   };
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) number = uint32(reader);
-    else if (field === 2) asked = reader.nested(readShardRequest);
-    else if (field === 3) asked = { shard: undefined, body: reader.bytes(), patienceMs: 0 };
+    else if (field === 2) fields = reader.nested(readShardRequest);
+    else if (field === 3) fields = { shard: undefined, body: reader.bytes(), timeoutMs: 0 };
     else reader.skip();
   }
-  return { number, ...asked };
+  return { number, ...fields };
 }
 
 function readShardRequest(reader: WireReader) {
   let shard = 0;
   let body: Uint8Array = new Uint8Array();
-  let patienceMs = 0;
+  let timeoutMs = 0;
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) shard = uint32(reader);
     else if (field === 2) body = reader.bytes();
-    else if (field === 3) patienceMs = uint32(reader);
+    else if (field === 3) timeoutMs = uint32(reader);
     else reader.skip();
   }
-  return { shard, body, patienceMs };
+  return { shard, body, timeoutMs };
 }
 
 /** The bytes of a `SessionResponse`. */
@@ -176,7 +176,7 @@ function readReply(reader: WireReader, handlers: ResponseHandlers): void {
     } else reader.skip();
   }
   if (body === undefined) handlers.onFailure(number, undefined);
-  else if (kind === 2) handlers.onAnswer(number, body);
+  else if (kind === 2) handlers.onResponse(number, body);
   else if (kind === 3) handlers.onPart(number, body);
   else handlers.onFailure(number, readFailure(body));
 }

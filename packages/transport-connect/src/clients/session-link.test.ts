@@ -22,12 +22,12 @@ function silentLink() {
     }),
     runtime: clock,
     idleMs: 10_000,
-    askMs: 250,
+    busyMs: 250,
     silenceMs: 1000,
     onSilent: () => {},
     onClock: () => {},
     onLeaders: () => {},
-    departure: { schedule: (run) => run(), hasLeft() {} },
+    scheduler: { schedule: (run) => run(), hasLeft() {} },
     onEnd: () => {},
   });
   return { link, clock };
@@ -36,7 +36,7 @@ function silentLink() {
 const callingWith = (bytes: number) => ({
   shard: undefined,
   body: new Uint8Array(bytes),
-  patienceMs: 0,
+  timeoutMs: 0,
   isWait: false,
   isSent: false,
 });
@@ -49,8 +49,8 @@ test("a node that stays silent during a request is abandoned, with extra time fo
     const { link, clock } = silentLink();
     clock.pass(60_000);
     let error: unknown;
-    const asked = link.ask(callingWith(bytes), 1e6);
-    const settled = asked.catch((reason: unknown) => {
+    const request = link.call(callingWith(bytes), 1e6);
+    const settled = request.catch((reason: unknown) => {
       error = reason;
     });
     clock.pass(timeoutMs);
@@ -65,7 +65,7 @@ test("a node that stays silent during a request is abandoned, with extra time fo
 test("a client that was busy does not mistake the node for silent", async () => {
   const { link, clock } = silentLink();
   let error: unknown;
-  link.ask(callingWith(100), 1e6).catch((reason: unknown) => {
+  link.call(callingWith(100), 1e6).catch((reason: unknown) => {
     error = reason;
   });
   for (let pause = 0; pause < 2; pause++) {

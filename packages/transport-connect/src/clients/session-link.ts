@@ -6,6 +6,7 @@
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import type { TransportError } from "../errors.ts";
+import { SendQueue } from "../flow/send-queue.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
 import { prefixed } from "../grpc/message-reader.ts";
@@ -13,7 +14,6 @@ import type { PeerStream } from "../peers/peer-stream.ts";
 import type { ClientLink, ClientRequest } from "./client-link.ts";
 import { ClientRequests, linkLost } from "./client-requests.ts";
 import { FRAME_BYTES } from "./protocol.ts";
-import { SendQueue } from "./send-queue.ts";
 import { type LeaderHints, type ResponseHandlers, readResponse, writeRequest } from "./session-codec.ts";
 
 export interface SessionLinkOptions {
@@ -25,7 +25,7 @@ export interface SessionLinkOptions {
   /** The heartbeat interval on an idle stream, in milliseconds. */
   readonly idleMs: number;
   /** The same while the client waits for a response. */
-  readonly askMs: number;
+  readonly busyMs: number;
   /**
    * How long the node may be silent while the client waits for a response, in milliseconds. Sending large
    * requests extends it.
@@ -38,7 +38,7 @@ export interface SessionLinkOptions {
   /** Receives the leaders that the node knows, initially and after each change. */
   readonly onLeaders: (leaders: LeaderHints) => void;
   /** Decides when a message is sent. */
-  readonly departure: FlushScheduler;
+  readonly scheduler: FlushScheduler;
   /** Called when the stream has ended. */
   readonly onEnd: () => void;
 }
@@ -55,7 +55,7 @@ const HEARTBEAT = prefixed(new Uint8Array());
 
 interface Numbered {
   readonly number: number;
-  readonly asked: ClientRequest;
+  readonly request: ClientRequest;
 }
 
 export class SessionLink implements ClientLink {
@@ -68,42 +68,42 @@ export class SessionLink implements ClientLink {
   readonly #handlers: ResponseHandlers;
   #writer = new WireWriter(1024);
   #heardAt: number;
-  #askedAt: number;
+  #pingedAt: number;
   #cancel = () => {};
   #onBroken: (error: TransportError) => void = () => {};
   #isBroken = false;
 
   constructor(options: SessionLinkOptions) {
-    const { address, departure, description, runtime, stream } = options;
+    const { address, scheduler, description, runtime, stream } = options;
     this.#options = options;
     this.address = address;
     this.description = description;
     this.broken = new Promise((resolve) => {
       this.#onBroken = resolve;
     });
-    const encode = (items: readonly Numbered[]) => this.#encode(items);
-    this.#queue = new SendQueue({ frameBytes: FRAME_BYTES, departure, stream, encode });
-    const send = (number: number, asked: ClientRequest) =>
-      this.#queue.put({ number, asked }, asked.body.length + OVERHEAD_BYTES);
+    const write = (items: readonly Numbered[]) => stream.write(this.#encode(items));
+    this.#queue = new SendQueue({ frameBytes: FRAME_BYTES, scheduler, write });
+    const send = (number: number, request: ClientRequest) =>
+      this.#queue.put({ number, request }, request.body.length + OVERHEAD_BYTES);
     const requests = new ClientRequests({ address, limits: description, runtime, send });
     this.#requests = requests;
     this.#handlers = {
-      onAnswer: (number, body) => requests.onAnswer(number, body),
+      onResponse: (number, body) => requests.onResponse(number, body),
       onPart: (number, body) => requests.onPart(number, body),
       onFailure: (number, failure) => requests.onFailure(number, failure),
       onClock: options.onClock,
       onLeaders: options.onLeaders,
     };
     this.#heardAt = runtime.now();
-    this.#askedAt = this.#heardAt;
+    this.#pingedAt = this.#heardAt;
     this.#listen();
     this.#watch();
   }
 
-  ask(asked: ClientRequest, limitMs: number): Promise<Uint8Array> {
+  call(request: ClientRequest, limitMs: number): Promise<Uint8Array> {
     // An idle client does not expect heartbeats, so the silence timeout starts now.
-    if (this.#requests.underWay === 0) this.#heardAt = this.#options.runtime.now();
-    return this.#requests.ask(asked, limitMs);
+    if (this.#requests.inFlight === 0) this.#heardAt = this.#options.runtime.now();
+    return this.#requests.call(request, limitMs);
   }
 
   retire(reason: TransportError): void {
@@ -138,19 +138,19 @@ export class SessionLink implements ClientLink {
   #encode(items: readonly Numbered[]): Uint8Array {
     const writer = this.#writer;
     writer.reset();
-    for (const { number, asked } of items) writeRequest(writer, number, asked);
+    for (const { number, request } of items) writeRequest(writer, number, request);
     if (writer.capacity > SPARE_BYTES_MAX) this.#writer = new WireWriter(1024);
     return prefixed(writer.finish());
   }
 
   #watch(): void {
-    const { runtime, idleMs, askMs, silenceMs, address, stream } = this.#options;
-    const dueAt = runtime.now() + askMs;
-    this.#cancel = runtime.schedule(askMs, () => {
+    const { runtime, idleMs, busyMs, silenceMs, address, stream } = this.#options;
+    const dueAt = runtime.now() + busyMs;
+    this.#cancel = runtime.schedule(busyMs, () => {
       const now = runtime.now();
       // A process that was busy has not yet read what the node sent meanwhile.
       this.#heardAt = Math.min(now, this.#heardAt + Math.max(0, now - dueAt));
-      const isAwaited = this.#requests.underWay > 0;
+      const isAwaited = this.#requests.inFlight > 0;
       // The heartbeat arrives after the responses to everything that was sent before it.
       const timeoutMs = silenceMs + this.#requests.bytes / SLOW_BYTES_PER_MS;
       if (isAwaited && now - this.#heardAt > timeoutMs) {
@@ -158,9 +158,9 @@ export class SessionLink implements ClientLink {
         this.close(linkLost(address, `the node was silent for ${Math.round(timeoutMs)} ms`));
         return;
       }
-      const isQuiet = now - this.#heardAt >= askMs;
-      if ((isAwaited && isQuiet) || now - this.#askedAt >= idleMs) {
-        this.#askedAt = now;
+      const isQuiet = now - this.#heardAt >= busyMs;
+      if ((isAwaited && isQuiet) || now - this.#pingedAt >= idleMs) {
+        this.#pingedAt = now;
         stream.write(HEARTBEAT);
       }
       this.#watch();

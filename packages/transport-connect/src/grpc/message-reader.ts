@@ -3,6 +3,7 @@
  * compressed, its length in four bytes, and its content. Nodes never compress. A message that arrives in one
  * chunk is handled as a view of it. One above the limit is rejected before its body arrives (WIRE-5).
  */
+import { ByteQueue } from "@khonsu/cluster/wire";
 import { TransportError } from "../errors.ts";
 import { malformed } from "../wire/malformed.ts";
 
@@ -25,11 +26,9 @@ export function prefixed(message: Uint8Array): Buffer {
 export class MessageReader {
   readonly #bytesMax: number;
   readonly #onMessage: (message: Uint8Array) => void;
-  /** The start of a message that has not arrived completely. */
-  #parts: Uint8Array[] = [];
-  #held = 0;
-  /** The minimum size of the next message, including its prefix. */
-  #needed = PREFIX_BYTES;
+  readonly #received = new ByteQueue();
+  /** The length of the message whose prefix has been read. */
+  #length: number | undefined;
   #isStopped = false;
 
   /** @param bytesMax the maximum message size */
@@ -45,15 +44,15 @@ export class MessageReader {
    */
   push(chunk: Uint8Array): void {
     if (this.#isStopped) return;
-    this.#parts.push(chunk);
-    this.#held += chunk.length;
-    if (this.#held < this.#needed) return;
-    const whole = this.#parts.length === 1 ? chunk : Buffer.concat(this.#parts, this.#held);
     // Views and copies of a `Buffer` go through its constructor, which is slow.
-    const bytes = new Uint8Array(whole.buffer, whole.byteOffset, whole.length);
-    const rest = bytes.subarray(this.#handOn(bytes));
-    this.#parts = rest.length === 0 ? [] : [rest];
-    this.#held = rest.length;
+    this.#received.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
+    while (!this.#isStopped) {
+      this.#length ??= this.#readPrefix();
+      const message = this.#length === undefined ? undefined : this.#received.take(this.#length);
+      if (message === undefined) return;
+      this.#length = undefined;
+      this.#onMessage(message);
+    }
   }
 
   /** Handles no further message, not even from the current chunk. */
@@ -61,28 +60,13 @@ export class MessageReader {
     this.#isStopped = true;
   }
 
-  /** @returns the position of the first incomplete message */
-  #handOn(bytes: Uint8Array): number {
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    let at = 0;
-    this.#needed = PREFIX_BYTES;
-    while (!this.#isStopped && bytes.length - at >= PREFIX_BYTES) {
-      const end = at + this.#lengthAt(view, at);
-      if (end > bytes.length) {
-        this.#needed = end - at;
-        break;
-      }
-      this.#onMessage(bytes.subarray(at + PREFIX_BYTES, end));
-      at = end;
-    }
-    return at;
-  }
-
-  /** The length of the message at `at`, including its prefix. */
-  #lengthAt(view: DataView, at: number): number {
-    if (view.getUint8(at) !== 0) throw malformed("a message is compressed, which was not offered");
-    const length = view.getUint32(at + 1);
-    if (length <= this.#bytesMax) return PREFIX_BYTES + length;
+  /** The length of the next message; undefined until its prefix has arrived. */
+  #readPrefix(): number | undefined {
+    const prefix = this.#received.take(PREFIX_BYTES);
+    if (prefix === undefined) return undefined;
+    if (prefix[0] !== 0) throw malformed("a message is compressed, which was not offered");
+    const length = prefix[1]! * 2 ** 24 + ((prefix[2]! << 16) | (prefix[3]! << 8) | prefix[4]!);
+    if (length <= this.#bytesMax) return length;
     throw new TransportError(
       "KHONSU_FRAME_TOO_LARGE",
       `A message of ${length} bytes is above the limit of ${this.#bytesMax}`,

@@ -35,7 +35,7 @@ import { ballot } from "./ballot-codec.ts";
 import { acceptedEntry, configuration, entries, proposals } from "./entry-codec.ts";
 import { accept, accepted } from "./phase-2-codec.ts";
 
-const standing: Codec<HeartbeatState> = record("a standing", {
+const heartbeatState: Codec<HeartbeatState> = record("a standing", {
   leading: ballot(1),
   promised: ballot(2),
   healthy: bool(3),
@@ -89,7 +89,7 @@ function message<K extends MessageKind>(
   return { number, codec: record(kind, all) };
 }
 
-const heartbeat = { round: uint(1), standing: nested(2, standing) };
+const heartbeat = { round: uint(1), standing: nested(2, heartbeatState) };
 const confirmation = { ballot: ballot(1), sequence: uint(2) };
 
 const MESSAGES: { readonly [K in MessageKind]: MessageField<K> } = {

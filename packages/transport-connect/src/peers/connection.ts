@@ -18,7 +18,7 @@ export class Connection {
       maxSessionMemory: Math.ceil((8 * (limits.messageBytesMax + limits.batchBytesMax)) / 1e6),
       settings: { initialWindowSize: limits.streamWindowBytes, enablePush: false },
       ...(tls !== undefined && { cert: tls.certificate, key: tls.key, minVersion: "TLSv1.2" }),
-      ...(tls?.peerAuthority !== undefined && { ca: tls.peerAuthority }),
+      ...(tls?.peerCa !== undefined && { ca: tls.peerCa }),
     });
     // A session may be destroyed before this event. Most of its methods throw then.
     session.once("connect", () => {

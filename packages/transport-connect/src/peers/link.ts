@@ -6,6 +6,7 @@
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError, type TransportErrorCode } from "../errors.ts";
+import { Budget } from "../flow/budget.ts";
 import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { unsealed } from "./batch-message.ts";
 import type { FrameQueue } from "./frame-queue.ts";
@@ -20,7 +21,7 @@ const decoder = new TextDecoder();
 
 export interface LinkHandlers {
   readonly onMessage: (group: number, body: Uint8Array) => void;
-  readonly onAsk: (channel: string, body: Uint8Array) => Promise<Uint8Array>;
+  readonly onCall: (channel: string, body: Uint8Array) => Promise<Uint8Array>;
   /** Called once. */
   readonly onEnd: (error: TransportError) => void;
 }
@@ -46,7 +47,7 @@ export class Link {
   readonly #options: LinkOptions;
   /** Aborted when the link has ended. */
   readonly ended = new AbortController();
-  #serving = 0;
+  readonly #serving: Budget;
   #silentHeartbeats = 0;
   #pingedAt: number | undefined;
   #pings = 0;
@@ -63,10 +64,11 @@ export class Link {
     this.id = options.id;
     this.outbox = options.outbox;
     this.#options = options;
+    this.#serving = new Budget(options.limits.servedMax, (used) => `${used} requests are being served`);
   }
 
   get serving(): number {
-    return this.#serving;
+    return this.#serving.used;
   }
 
   get roundTripMs(): number | undefined {
@@ -79,7 +81,7 @@ export class Link {
 
   /** Whether this node has no pending request on the link. */
   get isIdle(): boolean {
-    return this.#serving === 0 && this.outbox.asks.size === 0 && this.outbox.queuedBytes === 0;
+    return this.serving === 0 && this.outbox.pending.size === 0 && this.outbox.queuedBytes === 0;
   }
 
   /** Sends the frames of `queue` on `stream`, and reads those of the other side, until the link ends. */
@@ -138,19 +140,19 @@ export class Link {
   }
 
   #onFrame(kind: FrameKind, number: number, name: string, body: Uint8Array): void {
-    const { asks } = this.outbox;
+    const { pending } = this.outbox;
     switch (kind) {
       case FrameKind.MESSAGE:
         this.#options.handlers.onMessage(number, body);
         break;
       case FrameKind.QUESTION:
-        this.#serve(number, name, body);
+        void this.#serve(number, name, body);
         break;
       case FrameKind.ANSWER:
-        asks.answer(number, body);
+        pending.resolve(number, body);
         break;
       case FrameKind.FAILURE:
-        asks.fail(number, this.#failure(name, decoder.decode(body)));
+        pending.reject(number, this.#failure(name, decoder.decode(body)));
         break;
       case FrameKind.PING:
         this.outbox.pong(number);
@@ -164,24 +166,16 @@ export class Link {
     }
   }
 
-  #serve(number: number, channel: string, body: Uint8Array): void {
-    const { handlers, limits } = this.#options;
-    if (this.#serving >= limits.servedMax) {
-      this.outbox.failure(number, {
-        code: "KHONSU_OVERLOADED",
-        message: `${this.#serving} requests are being served`,
-      });
-      return;
+  async #serve(number: number, channel: string, body: Uint8Array): Promise<void> {
+    let release: (() => void) | undefined;
+    try {
+      release = this.#serving.lease();
+      this.outbox.response(number, await this.#options.handlers.onCall(channel, body));
+    } catch (error) {
+      this.outbox.failure(number, { code: failureCodeOf(error), message: messageOf(error) });
+    } finally {
+      release?.();
     }
-    this.#serving++;
-    handlers
-      .onAsk(channel, body)
-      .then(
-        (response) => this.outbox.answer(number, response),
-        (error: unknown) =>
-          this.outbox.failure(number, { code: failureCodeOf(error), message: messageOf(error) }),
-      )
-      .finally(() => this.#serving--);
   }
 
   /** The error that the other side has reported. A code of another package becomes part of the message. */

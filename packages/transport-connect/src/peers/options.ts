@@ -46,9 +46,9 @@ export interface PeerLimits {
    */
   readonly servedMax: number;
   /** The maximum number of pending requests to one node. Further ones are rejected. Default 16,384. */
-  readonly asksMax: number;
+  readonly callsMax: number;
   /** The response timeout if `ask` specifies none, in milliseconds. Default 10,000. */
-  readonly askTimeoutMs: number;
+  readonly callTimeoutMs: number;
   /** The time from dialling to the end of the handshake, in milliseconds. Default 2,000. */
   readonly dialTimeoutMs: number;
   /**
@@ -61,7 +61,7 @@ export interface PeerLimits {
    * How long the node with the higher number waits to be dialled before it dials itself, in milliseconds.
    * Default 300.
    */
-  readonly courtesyMs: number;
+  readonly dialDelayMs: number;
   /** The heartbeat interval of a link, in milliseconds. Default 1,000. */
   readonly heartbeatMs: number;
   /** The link ends after this many heartbeats without a message from the other side. Default 4. */
@@ -80,12 +80,12 @@ export const DEFAULT_PEER_LIMITS: PeerLimits = Object.freeze({
   batchBytesMax: 240 * KIB,
   queueBytesMax: 32 * MIB,
   servedMax: 4096,
-  asksMax: 16_384,
-  askTimeoutMs: 10_000,
+  callsMax: 16_384,
+  callTimeoutMs: 10_000,
   dialTimeoutMs: 2000,
   backoffMinMs: 50,
   backoffMaxMs: 2000,
-  courtesyMs: 300,
+  dialDelayMs: 300,
   heartbeatMs: 1000,
   silentHeartbeatsMax: 4,
   streamWindowBytes: MIB,
@@ -122,9 +122,9 @@ export interface PeerNetworkOptions {
    */
   readonly onMessage: (from: number, group: number, message: Uint8Array) => void;
   /** Handles a request. If it rejects, the other node gets the `code` of the error. */
-  readonly onAsk: (from: number, channel: string, body: Uint8Array) => Promise<Uint8Array>;
+  readonly onCall: (from: number, channel: string, body: Uint8Array) => Promise<Uint8Array>;
   /**
-   * The certificate of this node when it dials. With `peerAuthority`, nodes that dial this one need a
+   * The certificate of this node when it dials. With `peerCa`, nodes that dial this one need a
    * certificate signed by that CA, and the server must be configured with the same CA. Default: no TLS.
    */
   readonly tls?: TlsIdentity | undefined;

@@ -5,9 +5,9 @@
  */
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
+import { PendingRequests } from "../flow/pending-requests.ts";
 import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { FrameQueue } from "./frame-queue.ts";
-import { OpenRequests } from "./open-requests.ts";
 import type { PeerLimits } from "./options.ts";
 import type { Dropped, TrafficCounter } from "./status.ts";
 
@@ -26,14 +26,14 @@ export interface OutboxOptions {
 export class PeerOutbox {
   readonly main: FrameQueue;
   readonly bulk: FrameQueue;
-  readonly asks: OpenRequests;
+  readonly pending: PendingRequests;
   readonly #options: OutboxOptions;
 
   constructor(options: OutboxOptions) {
     this.#options = options;
     this.main = new FrameQueue(options.limits, options.sent);
     this.bulk = new FrameQueue(options.limits, options.sent);
-    this.asks = new OpenRequests(options.runtime);
+    this.pending = new PendingRequests({ remote: `Node ${options.node}`, runtime: options.runtime });
   }
 
   get queuedBytes(): number {
@@ -47,28 +47,28 @@ export class PeerOutbox {
     else if (!(isBulk ? this.bulk : this.main).push(FrameKind.MESSAGE, group, "", body)) dropped.full++;
   }
 
-  question(channel: string, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  request(channel: string, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const { dropped, limits, node } = this.#options;
     if (body.length > limits.messageBytesMax) {
       dropped.tooLarge++;
       return Promise.reject(tooLarge("A request", body.length, limits.messageBytesMax));
     }
-    if (this.asks.size >= limits.asksMax) {
+    if (this.pending.size >= limits.callsMax) {
       dropped.full++;
       return Promise.reject(
-        overloaded(`${this.asks.size} requests to node ${node} are waiting for a response`),
+        overloaded(`${this.pending.size} requests to node ${node} are waiting for a response`),
       );
     }
-    const { answer, number } = this.asks.open(`Node ${node}`, timeoutMs);
+    const { response, number } = this.pending.open(timeoutMs);
     if (!this.main.push(FrameKind.QUESTION, number, channel, body)) {
       dropped.full++;
-      this.asks.fail(number, overloaded(`the queue for node ${node} is full`));
+      this.pending.reject(number, overloaded(`the queue for node ${node} is full`));
     }
-    return answer;
+    return response;
   }
 
   /** Sends a response. If there is no room, it is lost, and the request times out. */
-  answer(number: number, body: Uint8Array): void {
+  response(number: number, body: Uint8Array): void {
     const { dropped, limits } = this.#options;
     if (body.length > limits.messageBytesMax) {
       dropped.tooLarge++;
@@ -98,7 +98,7 @@ export class PeerOutbox {
   end(error: TransportError, tell?: TransportError): void {
     this.main.end(tell);
     this.bulk.end(tell);
-    this.asks.failAll(error);
+    this.pending.rejectAll(error);
   }
 }
 

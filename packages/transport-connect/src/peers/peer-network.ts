@@ -36,7 +36,7 @@ export class PeerNetwork {
 
   /** @throws TransportError `KHONSU_INVALID_OPTION`, `KHONSU_TLS_INVALID` */
   constructor(options: PeerNetworkOptions) {
-    const { identity, onAsk, onEvent = () => {}, onMessage, runtime = systemRuntime, secret, tls } = options;
+    const { identity, onCall, onEvent = () => {}, onMessage, runtime = systemRuntime, secret, tls } = options;
     if (tls !== undefined) assertUsable(tls);
     checkSecret(secret);
     this.#options = options;
@@ -46,13 +46,13 @@ export class PeerNetwork {
     const { memory } = options;
     const context = {
       ...{ limits, runtime, tls, secret, memory, identity, onMessage, onEvent },
-      onAsk: responding(onAsk),
+      onCall: responding(onCall),
     };
     this.#context = context;
     const service: PeerServiceOptions = {
       limits,
       runtime,
-      needsCertificate: tls?.peerAuthority !== undefined,
+      needsCertificate: tls?.peerCa !== undefined,
       get secret() {
         return context.secret;
       },
@@ -120,22 +120,23 @@ export class PeerNetwork {
   /**
    * Sends a request to a node. A request to this node itself bypasses the network.
    *
-   * @param timeoutMs Default: `askTimeoutMs` of the limits
+   * @param timeoutMs Default: `callTimeoutMs` of the limits
    * @throws TransportError `KHONSU_PEER_UNREACHABLE`, `KHONSU_PEER_TIMEOUT`: the node may have executed the
    * request
    * @throws TransportError `KHONSU_PEER_FAILED`, `KHONSU_OVERLOADED`, `KHONSU_FRAME_TOO_LARGE`,
    *   `KHONSU_TRANSPORT_CLOSED`
    */
-  ask(
+  call(
     node: number,
     channel: string,
     body: Uint8Array,
-    timeoutMs = this.#limits.askTimeoutMs,
+    timeoutMs = this.#limits.callTimeoutMs,
   ): Promise<Uint8Array> {
     if (this.#isClosed) return Promise.reject(closed());
-    if (node === this.#options.identity().node) return this.#context.onAsk(node, channel, body).catch(failed);
+    if (node === this.#options.identity().node)
+      return this.#context.onCall(node, channel, body).catch(failed);
     const peer = this.#peers.get(node);
-    if (peer !== undefined) return peer.ask(channel, body, timeoutMs);
+    if (peer !== undefined) return peer.call(channel, body, timeoutMs);
     const message = `There is no link to node ${node}: the node is unknown`;
     return Promise.reject(new TransportError("KHONSU_PEER_UNREACHABLE", message));
   }
@@ -193,8 +194,8 @@ export class PeerNetwork {
 }
 
 /** Turns an error that a handler throws into a rejection. */
-function responding(onAsk: PeerNetworkOptions["onAsk"]): PeerNetworkOptions["onAsk"] {
-  return async (from, channel, body) => onAsk(from, channel, body);
+function responding(onCall: PeerNetworkOptions["onCall"]): PeerNetworkOptions["onCall"] {
+  return async (from, channel, body) => onCall(from, channel, body);
 }
 
 function closed(): TransportError {

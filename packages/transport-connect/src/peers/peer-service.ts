@@ -11,12 +11,18 @@ import { BulkRequestSchema } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { prefixed } from "../grpc/message-reader.ts";
 import { ServerStream } from "../grpc/server-stream.ts";
 import type { StreamCall, StreamRoutes } from "../server/stream-routes.ts";
+import {
+  decoded,
+  InboundHandshake,
+  type InboundHandshakeOptions,
+  type Step,
+  silent,
+} from "./inbound-handshake.ts";
 import type { Link } from "./link.ts";
 import { frameBytesMax, type PeerLimits } from "./options.ts";
 import { BULK_PATH, LINK_PATH, NO_HANDLERS, type PeerStream } from "./peer-stream.ts";
-import { decoded, Reception, type ReceptionOptions, type Step, silent } from "./reception.ts";
 
-export interface PeerServiceOptions extends ReceptionOptions {
+export interface PeerServiceOptions extends InboundHandshakeOptions {
   readonly limits: PeerLimits;
   readonly runtime: Runtime;
   /** Whether callers need a certificate signed by the peer CA. */
@@ -31,8 +37,8 @@ export function servePeers(streams: StreamRoutes, options: PeerServiceOptions): 
   streams.handle(LINK_PATH, (call) => {
     const onLink = (link: Link) => connections.set(link, connectionOf(call));
     begin(call, options, (stream) => {
-      const reception = new Reception(stream, options, onLink);
-      return (message) => reception.begin(message);
+      const handshake = new InboundHandshake(stream, options, onLink);
+      return (message) => handshake.begin(message);
     });
   });
   streams.handle(BULK_PATH, (call) => {

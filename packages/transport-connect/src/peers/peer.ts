@@ -26,7 +26,7 @@ export interface PeerContext {
   readonly memory: StartMemory | undefined;
   identity(): PeerIdentity;
   onMessage(from: number, group: number, body: Uint8Array): void;
-  onAsk(from: number, channel: string, body: Uint8Array): Promise<Uint8Array>;
+  onCall(from: number, channel: string, body: Uint8Array): Promise<Uint8Array>;
   onEvent(event: PeerEvent): void;
 }
 
@@ -86,9 +86,9 @@ export class Peer {
     else outbox.message(group, body, isBulk);
   }
 
-  ask(channel: string, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  call(channel: string, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const outbox = this.#link?.outbox ?? this.#outbox;
-    if (outbox !== undefined) return outbox.question(channel, body, timeoutMs);
+    if (outbox !== undefined) return outbox.request(channel, body, timeoutMs);
     this.#dropped.unreachable++;
     return Promise.reject(this.#unreachable());
   }
@@ -148,7 +148,7 @@ export class Peer {
         protocol: link.remote.protocol,
         dialledBy: link.dialledBy,
         roundTripMs: link.roundTripMs,
-        asked: link.outbox.asks.size,
+        asked: link.outbox.pending.size,
         serving: link.serving,
         knowsSecret: link.remote.secret !== undefined,
       },
@@ -175,7 +175,7 @@ export class Peer {
       return;
     }
     this.#state = "waiting";
-    this.#cancelTimer = this.#context.runtime.schedule(this.#context.limits.courtesyMs, () => this.#dial());
+    this.#cancelTimer = this.#context.runtime.schedule(this.#context.limits.dialDelayMs, () => this.#dial());
   }
 
   /**
@@ -274,7 +274,7 @@ export class Peer {
       received: this.#received,
       handlers: {
         onMessage: (group, body) => this.#onMessage(group, body),
-        onAsk: (channel, body) => this.#context.onAsk(this.node, channel, body),
+        onCall: (channel, body) => this.#context.onCall(this.node, channel, body),
         onEnd: (error) => this.#onEnd(link, error, runtime.now() - establishedAt),
       },
     });

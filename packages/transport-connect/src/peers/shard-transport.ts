@@ -21,26 +21,26 @@ const SHARD_MAX = 2 ** 31;
 
 export interface ShardTransportOptions {
   /** The response timeout in milliseconds, except for long polls. Default 10,000. */
-  readonly askTimeoutMs?: number;
+  readonly callTimeoutMs?: number;
 }
 
 /**
  * @returns the transport, which bypasses the network for this node itself and rejects with `TransportError`
  */
 export function shardTransport(
-  network: Pick<PeerNetwork, "ask">,
-  { askTimeoutMs = 10_000 }: ShardTransportOptions = {},
+  network: Pick<PeerNetwork, "call">,
+  { callTimeoutMs = 10_000 }: ShardTransportOptions = {},
 ): Transport {
   return {
     async ask(node, shard, request, onProgress = () => {}) {
       const isWatch = request.kind === "changes" || request.kind === "awaitChange";
       // A little longer than the shard waits, so that its own response arrives first.
-      const timeoutMs = isWatch ? WATCH_TIMEOUT_MS + 1000 : askTimeoutMs;
-      const question = encodeRequest(shard, encodeShardRequest(request));
-      const response = await network.ask(node, SHARD_CHANNEL, question, timeoutMs);
+      const timeoutMs = isWatch ? WATCH_TIMEOUT_MS + 1000 : callTimeoutMs;
+      const body = encodeRequest(shard, encodeShardRequest(request));
+      const response = await network.call(node, SHARD_CHANNEL, body, timeoutMs);
       const fetchPiece = (piece: Uint8Array) => {
         onProgress();
-        return network.ask(node, SHARD_CHANNEL, encodeRequest(shard, piece), askTimeoutMs);
+        return network.call(node, SHARD_CHANNEL, encodeRequest(shard, piece), callTimeoutMs);
       };
       return decodeShardResponse(await wholeResponse(response, fetchPiece));
     },
@@ -55,7 +55,7 @@ export interface LargeResponses {
 }
 
 /**
- * Serves a request on the channel "shard", for `onAsk` of the network.
+ * Serves a request on the channel "shard", for `onCall` of the network.
  *
  * @param large Default: a request whose response is too large is rejected
  * @throws TransportError `KHONSU_FRAME_MALFORMED`, ClusterError `KHONSU_REQUEST_MALFORMED`: the request had

@@ -38,9 +38,9 @@ export function keepChains(server: TlsServer): void {
 }
 
 /** Records the CA of each new connection. One function serves a whole listener. */
-export function certifier({ clientAuthority, peerAuthority }: TlsIdentity): (socket: TLSSocket) => void {
-  const peers = certificatesIn(peerAuthority);
-  const clients = certificatesIn(clientAuthority);
+export function certifier({ clientCa, peerCa }: TlsIdentity): (socket: TLSSocket) => void {
+  const peers = certificatesIn(peerCa);
+  const clients = certificatesIn(clientCa);
   return (socket) => {
     if (!socket.authorized) return;
     const chain = chains.get(socket) ?? [];
@@ -70,8 +70,8 @@ export function isSignedBy(
   caCertificates: readonly X509Certificate[],
 ): boolean {
   for (const [index, current] of chain.entries()) {
-    if (caCertificates.some((authority) => authority.fingerprint256 === current.fingerprint256)) return true;
-    if (caCertificates.some((authority) => isIssued(current, authority))) return true;
+    if (caCertificates.some((ca) => ca.fingerprint256 === current.fingerprint256)) return true;
+    if (caCertificates.some((ca) => isIssued(current, ca))) return true;
     const next = chain[index + 1];
     if (next === undefined || !next.ca || !isIssued(current, next)) return false;
   }
@@ -84,7 +84,7 @@ function isIssued(certificate: X509Certificate, issuer: X509Certificate): boolea
 
 /** When the first certificate of each kind expires, in milliseconds since 1970. */
 export function expiriesOf(identity: TlsIdentity): ReadonlyMap<Exclude<keyof TlsIdentity, "key">, number> {
-  const kinds = ["certificate", "peerAuthority", "clientAuthority"] as const;
+  const kinds = ["certificate", "peerCa", "clientCa"] as const;
   const ends = kinds.flatMap((kind) => {
     const all = certificatesIn(identity[kind]).map(({ validTo }) => Date.parse(validTo));
     return all.length === 0 ? [] : [[kind, Math.min(...all)] as const];

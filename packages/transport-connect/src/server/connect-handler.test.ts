@@ -68,8 +68,8 @@ test("a large response is not compressed even for clients that accept it, but th
   const baseUrl = `http://127.0.0.1:${server.port}`;
   const transport = createConnectTransport({ httpVersion: "2", baseUrl, sendCompression: compressionGzip });
   let headers = new Headers();
-  const onHeader = (answered: Headers) => {
-    headers = answered;
+  const onHeader = (result: Headers) => {
+    headers = result;
   };
   try {
     const { rows } = await createClient(KhonsuService, transport).get(

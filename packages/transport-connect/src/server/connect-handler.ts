@@ -85,11 +85,15 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
       if (refused !== undefined) return refuse(request, response, refused);
       if (serveStream(streams, path, request, response, shutdownSignal)) return;
       if (handler !== undefined) call(handler, request, response, options);
-      else if (!options.http(request, response)) answer(response, 404, "not found");
+      else if (!options.http(request, response)) respondWithText(response, 404, "not found");
     } catch (error) {
       // The request is invalid, for example without a usable authority, or a route threw an error.
       options.onFailure(`${request.method} ${request.url}`, error);
-      answer(response, handler === undefined ? 500 : 400, handler === undefined ? "failed" : "bad request");
+      respondWithText(
+        response,
+        handler === undefined ? 500 : 400,
+        handler === undefined ? "failed" : "bad request",
+      );
     }
   };
   const upgrades = webSocketUpgrades(streams.sockets, options);
@@ -137,7 +141,7 @@ function call(
   const universal = universalRequestFromNodeRequest(request, response, undefined, values);
   const body = bodyUntil(universal.body as AsyncIterable<Uint8Array>, timeoutOf(request));
   handler({ ...universal, body })
-    .then((answered) => respond(request, response, answered))
+    .then((result) => respond(request, response, result))
     .catch((error: unknown) => {
       if (!isClientGone(response, error)) options.onFailure(handler.requestPath, error);
       response.destroy();
@@ -147,11 +151,11 @@ function call(
 async function respond(
   request: NodeRequest,
   response: NodeResponse,
-  answered: UniversalServerResponse,
+  result: UniversalServerResponse,
 ): Promise<void> {
-  if (response instanceof Http2ServerResponse && answered.header?.has("grpc-status"))
-    sendTrailersOnly(response, answered);
-  else await universalResponseToNodeResponse(answered, response);
+  if (response instanceof Http2ServerResponse && result.header?.has("grpc-status"))
+    sendTrailersOnly(response, result);
+  else await universalResponseToNodeResponse(result, response);
   if (!request.complete) setTimeout(abandon, LINGER_MS, request).unref();
 }
 
@@ -180,7 +184,7 @@ function isClientGone(response: NodeResponse, error: unknown): boolean {
 }
 
 /** A plain response for clients that do not use Connect. */
-export function answer(response: NodeResponse, status: number, text: string): void {
+export function respondWithText(response: NodeResponse, status: number, text: string): void {
   if (response.headersSent) {
     response.destroy();
     return;

@@ -11,7 +11,7 @@ interface Watched {
   streams: number;
   /** Whether the connection had no stream at the last check. */
   wasIdle: boolean;
-  isAsked: boolean;
+  isPinged: boolean;
 }
 
 const inUse = new WeakMap<Http2Session, () => boolean>();
@@ -40,7 +40,7 @@ export class Http2Sessions {
 
   add(session: ServerHttp2Session): void {
     if (session.destroyed) return;
-    const watched: Watched = { streams: 0, wasIdle: false, isAsked: false };
+    const watched: Watched = { streams: 0, wasIdle: false, isPinged: false };
     this.#sessions.set(session, watched);
     session.setLocalWindowSize(this.#limits.connectionWindowBytes);
     session.on("stream", (stream) => {
@@ -75,12 +75,12 @@ export class Http2Sessions {
   }
 
   #probeLiveness(session: ServerHttp2Session, watched: Watched): void {
-    if (watched.isAsked || session.destroyed) return;
-    watched.isAsked = true;
+    if (watched.isPinged || session.destroyed) return;
+    watched.isPinged = true;
     const timer = setTimeout(() => session.destroy(), this.#limits.headerTimeoutMs);
     session.ping(() => {
       clearTimeout(timer);
-      watched.isAsked = false;
+      watched.isPinged = false;
     });
   }
 }

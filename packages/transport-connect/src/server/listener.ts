@@ -7,7 +7,7 @@ import { createServer as createHttp2Server, type Http2Server } from "node:http2"
 import { createServer as createTcpServer, type Socket, type Server as TcpServer } from "node:net";
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from "node:tls";
 import { certifier, keepChains } from "./certificate.ts";
-import { answer, type NodeHandler } from "./connect-handler.ts";
+import { type NodeHandler, respondWithText } from "./connect-handler.ts";
 import { Http2Sessions } from "./http2-sessions.ts";
 import type { ServerLimits } from "./limits.ts";
 import { caCertificatesOf, secureContextOf, type TlsIdentity } from "./tls.ts";
@@ -82,7 +82,7 @@ export class Listener {
       (request, response) => {
         if (!this.#excess.has(remoteOf(request.socket))) return handler(request, response);
         response.setHeader("connection", "close");
-        answer(response, 503, "too many connections");
+        respondWithText(response, 503, "too many connections");
       },
     );
     server.on("upgrade", (request, socket, head) => {

@@ -18,21 +18,21 @@ export interface TlsIdentity {
    * The peer CA. The listener then requests certificates, and only connections with a certificate signed by
    * this CA may act as peers. A dialling node accepts only servers with such a certificate.
    */
-  readonly peerAuthority?: string | undefined;
+  readonly peerCa?: string | undefined;
   /**
    * The client CA. The listener then requests certificates, and client routes may require one signed by this
-   * CA (`needsCertificate` of `clientRoutes`). It must differ from `peerAuthority`, whose certificates
+   * CA (`needsCertificate` of `clientRoutes`). It must differ from `peerCa`, whose certificates
    * identify nodes.
    */
-  readonly clientAuthority?: string | undefined;
+  readonly clientCa?: string | undefined;
 }
 
 /** Paths of PEM files. */
 export interface TlsFiles {
   readonly certificateFile: string;
   readonly keyFile: string;
-  readonly peerAuthorityFile?: string | undefined;
-  readonly clientAuthorityFile?: string | undefined;
+  readonly peerCaFile?: string | undefined;
+  readonly clientCaFile?: string | undefined;
 }
 
 /**
@@ -40,12 +40,12 @@ export interface TlsFiles {
  * key
  */
 export async function readTlsFiles(files: TlsFiles): Promise<TlsIdentity> {
-  const { certificateFile, clientAuthorityFile, keyFile, peerAuthorityFile } = files;
+  const { certificateFile, clientCaFile, keyFile, peerCaFile } = files;
   const identity: TlsIdentity = {
     certificate: await read(certificateFile),
     key: await read(keyFile),
-    ...(peerAuthorityFile !== undefined && { peerAuthority: await read(peerAuthorityFile) }),
-    ...(clientAuthorityFile !== undefined && { clientAuthority: await read(clientAuthorityFile) }),
+    ...(peerCaFile !== undefined && { peerCa: await read(peerCaFile) }),
+    ...(clientCaFile !== undefined && { clientCa: await read(clientCaFile) }),
   };
   assertUsable(identity);
   return identity;
@@ -76,8 +76,8 @@ export function secureContextOf(identity: TlsIdentity): SecureContextOptions {
 }
 
 /** The CAs whose certificates a listener accepts. */
-export function caCertificatesOf({ clientAuthority, peerAuthority }: TlsIdentity): string[] {
-  return [peerAuthority, clientAuthority].filter((authority) => authority !== undefined);
+export function caCertificatesOf({ clientCa, peerCa }: TlsIdentity): string[] {
+  return [peerCa, clientCa].filter((ca) => ca !== undefined);
 }
 
 async function read(path: string): Promise<string> {

@@ -69,16 +69,16 @@ export function webSocketUpgrades(
  * of `curl --http2`. These must stay ordinary requests. Node 22.12 has no `shouldUpgradeCallback`.
  */
 function upgradingOnly(isRoute: (request: IncomingMessage) => boolean): typeof IncomingMessage {
-  const asked = Symbol("upgrade");
+  const isUpgrade = Symbol("upgrade");
   class Request extends IncomingMessage {
-    declare [asked]: boolean;
+    declare [isUpgrade]: boolean;
 
     get upgrade(): boolean {
-      return this[asked] && isRoute(this);
+      return this[isUpgrade] && isRoute(this);
     }
 
     set upgrade(value: boolean) {
-      this[asked] = value;
+      this[isUpgrade] = value;
     }
   }
   return Request;

@@ -94,9 +94,9 @@ export class HeldResponses {
    * @throws TransportError `KHONSU_OVERLOADED` if the response is no longer held; the request is then retried
    */
   pieceFor(request: Uint8Array, room = Number.POSITIVE_INFINITY): Uint8Array | undefined {
-    const asked = readPair(request, PIECE_REQUEST);
-    if (asked === undefined) return undefined;
-    const [number, from] = asked;
+    const pair = readPair(request, PIECE_REQUEST);
+    if (pair === undefined) return undefined;
+    const [number, from] = pair;
     const held = this.#held.get(number);
     if (held === undefined || from >= held.bytes.length) {
       throw new TransportError("KHONSU_OVERLOADED", "Cannot respond: the large response is no longer held");
@@ -152,19 +152,19 @@ export class HeldResponses {
 /**
  * The bytes of a shard's response. If the node holds the response, its pieces are fetched first.
  *
- * @param ask sends a request to the node that gave `answer`
- * @throws TransportError `KHONSU_FRAME_MALFORMED`; the error of `ask`
+ * @param call sends a request to the node that gave `response`
+ * @throws TransportError `KHONSU_FRAME_MALFORMED`; the error of `call`
  */
 export async function wholeResponse(
   response: Uint8Array,
-  ask: (request: Uint8Array) => Promise<Uint8Array>,
+  call: (request: Uint8Array) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
   const held = readPair(response, HELD_RESPONSE);
   if (held === undefined) return response;
   const [number, length] = held;
   const whole = new Uint8Array(length);
   for (let from = 0; from < length; ) {
-    const piece = readPiece(await ask(message(PIECE_REQUEST, number, from)));
+    const piece = readPiece(await call(message(PIECE_REQUEST, number, from)));
     if (from + piece.length > length)
       throw malformed("the pieces of a response are longer than the response");
     whole.set(piece, from);
@@ -191,12 +191,12 @@ function readPair(bytes: Uint8Array, field: number): readonly [number, number] |
   reader.field();
   return reader.nested((nested) => {
     const pair: [number, number] = [0, 0];
-    for (let at = nested.field(); at !== 0; at = nested.field()) pair[place(nested, at)] = nested.uint();
+    for (let at = nested.field(); at !== 0; at = nested.field()) pair[slotOf(nested, at)] = nested.uint();
     return pair;
   });
 }
 
-function place(reader: WireReader, field: number): 0 | 1 {
+function slotOf(reader: WireReader, field: number): 0 | 1 {
   if (field === 1) return 0;
   if (field === 2) return 1;
   throw reader.unsupported(`a held response has field ${field}`);

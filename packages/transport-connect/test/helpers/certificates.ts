@@ -3,7 +3,7 @@
  * in each run.
  */
 import { generate } from "selfsigned";
-import type { TlsIdentity } from "../../src/index.ts";
+import type { TlsIdentity } from "../../src/internal.ts";
 
 export interface TestCa {
   readonly certificate: string;
@@ -24,15 +24,15 @@ export async function makeCa(name: string): Promise<TestCa> {
 }
 
 /** A certificate for 127.0.0.1 that is valid for both ends of a connection, together with the peer CA. */
-export async function signedBy(authority: TestCa, name = "node"): Promise<TlsIdentity> {
+export async function signedBy(ca: TestCa, name = "node"): Promise<TlsIdentity> {
   const pems = await generate([{ name: "commonName", value: name }], {
     ...BASE,
-    ca: { key: authority.key, cert: authority.certificate },
+    ca: { key: ca.key, cert: ca.certificate },
     extensions: [
       { name: "basicConstraints", cA: false },
       { name: "subjectAltName", altNames: [{ type: 7, ip: "127.0.0.1" }] },
       { name: "extKeyUsage", serverAuth: true, clientAuth: true },
     ],
   });
-  return { certificate: pems.cert, key: pems.private, peerAuthority: authority.certificate };
+  return { certificate: pems.cert, key: pems.private, peerCa: ca.certificate };
 }

@@ -13,15 +13,14 @@ import {
   type Transport,
 } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
+import { type ConnectOptions, connectCluster } from "../../src/index.ts";
 import {
   type ClientRoutesOptions,
-  type ConnectOptions,
   clientRoutes,
-  connectCluster,
   type RunningServer,
   startServer,
   type TlsIdentity,
-} from "../../src/index.ts";
+} from "../../src/internal.ts";
 
 export interface MemoryClusterOptions {
   readonly nodes?: number;

@@ -8,7 +8,7 @@ import {
   type RunningServer,
   startServer,
   type TlsIdentity,
-} from "../../src/index.ts";
+} from "../../src/internal.ts";
 
 export interface TestNode {
   readonly node: number;
@@ -31,7 +31,7 @@ export interface TestNodeOptions {
   readonly limits?: Partial<PeerLimits>;
   readonly secret?: PeerNetworkOptions["secret"];
   readonly introduce?: PeerNetworkOptions["introduce"];
-  readonly onAsk?: PeerNetworkOptions["onAsk"];
+  readonly onCall?: PeerNetworkOptions["onCall"];
   readonly onMessage?: PeerNetworkOptions["onMessage"];
 }
 
@@ -44,7 +44,7 @@ export async function startNode(node: number, options: TestNodeOptions = {}): Pr
   const network = new PeerNetwork({
     identity: () => ({ clusterId, node, incarnation, starts }),
     onMessage: (from, group, message) => messages.push(`${from}/${group}/${text(message)}`),
-    onAsk: async (from, channel, body) => bytes(`${node} to ${from}: ${channel} ${text(body)}`),
+    onCall: async (from, channel, body) => bytes(`${node} to ${from}: ${channel} ${text(body)}`),
     onEvent: (event) => events.push(event),
     limits: { backoffMinMs: 5, backoffMaxMs: 20, ...limits },
     ...options,

@@ -12,7 +12,7 @@ export async function start(address: string, token?: string): Promise<string> {
     client = await connectCluster({
       addresses: [address],
       token,
-      patience: { totalMs: 0 },
+      timeouts: { totalMs: 0 },
       connectMs: 30_000,
     });
   } catch (error) {

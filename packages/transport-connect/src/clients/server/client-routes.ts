@@ -5,12 +5,14 @@
 import type { ConnectRouter } from "@connectrpc/connect";
 import type { CommitCoordinator, HybridClock, ShardAccess } from "@khonsu/cluster";
 import { type Runtime, systemRuntime } from "@khonsu/core";
+import { Budget } from "../../flow/budget.ts";
 import { Health } from "../../gen/grpc/health/v1/health_pb.ts";
 import { ClientService } from "../../gen/khonsu/client/v1/client_pb.ts";
 import { KhonsuService } from "../../gen/khonsu/client/v1/khonsu_pb.ts";
 import { resolveLimits } from "../../server/limits.ts";
 import type { StreamRoutes } from "../../server/stream-routes.ts";
 import { HeldResponses } from "../../wire/held-responses.ts";
+import { RequestMemory } from "./call-memory.ts";
 import {
   DEFAULT_STREAM_LIMITS,
   type Description,
@@ -20,15 +22,14 @@ import {
 import { type GuardOptions, guarded } from "./guard.ts";
 import { registerHealth } from "./health.ts";
 import { registerKhonsuService } from "./khonsu-service.ts";
-import { LeaderBoard } from "./leader-board.ts";
+import { LeaderHintFeed } from "./leader-hint-feed.ts";
 import { type Authenticator, allowAnybody } from "./principal.ts";
 import { registerReflection } from "./reflection.ts";
-import { RequestCount } from "./request-count.ts";
-import { DEFAULT_DESK_LIMITS, type DeskLimits, RequestDispatcher } from "./request-dispatcher.ts";
+import { DEFAULT_DISPATCHER_LIMITS, type DispatcherLimits, RequestDispatcher } from "./request-dispatcher.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits, RequestValidator } from "./request-validator.ts";
 import { serveSessions } from "./session-service.ts";
 
-export interface ClientLimits extends RequestLimits, DeskLimits, StreamLimits {
+export interface ClientLimits extends RequestLimits, DispatcherLimits, StreamLimits {
   /** The maximum number of operations in one Transact. Default 10,000. */
   readonly operationsMax: number;
   /**
@@ -52,7 +53,7 @@ export interface ClientLimits extends RequestLimits, DeskLimits, StreamLimits {
 
 export const DEFAULT_CLIENT_LIMITS: Required<ClientLimits> = Object.freeze({
   ...DEFAULT_REQUEST_LIMITS,
-  ...DEFAULT_DESK_LIMITS,
+  ...DEFAULT_DISPATCHER_LIMITS,
   ...DEFAULT_STREAM_LIMITS,
   operationsMax: 10_000,
   openStreamsMax: 1024,
@@ -78,7 +79,7 @@ export interface ClientRoutesOptions {
   readonly leaderOf?: (shard: number) => number | undefined;
   /** Decides which clients may connect. Default: all. */
   readonly authenticate?: Authenticator | undefined;
-  /** Whether clients also need a certificate signed by the server's `clientAuthority`. Default: no. */
+  /** Whether clients also need a certificate signed by the server's `clientCa`. Default: no. */
   readonly needsCertificate?: boolean;
   /** Origins of web pages that may call, or "*". Default: none. */
   readonly origins?: readonly string[];
@@ -104,18 +105,30 @@ export function clientRoutes(options: ClientRoutesOptions): ClientRoutes {
   } = options;
   const limits = resolveLimits<Required<ClientLimits>>(DEFAULT_CLIENT_LIMITS, options.limits);
   const { placement } = shards;
-  const gate = new RequestValidator(placement, limits);
+  const validator = new RequestValidator(placement, limits);
   const held = new HeldResponses({ runtime, bytesMax: limits.heldBytesMax });
   const smallBytes = Math.min(2 ** 20, limits.replyBytesMax / 4);
-  const desk = new RequestDispatcher({ shards, coordinator, gate, limits, held, smallBytes, onFailure });
-  const requests = new RequestCount(limits.requestsMax, limits.requestBytesTotalMax);
-  const guard: GuardOptions = { authenticator, needsCertificate, origins, requests };
-  const leaders = new LeaderBoard({ placement, leaderOf, describe, runtime });
+  const dispatcher = new RequestDispatcher({
+    shards,
+    coordinator,
+    validator,
+    limits,
+    held,
+    smallBytes,
+    onFailure,
+  });
+  const requests = new Budget(
+    limits.requestsMax,
+    (used) => `Cannot serve the request: ${used} client requests are in progress`,
+  );
+  const memory = new RequestMemory(limits.requestBytesTotalMax);
+  const guard: GuardOptions = { authenticator, needsCertificate, origins, requests, memory };
+  const leaders = new LeaderHintFeed({ placement, leaderOf, describe, runtime });
   const common = { clock, runtime, authenticator, onFailure };
   return (router, streams) => {
-    serveSessions(streams, { ...common, desk, guard, leaders, limits });
+    serveSessions(streams, { ...common, dispatcher, guard, leaders, limits });
     guarded(router, guard, () => {
-      registerClientService(router, { ...common, desk, placement, describe, limits });
+      registerClientService(router, { ...common, dispatcher, placement, describe, limits });
       const { operationsMax, openStreamsMax: streamsMax } = limits;
       registerKhonsuService(router, { ...common, shards, coordinator, operationsMax, streamsMax });
       registerReflection(router, [KhonsuService, ClientService, Health]);

@@ -2,11 +2,14 @@
  * The part of the client protocol that goes through Connect: the description of the cluster, and requests
  * from clients that cannot open a bidirectional stream. `session-service.ts` serves the streams.
  */
+
+import { Readable } from "node:stream";
 import { create } from "@bufbuild/protobuf";
 import type { ConnectRouter, HandlerContext, ServiceImpl } from "@connectrpc/connect";
 import { encodeKeyLayout, type HybridClock, type KeyPlacement } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../../errors.ts";
+import { SendQueue } from "../../flow/send-queue.ts";
 import {
   ClientService,
   type DescribeRequest,
@@ -19,6 +22,7 @@ import {
   type Reply,
   ReplySchema,
 } from "../../gen/khonsu/client/v1/client_pb.ts";
+import type { FlushScheduler } from "../../grpc/flush-scheduler.ts";
 import {
   FRAME_BYTES,
   MIGRATIONS_VERSION,
@@ -27,11 +31,10 @@ import {
   probesOf,
 } from "../protocol.ts";
 import type { ReceivedRequest, ReplyItem } from "../session-codec.ts";
+import { type CallMemory, memoryKey } from "./call-memory.ts";
 import { toConnectError } from "./client-error.ts";
 import { type Authenticator, admissionKey, assertStillAdmitted, type Principal } from "./principal.ts";
-import { PullQueue } from "./pull-queue.ts";
 import type { OnReply, RequestDispatcher } from "./request-dispatcher.ts";
-import { type CallMemory, memoryKey } from "./request-memory.ts";
 
 /** The cluster description that a node sends to clients. */
 export interface Description {
@@ -56,18 +59,18 @@ export interface StreamLimits {
   /** A session ends if the client sends nothing for this long, in milliseconds. Default 60,000. */
   readonly silenceMs: number;
   /** The maximum request size in bytes. The listener must accept larger messages than this. Default 7 MiB. */
-  readonly questionBytesMax: number;
+  readonly callBytesMax: number;
 }
 
 export const DEFAULT_STREAM_LIMITS: StreamLimits = Object.freeze({
   replyBytesSoft: 4 * 1024 * 1024,
   replyBytesMax: 64 * 1024 * 1024,
   silenceMs: 60_000,
-  questionBytesMax: 7 * 1024 * 1024,
+  callBytesMax: 7 * 1024 * 1024,
 });
 
 export interface ClientServiceOptions {
-  readonly desk: RequestDispatcher;
+  readonly dispatcher: RequestDispatcher;
   readonly authenticator: Authenticator;
   readonly placement: KeyPlacement;
   readonly clock: HybridClock;
@@ -77,7 +80,8 @@ export interface ClientServiceOptions {
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
-const endOfTurn = () => new Promise<void>((resolve) => setImmediate(resolve));
+/** The replies of one turn of the event loop share a frame. */
+const AT_END_OF_TURN: FlushScheduler = { schedule: setImmediate, hasLeft: () => {} };
 
 export function registerClientService(router: ConnectRouter, options: ClientServiceOptions): void {
   const { onFailure } = options;
@@ -98,7 +102,7 @@ export function registerClientService(router: ConnectRouter, options: ClientServ
 function describe(request: DescribeRequest, options: ClientServiceOptions): DescribeResponse {
   const { versionMin, versionMax } = request;
   const version = Math.min(versionMax, PROTOCOL_VERSION_MAX);
-  const { placement, desk, limits } = options;
+  const { placement, dispatcher, limits } = options;
   const { keys } = placement;
   const hasMigrations = keys !== undefined && keys.shifts.length > 0;
   const least = hasMigrations ? MIGRATIONS_VERSION : PROTOCOL_VERSION_MIN;
@@ -116,9 +120,9 @@ function describe(request: DescribeRequest, options: ClientServiceOptions): Desc
     probes: probesOf(placement),
     clock: BigInt(options.clock.milliseconds()),
     addresses: members.map(({ address }) => address),
-    questionsMax: desk.limits.questionsMax,
-    waitsMax: desk.limits.waitsMax,
-    questionBytesMax: limits.questionBytesMax,
+    questionsMax: dispatcher.limits.callsMax,
+    waitsMax: dispatcher.limits.waitsMax,
+    questionBytesMax: limits.callBytesMax,
   });
   if (delimiter !== undefined) response.delimiter = delimiter;
   if (hasMigrations) response.keyLayout = encodeKeyLayout(keys);
@@ -131,12 +135,11 @@ async function* serveExchange(
   options: ClientServiceOptions,
   toError: (error: unknown) => unknown,
 ): AsyncGenerator<ExchangeResponse, void, undefined> {
-  const queue = new PullQueue<ReplyItem>({ frameBytes: FRAME_BYTES, endOfTurn });
-  context.signal.addEventListener("abort", () => queue.end(context.signal.reason));
   const principal = () => assertStillAdmitted(options.authenticator, context.values.get(admissionKey));
-  respondToAll(questions, options, queue, principal, context.values.get(memoryKey));
+  const frames = replyFrames(questions, options, principal, context.values.get(memoryKey));
+  context.signal.addEventListener("abort", () => frames.destroy(context.signal.reason));
   try {
-    for await (const items of queue.frames()) {
+    for await (const items of frames as AsyncIterable<readonly ReplyItem[]>) {
       principal();
       yield create(ExchangeResponseSchema, { replies: items.flatMap(toReply) });
     }
@@ -145,40 +148,53 @@ async function* serveExchange(
   }
 }
 
-/** Adds the replies to the queue, and ends it after the last one. */
-function respondToAll(
+/** Serves the requests. The stream has the frames of their replies, and ends after the last one. */
+function replyFrames(
   requests: readonly Question[],
-  { desk, limits }: ClientServiceOptions,
-  queue: PullQueue<ReplyItem>,
+  { dispatcher, limits }: ClientServiceOptions,
   principal: () => Principal,
   memory: CallMemory,
-): void {
+): Readable {
   const { replyBytesMax } = limits;
-  const seat = desk.seat(() => replyBytesMax - queue.bytes, principal);
   let left = requests.length;
-  if (left === 0) queue.end();
+  // Without a buffer of its own, so that the queue counts what a slow client has not read.
+  const frames = new Readable({ objectMode: true, highWaterMark: 0, read: () => queue.resume() });
+  const endIfDone = () => left === 0 && queue.isEmpty && frames.push(null);
+  const queue: SendQueue<ReplyItem> = new SendQueue({
+    frameBytes: FRAME_BYTES,
+    scheduler: AT_END_OF_TURN,
+    write: (items) => frames.push(items),
+    onSent: endIfDone,
+  });
+  frames.once("close", () => queue.end());
   const onReply: OnReply = (reply, bytes, isLast) => {
+    if (isLast) left--;
     queue.put(reply, bytes);
-    if (queue.bytes > replyBytesMax) {
-      const message = `Cannot serve the client: more than ${replyBytesMax} bytes of replies wait for it`;
-      queue.end(new TransportError("KHONSU_CLIENT_TOO_SLOW", message));
-    }
     try {
+      if (queue.bytes > replyBytesMax) throw tooSlow(replyBytesMax);
       memory.hold("response", queue.bytes);
     } catch (error) {
-      queue.end(error);
+      queue.end();
+      frames.destroy(error as Error);
     }
-    if (isLast && --left === 0) queue.end();
   };
-  for (const request of requests) seat.answer(toRequested(request), onReply);
+  endIfDone();
+  const account = dispatcher.openAccount(() => replyBytesMax - queue.bytes, principal);
+  for (const request of requests) account.serve(toRequested(request), onReply);
+  return frames;
+}
+
+export function tooSlow(replyBytesMax: number): TransportError {
+  const message = `Cannot serve the client: more than ${replyBytesMax} bytes of replies wait for it`;
+  return new TransportError("KHONSU_CLIENT_TOO_SLOW", message);
 }
 
 function toRequested({ number, question }: Question): ReceivedRequest {
   if (question.case === "shard") {
     const { shard, request, patienceMs } = question.value;
-    return { number, shard, body: request, patienceMs };
+    return { number, shard, body: request, timeoutMs: patienceMs };
   }
-  return { number, shard: undefined, body: question.value, patienceMs: 0 };
+  return { number, shard: undefined, body: question.value, timeoutMs: 0 };
 }
 
 function toReply(item: ReplyItem): Reply[] {

@@ -10,7 +10,9 @@ import type {
   UniversalServerResponse,
 } from "@connectrpc/connect/protocol";
 import { TransportError } from "../../errors.ts";
+import type { Budget } from "../../flow/budget.ts";
 import { connectionKey } from "../../server/connection-info.ts";
+import { memoryKey, type RequestMemory } from "./call-memory.ts";
 import { refusal, toConnectError } from "./client-error.ts";
 import {
   type Admission,
@@ -20,8 +22,6 @@ import {
   unauthenticated,
   uncertified,
 } from "./principal.ts";
-import type { RequestCount } from "./request-count.ts";
-import { memoryKey } from "./request-memory.ts";
 
 export interface GuardOptions {
   readonly authenticator: Authenticator;
@@ -29,8 +29,10 @@ export interface GuardOptions {
   readonly needsCertificate: boolean;
   /** Origins of web pages that may call, such as "https://app.example", or "*" for all. Default: none. */
   readonly origins: readonly string[];
-  /** Counts the requests of authenticated clients. */
-  readonly requests: RequestCount;
+  /** The open requests of authenticated clients, including streams. */
+  readonly requests: Budget;
+  /** The bytes of those that Connect serves, and of their responses. */
+  readonly memory: RequestMemory;
 }
 
 /** How long a browser may cache the response to a CORS preflight, in seconds. */
@@ -72,7 +74,7 @@ export function admit(
 }
 
 function guard(handler: UniversalHandler, options: GuardOptions, isOpen: boolean): UniversalHandler {
-  const { origins, requests } = options;
+  const { origins } = options;
   const handle = async (request: UniversalServerRequest): Promise<UniversalServerResponse> => {
     const origin = allowedOrigin(request, origins);
     if (request.method === "OPTIONS") return preflight(origin);
@@ -82,7 +84,7 @@ function guard(handler: UniversalHandler, options: GuardOptions, isOpen: boolean
       const admission = admit(options, isClient, request.header.get("authorization"));
       request.contextValues?.set(admissionKey, admission);
       const body = checkedBody(request, options.authenticator, admission);
-      return withOrigin(await requests.run(request, () => handler({ ...request, body })), origin);
+      return withOrigin(await counted(request, options, () => handler({ ...request, body })), origin);
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       return withOrigin(
@@ -102,6 +104,44 @@ function guard(handler: UniversalHandler, options: GuardOptions, isOpen: boolean
     service: handler.service,
     method: handler.method,
   });
+}
+
+/**
+ * CL-5: a request counts from before its body is read, until its response is sent or the client disconnects.
+ *
+ * @throws TransportError `KHONSU_OVERLOADED` if there is no room; the error of `handle`
+ */
+async function counted(
+  request: UniversalServerRequest,
+  options: GuardOptions,
+  handle: () => Promise<UniversalServerResponse>,
+): Promise<UniversalServerResponse> {
+  const release = options.requests.lease();
+  const memory = options.memory.open();
+  request.contextValues?.set(memoryKey, memory);
+  const end = () => {
+    memory.release();
+    request.signal.removeEventListener("abort", end);
+    release();
+  };
+  // If the client has disconnected, the response body may never be read.
+  request.signal.addEventListener("abort", end);
+  try {
+    const response = await handle();
+    if (response.body === undefined) end();
+    return response.body === undefined ? response : { ...response, body: ending(response.body, end) };
+  } catch (error) {
+    end();
+    throw error;
+  }
+}
+
+async function* ending(body: AsyncIterable<Uint8Array>, end: () => void): AsyncGenerator<Uint8Array> {
+  try {
+    yield* body;
+  } finally {
+    end();
+  }
 }
 
 /** Counts the bytes of a request as they arrive, and rechecks its token with each chunk. */

@@ -15,10 +15,10 @@ import {
 } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import { decodeForeign } from "@khonsu/core/values";
+import { Budget } from "../../flow/budget.ts";
 import * as pb from "../../gen/khonsu/client/v1/khonsu_pb.ts";
 import { outcomeOf, parseOutcomeId } from "../outcome.ts";
 import { toConnectError } from "./client-error.ts";
-import { OpenStreams } from "./open-streams.ts";
 import {
   ageOf,
   expectationOf,
@@ -65,7 +65,10 @@ const OUTCOME = {
 
 export function registerKhonsuService(router: ConnectRouter, options: KhonsuServiceOptions): void {
   const calls = new Calls(options);
-  const streams = new OpenStreams(options.streamsMax);
+  const streams = new Budget(
+    options.streamsMax,
+    (used) => `Cannot open the stream: ${used} scans and watches are open`,
+  );
   const toError = (what: string) => (error: unknown) =>
     toConnectError(error, (inner) => options.onFailure(what, inner));
   const call =
@@ -74,14 +77,25 @@ export function registerKhonsuService(router: ConnectRouter, options: KhonsuServ
       run(request, context).catch((error: unknown) => {
         throw toError(what)(error);
       });
+  async function* stream<T>(what: string, responses: AsyncGenerator<T>): AsyncGenerator<T, void, undefined> {
+    let release: (() => void) | undefined;
+    try {
+      release = streams.lease();
+      yield* responses;
+    } catch (error) {
+      throw toError(what)(error);
+    } finally {
+      release?.();
+    }
+  }
   const implementation: ServiceImpl<typeof pb.KhonsuService> = {
     get: call("Get", (request, context) => calls.get(request, context)),
     put: call("Put", (request, context) => calls.put(request, context)),
     delete: call("Delete", (request, context) => calls.delete(request, context)),
     transact: call("Transact", (request, context) => calls.transact(request, context)),
     outcome: call("Outcome", (request, context) => calls.outcome(request, context)),
-    scan: (request, context) => streams.run(calls.scan(request, context), toError("Scan")),
-    watch: (request, context) => streams.run(calls.watch(request, context), toError("Watch")),
+    scan: (request, context) => stream("Scan", calls.scan(request, context)),
+    watch: (request, context) => stream("Watch", calls.watch(request, context)),
   };
   router.service(pb.KhonsuService, implementation);
 }

@@ -30,7 +30,8 @@ export function registerReflection(router: ConnectRouter, services: readonly Des
     files: new Map(files.map((file) => [`${file.name}.proto`, file])),
   };
   const names = all.map(({ typeName }) => typeName).sort();
-  const respond = (asked: v1.ServerReflectionRequest["messageRequest"]) => responseOf(asked, known, names);
+  const respond = (message: v1.ServerReflectionRequest["messageRequest"]) =>
+    responseOf(message, known, names);
   async function* serve(requests: AsyncIterable<v1.ServerReflectionRequest>) {
     for await (const request of requests) {
       const { host: validHost, messageRequest } = request;
@@ -53,19 +54,19 @@ export function registerReflection(router: ConnectRouter, services: readonly Des
 }
 
 function responseOf(
-  asked: v1.ServerReflectionRequest["messageRequest"],
+  message: v1.ServerReflectionRequest["messageRequest"],
   { registry, files }: Known,
   names: readonly string[],
 ): ReflectionResult {
-  switch (asked.case) {
+  switch (message.case) {
     case "listServices": {
       const service = names.map((name) => create(v1.ServiceResponseSchema, { name }));
       return { case: "listServicesResponse", value: create(v1.ListServiceResponseSchema, { service }) };
     }
     case "fileByFilename":
-      return filesOf(files.get(asked.value));
+      return filesOf(files.get(message.value));
     case "fileContainingSymbol":
-      return filesOf(fileOf(registry, asked.value));
+      return filesOf(fileOf(registry, message.value));
     case "fileContainingExtension":
     case "allExtensionNumbersOfType":
       return failure(Code.NotFound, "there are no extensions");

@@ -5,7 +5,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { HeldResponses } from "../../wire/held-responses.ts";
 import type { ReplyItem } from "../session-codec.ts";
-import { DEFAULT_DESK_LIMITS, type DeskLimits, RequestDispatcher } from "./request-dispatcher.ts";
+import { DEFAULT_DISPATCHER_LIMITS, type DispatcherLimits, RequestDispatcher } from "./request-dispatcher.ts";
 import { DEFAULT_REQUEST_LIMITS, RequestValidator } from "./request-validator.ts";
 
 const NONE = 0 as CommitTimestamp;
@@ -27,7 +27,7 @@ const commit = (random: number) =>
   });
 
 /** A dispatcher whose coordinator responds when the test tells it to. */
-function deskWith(limits: Partial<DeskLimits>) {
+function deskWith(limits: Partial<DispatcherLimits>) {
   const placement = new KeyMap({ shardCount: 1 });
   const waiting: ((result: CommitResult) => void)[] = [];
   const coordinator = {
@@ -35,14 +35,14 @@ function deskWith(limits: Partial<DeskLimits>) {
     recover: () => Promise.reject(new Error("not asked")),
   };
   const shards = { placement, ask: () => Promise.reject(new Error("not asked")) };
-  const gate = new RequestValidator(placement, DEFAULT_REQUEST_LIMITS);
+  const validator = new RequestValidator(placement, DEFAULT_REQUEST_LIMITS);
   const held = new HeldResponses({ runtime: systemRuntime });
-  const all = { ...DEFAULT_DESK_LIMITS, ...limits };
+  const all = { ...DEFAULT_DISPATCHER_LIMITS, ...limits };
   return {
-    desk: new RequestDispatcher({
+    dispatcher: new RequestDispatcher({
       shards,
       coordinator,
-      gate,
+      validator,
       limits: all,
       held,
       smallBytes: 0,
@@ -54,30 +54,30 @@ function deskWith(limits: Partial<DeskLimits>) {
 
 test("CL-5: the total bytes of all clients' requests are bounded, but a single request is always admitted", async () => {
   const bytes = commit(1).length;
-  const { desk, waiting } = deskWith({ questionBytesTotalMax: bytes * 2 - 1 });
+  const { dispatcher, waiting } = deskWith({ callBytesTotalMax: bytes * 2 - 1 });
   const replies: ReplyItem[] = [];
-  const ask = (number: number) =>
+  const call = (number: number) =>
     new Promise<void>((resolve) => {
-      const request = { number, shard: undefined, body: commit(number), patienceMs: 0 };
+      const request = { number, shard: undefined, body: commit(number), timeoutMs: 0 };
       // Each client has its own account.
-      desk
-        .seat(() => Number.POSITIVE_INFINITY)
-        .answer(request, (reply, _, isLast) => {
+      dispatcher
+        .openAccount(() => Number.POSITIVE_INFINITY)
+        .serve(request, (reply, _, isLast) => {
           replies.push(reply);
           if (isLast) resolve();
         });
     });
-  const first = ask(1);
-  await ask(2);
+  const first = call(1);
+  await call(2);
   expect(replies).toMatchObject([{ number: 2, kind: "failure", failure: { code: "KHONSU_OVERLOADED" } }]);
   waiting[0]!({ kind: "inDoubt" });
   await first;
-  const third = ask(3);
+  const third = call(3);
   waiting[1]!({ kind: "inDoubt" });
   await third;
   expect(replies.slice(1)).toMatchObject([
     { number: 1, kind: "answer" },
     { number: 3, kind: "answer" },
   ]);
-  expect(desk.underWay).toEqual({ questions: 0, waits: 0 });
+  expect(dispatcher.inFlight).toEqual({ calls: 0, waits: 0 });
 });

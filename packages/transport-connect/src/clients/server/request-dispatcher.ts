@@ -13,7 +13,7 @@ import {
   type ShardAccess,
   type ShardRequest,
 } from "@khonsu/cluster";
-import { TransportError } from "../../errors.ts";
+import { Budget } from "../../flow/budget.ts";
 import type { HeldResponses } from "../../wire/held-responses.ts";
 import { toFailure } from "../failure.ts";
 import { PART_BYTES } from "../protocol.ts";
@@ -21,38 +21,38 @@ import type { ReceivedRequest, ReplyItem } from "../session-codec.ts";
 import { assertMayWrite, type Principal } from "./principal.ts";
 import type { RequestValidator } from "./request-validator.ts";
 
-export interface DeskLimits {
+export interface DispatcherLimits {
   /**
    * The maximum number of concurrent requests per client. Further ones get `KHONSU_OVERLOADED`. Default
    * 1,024.
    */
-  readonly questionsMax: number;
+  readonly callsMax: number;
   /** The maximum number of long polls per client. Default 4,096. */
   readonly waitsMax: number;
   /**
    * The maximum number of concurrent requests across all clients, including disconnected ones. Default
    * 16,384.
    */
-  readonly questionsTotalMax: number;
+  readonly callsTotalMax: number;
   /** The same for long polls. Default 65,536. */
   readonly waitsTotalMax: number;
   /** The maximum total size of concurrent requests across all clients, in bytes. Default 256 MiB. */
-  readonly questionBytesTotalMax: number;
+  readonly callBytesTotalMax: number;
 }
 
-export const DEFAULT_DESK_LIMITS: DeskLimits = Object.freeze({
-  questionsMax: 1024,
+export const DEFAULT_DISPATCHER_LIMITS: DispatcherLimits = Object.freeze({
+  callsMax: 1024,
   waitsMax: 4096,
-  questionsTotalMax: 16_384,
+  callsTotalMax: 16_384,
   waitsTotalMax: 65_536,
-  questionBytesTotalMax: 256 * 1024 * 1024,
+  callBytesTotalMax: 256 * 1024 * 1024,
 });
 
-export interface DeskOptions {
+export interface DispatcherOptions {
   readonly shards: ShardAccess;
   readonly coordinator: CommitCoordinator;
-  readonly gate: RequestValidator;
-  readonly limits: DeskLimits;
+  readonly validator: RequestValidator;
+  readonly limits: DispatcherLimits;
   /** Holds large responses for which a client has no room. */
   readonly held: HeldResponses;
   /** Responses up to this size are sent even without room, which ends the client's stream. */
@@ -66,26 +66,37 @@ const TIMEOUT_MAX_MS = 15_000;
 /** The assumed size of a failure, in bytes. */
 const FAILURE_BYTES = 256;
 
-type Count = { questions: number; waits: number };
-type Account = Count & { readonly room: () => number; readonly principal: (() => Principal) | undefined };
+type Budgets = { readonly calls: Budget; readonly waits: Budget };
+type Account = Budgets & { readonly room: () => number; readonly principal: (() => Principal) | undefined };
 
 /** Receives a reply, or one part of a response. `isLast` is true once for each request. */
 export type OnReply = (reply: ReplyItem, bytes: number, isLast: boolean) => void;
 
-export class RequestDispatcher {
-  readonly limits: DeskLimits;
-  readonly #options: DeskOptions;
-  readonly #total: Count = { questions: 0, waits: 0 };
-  #bytes = 0;
+/** The pending requests of one client. */
+export interface ClientAccount {
+  /** Never throws. */
+  serve(request: ReceivedRequest, onReply: OnReply): void;
+  /** The client has disconnected. */
+  leave(): void;
+}
 
-  constructor(options: DeskOptions) {
+export class RequestDispatcher {
+  readonly limits: DispatcherLimits;
+  readonly #options: DispatcherOptions;
+  readonly #total: Budgets;
+  readonly #bytes: Budget;
+
+  constructor(options: DispatcherOptions) {
     this.#options = options;
-    this.limits = options.limits;
+    const { limits } = options;
+    this.limits = limits;
+    this.#total = budgetsOf("all clients", limits.callsTotalMax, limits.waitsTotalMax);
+    this.#bytes = budget(limits.callBytesTotalMax, "bytes of client requests");
   }
 
   /** The pending requests of all clients. */
-  get underWay(): Readonly<Count> {
-    return this.#total;
+  get inFlight(): { readonly calls: number; readonly waits: number } {
+    return { calls: this.#total.calls.used, waits: this.#total.waits.used };
   }
 
   /**
@@ -94,12 +105,19 @@ export class RequestDispatcher {
    * @param room the bytes of responses that can currently be queued for the client
    * @param principal the current owner of the client's token. Default: the client may write
    */
-  seat(room: () => number, principal?: () => Principal): ClientAccount {
-    return new ClientAccount(this, { questions: 0, waits: 0, room, principal });
+  openAccount(room: () => number, principal?: () => Principal): ClientAccount {
+    const account = {
+      ...budgetsOf("this client", this.limits.callsMax, this.limits.waitsMax),
+      room,
+      principal,
+    };
+    return {
+      serve: (request, onReply) => this.#serve(request, account, onReply),
+      leave: () => this.#options.held.forget(account),
+    };
   }
 
-  /** @internal Never throws. */
-  answer(request: ReceivedRequest, mine: Account, onReply: OnReply): void {
+  #serve(request: ReceivedRequest, mine: Account, onReply: OnReply): void {
     const { body, shard } = request;
     try {
       if (body === undefined)
@@ -114,16 +132,16 @@ export class RequestDispatcher {
   }
 
   #coordinate(request: ReceivedRequest, body: Uint8Array, mine: Account, onReply: OnReply): void {
-    const { coordinator, gate } = this.#options;
-    const asked = decodeCoordinatorRequest(body);
-    gate.checkCoordinatorRequest(asked);
-    if (mine.principal !== undefined && isWrite(asked)) assertMayWrite(mine.principal());
-    this.#enter("questions", body.length, mine);
-    const ask = () =>
-      asked.kind === "commit"
-        ? coordinator.commit(asked.id, asked.requests)
-        : coordinator.recover(asked.id, asked.participants);
-    this.#follow(ask, encodeCommitResult, "questions", request, mine, onReply);
+    const { coordinator, validator } = this.#options;
+    const decoded = decodeCoordinatorRequest(body);
+    validator.checkCoordinatorRequest(decoded);
+    if (mine.principal !== undefined && isWrite(decoded)) assertMayWrite(mine.principal());
+    this.#enter("calls", body.length, mine);
+    const run = () =>
+      decoded.kind === "commit"
+        ? coordinator.commit(decoded.id, decoded.requests)
+        : coordinator.recover(decoded.id, decoded.participants);
+    this.#follow(run, encodeCommitResult, "calls", request, mine, onReply);
   }
 
   #callShard(
@@ -133,23 +151,23 @@ export class RequestDispatcher {
     mine: Account,
     onReply: OnReply,
   ): void {
-    const { gate, shards } = this.#options;
-    const asked = decodeShardRequest(body);
-    gate.checkShardRequest(shard, asked);
-    if (mine.principal !== undefined && asked.kind === "upload") assertMayWrite(mine.principal());
-    const kind = isWait(asked) ? "waits" : "questions";
+    const { validator, shards } = this.#options;
+    const decoded = decodeShardRequest(body);
+    validator.checkShardRequest(shard, decoded);
+    if (mine.principal !== undefined && decoded.kind === "upload") assertMayWrite(mine.principal());
+    const kind = isWait(decoded) ? "waits" : "calls";
     this.#enter(kind, body.length, mine);
-    const { patienceMs } = request;
-    const timeout = patienceMs === 0 ? undefined : Math.min(patienceMs, TIMEOUT_MAX_MS);
-    const ask = () => shards.ask(shard, asked, timeout);
-    this.#follow(ask, encodeShardResponse, kind, request, mine, onReply);
+    const { timeoutMs } = request;
+    const timeout = timeoutMs === 0 ? undefined : Math.min(timeoutMs, TIMEOUT_MAX_MS);
+    const run = () => shards.ask(shard, decoded, timeout);
+    this.#follow(run, encodeShardResponse, kind, request, mine, onReply);
   }
 
   /** Executes a request, replies with the result, and releases its slot. */
   #follow<T>(
-    ask: () => Promise<T>,
+    run: () => Promise<T>,
     encode: (result: T) => Uint8Array,
-    kind: keyof Count,
+    kind: keyof Budgets,
     request: ReceivedRequest,
     mine: Account,
     onReply: OnReply,
@@ -171,15 +189,10 @@ export class RequestDispatcher {
       reply(request.number, bytes, onReply);
     };
     try {
-      void ask().then(onResult, onError);
+      void run().then(onResult, onError);
     } catch (error) {
       onError(error);
     }
-  }
-
-  /** @internal Releases the resources held for a client. */
-  leave(mine: Account): void {
-    this.#options.held.forget(mine);
   }
 
   #refuse({ number }: ReceivedRequest, error: unknown, onReply: OnReply): void {
@@ -187,46 +200,18 @@ export class RequestDispatcher {
     onReply({ kind: "failure", number, failure }, FAILURE_BYTES, true);
   }
 
-  #enter(kind: keyof Count, bytes: number, mine: Count): void {
-    const { limits } = this;
-    const total = kind === "questions" ? limits.questionsTotalMax : limits.waitsTotalMax;
-    const own = kind === "questions" ? limits.questionsMax : limits.waitsMax;
-    const what = kind === "questions" ? "requests" : "long polls";
-    if (mine[kind] >= own) throw overloaded(`${own} ${what} of this client are in progress`);
-    if (this.#total[kind] >= total) throw overloaded(`${total} ${what} of all clients are in progress`);
-    // A single request is accepted at any size below the per-request limit when no other is in progress.
-    if (this.#bytes > 0 && this.#bytes + bytes > limits.questionBytesTotalMax) {
-      throw overloaded(`client requests with ${this.#bytes} bytes are in progress`);
-    }
-    mine[kind]++;
-    this.#total[kind]++;
-    this.#bytes += bytes;
+  #enter(kind: keyof Budgets, bytes: number, mine: Budgets): void {
+    mine[kind].check();
+    this.#total[kind].check();
+    this.#bytes.take(bytes);
+    mine[kind].take();
+    this.#total[kind].take();
   }
 
-  #leave(kind: keyof Count, { body }: ReceivedRequest, mine: Count): void {
-    mine[kind]--;
-    this.#total[kind]--;
-    this.#bytes -= body?.length ?? 0;
-  }
-}
-
-/** The pending requests of one client. */
-export class ClientAccount {
-  readonly #desk: RequestDispatcher;
-  readonly #mine: Account;
-
-  constructor(desk: RequestDispatcher, account: Account) {
-    this.#desk = desk;
-    this.#mine = account;
-  }
-
-  answer(request: ReceivedRequest, onReply: OnReply): void {
-    this.#desk.answer(request, this.#mine, onReply);
-  }
-
-  /** The client has disconnected. */
-  leave(): void {
-    this.#desk.leave(this.#mine);
+  #leave(kind: keyof Budgets, { body }: ReceivedRequest, mine: Budgets): void {
+    mine[kind].release();
+    this.#total[kind].release();
+    this.#bytes.release(body?.length ?? 0);
   }
 }
 
@@ -249,6 +234,13 @@ function isWait({ kind }: ShardRequest): boolean {
   return kind === "changes" || kind === "awaitChange";
 }
 
-function overloaded(why: string): TransportError {
-  return new TransportError("KHONSU_OVERLOADED", `Cannot serve the request: ${why}`);
+function budgetsOf(whose: string, callsMax: number, waitsMax: number): Budgets {
+  return {
+    calls: budget(callsMax, `requests of ${whose}`),
+    waits: budget(waitsMax, `long polls of ${whose}`),
+  };
+}
+
+function budget(max: number, what: string): Budget {
+  return new Budget(max, (used) => `Cannot serve the request: ${used} ${what} are in progress`);
 }

@@ -12,7 +12,7 @@ import { describe, expect, test } from "vitest";
 import { DEFAULT_REQUEST_LIMITS, RequestValidator } from "./request-validator.ts";
 
 const placement = new KeyMap({ shardCount: 4, delimiter: "/" });
-const gate = new RequestValidator(placement, {
+const validator = new RequestValidator(placement, {
   ...DEFAULT_REQUEST_LIMITS,
   readKeysMax: 2,
   readRangesMax: 1,
@@ -85,8 +85,8 @@ describe("a request to a shard", () => {
     ["for an advisory lock on keys of any shard", { kind: "turn", request: turn([keyOf[1]!], [keyOf[2]!]) }],
     ["for its safe timestamp", { kind: "reach", since: at(1), cut: Array(4).fill(at(1)) }],
     ["for the outcome of a transaction", { kind: "commit", request: { kind: "inquire", id } }],
-  ])("%s is accepted", (_, asked) => {
-    expect(() => gate.checkShardRequest(1, asked)).not.toThrow();
+  ])("%s is accepted", (_, message) => {
+    expect(() => validator.checkShardRequest(1, message)).not.toThrow();
   });
 
   test.each<readonly [string, number, ShardRequest]>([
@@ -131,8 +131,8 @@ describe("a request to a shard", () => {
     ],
     ["to decide", 1, { kind: "commit", request: { kind: "decide", id, outcome: { kind: "expired" } } }],
     ["to acknowledge", 1, { kind: "commit", request: { kind: "acknowledge", id, participants: [1] } }],
-  ])("%s is refused", (_, shard, asked) => {
-    expect(() => gate.checkShardRequest(shard, asked)).toThrow(malformed);
+  ])("%s is refused", (_, shard, message) => {
+    expect(() => validator.checkShardRequest(shard, message)).toThrow(malformed);
   });
 });
 
@@ -146,8 +146,8 @@ describe("a request to a coordinator", () => {
   test.each<readonly [string, CoordinatorRequest]>([
     ["to commit", commit([1, part(1)], [2, part(2)])],
     ["to recover", { kind: "recover", id, participants: [1, 3] }],
-  ])("%s is accepted", (_, asked) => {
-    expect(() => gate.checkCoordinatorRequest(asked)).not.toThrow();
+  ])("%s is accepted", (_, message) => {
+    expect(() => validator.checkCoordinatorRequest(message)).not.toThrow();
   });
 
   test.each<readonly [string, CoordinatorRequest]>([
@@ -163,8 +163,8 @@ describe("a request to a coordinator", () => {
       "whose parts have different levels",
       commit([1, part(1)], [2, part(2, { isolation: "repeatable-read" })]),
     ],
-  ])("%s is refused", (_, asked) => {
-    expect(() => gate.checkCoordinatorRequest(asked)).toThrow(malformed);
+  ])("%s is refused", (_, message) => {
+    expect(() => validator.checkCoordinatorRequest(message)).toThrow(malformed);
   });
 });
 
@@ -175,12 +175,12 @@ test("keys are checked against the client's map, unless the shard rejects that m
     shifts: [{ number: 3, giver: 1, taker: 2, spans: placement.spansOf(1) }],
   });
   const after = new RequestValidator(moved, DEFAULT_REQUEST_LIMITS);
-  const asked = (edition?: number): ShardRequest => ({ kind: "identities", keys: [keyOf[1]!], edition });
-  expect(() => after.checkShardRequest(1, asked())).not.toThrow();
-  expect(() => after.checkShardRequest(2, asked(3))).not.toThrow();
-  expect(() => after.checkShardRequest(1, asked(3))).toThrow(malformed);
-  expect(() => after.checkShardRequest(0, asked())).toThrow(malformed);
-  expect(() => after.checkShardRequest(2, asked(4))).toThrow(
+  const message = (edition?: number): ShardRequest => ({ kind: "identities", keys: [keyOf[1]!], edition });
+  expect(() => after.checkShardRequest(1, message())).not.toThrow();
+  expect(() => after.checkShardRequest(2, message(3))).not.toThrow();
+  expect(() => after.checkShardRequest(1, message(3))).toThrow(malformed);
+  expect(() => after.checkShardRequest(0, message())).toThrow(malformed);
+  expect(() => after.checkShardRequest(2, message(4))).toThrow(
     expect.objectContaining({ code: "KHONSU_UNAVAILABLE", retryable: true }),
   );
   expect(() => after.checkShardRequest(1, { kind: "shift", command: { kind: "forget", shift: 3 } })).toThrow(
@@ -190,9 +190,9 @@ test("keys are checked against the client's map, unless the shard rejects that m
 
 test("a client that knows a new shard before this node does is told to retry", () => {
   const early = expect.objectContaining({ code: "KHONSU_UNAVAILABLE", retryable: true });
-  expect(() => gate.checkShardRequest(4, { kind: "identities", keys: [], edition: 1 })).toThrow(early);
+  expect(() => validator.checkShardRequest(4, { kind: "identities", keys: [], edition: 1 })).toThrow(early);
   const requests = new Map([[4, part(1, { edition: 1 })]]);
-  expect(() => gate.checkCoordinatorRequest({ kind: "commit", id: { ...id, home: 4 }, requests })).toThrow(
-    early,
-  );
+  expect(() =>
+    validator.checkCoordinatorRequest({ kind: "commit", id: { ...id, home: 4 }, requests }),
+  ).toThrow(early);
 });

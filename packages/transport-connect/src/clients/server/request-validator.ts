@@ -58,45 +58,45 @@ export class RequestValidator {
   }
 
   /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
-  checkShardRequest(shard: number, asked: ShardRequest): void {
-    this.#checkShard(shard, epochIn(asked));
-    switch (asked.kind) {
+  checkShardRequest(shard: number, message: ShardRequest): void {
+    this.#checkShard(shard, epochIn(message));
+    switch (message.kind) {
       case "commit":
-        if (asked.request.kind !== "inquire")
-          refuse(`only coordinators may send ${asked.request.kind} requests`);
-        this.#checkShard(asked.request.id.home);
+        if (message.request.kind !== "inquire")
+          refuse(`only coordinators may send ${message.request.kind} requests`);
+        this.#checkShard(message.request.id.home);
         return;
       case "read":
-        this.#checkRead(shard, asked.request, asked.edition);
+        this.#checkRead(shard, message.request, message.edition);
         return;
       case "identities":
-        atMost("keys", asked.keys.length, this.#limits.readKeysMax);
-        this.#checkKeys(shard, asked.edition, [asked.keys], []);
+        atMost("keys", message.keys.length, this.#limits.readKeysMax);
+        this.#checkKeys(shard, message.edition, [message.keys], []);
         return;
       case "reach":
-        atMost("shards", asked.cut.length, SHARDS_MAX);
-        atMost("transactions", asked.rescue?.ids.length ?? 0, this.#limits.transactionKeysMax);
+        atMost("shards", message.cut.length, SHARDS_MAX);
+        atMost("transactions", message.rescue?.ids.length ?? 0, this.#limits.transactionKeysMax);
         return;
       case "turn":
         // An advisory lock request names keys of any shard and reads none of them.
-        atMost("keys", asked.request.written.length + asked.request.read.length, ADVISORY_LOCK_KEYS_MAX);
+        atMost("keys", message.request.written.length + message.request.read.length, ADVISORY_LOCK_KEYS_MAX);
         return;
       case "upload":
         // Pieces name no keys. The commit that refers to them does.
         return;
       case "changes":
-        this.#checkKeys(shard, asked.edition, [], [asked.range]);
+        this.#checkKeys(shard, message.edition, [], [message.range]);
         return;
       case "validate":
       case "awaitChange": {
-        const { reads, ranges, rows = [], edition } = asked.validation;
+        const { reads, ranges, rows = [], edition } = message.validation;
         this.#checkSize(reads.length + rowCount(rows), ranges.length);
         this.#checkKeys(shard, edition, [reads, rows], ranges);
         return;
       }
       case "rules":
-        if (asked.isOfNode) refuse("only nodes may ask for the feature version");
-        if (asked.atLeast !== undefined) refuse("only nodes set the feature version of a shard");
+        if (message.isOfNode) refuse("only nodes may ask for the feature version");
+        if (message.atLeast !== undefined) refuse("only nodes set the feature version of a shard");
         return;
       case "shift":
         refuse("only nodes may run the steps of a key migration");
@@ -104,14 +104,14 @@ export class RequestValidator {
   }
 
   /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
-  checkCoordinatorRequest(asked: CoordinatorRequest): void {
-    if (asked.kind === "recover") {
-      for (const shard of [asked.id.home, ...asked.participants]) this.#checkShard(shard);
+  checkCoordinatorRequest(message: CoordinatorRequest): void {
+    if (message.kind === "recover") {
+      for (const shard of [message.id.home, ...message.participants]) this.#checkShard(shard);
       return;
     }
-    const home = asked.requests.get(asked.id.home);
-    this.#checkShard(asked.id.home, home?.edition);
-    asked.requests.forEach((request, shard) => {
+    const home = message.requests.get(message.id.home);
+    this.#checkShard(message.id.home, home?.edition);
+    message.requests.forEach((request, shard) => {
       this.#checkShard(shard, request.edition);
       this.#checkPart(shard, request);
       if (request === home) return;
@@ -190,9 +190,9 @@ export class RequestValidator {
   }
 }
 
-function epochIn(asked: ShardRequest): number | undefined {
-  if ("validation" in asked) return asked.validation.edition;
-  return "edition" in asked ? asked.edition : undefined;
+function epochIn(message: ShardRequest): number | undefined {
+  if ("validation" in message) return message.validation.edition;
+  return "edition" in message ? message.edition : undefined;
 }
 
 function rowCount(reads: readonly { readonly rows: readonly unknown[] }[]): number {

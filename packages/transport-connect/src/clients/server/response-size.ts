@@ -7,7 +7,7 @@ import { encodeBatches } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { TransportError } from "../../errors.ts";
 import { messageBytesKey } from "../../server/limits.ts";
-import { type CallMemory, memoryKey } from "./request-memory.ts";
+import { type CallMemory, memoryKey } from "./call-memory.ts";
 
 /** An upper bound on the size of the fields around a value. */
 const FIELD_BYTES = { binary: 24, json: 48 } as const;

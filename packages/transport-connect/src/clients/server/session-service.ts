@@ -8,6 +8,7 @@ import type { HybridClock } from "@khonsu/cluster";
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../../errors.ts";
+import { SendQueue } from "../../flow/send-queue.ts";
 import { NodeFlushScheduler } from "../../grpc/flush-scheduler.ts";
 import { prefixed } from "../../grpc/message-reader.ts";
 import { ServerStream } from "../../grpc/server-stream.ts";
@@ -15,22 +16,21 @@ import { NO_HANDLERS } from "../../peers/peer-stream.ts";
 import { connectionOf } from "../../server/connection-info.ts";
 import type { MessageStream, StreamRoutes } from "../../server/stream-routes.ts";
 import { AUTHORIZATION_PROTOCOL, FRAME_BYTES, SESSION_PATH, SOCKET_PATH } from "../protocol.ts";
-import { SendQueue } from "../send-queue.ts";
 import { encodeResponse, type ReplyItem, readRequest } from "../session-codec.ts";
 import { toConnectError } from "./client-error.ts";
-import type { StreamLimits } from "./client-service.ts";
+import { type StreamLimits, tooSlow } from "./client-service.ts";
 import { admit, checkSocketOrigin, type GuardOptions } from "./guard.ts";
 import { IdleTimer } from "./idle-timer.ts";
-import type { LeaderBoard } from "./leader-board.ts";
+import type { LeaderHintFeed } from "./leader-hint-feed.ts";
 import { type Admission, assertStillAdmitted, type Principal } from "./principal.ts";
 import type { ClientAccount, RequestDispatcher } from "./request-dispatcher.ts";
 
 export interface SessionServiceOptions {
-  readonly desk: RequestDispatcher;
+  readonly dispatcher: RequestDispatcher;
   readonly clock: Pick<HybridClock, "milliseconds">;
   readonly runtime: Runtime;
   readonly guard: GuardOptions;
-  readonly leaders: LeaderBoard;
+  readonly leaders: LeaderHintFeed;
   readonly limits: StreamLimits;
   readonly onFailure: (what: string, error: unknown) => void;
 }
@@ -43,7 +43,7 @@ const SPARE_BYTES_MAX = 4 * FRAME_BYTES;
 
 export function serveSessions(streams: StreamRoutes, options: SessionServiceOptions): void {
   const { guard, limits, onFailure } = options;
-  const bytesMax = Math.max(limits.questionBytesMax, FRAME_BYTES) + FRAME_OVERHEAD_BYTES;
+  const bytesMax = Math.max(limits.callBytesMax, FRAME_BYTES) + FRAME_OVERHEAD_BYTES;
   const toStatus = (error: TransportError) =>
     error.code === "KHONSU_PEER_TIMEOUT"
       ? new ConnectError(error.message, Code.DeadlineExceeded)
@@ -53,7 +53,7 @@ export function serveSessions(streams: StreamRoutes, options: SessionServiceOpti
     try {
       const { connection, request, response } = call;
       const admission = admit(guard, connection.isClient, request.headers.authorization);
-      response.stream.once("close", guard.requests.enter());
+      response.stream.once("close", guard.requests.lease());
       new Session(stream, admission, options);
     } catch (error) {
       stream.end(error as TransportError);
@@ -63,7 +63,7 @@ export function serveSessions(streams: StreamRoutes, options: SessionServiceOpti
     checkSocketOrigin(request.headers, guard.origins);
     const authorization = authorizationIn(request.headers["sec-websocket-protocol"]);
     const admission = admit(guard, connectionOf(request).isClient, authorization);
-    const leave = guard.requests.enter();
+    const leave = guard.requests.lease();
     request.socket.once("close", leave);
     return (stream) => new Session(stream, admission, options);
   });
@@ -93,20 +93,19 @@ class Session {
   #isEnded = false;
 
   constructor(stream: MessageStream, admission: Admission, options: SessionServiceOptions) {
-    const { desk, leaders, limits, runtime } = options;
+    const { dispatcher, leaders, limits, runtime } = options;
     this.#options = options;
     this.#stream = stream;
     this.#admission = admission;
     this.#principal = admission.principal;
-    this.#account = desk.seat(
+    this.#account = dispatcher.openAccount(
       () => limits.replyBytesMax - this.#replies.bytes,
       () => this.#principal,
     );
     this.#replies = new SendQueue({
       frameBytes: FRAME_BYTES,
-      departure: new NodeFlushScheduler(),
-      stream,
-      encode: (items) => this.#encode(items),
+      scheduler: new NodeFlushScheduler(),
+      write: (items) => stream.write(this.#encode(items)),
       onSent: () => this.#onSent(),
     });
     this.#idleTimer = new IdleTimer(runtime, limits.silenceMs, () => {
@@ -131,7 +130,7 @@ class Session {
     // A frame without requests is a keepalive, and the reply to it is the node's clock.
     if (requests.length === 0) this.#put({ kind: "clock", milliseconds: clock.milliseconds() }, CLOCK_BYTES);
     this.#inProgress += requests.length;
-    for (const request of requests) this.#account.answer(request, this.#onReply);
+    for (const request of requests) this.#account.serve(request, this.#onReply);
     if (this.#replies.bytes <= limits.replyBytesSoft) this.#idleTimer.begin();
     else if (!this.#isPaused && !this.#isEnded) {
       this.#isPaused = true;
@@ -148,9 +147,7 @@ class Session {
   #put(reply: ReplyItem, bytes: number): void {
     const { replyBytesMax } = this.#options.limits;
     this.#replies.put(reply, bytes);
-    if (this.#replies.bytes <= replyBytesMax) return;
-    const message = `Cannot serve the client: more than ${replyBytesMax} bytes of replies wait for it`;
-    this.#end(new TransportError("KHONSU_CLIENT_TOO_SLOW", message));
+    if (this.#replies.bytes > replyBytesMax) this.#end(tooSlow(replyBytesMax));
   }
 
   #onSent(): void {

@@ -99,12 +99,12 @@ function readTokens(path: string): Entry[] {
     toEntry(entry, (why) => invalid(path, `token ${index + 1} ${why}`)),
   );
   // The first entry would win, and an expiry set in the second would have no effect.
-  const places = new Map<string, number>();
+  const firstIndexes = new Map<string, number>();
   for (const [index, { digest }] of entries.entries()) {
     const text = Buffer.from(digest).toString("hex");
-    const first = places.get(text);
+    const first = firstIndexes.get(text);
     if (first !== undefined) throw invalid(path, `token ${index + 1} is the same as token ${first + 1}`);
-    places.set(text, index);
+    firstIndexes.set(text, index);
   }
   return entries;
 }

@@ -2,7 +2,7 @@
 import type { Runtime } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { TransportError } from "../errors.ts";
-import { OpenRequests } from "./open-requests.ts";
+import { PendingRequests } from "./pending-requests.ts";
 
 /** A manually advanced clock. */
 class ManualClock implements Pick<Runtime, "now" | "schedule"> {
@@ -31,26 +31,26 @@ class ManualClock implements Pick<Runtime, "now" | "schedule"> {
   }
 }
 
-function asking() {
+function calling() {
   const clock = new ManualClock();
-  const asks = new OpenRequests(clock as unknown as Runtime);
+  const pending = new PendingRequests({ remote: "Node 2", runtime: clock });
   const told: string[] = [];
-  const ask = (name: string, timeoutMs: number) => {
-    const { answer, number } = asks.open(name, timeoutMs);
-    answer.then(
+  const call = (name: string, timeoutMs: number) => {
+    const { response, number } = pending.open(timeoutMs);
+    response.then(
       (body) => told.push(`${name} ${body.length} at ${clock.at}`),
       ({ code }: TransportError) => told.push(`${name} ${code} at ${clock.at}`),
     );
     return number;
   };
-  return { clock, asks, ask, told, turn: () => new Promise((resolve) => setImmediate(resolve)) };
+  return { clock, pending, call, told, turn: () => new Promise((resolve) => setImmediate(resolve)) };
 }
 
 test("WIRE-9: each request has its own timeout, in any order, using one timer", async () => {
-  const { ask, clock, told, turn } = asking();
-  ask("slow", 100);
-  ask("quick", 10);
-  ask("middling", 50);
+  const { call, clock, told, turn } = calling();
+  call("slow", 100);
+  call("quick", 10);
+  call("middling", 50);
   expect(clock.timers.size).toBe(1);
   for (const at of [9, 10, 60, 120]) {
     clock.advance(at);
@@ -64,26 +64,26 @@ test("WIRE-9: each request has its own timeout, in any order, using one timer", 
 });
 
 test("WIRE-9: a request completes once, and a late or duplicate response is ignored", async () => {
-  const { ask, asks, clock, told, turn } = asking();
-  const number = ask("one", 10);
-  asks.answer(number, new Uint8Array(3));
-  asks.answer(number, new Uint8Array(4));
-  asks.fail(number, new TransportError("KHONSU_PEER_FAILED", "too late"));
+  const { call, pending, clock, told, turn } = calling();
+  const number = call("one", 10);
+  pending.resolve(number, new Uint8Array(3));
+  pending.resolve(number, new Uint8Array(4));
+  pending.reject(number, new TransportError("KHONSU_PEER_FAILED", "too late"));
   clock.advance(20);
   await turn();
   expect(told).toEqual(["one 3 at 20"]);
-  expect(asks.size).toBe(0);
+  expect(pending.size).toBe(0);
 });
 
 test("WIRE-9: all requests fail when the link ends, no timer remains, and later requests get their own timeouts", async () => {
-  const { ask, asks, clock, told, turn } = asking();
-  ask("a", 10);
-  ask("b", 20);
-  asks.failAll(new TransportError("KHONSU_PEER_UNREACHABLE", "gone"));
+  const { call, pending, clock, told, turn } = calling();
+  call("a", 10);
+  call("b", 20);
+  pending.rejectAll(new TransportError("KHONSU_PEER_UNREACHABLE", "gone"));
   await turn();
   expect(told).toEqual(["a KHONSU_PEER_UNREACHABLE at 0", "b KHONSU_PEER_UNREACHABLE at 0"]);
   expect(clock.timers.size).toBe(0);
-  ask("c", 5);
+  call("c", 5);
   clock.advance(5);
   await turn();
   expect(told[2]).toBe("c KHONSU_PEER_TIMEOUT at 5");

@@ -30,7 +30,7 @@ import type { PeerStream } from "./peer-stream.ts";
 /** Handles a message of a handshake. Returns the handler of the next one, or undefined after the last. */
 export type Step = (message: Uint8Array) => Step | undefined;
 
-export interface ReceptionOptions {
+export interface InboundHandshakeOptions {
   /** Read at each handshake, because it may be replaced. */
   readonly secret: ClusterSecret | undefined;
   readonly introduce: (() => ClusterIntroduction) | undefined;
@@ -42,13 +42,13 @@ export interface ReceptionOptions {
   accept(hello: Hello, proved: string | undefined): Link;
 }
 
-export class Reception {
+export class InboundHandshake {
   readonly #stream: PeerStream;
-  readonly #options: ReceptionOptions;
+  readonly #options: InboundHandshakeOptions;
   readonly #onLink: (link: Link) => void;
 
   /** @param onLink called with the link of the caller before it carries frames */
-  constructor(stream: PeerStream, options: ReceptionOptions, onLink: (link: Link) => void) {
+  constructor(stream: PeerStream, options: InboundHandshakeOptions, onLink: (link: Link) => void) {
     this.#stream = stream;
     this.#options = options;
     this.#onLink = onLink;

@@ -8,7 +8,7 @@ import type { Runtime } from "@khonsu/core";
 import type { LeaderHints } from "../session-codec.ts";
 import type { Description } from "./client-service.ts";
 
-export interface LeaderBoardOptions {
+export interface LeaderHintFeedOptions {
   /** It has 0 shards while the node does not know its cluster. */
   readonly placement: Pick<KeyPlacement, "shardCount">;
   /** The node that leads a shard, if this node knows it. */
@@ -23,13 +23,13 @@ type Listener = (hints: LeaderHints) => void;
 /** The time between two checks while a session is open, in milliseconds. */
 const LOOK_MS = 250;
 
-export class LeaderBoard {
-  readonly #options: LeaderBoardOptions;
+export class LeaderHintFeed {
+  readonly #options: LeaderHintFeedOptions;
   readonly #listeners = new Set<Listener>();
   #hints: LeaderHints = { nodes: [], members: [] };
   #cancel = () => {};
 
-  constructor(options: LeaderBoardOptions) {
+  constructor(options: LeaderHintFeedOptions) {
     this.#options = options;
   }
 

@@ -2,12 +2,12 @@
 import { expect, test } from "vitest";
 import { ManualClock } from "../../../test/helpers/manual-clock.ts";
 import type { LeaderHints } from "../session-codec.ts";
-import { LeaderBoard } from "./leader-board.ts";
+import { LeaderHintFeed } from "./leader-hint-feed.ts";
 
 function open() {
   const clock = new ManualClock();
   const world = { shardCount: 2, leaders: [1, undefined] as (number | undefined)[], addresses: ["a:1"] };
-  const board = new LeaderBoard({
+  const board = new LeaderHintFeed({
     placement: {
       get shardCount() {
         return world.shardCount;

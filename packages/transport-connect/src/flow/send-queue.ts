@@ -3,24 +3,23 @@
  * size. Nothing is sent while the stream applies backpressure. The caller checks `bytes` before it adds more.
  */
 import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
-import type { PeerStream } from "../peers/peer-stream.ts";
-import { FrameCutter } from "./frame-cutter.ts";
 
 export interface SendQueueOptions<T> {
   /** The maximum size of a message with more than one item. */
   readonly frameBytes: number;
   /** Decides when a message is sent. */
-  readonly departure: FlushScheduler;
-  readonly stream: Pick<PeerStream, "write">;
-  /** Encodes items as a message, including its prefix. */
-  readonly encode: (items: readonly T[]) => Uint8Array;
-  /** Called after each message. Default: none. */
+  readonly scheduler: FlushScheduler;
+  /** Sends items as one message. Returns false if the stream is full, until `resume`. */
+  readonly write: (items: readonly T[]) => boolean;
+  /** Called after the messages that could be sent. Default: none. */
   readonly onSent?: () => void;
 }
 
 export class SendQueue<T> {
   readonly #options: SendQueueOptions<T>;
-  readonly #waiting: FrameCutter<T>;
+  #items: T[] = [];
+  #sizes: number[] = [];
+  #bytes = 0;
   #isScheduled = false;
   /** Whether the stream is full. */
   #isPaused = false;
@@ -28,22 +27,23 @@ export class SendQueue<T> {
 
   constructor(options: SendQueueOptions<T>) {
     this.#options = options;
-    this.#waiting = new FrameCutter(options.frameBytes);
   }
 
   /** The size of the queued items. */
   get bytes(): number {
-    return this.#waiting.bytes;
+    return this.#bytes;
   }
 
   get isEmpty(): boolean {
-    return this.#waiting.isEmpty;
+    return this.#items.length === 0;
   }
 
   /** Adds an item. Does nothing after `end`. */
   put(item: T, bytes: number): void {
     if (this.#isEnded) return;
-    this.#waiting.put(item, bytes);
+    this.#items.push(item);
+    this.#sizes.push(bytes);
+    this.#bytes += bytes;
     this.#sendLater();
   }
 
@@ -56,23 +56,37 @@ export class SendQueue<T> {
   /** Drops the queued items and accepts no more. */
   end(): void {
     this.#isEnded = true;
-    this.#waiting.clear();
+    this.#items = [];
+    this.#sizes = [];
+    this.#bytes = 0;
   }
 
   #sendLater(): void {
     if (this.#isScheduled || this.#isPaused) return;
     this.#isScheduled = true;
-    this.#options.departure.schedule(() => this.#send());
+    this.#options.scheduler.schedule(() => this.#send());
   }
 
   #send(): void {
-    const { departure, encode, onSent, stream } = this.#options;
+    const { scheduler, onSent, write } = this.#options;
     this.#isScheduled = false;
     while (!this.isEmpty && !this.#isPaused) {
-      const items = this.#waiting.take();
-      departure.hasLeft(items.length);
-      this.#isPaused = !stream.write(encode(items));
+      const items = this.#take();
+      scheduler.hasLeft(items.length);
+      this.#isPaused = !write(items);
     }
     onSent?.();
+  }
+
+  /** As many items as the size of a message allows, and at least one. */
+  #take(): readonly T[] {
+    const { frameBytes } = this.#options;
+    const sizes = this.#sizes;
+    let count = 1;
+    let bytes = sizes[0]!;
+    while (count < sizes.length && bytes + sizes[count]! <= frameBytes) bytes += sizes[count++]!;
+    this.#bytes -= bytes;
+    sizes.splice(0, count);
+    return this.#items.splice(0, count);
   }
 }

@@ -19,9 +19,8 @@ function open(frameBytes: number) {
   };
   const queue = new SendQueue<number>({
     frameBytes,
-    departure: { schedule: (run) => turns.push(run), hasLeft() {} },
-    stream,
-    encode: (items) => Uint8Array.from(items),
+    scheduler: { schedule: (run) => turns.push(run), hasLeft() {} },
+    write: (items) => stream.write(Uint8Array.from(items)),
   });
   const endTurn = () => {
     for (const run of turns.splice(0)) run();

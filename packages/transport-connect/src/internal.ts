@@ -1,0 +1,65 @@
+/**
+ * `@khonsu/transport-connect/internal`: the parts from which `@khonsu/node` builds a node. They may change in
+ * any release.
+ *
+ * - `clients/server/`: what a node offers to clients. Start at `client-routes.ts`.
+ * - `peers/`: the links between nodes. Start at `peer-network.ts`.
+ * - `paxos/`: the encoding of the messages between replicas.
+ * - `server/`: the port of a node, which serves all protocols. Start at `start-server.ts`.
+ * - `flow/`: the pending requests, queues and budgets of links.
+ * - `wire/`: the reader of protobuf bytes from other nodes.
+ */
+export { toConnectError } from "./clients/server/client-error.ts";
+export {
+  type ClientLimits,
+  type ClientRoutes,
+  type ClientRoutesOptions,
+  clientRoutes,
+  DEFAULT_CLIENT_LIMITS,
+} from "./clients/server/client-routes.ts";
+export type { Description } from "./clients/server/client-service.ts";
+export { type Authenticator, allowAnybody, type Principal } from "./clients/server/principal.ts";
+export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts";
+export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";
+export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
+export type { ClusterSecret } from "./peers/cluster-secret.ts";
+export {
+  fetchIntroduction,
+  type IntroducedCluster,
+  type IntroductionOptions,
+} from "./peers/fetch-introduction.ts";
+export {
+  type ClusterIntroduction,
+  DEFAULT_PEER_LIMITS,
+  type PeerIdentity,
+  type PeerLimits,
+  type PeerNetworkOptions,
+  type ProtocolRange,
+  type StartMemory,
+} from "./peers/options.ts";
+export { PeerNetwork } from "./peers/peer-network.ts";
+export {
+  type LargeResponses,
+  SHARD_CHANNEL,
+  type ShardTransportOptions,
+  serveShardRequest,
+  shardTransport,
+} from "./peers/shard-transport.ts";
+export type { Dropped, LinkState, PeerEvent, PeerStatus, Traffic } from "./peers/status.ts";
+export { expiriesOf } from "./server/certificate.ts";
+export type { NodeResponse } from "./server/connect-handler.ts";
+export {
+  type ConnectionInfo,
+  connectionKey,
+  connectionOf,
+  type NodeRequest,
+} from "./server/connection-info.ts";
+export { keepOpenWhile } from "./server/http2-sessions.ts";
+export { DEFAULT_SERVER_LIMITS, type ServerLimits } from "./server/limits.ts";
+export { type RunningServer, type ServerOptions, startServer } from "./server/start-server.ts";
+export type { StreamCall, StreamHandler, StreamRoutes } from "./server/stream-routes.ts";
+export { readTlsFiles, type TlsFiles, type TlsIdentity } from "./server/tls.ts";
+export {
+  HeldResponses,
+  type HeldResponsesOptions,
+} from "./wire/held-responses.ts";
