@@ -24,8 +24,8 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
   await node.transact((tx) => tx.describeTable("a"));
   const key = btoa("filler");
   const fill = (bytes = MIB / 2) =>
-    etcd.ask("/v3/kv/put", { key, value: Buffer.alloc(bytes).toString("base64") });
-  const usedBytes = async () => Number((await etcd.ask("/v3/maintenance/status", {})).dbSize);
+    etcd.call("/v3/kv/put", { key, value: Buffer.alloc(bytes).toString("base64") });
+  const usedBytes = async () => Number((await etcd.call("/v3/maintenance/status", {})).dbSize);
 
   expect(node.status().warnings).toEqual([]);
   // etcd copies its pages when it writes, so large values would grow the file in unpredictable steps.
@@ -57,15 +57,15 @@ test.runIf(hasEtcd)("status and errors name the quota of etcd, and a warning com
   expect((await khonsu("status")).stdout).not.toContain("all well");
   expect((await khonsu("export", "-", "--consistency", "available")).stdout).toBe("n\n1\n");
 
-  const { header } = await etcd.ask("/v3/kv/deleterange", { key });
-  await etcd.ask("/v3/kv/compaction", {
+  const { header } = await etcd.call("/v3/kv/deleterange", { key });
+  await etcd.call("/v3/kv/compaction", {
     revision: (header as { revision: string }).revision,
     physical: true,
   });
-  await etcd.ask("/v3/maintenance/defragment", {});
-  const { alarms } = await etcd.ask("/v3/maintenance/alarm", { action: "GET" });
+  await etcd.call("/v3/maintenance/defragment", {});
+  const { alarms } = await etcd.call("/v3/maintenance/alarm", { action: "GET" });
   for (const alarm of alarms as object[])
-    await etcd.ask("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
+    await etcd.call("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
   await expect.poll(() => [...node.status().problems, ...node.status().warnings!], TIMEOUTS).toEqual([]);
   await write();
 });
