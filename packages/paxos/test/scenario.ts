@@ -1,5 +1,5 @@
 /**
- * Runs a scenario, which is a text of blocks: a directive, `----`, and the full trace of what followed.
+ * Executes the directives of a scenario.
  *
  * Each directive acts on a cluster in one thread. Messages and writes wait until a directive releases them,
  * so every step appears in the trace. Directives that cover many steps (`elect`, `run`) show the effects on
@@ -15,35 +15,6 @@ import type { ReplicaOptions } from "../src/options.ts";
 import { formatReplica, nodeOf, type ReplicaId, replicaId } from "../src/replica-id.ts";
 import { Cluster, type Node, propose } from "./cluster.ts";
 import { formatConfiguration, formatEffect, formatEntry, formatMessage } from "./format.ts";
-
-export interface Block {
-  /** Comment lines and the directive, unchanged. */
-  readonly head: readonly string[];
-  readonly directive: string;
-  readonly expected: readonly string[];
-}
-
-/** Blocks are separated by empty lines. */
-export function parseScenario(text: string): Block[] {
-  return text
-    .split(/\n{2,}/)
-    .map((part) => part.split("\n").filter((line) => line !== ""))
-    .filter((lines) => lines.some((line) => !line.startsWith("#")))
-    .map((lines) => {
-      const divider = lines.indexOf("----");
-      const head = divider < 0 ? lines : lines.slice(0, divider);
-      const directive = head.find((line) => !line.startsWith("#")) ?? "";
-      return { head, directive, expected: divider < 0 ? [] : lines.slice(divider + 1) };
-    });
-}
-
-export function printScenario(
-  blocks: readonly (Block & { readonly actual: readonly string[] })[],
-  title: string,
-): string {
-  const parts = blocks.map(({ head, actual }) => [...head, "----", ...actual].join("\n"));
-  return `${title}\n\n${parts.join("\n\n")}\n`;
-}
 
 /** Options after the positional words of a directive: `key=value` or a single word. */
 interface Words {

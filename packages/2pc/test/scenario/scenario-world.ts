@@ -22,7 +22,6 @@ import { OutcomeTable } from "../../src/outcome-table.ts";
 import { PacedCoordinator } from "../../src/paced-coordinator.ts";
 import { Recovery } from "../../src/recovery.ts";
 import type { Status } from "../../src/status.ts";
-import { parseDirective } from "./scenario-file.ts";
 
 type Effects = readonly CoordinatorEffect<null, number, string>[];
 type Message =
@@ -49,7 +48,7 @@ export class ScenarioWorld {
   #trace: string[] = [];
 
   /** Executes a directive and returns the trace of its effects. */
-  play(text: string): string {
+  run(text: string): string[] {
     const directive = parseDirective(text);
     const verbs: Readonly<Record<string, (directive: Directive) => void>> = {
       participants: ({ words }) => this.#participants(words),
@@ -75,7 +74,7 @@ export class ScenarioWorld {
     if (verb === undefined) throw new Error(`Unknown directive: ${text}`);
     this.#trace = [];
     verb(directive);
-    return this.#trace.join("\n");
+    return this.#trace;
   }
 
   #participants(votes: readonly string[]): void {
@@ -193,4 +192,13 @@ function describe(
   if (what.kind === "aborted") return `aborted by=${what.reason.kind}`;
   if (what.kind === "commit") return what.votes === undefined ? "commit" : `commit votes=${what.votes}`;
   return "value" in what ? `${what.kind} value=${what.value}` : what.kind;
+}
+
+/** A directive: a verb, words, and `name=value` pairs. */
+function parseDirective(directive: string) {
+  const [verb = "", ...rest] = directive.split(" ");
+  const named = new Map(
+    rest.filter((word) => word.includes("=")).map((word) => word.split("=") as [string, string]),
+  );
+  return { verb, words: rest.filter((word) => !word.includes("=")), named };
 }
