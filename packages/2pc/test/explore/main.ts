@@ -15,8 +15,9 @@ for (const name of names) {
   if (configuration === undefined)
     throw new RangeError(`There is no world "${name}": ${Object.keys(worlds).join(", ")}`);
   const { states, steps, violation } = explore(new World(configuration), STATES_MAX);
-  console.log(`${name}: ${states} states, ${steps} steps, ${violation?.message ?? "all right"}`);
+  console.log(`${name}: ${states} states, ${steps} steps${violation === undefined ? ", all right" : ""}`);
   if (violation === undefined) continue;
   for (const label of violation.schedule) console.log(`  ${label}`);
+  console.error(violation.message);
   process.exitCode = 1;
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { Command } from "commander";
 import colors from "picocolors";
-import type { Mutant, MutantSuite, MutantTrial } from "./mutant.ts";
+import { type Mutant, type MutantSuite, type MutantTrial, trialFor } from "./mutant.ts";
 import { loadSuite, suiteNames } from "./suites.ts";
 import { runTrial, type Verdict } from "./trial.ts";
 import { WorkspaceCopy } from "./workspace-copy.ts";
@@ -93,10 +93,11 @@ async function tryAll(
   return rows;
 }
 
-function trialOf({ trial }: MutantSuite, { profile }: Mutant, { minutes }: CommandLineOptions): MutantTrial {
-  const minutesMax = minutes === undefined ? trial.minutesMax : Number(minutes);
-  if (trial.kind === "command") return { ...trial, minutesMax };
-  return { ...trial, minutesMax, ...(profile === undefined ? {} : { profile }) };
+function trialOf({ trial }: MutantSuite, mutant: Mutant, { minutes }: CommandLineOptions): MutantTrial {
+  return {
+    ...trialFor(trial, mutant),
+    minutesMax: minutes === undefined ? trial.minutesMax : Number(minutes),
+  };
 }
 
 function markdownTable(rows: readonly Row[]): string {

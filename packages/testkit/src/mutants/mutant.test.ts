@@ -1,10 +1,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { howMany } from "@khonsu/properties/how-many";
+import { howMany, someOf } from "@khonsu/properties/how-many";
 import { describe, expect, test } from "vitest";
+import { twoPhaseMutants } from "../../mutants/2pc.ts";
 import { paxosMutants } from "../../mutants/paxos.ts";
-import { type Mutant, replaceOnce } from "./mutant.ts";
+import { type Mutant, replaceOnce, trialFor } from "./mutant.ts";
 import { loadSuite, suiteNames } from "./suites.ts";
 import { runTrial } from "./trial.ts";
 import { WorkspaceCopy } from "./workspace-copy.ts";
@@ -66,6 +67,14 @@ describe("mutants", () => {
     } finally {
       rmSync(fake, { recursive: true });
     }
+  });
+
+  test.each(someOf(twoPhaseMutants.mutants, 5))("the exploration of 2pc catches $name", async (mutant) => {
+    using copy = new WorkspaceCopy(repository, twoPhaseMutants.packages);
+    const trial = trialFor(twoPhaseMutants.trial, mutant);
+    const { by, caught } = await copy.withMutant(mutant, () => runTrial(copy.root, trial, "test"));
+    expect(by).toMatch(/^(TP-\d+:|the next step throws)/);
+    expect(caught).toBe(true);
   });
 
   test("some quick mutants of paxos are caught, the unchanged product is not", async () => {

@@ -13,7 +13,7 @@ export interface Mutant {
   /** The text to replace. It must occur exactly once in the file. */
   readonly search: string;
   readonly replace: string;
-  /** The simulator profile that finds this bug, instead of that of the suite. */
+  /** The simulator profile that finds this bug, or the last argument of the command that does. */
   readonly profile?: string;
   /** Further replacements of the same bug. */
   readonly also?: readonly { readonly file: string; readonly search: string; readonly replace: string }[];
@@ -75,4 +75,12 @@ export function vitestTrial(minutesMax: number, ...runs: readonly VitestRun[]): 
     return isLong === true ? `KHONSU_LONG=1 ${vitest}` : vitest;
   });
   return { kind: "command", command: ["sh", "-c", commands.join(" && ")], minutesMax };
+}
+
+/** The trial of a suite, with the profile of one mutant. */
+export function trialFor(trial: MutantTrial, { profile }: Mutant): MutantTrial {
+  if (profile === undefined) return trial;
+  return trial.kind === "command"
+    ? { ...trial, command: [...trial.command, profile] }
+    : { ...trial, profile };
 }

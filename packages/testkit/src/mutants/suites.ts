@@ -4,6 +4,7 @@
 import type { MutantSuite } from "./mutant.ts";
 
 const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
+  "2pc": async () => (await import("../../mutants/2pc.ts")).twoPhaseMutants,
   cluster: async () => (await import("../../mutants/cluster.ts")).clusterMutants,
   comparison: async () => (await import("../../mutants/comparison.ts")).comparisonMutants,
   core: async () => (await import("../../mutants/core.ts")).coreMutants,
