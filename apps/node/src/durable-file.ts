@@ -1,7 +1,7 @@
 /** Replaces a file atomically. After a power failure there is either the old file or the new one. */
 import { open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import { syncDirectory } from "@khonsu/storage-level";
+import { syncDirectory } from "@khonsu/storage-level/internal";
 
 /** Renames `file` to `path`. Resolves once the new name is durable. Both must be in the same directory. */
 export async function putInPlace(file: string, path: string): Promise<void> {

@@ -1,7 +1,7 @@
 /** The pages of a node can be open to everyone, to clients with a token, or disabled. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { Authenticator } from "@khonsu/transport-connect";
+import type { Authenticator } from "@khonsu/transport-connect/internal";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { fetchReport } from "../src/client/status/fetch-report.ts";
 import type { NodeConfig } from "../src/node/config/schema.ts";

@@ -5,7 +5,8 @@
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { connectCluster, startServer } from "@khonsu/transport-connect";
+import { connectCluster } from "@khonsu/transport-connect";
+import { startServer } from "@khonsu/transport-connect/internal";
 import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
 import {
   PeerService,

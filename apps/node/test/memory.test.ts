@@ -29,7 +29,7 @@ async function serveWithHeap(mebibytes: number) {
     directory[Symbol.dispose]();
   });
   await once(child.stdout, "data");
-  return { address, client: await connectCluster({ addresses: [address], patience: { isFinal: true } }) };
+  return { address, client: await connectCluster({ addresses: [address], timeouts: { isFinal: true } }) };
 }
 
 test("a node with a heap of 96 MiB returns a value of 4 MiB as JSON", async () => {

@@ -2,7 +2,7 @@
  * The telemetry of a running node: metrics that follow Prometheus' conventions, and log lines that name one
  * node.
  */
-import type { PeerEvent } from "@khonsu/transport-connect";
+import type { PeerEvent } from "@khonsu/transport-connect/internal";
 import { pino } from "pino";
 import { expect, test } from "vitest";
 import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";

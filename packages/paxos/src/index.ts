@@ -11,9 +11,27 @@
  */
 
 export type { Ballot } from "./ballot.ts";
-export { compareBallots, formatBallot, maxBallot, sameBallot, ZERO_BALLOT } from "./ballot.ts";
+export { compareBallots, formatBallot, ZERO_BALLOT } from "./ballot.ts";
 export type { Checkpoint } from "./checkpoint/checkpoint.ts";
-export { foundingConfiguration, type StagedImage, type Standing } from "./deprecated.ts";
+export {
+  acceptQuorumSize,
+  chainAfter,
+  compareReplicas,
+  consecutiveQuorumsMeet,
+  crc32c,
+  entryChecksum,
+  foundingConfiguration,
+  invariant,
+  isAcceptQuorum,
+  isPrepareQuorum,
+  maxBallot,
+  prepareQuorumSize,
+  quorumsMeet,
+  type StagedImage,
+  type Standing,
+  sameBallot,
+  type UnsealedEntry,
+} from "./deprecated.ts";
 export { Driver, type DriverOptions } from "./driver/driver.ts";
 export type { DriverClock, DriverTransport, StateMachine } from "./driver/interfaces.ts";
 export {
@@ -29,7 +47,7 @@ export {
 } from "./driver/replicated-log.ts";
 export { type Outcome, RefusedError, type Waiter } from "./driver/waiting.ts";
 export type { Effect, EffectKind, EffectOf, PersistEffect, WriteId } from "./effect.ts";
-export { invariant, PaxosError, type PaxosErrorCode, type Refusal, type RefusalCode } from "./errors.ts";
+export { PaxosError, type PaxosErrorCode, type Refusal, type RefusalCode } from "./errors.ts";
 export type { Input, InputKind, InputOf } from "./input.ts";
 export type {
   AcceptorStorage,
@@ -38,7 +56,7 @@ export type {
   StagedCheckpoint,
   WriteBatch,
 } from "./log/acceptor-storage.ts";
-export { chainAfter, crc32c, entryChecksum, isIntact, type UnsealedEntry } from "./log/checksum.ts";
+export { isIntact } from "./log/checksum.ts";
 export type { DurableRecord, DurableRecordKind } from "./log/durable-record.ts";
 export type {
   CommandEntry,
@@ -53,14 +71,6 @@ export type {
 export { type DamagedRecord, EMPTY_DISK, recover, type StoredRecord } from "./log/recovery.ts";
 export { NO_SLOT, type Slot, slot } from "./log/slot.ts";
 export type { Configuration, Learner, MembershipChange, QuorumSizes } from "./membership/configuration.ts";
-export {
-  acceptQuorumSize,
-  consecutiveQuorumsMeet,
-  isAcceptQuorum,
-  isPrepareQuorum,
-  prepareQuorumSize,
-  quorumsMeet,
-} from "./membership/quorum.ts";
 export type { AcceptedEntry, Envelope, HeartbeatState, Message, MessageKind, MessageOf } from "./message.ts";
 export {
   DEFAULT_LIMITS,
@@ -71,7 +81,6 @@ export {
 } from "./options.ts";
 export { Replica } from "./replica.ts";
 export {
-  compareReplicas,
   formatReplica,
   incarnationOf,
   type NodeId,

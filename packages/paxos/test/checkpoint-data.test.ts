@@ -5,13 +5,13 @@ import { expect, test } from "vitest";
 import { takeCheckpoint } from "../src/driver/checkpoint-data.ts";
 import {
   type AcceptorStorage,
-  crc32c,
   Driver,
   type DriverClock,
   replicaId,
   type Slot,
   type StateMachine,
 } from "../src/index.ts";
+import { crc32c } from "../src/internal.ts";
 import { MemoryDisk } from "../src/testing/index.ts";
 
 test("a checkpoint is consumed one chunk per turn, and equals the concatenated chunks", async () => {

@@ -8,8 +8,13 @@
  * instead of this file.
  */
 export type { LevelDatabase } from "./database.ts";
-export { makeDirectory, syncDirectory } from "./journal/durable-file.ts";
-export { type DiskSize, FreeSpace, type FreeSpaceOptions } from "./node/free-space.ts";
+export {
+  type DiskSize,
+  FreeSpace,
+  type FreeSpaceOptions,
+  makeDirectory,
+  syncDirectory,
+} from "./deprecated.ts";
 export { LevelStorage } from "./node/level-storage.ts";
 export type { LevelStorageOptions, OpenedStorageOptions, SalvageOptions } from "./options.ts";
 export type { Operation } from "./write-batch.ts";

@@ -2,7 +2,8 @@
 import { Khonsu } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { FreeSpace, LevelStorage } from "../src/index.ts";
+import { LevelStorage } from "../src/index.ts";
+import { FreeSpace } from "../src/internal.ts";
 import { memoryDatabase } from "./media.ts";
 
 const MIB = 2 ** 20;

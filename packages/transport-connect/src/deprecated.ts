@@ -35,11 +35,7 @@ export {
   /** @deprecated Moved to `@khonsu/transport-connect/internal`. */
   type Dropped,
   /** @deprecated Moved to `@khonsu/transport-connect/internal`. */
-  decodeEnvelope,
-  /** @deprecated Moved to `@khonsu/transport-connect/internal`. */
   EnvelopeEncoder,
-  /** @deprecated Moved to `@khonsu/transport-connect/internal`. */
-  encodeEnvelope,
   /** @deprecated Moved to `@khonsu/transport-connect/internal`. */
   HeldResponses,
   /** @deprecated Moved to `@khonsu/transport-connect/internal`. */

@@ -30,9 +30,7 @@ export {
   DEFAULT_SERVER_LIMITS,
   type Description,
   type Dropped,
-  decodeEnvelope,
   EnvelopeEncoder,
-  encodeEnvelope,
   expiriesOf,
   fetchIntroduction,
   HeldAnswers,
@@ -78,3 +76,4 @@ export {
   toConnectError,
 } from "./deprecated.ts";
 export { TransportError, type TransportErrorCode } from "./errors.ts";
+export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";

@@ -20,7 +20,6 @@ export {
 export type { Description } from "./clients/server/client-service.ts";
 export { type Authenticator, allowAnybody, type Principal } from "./clients/server/principal.ts";
 export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts";
-export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";
 export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
 export type { ClusterSecret } from "./peers/cluster-secret.ts";
 export {

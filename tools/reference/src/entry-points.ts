@@ -44,7 +44,7 @@ export function publishedPackages(root: string): readonly PublishedPackage[] {
       const entryPoints = Object.entries(exports)
         .map(([path, file]) => [path, typeof file === "string" ? file : file.default] as const)
         .filter(([, file]) => file.endsWith(".ts"))
-        .filter(([path]) => !INTERNAL.includes(`${name}${path.slice(1)}`))
+        .filter(([path]) => path !== "./internal" && !INTERNAL.includes(`${name}${path.slice(1)}`))
         .map(([path, file]) => ({ name: `${name}${path.slice(1)}`, file: resolve(folder, file) }));
       return [{ name, description, entryPoints }];
     })

@@ -25,8 +25,8 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
       ...(token !== undefined && { token }),
       ...(tls !== undefined && { tls }),
       connectMs: Math.min(timeoutMs, 2000),
-      patience: {
-        answerMs: Math.min(timeoutMs, 3000),
+      timeouts: {
+        responseMs: Math.min(timeoutMs, 3000),
         commitMs: Math.min(timeoutMs, 5000),
         totalMs: timeoutMs,
         isFinal: true,

@@ -5,7 +5,12 @@
 import type { ClusterSession } from "@khonsu/cluster";
 import { type Authenticate, Code, createFlightServer } from "@khonsu/flight";
 import type { SqlDatabase } from "@khonsu/sql";
-import { connectionOf, keepOpenWhile, type StreamRoutes, toConnectError } from "@khonsu/transport-connect";
+import {
+  connectionOf,
+  keepOpenWhile,
+  type StreamRoutes,
+  toConnectError,
+} from "@khonsu/transport-connect/internal";
 import { SQL_MEMORY_PERCENT_DEFAULT } from "../node/config/schema.ts";
 import type { HttpAccess } from "../node/http/http-access.ts";
 import { memoryLimit } from "../node/resource-guard.ts";

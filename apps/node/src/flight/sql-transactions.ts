@@ -2,7 +2,7 @@
 import type { Http2Session } from "node:http2";
 import { type FlightCall, FlightError } from "@khonsu/flight";
 import type { SqlTransaction } from "@khonsu/sql";
-import { keepOpenWhile } from "@khonsu/transport-connect";
+import { keepOpenWhile } from "@khonsu/transport-connect/internal";
 
 interface Open {
   readonly transaction: SqlTransaction;

@@ -10,7 +10,7 @@ import {
   DEFAULT_CLIENT_LIMITS,
   type Description,
   TokenFile,
-} from "@khonsu/transport-connect";
+} from "@khonsu/transport-connect/internal";
 import type { Closers } from "./closers.ts";
 import type { NodeConfig } from "./config/schema.ts";
 import type { Telemetry } from "./metrics/telemetry.ts";
@@ -27,7 +27,7 @@ export function clientAccess(
 ): ClientRoutes {
   const { browserOrigins, limits, tls } = config;
   const bytesMax = requestBytesMax(config);
-  const { heldBytesMax, questionBytesTotalMax, replyBytesMax } = DEFAULT_CLIENT_LIMITS;
+  const { heldBytesMax, callBytesTotalMax, replyBytesMax } = DEFAULT_CLIENT_LIMITS;
   return clientRoutes({
     shards: meter.shards(node.router),
     coordinator: meter.coordinator(withinRoom(node.coordinators, room)),
@@ -39,11 +39,11 @@ export function clientAccess(
     needsCertificate: tls?.clientCa !== undefined,
     origins: browserOrigins,
     limits: {
-      questionsMax: limits.requestsInFlight,
+      callsMax: limits.requestsInFlight,
       // This is less than the listener's limit, which also counts the frame around a request.
-      questionBytesMax: limits.messageBytes - 64 * 1024,
+      callBytesMax: limits.messageBytes - 64 * 1024,
       requestBytesTotalMax: bytesMax,
-      questionBytesTotalMax: Math.min(questionBytesTotalMax, bytesMax),
+      callBytesTotalMax: Math.min(callBytesTotalMax, bytesMax),
       replyBytesMax: Math.min(replyBytesMax, bytesMax),
       heldBytesMax: Math.min(heldBytesMax, bytesMax),
     },

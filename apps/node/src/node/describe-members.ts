@@ -1,6 +1,6 @@
 /** Describes the members of a cluster as one node sees them, with its link to each. */
 import type { DirectoryState } from "@khonsu/cluster";
-import type { LinkState, PeerStatus } from "@khonsu/transport-connect";
+import type { LinkState, PeerStatus } from "@khonsu/transport-connect/internal";
 import type { MemberStatus } from "./node-status.ts";
 
 export function describeMembers(

@@ -9,7 +9,7 @@ import {
   type ReplicaComparison,
   shardsOf,
 } from "@khonsu/cluster";
-import type { PeerStatus } from "@khonsu/transport-connect";
+import type { PeerStatus } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "./config/schema.ts";
 import type { GroupReport, HostedGroups } from "./consensus/hosted-groups.ts";
 import { describeMembers } from "./describe-members.ts";

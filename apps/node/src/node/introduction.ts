@@ -1,6 +1,6 @@
 /** The cluster information that a node sends to a joining node. */
 import type { DirectoryState } from "@khonsu/cluster";
-import type { ClusterIntroduction } from "@khonsu/transport-connect";
+import type { ClusterIntroduction } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "./config/schema.ts";
 
 /** @throws Error while the node does not know its cluster */

@@ -18,7 +18,7 @@ import {
   SHARD_BYTES_DEFAULT,
 } from "@khonsu/cluster";
 import { type LiveOptions, type LiveQuery, systemRuntime } from "@khonsu/core";
-import { FreeSpace, makeDirectory } from "@khonsu/storage-level";
+import { FreeSpace, makeDirectory } from "@khonsu/storage-level/internal";
 import {
   type ClusterSecret,
   HeldResponses,
@@ -30,7 +30,7 @@ import {
   shardTransport,
   startServer,
   type TlsIdentity,
-} from "@khonsu/transport-connect";
+} from "@khonsu/transport-connect/internal";
 import { flightAccess } from "../flight/flight-access.ts";
 import { ClusterReporter, REPORT_CHANNEL } from "../report/cluster-reporter.ts";
 import { authenticatorOf, clientAccess, requestBytesMax } from "./client-access.ts";
@@ -134,7 +134,7 @@ export class KhonsuNode implements RunningNode {
       status: () => this.status(),
       traffic: this.#telemetry.meter.traffic,
       machines: () => this.#member?.node.replicas.map(({ log }) => log.machine) ?? [],
-      ask: async (to, timeoutMs) => this.#peers!.ask(to, REPORT_CHANNEL, new Uint8Array(), timeoutMs),
+      ask: async (to, timeoutMs) => this.#peers!.call(to, REPORT_CHANNEL, new Uint8Array(), timeoutMs),
     });
   }
 
@@ -322,7 +322,7 @@ export class KhonsuNode implements RunningNode {
       introduce: () => introductionTo(this.#config, this.#member?.directory.state),
       limits: { messageBytesMax: messageBytesMax(this.#config), queueBytesMax: limits.peerQueueBytes },
       onMessage: (_from, group, message) => this.#groups.receive(group, message),
-      onAsk: (from, channel, body) => this.#respond(from, channel, body),
+      onCall: (from, channel, body) => this.#respond(from, channel, body),
       onEvent: (event) => {
         this.#telemetry.onPeerEvent(event);
         if (event.kind === "disowned") this.#standAside(event.error);
@@ -374,7 +374,7 @@ export class KhonsuNode implements RunningNode {
       seeds: [...seeds.keys()],
       layout: { shardCount: shards, delimiter, replicas },
       store: new RecordFile(join(data, "node.json")),
-      askNode: (to, request) => peers.ask(to, DIRECTORY_CHANNEL, request),
+      askNode: (to, request) => peers.call(to, DIRECTORY_CHANNEL, request),
       onAddresses: (addresses) => peers.setPeers(this.#peerAddresses.with(addresses)),
       onCluster: (clusterId, incarnation) => {
         this.#identity = { clusterId, incarnation };
@@ -415,7 +415,7 @@ export class KhonsuNode implements RunningNode {
       self: this.node,
       node,
       runtime: systemRuntime,
-      ask: (to, request, timeoutMs) => peers.ask(to, DIGEST_CHANNEL, request, timeoutMs),
+      ask: (to, request, timeoutMs) => peers.call(to, DIGEST_CHANNEL, request, timeoutMs),
       onMismatch: ({ node: peer, range, shard, timestamp }) =>
         log.error(
           { shard, peer, from: range.low, to: range.high, timestamp },
@@ -433,7 +433,7 @@ export class KhonsuNode implements RunningNode {
     const isServing = (): boolean => this.status().ready;
     const authenticator = authenticatorOf(this.#config, log, this.#closers);
     const clients = clientAccess(this.#config, member, this.#telemetry, isServing, authenticator, this.#room);
-    const access = { authenticator, needsCertificate: tls?.clientAuthority !== undefined };
+    const access = { authenticator, needsCertificate: tls?.clientCa !== undefined };
     const flights = flightAccess({
       session: () => this.session(),
       access,

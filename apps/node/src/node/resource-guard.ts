@@ -7,7 +7,7 @@
 import { totalmem } from "node:os";
 import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";
 import { decodeBatches } from "@khonsu/core/values";
-import type { FreeSpace } from "@khonsu/storage-level";
+import type { FreeSpace } from "@khonsu/storage-level/internal";
 import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";
 
 /** The memory of a process, in bytes. */

@@ -1,5 +1,5 @@
 /** Starts a node in the current process, for programs that embed one. */
-import type { ProtocolRange } from "@khonsu/transport-connect";
+import type { ProtocolRange } from "@khonsu/transport-connect/internal";
 import type { NodeConfigInput } from "../deprecated.ts";
 import { resolveConfig } from "./config/load.ts";
 import type { HttpRoute } from "./http/http-routes.ts";

@@ -6,7 +6,7 @@
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { codeOf } from "@khonsu/core/errors";
-import { makeDirectory, syncDirectory } from "@khonsu/storage-level";
+import { makeDirectory, syncDirectory } from "@khonsu/storage-level/internal";
 import { CommandError } from "../failure.ts";
 import { commandName } from "./command-name.ts";
 import { givenSettings } from "./given-settings.ts";

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { type ClusterSecret, TokenFile } from "@khonsu/transport-connect";
+import { type ClusterSecret, TokenFile } from "@khonsu/transport-connect/internal";
 import { isSecret, readSecret, SECRET_FORM } from "../node/config/cluster-secret.ts";
 import { NodeError } from "../node/config/errors.ts";
 import { loadConfig } from "../node/config/load.ts";

@@ -6,7 +6,7 @@
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { codeOf, messageOf } from "@khonsu/core/errors";
-import { fetchIntroduction, type TlsIdentity } from "@khonsu/transport-connect";
+import { fetchIntroduction, type TlsIdentity } from "@khonsu/transport-connect/internal";
 import { reach } from "../client/reach.ts";
 import { CommandError } from "../failure.ts";
 import { readIdentity } from "../node/config/parts.ts";
@@ -106,7 +106,7 @@ async function ask(address: string, tls: TlsIdentity | undefined, guards: Guards
 
 async function fromStatus(address: string, identity: TlsIdentity | undefined): Promise<Introduced> {
   const { fetchCluster } = await import("../client/status/fetch-status.ts");
-  const tls = identity && { ...identity, ca: identity.peerAuthority };
+  const tls = identity && { ...identity, ca: identity.peerCa };
   const [response] = await fetchCluster({ addresses: [address], tls });
   const { cluster, clusterId, members, node, problems } = response!.status!;
   if (members.length === 0) throw new CommandError(problems.join("; "), { code: "KHONSU_PEER_FAILED" });

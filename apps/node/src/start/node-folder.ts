@@ -5,7 +5,7 @@
  */
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { Document, parseDocument } from "yaml";
 import { namesOf } from "../deprecated.ts";
 import { CommandError } from "../failure.ts";

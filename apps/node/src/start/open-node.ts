@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { codeOf } from "@khonsu/core/errors";
-import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { readSecret, toSecret } from "../node/config/cluster-secret.ts";
 import { loadConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";

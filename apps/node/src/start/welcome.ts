@@ -2,7 +2,7 @@
  * The text that `khonsu start` prints once the node serves: where everything is, which failures the cluster
  * survives, and which commands to try next.
  */
-import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "../node/config/schema.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import { bareHost, isLoopback } from "../node/own-address.ts";

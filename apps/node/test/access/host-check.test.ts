@@ -1,5 +1,5 @@
 /** CL-12: which hosts and origins a node serves, and what it logs about the others. */
-import type { NodeRequest } from "@khonsu/transport-connect";
+import type { NodeRequest } from "@khonsu/transport-connect/internal";
 import { expect, test } from "vitest";
 import { resolveConfig } from "../../src/node/config/load.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";

@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { Agent, get } from "node:https";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { connectionOf, startServer, type TlsIdentity } from "@khonsu/transport-connect";
+import { connectionOf, startServer, type TlsIdentity } from "@khonsu/transport-connect/internal";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
@@ -31,8 +31,8 @@ function identityOf(folder: string, trusted: readonly string[]): TlsIdentity {
   return {
     certificate: textOf(`${folder}/node-1.pem`),
     key: textOf(`${folder}/node-1.key`),
-    peerAuthority: textOf(...trusted.map((each) => `${each}/nodes-authority.pem`)),
-    clientAuthority: textOf(...trusted.map((each) => `${each}/clients-authority.pem`)),
+    peerCa: textOf(...trusted.map((each) => `${each}/nodes-authority.pem`)),
+    clientCa: textOf(...trusted.map((each) => `${each}/clients-authority.pem`)),
   };
 }
 
@@ -97,9 +97,9 @@ print(connection.getresponse().read().decode(), end="")`;
 });
 
 test.runIf(has("openssl", "version")).each([
-  ["clientAuthority", "client", "TLSv1.3"],
-  ["clientAuthority", "client", "TLSv1.2"],
-  ["peerAuthority", "peer", "TLSv1.3"],
+  ["clientCa", "client", "TLSv1.3"],
+  ["clientCa", "client", "TLSv1.2"],
+  ["peerCa", "peer", "TLSv1.3"],
 ] as const)(
   "a certificate under an intermediate of %s is a %s in %s, on each connection",
   async (kind, role, maxVersion) => {
@@ -129,7 +129,7 @@ test.runIf(has("openssl", "version"))(
     ] as const;
     const { server, url } = await serve(identityOf("old", ["old"]));
     const rolesOf = (folder: string, trusted: readonly string[]) => {
-      const ca = identityOf(folder, trusted).peerAuthority;
+      const ca = identityOf(folder, trusted).peerCa;
       const agents = ["node-1", "client-a"].map(
         (name) =>
           new Agent({ ca, cert: textOf(`${folder}/${name}.pem`), key: textOf(`${folder}/${name}.key`) }),

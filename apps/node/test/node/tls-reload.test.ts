@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { PeerNetwork, type TlsIdentity } from "@khonsu/transport-connect";
+import { PeerNetwork, type TlsIdentity } from "@khonsu/transport-connect/internal";
 import { afterAll, expect, test, vi } from "vitest";
 import { makeCa, signedBy } from "../../../../packages/transport-connect/test/helpers/certificates.ts";
 import { readIdentity } from "../../src/node/config/parts.ts";

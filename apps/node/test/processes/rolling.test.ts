@@ -5,7 +5,8 @@
  */
 
 import { howMany, isLong, someOf } from "@khonsu/properties/how-many";
-import { connectCluster, type ProtocolRange } from "@khonsu/transport-connect";
+import { connectCluster } from "@khonsu/transport-connect";
+import type { ProtocolRange } from "@khonsu/transport-connect/internal";
 import { afterEach, expect, test } from "vitest";
 import { builtProgram } from "../../../../tools/one-package/src/built-program.ts";
 import type { NodeProcess } from "../../src/launcher/node-process.ts";

@@ -5,6 +5,7 @@
  */
 import type { ServerResponse } from "node:http";
 import { Http2ServerRequest, Http2ServerResponse } from "node:http2";
+import { isIPv6 } from "node:net";
 import {
   Code,
   ConnectError,
@@ -21,7 +22,6 @@ import {
 } from "@connectrpc/connect-node";
 import { refusal, toConnectError } from "../clients/server/client-error.ts";
 import type { TransportError } from "../errors.ts";
-import { correctAuthority } from "./authority.ts";
 import { connectionKey, connectionOf, type NodeRequest } from "./connection-info.ts";
 import { bodyUntil, timeoutOf } from "./deadline.ts";
 import { messageBytesKey } from "./limits.ts";
@@ -192,4 +192,21 @@ export function respondWithText(response: NodeResponse, status: number, text: st
   response.statusCode = status;
   response.setHeader("content-type", "text/plain; charset=utf-8");
   response.end(`${text}\n`);
+}
+
+/**
+ * Puts an IPv6 address in the authority into brackets. Node's HTTP/2 client omits them, and Connect cannot
+ * build a URL from `::1:50052`.
+ */
+function correctAuthority({ headers }: NodeRequest): void {
+  const authority = headers[":authority"];
+  if (typeof authority === "string") headers[":authority"] = bracketed(authority);
+}
+
+function bracketed(authority: string): string {
+  const colon = authority.lastIndexOf(":");
+  const host = authority.slice(0, colon);
+  // `::1:5005` is an IPv6 address too, but the client that omits the brackets always adds the port.
+  if (isIPv6(host)) return `[${host}]${authority.slice(colon)}`;
+  return isIPv6(authority) ? `[${authority}]` : authority;
 }

@@ -1,21 +1,21 @@
 /** Random messages between replicas, for property tests. Each kind is equally likely. */
-import {
-  type AcceptedEntry,
-  type Ballot,
-  type Checkpoint,
-  type Configuration,
-  type Entry,
-  type Envelope,
-  entryChecksum,
-  type HeartbeatState,
-  type Message,
-  type MessageKind,
-  type MessageOf,
-  type Proposal,
-  type RefusalCode,
-  type ReplicaId,
-  type Slot,
+import type {
+  AcceptedEntry,
+  Ballot,
+  Checkpoint,
+  Configuration,
+  Entry,
+  Envelope,
+  HeartbeatState,
+  Message,
+  MessageKind,
+  MessageOf,
+  Proposal,
+  RefusalCode,
+  ReplicaId,
+  Slot,
 } from "@khonsu/paxos";
+import { entryChecksum } from "@khonsu/paxos/internal";
 import fc from "fast-check";
 
 const integer = fc.oneof(fc.nat(300), fc.maxSafeNat(), fc.constant(Number.MAX_SAFE_INTEGER));

@@ -4,7 +4,7 @@
  * word `none` accepts nodes that have no secret yet.
  */
 import { readFile } from "node:fs/promises";
-import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { NodeError } from "./errors.ts";
 
 export interface SecretSettings {

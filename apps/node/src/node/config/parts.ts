@@ -1,6 +1,6 @@
 /** Converts a configuration to the options of a node's parts. */
 import type { ReplicaOptions } from "@khonsu/paxos";
-import { readTlsFiles, type TlsIdentity } from "@khonsu/transport-connect";
+import { readTlsFiles, type TlsIdentity } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "./schema.ts";
 
 /** The default port is this number plus the number of the node. */
@@ -42,7 +42,7 @@ export async function readIdentity(tls: NodeConfig["tls"]): Promise<TlsIdentity 
   return readTlsFiles({
     certificateFile: certificate,
     keyFile: key,
-    peerAuthorityFile: peerCa,
-    clientAuthorityFile: clientCa,
+    peerCaFile: peerCa,
+    clientCaFile: clientCa,
   });
 }

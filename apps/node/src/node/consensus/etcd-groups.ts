@@ -138,7 +138,7 @@ async function readTls({
   key,
 }: NonNullable<NodeConfig["consensus"]["tls"]>): Promise<EtcdTls> {
   return {
-    authority: ca && (await read(ca, "tls.ca")),
+    ca: ca && (await read(ca, "tls.ca")),
     certificate: certificate && (await read(certificate, "tls.certificate")),
     key: key && (await read(key, "tls.key")),
   };

@@ -4,7 +4,7 @@
  * web page of another origin cannot send that without the node's permission, which the node never gives.
  */
 import { ClusterError, type ClusterMember, REPLICAS_MAX, SHARDS_MAX } from "@khonsu/cluster";
-import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect";
+import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
 import { z } from "zod";
 import { BEARER_CHALLENGE, type HttpAccess, isReadOnly, unauthenticated } from "./http-access.ts";
 import type { HttpRoute } from "./http-routes.ts";

@@ -3,7 +3,7 @@
  * clients. A bearer token is checked first. Pages also accept the token as the password in a browser's login
  * dialog, with any user name.
  */
-import { type Authenticator, connectionOf, type NodeRequest } from "@khonsu/transport-connect";
+import { type Authenticator, connectionOf, type NodeRequest } from "@khonsu/transport-connect/internal";
 
 export interface HttpAccess {
   /** Checks tokens; undefined if none is required. */

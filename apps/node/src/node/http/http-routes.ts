@@ -3,7 +3,7 @@
  * `/status.json`, `/cluster.json`, `/metrics`, the node's pages, and changes of members. The setting `pages`
  * controls access to all but the last.
  */
-import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect";
+import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
 import type { ClusterReport } from "../../report/cluster-report.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import type { NodeMetrics } from "../metrics/node-metrics.ts";

@@ -1,5 +1,5 @@
 /** The telemetry of a running node: its log, its metrics, and the counts for its status. */
-import type { PeerEvent } from "@khonsu/transport-connect";
+import type { PeerEvent } from "@khonsu/transport-connect/internal";
 import type { GroupError } from "../consensus/hosted-groups.ts";
 import type { Logger } from "../logger.ts";
 import { NodeResources } from "../node-resources.ts";

@@ -5,7 +5,8 @@
  */
 import { isIP } from "node:net";
 import { hostname } from "node:os";
-import { connectionOf, type NodeRequest, TransportError } from "@khonsu/transport-connect";
+import { TransportError } from "@khonsu/transport-connect";
+import { connectionOf, type NodeRequest } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "../config/schema.ts";
 import { seedsOf } from "../config/seeds.ts";
 import { type HttpAccess, unauthenticated } from "../http/http-access.ts";

@@ -2,7 +2,7 @@
  * Recognizes a node that accepts every program that reaches its port as a peer. Such a program can read and
  * write all data, even if clients need a token.
  */
-import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "../config/schema.ts";
 import { isLoopback } from "../own-address.ts";
 

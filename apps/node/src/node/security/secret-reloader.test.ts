@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { afterAll, expect, test } from "vitest";
 import { SecretReloader } from "./secret-reloader.ts";
 

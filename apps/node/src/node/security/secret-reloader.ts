@@ -1,7 +1,7 @@
 /**
  * Reloads the cluster secret file while the node runs, so that the secret can be rotated without a restart.
  */
-import type { ClusterSecret } from "@khonsu/transport-connect";
+import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { readSecret, type SecretSettings } from "../config/cluster-secret.ts";
 import type { Telemetry } from "../metrics/telemetry.ts";
 

@@ -3,7 +3,7 @@
  * and warns of certificates that expire soon.
  */
 import { messageOf } from "@khonsu/core/errors";
-import { expiriesOf, type TlsIdentity } from "@khonsu/transport-connect";
+import { expiriesOf, type TlsIdentity } from "@khonsu/transport-connect/internal";
 import { readIdentity } from "../config/parts.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import type { Telemetry } from "../metrics/telemetry.ts";
@@ -22,12 +22,6 @@ export interface TlsReloaderOptions {
   /** Milliseconds since 1970. Default: the clock of the machine. */
   readonly now?: () => number;
 }
-
-const SETTING_OF = {
-  certificate: "certificate",
-  peerAuthority: "peerCa",
-  clientAuthority: "clientCa",
-} as const;
 
 export class TlsReloader {
   readonly #options: TlsReloaderOptions;
@@ -89,7 +83,7 @@ export class TlsReloader {
       if (end - now() > SOON_MS) continue;
       const expires = new Date(end).toISOString();
       log.warn(
-        { file: files[SETTING_OF[kind]], expires },
+        { file: files[kind], expires },
         "A CERTIFICATE EXPIRES SOON, or has expired: replace the file",
       );
     }

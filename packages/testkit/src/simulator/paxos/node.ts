@@ -5,7 +5,6 @@
 // effects before the next. Ticks missed in a pause are fed first and at once.
 
 import {
-  crc32c,
   type Effect,
   type Envelope,
   type Input,
@@ -18,6 +17,7 @@ import {
   type StartMode,
   type Status,
 } from "@khonsu/paxos";
+import { crc32c } from "@khonsu/paxos/internal";
 import type { Disk } from "../disk.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
 import type { SimulatedNodeClock } from "../node-clock.ts";

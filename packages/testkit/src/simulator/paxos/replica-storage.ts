@@ -8,7 +8,6 @@
 
 import {
   type Checkpoint,
-  crc32c,
   type DurableRecord,
   PaxosError,
   type Recovered,
@@ -16,6 +15,7 @@ import {
   type StoredRecord,
   ZERO_BALLOT,
 } from "@khonsu/paxos";
+import { crc32c } from "@khonsu/paxos/internal";
 import type { Disk, DiskError, DiskOperation } from "../disk.ts";
 import { framesOf, type RecordFrame, recordOf, type StoredFrame, slotOf } from "./stored-frame.ts";
 

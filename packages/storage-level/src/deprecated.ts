@@ -1,0 +1,13 @@
+/** Names that releases have exported, and that new code should not use. */
+export {
+  /** @deprecated Moved to `@khonsu/storage-level/internal`. */
+  type DiskSize,
+  /** @deprecated Moved to `@khonsu/storage-level/internal`. */
+  FreeSpace,
+  /** @deprecated Moved to `@khonsu/storage-level/internal`. */
+  type FreeSpaceOptions,
+  /** @deprecated Moved to `@khonsu/storage-level/internal`. */
+  makeDirectory,
+  /** @deprecated Moved to `@khonsu/storage-level/internal`. */
+  syncDirectory,
+} from "./internal.ts";
