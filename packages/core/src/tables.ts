@@ -15,7 +15,7 @@ export {
   keyIndexOf,
 } from "./row-api/batch-table.ts";
 export type { Selection } from "./row-api/range-reads.ts";
-export { exactRowOf, tableBy } from "./row-api/row-access.ts";
+export { exactRowOf, selectionIn, tableBy } from "./row-api/row-access.ts";
 export { type FoundRow, foundRowOf, upsertsOf } from "./row-api/row-changes.ts";
 export { describeTable, headOf, type TableHead } from "./row-api/table-head.ts";
 export {
@@ -35,6 +35,7 @@ export {
   type IndexDefinition,
   type TableDefinition,
 } from "./table/definition.ts";
+export { entryReader } from "./table-index/index-entries.ts";
 export {
   type Bound,
   decodeQuery,
@@ -53,8 +54,10 @@ export {
   isStrictChange,
 } from "./table-rules/change-codec.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./table-rules/change-effects.ts";
+export { tableOfChunks } from "./table-rules/chunked-table.ts";
 export { isOwnStep } from "./table-rules/conform.ts";
-export { finish, mergeInSteps, type Steps } from "./table-rules/merge-in-steps.ts";
+export { mergeInSteps } from "./table-rules/merge-in-steps.ts";
+export { finish, type Steps } from "./table-rules/steps.ts";
 export type { DefiningType } from "./table-rules/table-change.ts";
 export {
   type Alter,

@@ -50,10 +50,11 @@ export {
 } from "./ipc/stream-message.ts";
 export { addLoads, fits, type Load, loadOf } from "./table/capacity.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
+export { keysIn } from "./table/incoming-rows.ts";
 export type { KeyColumns } from "./table/key-column.ts";
 export type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
 export type { Rows } from "./table/rows.ts";
-export { deleteRows, findRows, keyColumnOf, keysIn } from "./table/rows-by-key.ts";
+export { deleteRows, findRows, keyColumnOf } from "./table/rows-by-key.ts";
 export {
   appendRows,
   chunksAddedTo,

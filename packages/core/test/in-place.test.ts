@@ -80,7 +80,6 @@ function keepFromVersion(kept: Kept, table: Rows, model: Model, random: Random):
     kept.add(`early ${name}`, () => rowsOf(all), model.values());
     kept.add("early rowsAt", () => rowsOf([part]), someRows);
   } else {
-    kept.add("late read", () => places().map((place) => table.read(place, Item.format)), someRows);
     kept.add("late rowsAt", () => rowsOf([table.rowsAt(places())]), someRows);
     kept.add(`late ${name}`, () => rowsOf(read()), model.values());
   }
@@ -95,7 +94,7 @@ test("every version of a table keeps its rows, also when versions branch", () =>
       const given = Item.toBatch(rows).slice(2);
       const kept = new Kept();
       kept.add("the batch that was written", () => rowsOf([given]), rows.slice(2));
-      const table = Rows.over(given, 0, { chunkBits: 6, placesMax: 5000 });
+      const table = Rows.over(given, 0);
       const versions: { table: Rows; model: Model }[] = [
         { table, model: new Map(rows.slice(2).map((row) => [row.id, row])) },
       ];

@@ -19,9 +19,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-40-dictionary-refuses",
     description: "A dictionary keeps replaced values and rejects rows at its limit, as in earlier releases.",
-    file: core("table/row-collector.ts"),
-    search: 'this.#ranges, "used", ordered);',
-    replace: 'this.#ranges, "keep", ordered);',
+    file: core("engine/rows/row-store.ts"),
+    search: 'gatherColumns(fields, sources, ranges, "used",',
+    replace: 'gatherColumns(fields, sources, ranges, "keep",',
     also: [
       {
         file: core("arrow/gather.ts"),
@@ -35,10 +35,10 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-41-reads-keep-values",
-    description: "A read copies replaced values into the dictionaries of a table, where they stay.",
-    file: core("table/row-collector.ts"),
-    search: 'this.#ranges, "used", ordered);',
-    replace: 'this.#ranges, "used", ordered && undefined);',
+    description: "The ordered dictionaries of a table have the values that its chunks happen to hold.",
+    file: core("engine/rows/row-store.ts"),
+    search: 'gatherColumns(fields, sources, ranges, "used", ordered?.dictionaries)',
+    replace: 'gatherColumns(fields, sources, ranges, "used", ordered && undefined)',
   },
   {
     name: "tx-41-compaction-by-reads",

@@ -2,6 +2,7 @@
  * Tests that a replica builds indexes in slices, with the outcomes of one that never pauses (TB-13, TX-41).
  */
 import type { Runtime } from "@khonsu/core";
+import { RowStore } from "@khonsu/core/engine";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeTableChange } from "@khonsu/core/tables";
 import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
@@ -70,10 +71,10 @@ class Replicas {
     this.runtime.pauses = 0;
     await this.sliced.prepare(entry);
     expect(stateHash(this.sliced.machine)).toBe(hash);
-    const keyAt = vi.spyOn(ROWS_PROTOTYPE, "keyAt");
+    const cell = vi.spyOn(RowStore.prototype, "cell");
     const { status } = this.sliced.apply(++this.#applied, entry);
-    const isSliced = this.runtime.pauses > 3 && keyAt.mock.calls.length === 0;
-    keyAt.mockRestore();
+    const isSliced = this.runtime.pauses > 3 && cell.mock.calls.length === 0;
+    cell.mockRestore();
     expect(stateHash(this.sliced.machine)).toBe(stateHash(machine));
     return [verdictOf(status), isSliced];
   }
@@ -88,12 +89,6 @@ class Replicas {
     );
   }
 }
-
-const ROWS_PROTOTYPE: Rows = (() => {
-  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
-  log.commit(DEFINE);
-  return Object.getPrototypeOf(log.value.decode());
-})();
 
 const DONE = ["committed", true];
 const VIOLATED = ["KHONSU_CONSTRAINT_VIOLATED", true];
@@ -146,5 +141,5 @@ test("the indexes of all retained versions are built before a checkpoint replace
   expect(replicas.runtime.pauses).toBeGreaterThan(3);
   const { versions, clock } = replicas.sliced.machine;
   const older = versions.at("table", (clock - 1) as CommitTimestamp)!.value!.decode() as Rows;
-  expect([older.indexes.isComplete, replicas.table.indexes.isComplete]).toEqual([true, true]);
+  expect([older.isIndexed, replicas.table.isIndexed]).toEqual([true, true]);
 });

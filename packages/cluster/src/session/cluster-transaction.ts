@@ -424,10 +424,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
         ),
       find: async (type, keys) =>
         batchOfFound(await Promise.all(keys.map((row) => state.operations.read(() => rows.find(type, row))))),
-      select: async (keyColumn, query) => {
-        const found = await rows.select(keyColumn, query);
-        return found?.table.rowsAt(found.places);
-      },
+      select: async (keyColumn, query) => (await rows.select(keyColumn, query))?.rows,
       readAll: () => this.#value(key),
       changesSince: (since) =>
         state.operations.read(async () => {

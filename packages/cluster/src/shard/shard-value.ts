@@ -20,6 +20,7 @@ import {
   keyNameAfter,
   mergeInSteps,
   type Steps,
+  tableOfChunks,
   withDefinition,
 } from "@khonsu/core/tables";
 import {
@@ -33,6 +34,7 @@ import {
   fromChunks,
   hasDictionaries,
   type KeyValue,
+  keyColumnOf,
   mergeToBatch,
   type Rows,
   rowCount,
@@ -52,7 +54,6 @@ import {
   readTableChunk,
   tableChunk,
 } from "./table-chunks.ts";
-import { tableOfChunks } from "./tables/chunked-table.ts";
 import { ReleasedDictionaries } from "./tables/released-dictionaries.ts";
 import { partsByRows, partsBySize } from "./tables/table-parts.ts";
 import { LATEST_VERSION, type MergeBy, ROWS_VERSION, WIDENING_VERSION } from "./transaction.ts";
@@ -424,9 +425,17 @@ export class ShardValue {
   /** Like `decode`, in steps. @internal */
   *decoding(): Steps<StoredValue> {
     if (this.#decoded !== undefined) return this.#decoded;
+    const earlier: ShardValue[] = [];
     let base: ShardValue | undefined = this.#before;
-    while (base !== undefined && base.#decoded === undefined) base = base.#before;
-    const rows = yield* this.#decodingOnto(base);
+    for (; base !== undefined && base.#decoded === undefined; base = base.#before) earlier.push(base);
+    // The versions of a table must be revisions of one chain, or reading one would revert the others.
+    const rows = yield* this.#decodingOnto(base, (rowsSoFar, chunksLeft) => {
+      const value = earlier[chunksLeft - 1];
+      if (value === undefined || keyColumnOf(rowsSoFar) === undefined) return rowsSoFar;
+      value.#before = undefined;
+      value.#decoded ??= rowsSoFar;
+      return value.#decoded;
+    });
     // A read may have decoded the value between two steps.
     this.#decoded ??= rows;
     this.#before = undefined;
@@ -446,10 +455,10 @@ export class ShardValue {
   }
 
   /** @param base is decoded, or undefined */
-  *#decodingOnto(base: ShardValue | undefined): Steps<StoredValue> {
+  *#decodingOnto(base: ShardValue | undefined, onRows?: OnRows): Steps<StoredValue> {
     const chunks = this.#chunksAfter(base?.chunkCount ?? 0);
     try {
-      return yield* withChunks(base === undefined ? undefined : base.#decoded, chunks);
+      return yield* withChunks(base === undefined ? undefined : base.#decoded, chunks, onRows);
     } catch (error) {
       // If the bytes are still those that were logged, every replica finds the same fault in them. Otherwise
       // only this replica is corrupt.
@@ -523,8 +532,15 @@ interface Decoded {
   readonly released: ReleasedDictionaries | undefined;
 }
 
+/** Gets the rows up to a chunk, and returns the same rows to continue with. */
+type OnRows = (rows: StoredValue, chunksLeft: number) => StoredValue;
+
 /** The leading Arrow streams of a value are combined in one step, which is faster with dictionaries. */
-function* withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[]): Steps<StoredValue> {
+function* withChunks(
+  base: StoredValue | undefined,
+  chunks: readonly Uint8Array[],
+  onRows: OnRows = (rows) => rows,
+): Steps<StoredValue> {
   const leading: RecordBatch[] = [];
   let definition: string | undefined;
   for (const chunk of base === undefined ? chunks : []) {
@@ -539,7 +555,8 @@ function* withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[
   let rows = base;
   if (definition !== undefined) rows = tableOfChunks(leading, decodeDefinition(definition), "");
   else if (leading.length > 0) rows = fromChunks(leading);
-  for (const chunk of chunks.slice(leading.length)) {
+  for (let i = leading.length; i < chunks.length; i++) {
+    const chunk = chunks[i]!;
     const read = readTableChunk(chunk);
     // The first change of a declared table would build its indexes in one step.
     if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
@@ -547,6 +564,7 @@ function* withChunks(base: StoredValue | undefined, chunks: readonly Uint8Array[
       rows !== undefined && (read === undefined || (read.kind === "merge" && read.put !== undefined))
         ? yield* mergeInSteps(rows, changedRows(read?.put ?? chunk), read?.keyColumn, "")
         : withChunk({ rows, released: undefined }, chunk).rows;
+    rows = rows && onRows(rows, chunks.length - 1 - i);
     yield;
   }
   return rows!;

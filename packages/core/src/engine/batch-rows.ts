@@ -3,14 +3,12 @@
 import { type RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
-import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
+import { firstDuplicate, keysIn } from "../table/incoming-rows.ts";
 import { describeKey, duplicateKey, keyColumnIndex } from "../table/key-column.ts";
-import { keysIn } from "../table/rows-by-key.ts";
 import { conformBatch } from "../table-rules/conform.ts";
-import { HashIndex } from "./indexes/hash-index.ts";
 import { PendingRow, type RowResolution } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
 
@@ -51,20 +49,6 @@ export function checkUniqueKeys(
   const columns = keyColumnIndex(batch.schema, keyColumn, name);
   if (!isDeclared) throw duplicateKey(batch.schema, columns, keys[row]!, name);
   throw constraintViolated(name, PRIMARY_KEY, describeKey(batch.schema, columns, keys[row]!));
-}
-
-/** The position of the first key that has occurred before, or -1. A `Set` takes several times as long. */
-function firstDuplicate(keys: readonly (KeyValue | null)[]): number {
-  if (keys.length < 2) return -1;
-  const seen = new HashIndex(keys.length);
-  const rows = { hasKey: (row: number, key: KeyValue) => isSameKey(keys[row], key) };
-  for (let row = 0; row < keys.length; row++) {
-    const key = keys[row]!;
-    if (key === null) continue;
-    if (seen.find(key, rows) >= 0) return row;
-    seen.add(key, row);
-  }
-  return -1;
 }
 
 export interface BatchRows {

@@ -179,19 +179,7 @@ export class Draft {
 
   /** Makes `table` the value, with copies of the indexes that `source` has on the same rows. */
   #adopt(table: Table, source: Table, sources: readonly number[] | undefined): Table {
-    table.sizeBound = source.sizeBound;
-    table.storedChunkRows = source.storedChunkRows;
-    for (const index of source.timestamp <= this.#snapshot ? table.indexes : []) {
-      const { definition, positions, width } = index.layout;
-      const same = source.indexes.find(
-        ({ layout }) =>
-          (layout.definition.name === "") === (definition.name === "") &&
-          layout.definition.unique === definition.unique &&
-          layout.width === width &&
-          layout.positions.join() === positions.map((position) => sources?.[position] ?? position).join(),
-      );
-      if (same !== undefined) index.copyFrom(same);
-    }
+    table.adopt(source, source.timestamp <= this.#snapshot, sources);
     this.value = this.#own = table;
     return table;
   }

@@ -13,6 +13,8 @@ import { TableView } from "./table-view.ts";
 export interface StoredRows {
   /** Rows with the ids 0, 1, 2 and so on. */
   readonly segments: readonly RecordBatch[];
+  /** The id of the first row of each segment, if there are gaps between them. */
+  readonly firsts?: readonly number[];
   /** They replace the rows of the segments that have their ids. */
   readonly chunks: readonly TableChunk[];
   readonly chunkPlaces: number;
@@ -29,7 +31,8 @@ interface Run {
 /** @param model has the schema */
 export function restoreRows(model: RecordBatch, stored: StoredRows): RowStore {
   const { segments, chunks, chunkPlaces } = stored;
-  if (chunks.length === 0 && segments.length === 1) return RowStore.over(segments[0]!);
+  const isOneBatch = chunks.length === 0 && segments.length === 1 && (stored.firsts?.[0] ?? 0) === 0;
+  if (isOneBatch) return RowStore.over(segments[0]!);
   const rows = new RowStore(model);
   rows.ordered = rows.orderedWith([...segments, ...chunks.map((chunk) => chunk.rows)]);
   const runs = [
@@ -84,12 +87,13 @@ export function viewOfRows(
 }
 
 /** The rows of the segments that no chunk replaces. */
-function runsOfSegments({ segments, chunks, chunkPlaces }: StoredRows): Run[] {
+function runsOfSegments({ segments, firsts, chunks, chunkPlaces }: StoredRows): Run[] {
   const replaced = new Set(chunks.map(({ number }) => number));
   const isReplaced = (rowId: number) => replaced.has(Math.floor(rowId / chunkPlaces));
   const runs: Run[] = [];
   let offset = 0;
-  for (const batch of segments) {
+  for (const [i, batch] of segments.entries()) {
+    offset = firsts?.[i] ?? offset;
     const limit = offset + batch.numRows;
     for (let first = offset, end = offset; first < limit; first = end) {
       do end = Math.min(limit, end - (end % chunkPlaces) + chunkPlaces);

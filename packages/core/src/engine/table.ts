@@ -15,11 +15,11 @@ import {
   keyColumnIndex,
   positionsOf,
 } from "../table/key-column.ts";
-import { duplicateIn, unknownIndex } from "../table-index/table-indexes.ts";
-import { finish, type Steps } from "../table-rules/merge-in-steps.ts";
+import { duplicateIn, unknownIndex } from "../table-index/index-errors.ts";
+import { finish, type Steps } from "../table-rules/steps.ts";
 import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
-import type { Cell, Cells } from "./cells/cell.ts";
+import { type Cell, type Cells, sizeOfCell } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
@@ -31,7 +31,7 @@ import type { TableWaiters } from "./waiters.ts";
 
 export class Table {
   /** The key of the table in its store, for messages. */
-  readonly name: string;
+  name: string;
   readonly rows: RowStore;
   readonly schema: Schema;
   /** Undefined unless the table is declared. */
@@ -186,6 +186,35 @@ export class Table {
     return rows;
   }
 
+  /**
+   * Takes over what is known about the rows of another table, of which this one is a private copy.
+   *
+   * @param isCurrent whether the copy has the newest rows of `source`, so that the indexes apply too
+   * @param sources as for `RowStore.withColumns`, if the columns differ
+   */
+  adopt(source: Table, isCurrent: boolean, sources?: readonly number[]): void {
+    this.sizeBound = source.sizeBound;
+    this.storedChunkRows = source.storedChunkRows;
+    for (const index of isCurrent ? this.indexes : []) {
+      const { definition, positions, width } = index.layout;
+      const same = source.indexes.find(
+        ({ layout }) =>
+          (layout.definition.name === "") === (definition.name === "") &&
+          layout.definition.unique === definition.unique &&
+          layout.width === width &&
+          layout.positions.join() === positions.map((position) => sources?.[position] ?? position).join(),
+      );
+      if (same !== undefined) index.copyFrom(same);
+    }
+  }
+
+  /** The cells that the index entries of a row consist of. */
+  entryCellsOf(rowId: number): Cells {
+    const cells = this.noCells();
+    this.#addCells(cells, rowId, this.#entryPositions);
+    return cells;
+  }
+
   /** Adds many rows to a private table without copying them. The indexes have to be built again. */
   append(batch: RecordBatch): void {
     this.rows.ordered = this.rows.orderedWith([batch]);
@@ -214,7 +243,7 @@ export class Table {
       const { cells } = change;
       let { rowId } = change;
       if (rowId < 0) {
-        if (cells !== undefined) rowId = this.#insert(cells);
+        if (cells !== undefined) rowId = this.#insert(cells, rows.nextRowId);
       } else if (cells !== undefined) {
         old = this.#update(rowId, cells, isObserved, old);
       } else {
@@ -235,6 +264,37 @@ export class Table {
     return old;
   }
 
+  /**
+   * Takes back the last record that was applied. Its row ids are used again, which only a `Revision` allows.
+   *
+   * @param lastOld the result of `apply`
+   * @param addedFrom the next row id before the record
+   * @returns changes that apply the record again
+   */
+  revert(lastOld: OldRow | undefined, addedFrom: number): RowChange[] {
+    const { rows } = this;
+    const changes: RowChange[] = [];
+    for (let rowId = rows.nextRowId - 1; rowId >= addedFrom; rowId--) {
+      const cells = this.#delete(rowId, undefined).cellsOf(this.#noCells.length);
+      changes.push({ rowId: -1, cells, key: undefined });
+    }
+    rows.nextRowId = addedFrom;
+    this.primary.truncate(addedFrom);
+    for (let old = lastOld; old !== undefined; old = old.previous) {
+      const { rowId } = old;
+      const before = old.cellsOf(this.#noCells.length);
+      const cells = old.isDeleted
+        ? undefined
+        : before.map((cell, i) => (cell === undefined ? cell : rows.cell(rowId, i)));
+      changes.push({ rowId, cells, key: undefined });
+      if (old.isDeleted) this.#insert(before, rowId);
+      else this.#update(rowId, before, false, undefined);
+      // The table may have been measured without these cells.
+      if (this.sizeBound !== undefined) for (const cell of before) this.sizeBound += sizeOfCell(cell);
+    }
+    return changes.reverse();
+  }
+
   /** Tells the undo log and the waiters of a change that has just been applied. */
   #noteChange(
     { key, cells, rowId: oldRowId }: RowChange,
@@ -252,9 +312,8 @@ export class Table {
   }
 
   /** Returns the id of the row. */
-  #insert(cells: Cells): number {
+  #insert(cells: Cells, rowId: number): number {
     const { indexes } = this;
-    const rowId = this.rows.nextRowId;
     this.rows.insert(rowId, cells);
     for (let i = 0; i < indexes.length; i++) indexes[i]!.add(rowId, cells, cells);
     return rowId;

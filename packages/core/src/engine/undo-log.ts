@@ -202,6 +202,29 @@ export class UndoLog implements ExpiringLog {
     if (2 * first >= records.length) this.#keep(records.slice(first));
   }
 
+  /** Removes the records after a timestamp that has not expired, because their changes were reverted. */
+  truncate(timestamp: number): void {
+    const records = this.#records;
+    const oldest = records[this.#first]?.stamp.timestamp ?? 0;
+    for (const end = this.#positionAfter(timestamp); records.length > end; ) {
+      const record = records.pop()!;
+      for (const [at, entries] of this.#entries?.entries() ?? []) {
+        if (entries === undefined || entries.end <= records.length) continue;
+        entries.end = records.length;
+        const cells = at % 2 === 0 ? record.before : record.after;
+        if (cells !== undefined) entries.list.remove(this.#indexes[at >> 1]!.entryOf(cells, record.before));
+      }
+      if (record.key === null) continue;
+      this.#newestByKey.delete(record);
+      const { older } = record;
+      if (older === undefined || older.stamp.timestamp < oldest) continue;
+      older.isNewest = true;
+      this.#newestByKey.set(older);
+    }
+    this.restored = undefined;
+    this.lastChange = records.at(-1)?.stamp.timestamp ?? 0;
+  }
+
   #keep(records: UndoRecord[]): void {
     this.#records = records;
     this.#first = 0;

@@ -2,9 +2,8 @@
 import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
 import { checkRows } from "../arrow/check-rows.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
-import type { ChunkedValue } from "../table/chunked-value.ts";
+import { ChunkedValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { chunksOf, toBatch } from "../table/stored-value.ts";
 import { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 
@@ -24,7 +23,7 @@ export function contentsOf(value: Value, snapshot: number): Contents {
 }
 
 export function batchOfContents(contents: Contents): RecordBatch {
-  return contents instanceof RowStore ? contents.toBatch() : toBatch(contents);
+  return contents instanceof RowStore || contents instanceof ChunkedValue ? contents.toBatch() : contents;
 }
 
 export function batchOfValue(value: Value, snapshot: number): RecordBatch {
@@ -33,7 +32,8 @@ export function batchOfValue(value: Value, snapshot: number): RecordBatch {
 
 /** At least one. */
 export function batchesOfContents(contents: Contents): readonly RecordBatch[] {
-  return contents instanceof RowStore ? contents.batches() : chunksOf(contents);
+  if (contents instanceof RowStore) return contents.batches();
+  return contents instanceof ChunkedValue ? contents.chunks() : [contents];
 }
 
 export function arrowTableOf(contents: Contents): ArrowTable {

@@ -7,6 +7,7 @@ import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { checkCount } from "../store/options.ts";
 import { entryColumns } from "../table-index/index-entries.ts";
+import { unknownIndex } from "../table-index/index-errors.ts";
 import {
   type Bound,
   compareBounds,
@@ -16,7 +17,6 @@ import {
   LAST,
 } from "../table-index/index-range.ts";
 import { plainSortReader, type SortValue } from "../table-index/sort-value.ts";
-import { unknownIndex } from "../table-index/table-indexes.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import type { PageOptions, RangeOptions } from "./table-api.ts";
 import type { TableHead } from "./table-head.ts";

@@ -7,12 +7,13 @@ import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { DELETED } from "../table/changed-row.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
+import { keysIn } from "../table/incoming-rows.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
 import type { RowWrite } from "../table/row-write.ts";
-import type { Rows } from "../table/rows.ts";
+import { entryReader, type IndexedBy } from "../table-index/index-entries.ts";
+import { duplicateIn } from "../table-index/index-errors.ts";
 import { encodeCursor, type IndexQuery, type IndexRange } from "../table-index/index-range.ts";
 import { plainSortReader, type SortValue, sortReader } from "../table-index/sort-value.ts";
-import { duplicateIn } from "../table-index/table-indexes.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import {
   checkPageOptions,
@@ -29,9 +30,9 @@ import type { TableHead } from "./table-head.ts";
  *
  * @internal
  */
-export interface Selection {
-  readonly table: Rows;
-  readonly places: readonly number[];
+export interface Selection extends IndexedBy {
+  /** In the order of the query. */
+  readonly rows: RecordBatch;
 }
 
 /**
@@ -64,12 +65,9 @@ export class RangeReads<R extends object> {
     const { limit = Number.POSITIVE_INFINITY, after } = options;
     return andThen(this.#select(index, options), (selection) => {
       if (selection === undefined) return { rows: [], cursor: undefined };
-      const { table, places } = selection;
-      const last = places.length === limit ? places.at(-1) : undefined;
-      const entry =
-        last === undefined
-          ? undefined
-          : table.indexes.entryAt(table.indexes.numberOf(index, this.#name), last);
+      const { rows } = selection;
+      const isFull = limit > 0 && rows.numRows === limit;
+      const entry = isFull ? entryReader(rows, selection, index, this.#name)(limit - 1) : undefined;
       const cursor = entry === undefined ? (limit === 0 ? after : undefined) : encodeCursor(index, entry);
       return { rows: this.#rowsOf(selection), cursor };
     });
@@ -106,12 +104,15 @@ export class RangeReads<R extends object> {
       if (selection === undefined) return [];
       // Reading the rows rejects keys that are not exact.
       if (type.mayRoundKeys) this.#rowsOf(selection);
-      const { format } = type.bind(selection.table.schema);
-      return selection.places.flatMap((place) => {
-        const plainKey = type.storedKeyOf(format.detach(selection.table.read(place, format)!));
-        const key = type.keyOfStored(plainKey);
-        return key === null ? [] : [{ key, row: DELETED, plainKey }];
-      });
+      const { data, numRows, schema } = selection.rows;
+      const { format } = type.bind(schema);
+      return Array.from({ length: numRows }, (_, row) => format.read(data.children, row)).flatMap(
+        (stored) => {
+          const plainKey = type.storedKeyOf(format.detach(stored));
+          const key = type.keyOfStored(plainKey);
+          return key === null ? [] : [{ key, row: DELETED, plainKey }];
+        },
+      );
     });
   }
 
@@ -131,7 +132,8 @@ export class RangeReads<R extends object> {
       if (values.includes(null)) continue;
       const select = () => this.#access.select(firstWith(index.name, values));
       checked = andThen(andThen(checked, select), (found) => {
-        if (!found?.places.some((place) => found.table.keyAt(place) !== write.key)) return;
+        const keys = found === undefined ? [] : keysIn(found.rows, found.keyColumn, this.#name);
+        if (keys.every((key) => key === write.key)) return;
         throw duplicateIn(head!.schema, index, values, this.#name);
       });
     }
@@ -165,10 +167,7 @@ export class RangeReads<R extends object> {
     return queryBuilder(this.#type, head, index, this.#name);
   }
 
-  #rowsOf({ table, places }: Selection): R[] {
-    const type = this.#type;
-    if (type.mayRoundKeys) return [...type.each([table.rowsAt(places)])];
-    const binding = type.bind(table.schema);
-    return places.map((place) => binding.present(table.read(place, binding.format)!) as R);
+  #rowsOf({ rows }: Selection): R[] {
+    return [...this.#type.each([rows])];
   }
 }

@@ -5,7 +5,9 @@ import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { Rows } from "../table/rows.ts";
 import { type StoredValue, tableOver } from "../table/stored-value.ts";
-import type { FoundRow } from "./row-changes.ts";
+import type { IndexQuery } from "../table-index/index-range.ts";
+import type { Selection } from "./range-reads.ts";
+import { type FoundRow, foundRowOf } from "./row-changes.ts";
 
 /** The row with this key in a value, as a plain object that the caller may change. @internal */
 export function rowOf<R extends object>(
@@ -14,11 +16,8 @@ export function rowOf<R extends object>(
   type: RowType<R>,
   key: KeyValue,
 ): R | undefined {
-  if (value === undefined) return undefined;
-  const binding = type.bind(value.schema);
-  const rows = tableBy(value, type.keyColumn, table);
-  const place = rows.find(key, table);
-  return place < 0 ? undefined : (binding.present(rows.read(place, binding.format)!) as R);
+  const found = exactRowOf(value, table, type, key);
+  return found?.binding.present(found.stored) as R | undefined;
 }
 
 /**
@@ -34,11 +33,8 @@ export function exactRowOf<R extends object>(
 ): FoundRow | undefined {
   if (value === undefined) return undefined;
   const binding = type.bind(value.schema);
-  const rows = tableBy(value, type.keyColumn, table);
-  const place = rows.find(key, table);
-  if (place < 0) return undefined;
-  const stored = rows.read(place, binding.format)!;
-  return { binding, stored, exact: binding.format.isExact(stored) ? undefined : rows.rowsAt([place]) };
+  const { rows } = tableBy(value, type.keyColumn, table).lookUp([key], table);
+  return rows.numRows === 0 ? undefined : foundRowOf(binding, { source: rows, row: 0 });
 }
 
 /**
@@ -50,4 +46,13 @@ export function tableBy(value: StoredValue, keyColumn: string, table: string): R
   if (value instanceof Rows && value.keyColumn === keyColumn) return value;
   const rows = tableOver(value, keyColumnIndex(value.schema, keyColumn, table));
   return rows === value ? rows : rows.keyedAs(keyColumn);
+}
+
+/**
+ * The rows of a table that a query selects.
+ *
+ * @internal
+ */
+export function selectionIn(table: Rows, query: IndexQuery, name: string): Selection {
+  return { rows: table.select(query, name), keyColumn: table.keyColumn, definition: table.declaration };
 }

@@ -10,10 +10,9 @@ import { columnsOf } from "../row-codec/plain-columns.ts";
 import type { RowBinding } from "../row-codec/row-binding.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { ChangedRow, DELETED } from "../table/changed-row.ts";
-import { IncomingRows } from "../table/incoming-rows.ts";
+import { assertUnique, IncomingRows } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { RowWrite } from "../table/row-write.ts";
-import { assertUnique } from "../table/rows.ts";
 import { conformColumn } from "../table-rules/conform.ts";
 
 /**

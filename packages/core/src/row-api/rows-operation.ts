@@ -7,6 +7,7 @@ import type { Schema } from "apache-arrow";
 import { rebuildBatch } from "../arrow/concat.ts";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
+import { doRowsFit } from "../arrow/schema.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
 import { type ChangedRow, DELETED } from "../table/changed-row.ts";
@@ -229,7 +230,7 @@ export class RowsOperation {
     }
     checkKeyColumn(value, this.#keyColumn, this.#table);
     const table = this.#tableOf(value);
-    const fitting = table.fits(this.#schema)
+    const fitting = doRowsFit(table.schema, this.#schema)
       ? changes
       : conformWrites(table, changes, this.#schema, this.#keyColumn, this.#table).writes;
     const result = table.apply(fitting, this.#table);

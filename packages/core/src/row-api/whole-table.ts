@@ -7,7 +7,7 @@ import { DEFAULT_POLICY } from "../store/options.ts";
 import { batchOfWrites } from "../table-rules/table-writes.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { TableAccess } from "./async-table.ts";
-import { exactRowOf, tableBy } from "./row-access.ts";
+import { exactRowOf, selectionIn, tableBy } from "./row-access.ts";
 import { headOf } from "./table-head.ts";
 
 export function wholeTableAccess(
@@ -26,9 +26,9 @@ export function wholeTableAccess(
     readAll: async () => tx.read(name),
     select: async (keyColumn, query) => {
       const table = await readBy(keyColumn);
-      return table && { table, places: table.indexes.select(query, name) };
+      return table && selectionIn(table, query, name);
     },
-    count: async (keyColumn, range) => (await readBy(keyColumn))?.indexes.count(range, name) ?? 0,
+    count: async (keyColumn, range) => (await readBy(keyColumn))?.count(range, name) ?? 0,
     declare: () => Promise.reject(keepsNoDefinitions(name)),
     write: ({ schema, keyColumn }, writes) =>
       tx.upsert(name, batchOfWrites(schema, writes), { ...options, keyColumn }),

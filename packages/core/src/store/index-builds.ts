@@ -4,7 +4,7 @@
  */
 import type { Table } from "../engine/table.ts";
 import { isTableBy, NEWEST } from "../engine/value.ts";
-import type { Steps } from "../table-rules/merge-in-steps.ts";
+import type { Steps } from "../table-rules/steps.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";

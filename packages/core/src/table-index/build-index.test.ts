@@ -1,9 +1,7 @@
 import { expect, test } from "vitest";
-import { KeyPlaces } from "../table/key-places.ts";
+import { finish } from "../table-rules/steps.ts";
 import { sortedPlaces } from "./build-index.ts";
-import type { IndexEntries } from "./index-entries.ts";
 import { comparePrefixes, type SortValue } from "./sort-value.ts";
-import { hashAll, uniqueKeyOf } from "./unique-values.ts";
 
 const KINDS: Record<string, SortValue[]> = {
   text: ["", "\0", "a", "abcdef", "abcdef\0", "abcdefg", "abcdefghijklm", "abcdefghijkln", "\xff", null],
@@ -22,19 +20,9 @@ const KINDS: Record<string, SortValue[]> = {
   booleans: [true, false, null],
 };
 
-function finish<T>(steps: Generator<void, T, void>): T {
-  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
-}
-
-function entriesOf(rows: readonly SortValue[][], uniqueParts = 1): IndexEntries {
-  return {
-    places: rows.length,
-    numRows: rows.length,
-    has: () => true,
-    at: (place: number) => rows[place]!,
-    valueAt: (place: number, part: number) => rows[place]![part],
-    keyAt: (place: number) => uniqueKeyOf(rows[place]!.slice(0, uniqueParts)),
-  } as unknown as IndexEntries;
+function entriesOf(rows: readonly SortValue[][]): Parameters<typeof sortedPlaces>[0] {
+  const valueAt = (row: number, part: number) => rows[row]![part] as SortValue;
+  return { places: rows.length, numRows: rows.length, has: () => true, valueAt };
 }
 
 test.each(Object.entries(KINDS))(
@@ -46,14 +34,3 @@ test.each(Object.entries(KINDS))(
     expect([...finish(sortedPlaces(entriesOf(rows), 3))]).toEqual(expected);
   },
 );
-
-test.each(Object.entries(KINDS))("TB-6: only equal %s that are not null are duplicates", (_, values) => {
-  const distinct = [...new Set(values), null].map((value) => [value, 7]);
-  for (const uniqueParts of [1, 2]) {
-    expect(finish(hashAll(entriesOf(distinct, uniqueParts)))).toBeInstanceOf(KeyPlaces);
-    for (const value of values.filter((each) => each !== null)) {
-      const rows = [...distinct, [value, 7]];
-      expect(finish(hashAll(entriesOf(rows, uniqueParts)))).toBe(distinct.length);
-    }
-  }
-});

@@ -37,26 +37,6 @@ export function sortReader(type: DataType): SortReader {
   return (column, row) => (isNullAt(column, row) ? null : read(column, row));
 }
 
-/** Compares a row of a column with a value. */
-export type SortComparer = (column: Data, row: number, value: SortValue) => number;
-
-/** Text is compared in its buffer, since making a string costs more than the comparison. */
-export function sortComparer(type: DataType): SortComparer {
-  const read = sortReader(type);
-  if (!DataType.isUtf8(type)) return (column, row, value) => compareValues(read(column, row), value);
-  return (column, row, value) => {
-    if (typeof value !== "string" || isNullAt(column, row)) return compareValues(read(column, row), value);
-    const { values, valueOffsets } = column;
-    const from: number = valueOffsets[row];
-    const length = valueOffsets[row + 1] - from;
-    for (let i = 0; i < length && i < value.length; i++) {
-      const order = values[from + i] - value.charCodeAt(i);
-      if (order !== 0) return order;
-    }
-    return length - value.length;
-  };
-}
-
 function valueReader(type: DataType): SortReader {
   if (DataType.isDictionary(type)) {
     const read = sortReader((type as Dictionary).dictionary);

@@ -2,6 +2,7 @@
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Rows } from "../table/rows.ts";
+import { entryReader } from "../table-index/index-entries.ts";
 import { type IndexRange, isInRange, orderedName } from "../table-index/index-range.ts";
 import { type SortValue, sortReader } from "../table-index/sort-value.ts";
 
@@ -18,12 +19,7 @@ export function hasRowInRange(
   range: IndexRange,
   name: string,
 ): boolean {
-  const number = table.indexes.numberOf(range.index, name);
-  for (const key of keys) {
-    const place = table.find(key, name);
-    if (place >= 0 && isInRange(table.indexes.entryAt(number, place), range)) return true;
-  }
-  return false;
+  return table.entriesOf(range.index, keys, name).some((entry) => isInRange(entry, range));
 }
 
 /**
@@ -38,15 +34,9 @@ export function hasAddedRowInRange(
   range: IndexRange,
   name: string,
 ): boolean {
-  const { indexes } = table;
-  const columns = indexes.plans[indexes.numberOf(range.index, name)]!.columns.map(
-    (column) => added.data.children[added.schema.fields.findIndex((field) => field.name === column.name)]!,
-  );
-  const readers = columns.map(({ type }) => sortReader(type));
-  for (let row = 0; row < added.numRows; row++) {
-    const entry = readers.map((read, i) => read(columns[i]!, row));
-    if (isInRange(entry, range)) return true;
-  }
+  const { keyColumn, declaration: definition } = table;
+  const entryAt = entryReader(added, { keyColumn, definition }, range.index, name);
+  for (let row = 0; row < added.numRows; row++) if (isInRange(entryAt(row), range)) return true;
   return false;
 }
 
@@ -64,14 +54,12 @@ export function uniqueValuesOf(
   name: string,
 ): string[] {
   const names: string[] = [];
-  for (const [number, { definition }] of table.indexes.plans.entries()) {
+  for (const definition of table.declaration?.indexes ?? []) {
     if (!definition.unique) continue;
     const add = (values: readonly SortValue[]) =>
       values.includes(null) || names.push(orderedName(definition.name, values));
-    for (const key of keys) {
-      const place = table.find(key, name);
-      if (place >= 0) add(table.indexes.entryAt(number, place).slice(0, definition.on.length));
-    }
+    for (const entry of table.entriesOf(definition.name, keys, name))
+      add(entry.slice(0, definition.on.length));
     for (const { schema, data, numRows } of added) {
       const columns = definition.on.map(
         (column) => data.children[schema.fields.findIndex((f) => f.name === column)],

@@ -3,27 +3,16 @@
  * The steps depend only on the numbers of rows, so every replica reports the same duplicate.
  */
 import type { RecordBatch } from "apache-arrow";
-import { hasDictionaries } from "../arrow/index-types.ts";
 import { isKhonsuError } from "../errors.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { Rows } from "../table/rows.ts";
 import { appendRows, type StoredValue, tableOver } from "../table/stored-value.ts";
-import { ROWS_PER_CHANGE_MIN } from "../table-index/table-indexes.ts";
+import type { Steps } from "./steps.ts";
 import { definitionOf } from "./table-writes.ts";
 
-/** Work that yields regularly. @internal */
-export type Steps<T> = Generator<void, T, void>;
-
 const STEP_ROWS = 8192;
-const DICTIONARY_STEPS_MAX = 32;
-
-/** Runs all steps without a pause. @internal */
-export function finish<T>(steps: Steps<T>): T {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
+/** If more than one in this many rows changes, sorting all rows is faster than updating entries. */
+const ROWS_PER_CHANGE_MIN = 8;
 
 /**
  * The result of `appendRows`.
@@ -56,7 +45,7 @@ export function* mergeInSteps(
       if (!isUpsert || !isKhonsuError(error) || error.code !== "KHONSU_CONSTRAINT_VIOLATED") throw error;
     }
   }
-  const result = (yield* merging(table.undeclared(), rows, isUpsert, key)).declared(definition);
+  const result = (yield* merging(table.declared(undefined), rows, isUpsert, key)).declared(definition);
   yield* result.verifying(key);
   return result;
 }
@@ -70,11 +59,8 @@ function* checkingDistinct(table: Rows, rows: RecordBatch, key: string): Steps<v
 function* merging(table: Rows, rows: RecordBatch, isUpsert: boolean, key: string): Steps<Rows> {
   if (!isUpsert && table.declaration === undefined) return table.append(rows, key);
   let result = table;
-  // Any step may compact a table with dictionaries as a whole, so it gets few steps.
-  const fewest = Math.ceil((table.numRows + rows.numRows) / DICTIONARY_STEPS_MAX);
-  const step = hasDictionaries(table.schema) ? Math.max(STEP_ROWS, fewest) : STEP_ROWS;
-  for (let start = 0; start < rows.numRows; start += step) {
-    const part = rows.slice(start, Math.min(rows.numRows, start + step));
+  for (let start = 0; start < rows.numRows; start += STEP_ROWS) {
+    const part = rows.slice(start, Math.min(rows.numRows, start + STEP_ROWS));
     result = isUpsert ? result.upsert(part, key) : result.append(part, key);
     yield;
   }

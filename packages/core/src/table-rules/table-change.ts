@@ -127,9 +127,8 @@ export function applyTableChange(base: StoredValue | undefined, change: TableCha
   const value = base ?? emptyBatchOf(plan.schema);
   const keyColumns = (facts?.definition ?? plan.definition).key;
   const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
-  return plan.sources === undefined
-    ? table.declared(plan.definition)
-    : table.reshaped(plan.schema, plan.sources, plan.definition);
+  const { definition, schema, sources } = plan;
+  return table.declared(definition, sources && { schema, sources });
 }
 
 /** What a change of the definition depends on. */

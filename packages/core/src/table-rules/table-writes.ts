@@ -15,10 +15,10 @@ import { columnsOf } from "../row-codec/plain-columns.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
 import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import type { TableDefinition } from "../table/definition.ts";
+import { keysIn } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
-import { keysIn } from "../table/rows-by-key.ts";
 import { appendRows, type StoredValue, tableOver, toBatch } from "../table/stored-value.ts";
 import { conformBatch, type Replaced } from "./conform.ts";
 
@@ -116,13 +116,8 @@ export function conformRows(
   const column = keyColumnIndex(base.schema, keyColumn, key);
   keyColumnIndex(rows.schema, keyColumn, key);
   const replaced = (): Replaced => {
-    const table = tableOver(base, column);
-    const places: number[] = [];
-    const positions = keysIn(rows, keyColumn, key).map((each, row) => {
-      const place = each === null || isNew(row) ? -1 : table.find(each, key);
-      return place < 0 ? -1 : places.push(place) - 1;
-    });
-    return { rows: table.rowsAt(places), positions };
+    const keys = keysIn(rows, keyColumn, key).map((each, row) => (isNew(row) ? null : each));
+    return tableOver(base, column).lookUp(keys, key);
   };
   return conformBatch(base.schema, rows, key, { isPartial, replaced });
 }

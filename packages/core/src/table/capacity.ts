@@ -19,7 +19,6 @@ import {
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { indexCapacity } from "../arrow/index-types.ts";
 import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
-import type { KeptRow } from "../row-codec/kept-rows.ts";
 
 /** The amount used in each size-limited part of a schema. */
 export type Load = readonly number[];
@@ -30,9 +29,6 @@ interface Place {
   /** Parts with the same dictionary id share one dictionary. */
   readonly dictionaryId: number | undefined;
 }
-
-/** The maximum number of bytes that a UTF-16 unit takes in UTF-8. */
-const UTF8_BYTES_MAX = 3;
 
 const placesOfSchema = new WeakMap<Schema, readonly Place[]>();
 
@@ -75,34 +71,13 @@ export function loadOf(chunk: RecordBatch, previous?: RecordBatch, row?: number)
   );
 }
 
-const limitedColumnsOfSchema = new WeakMap<Schema, readonly string[]>();
-
-/** The text and binary columns with 32-bit offsets, for a flat schema. */
-function limitedColumnsOf(schema: Schema): readonly string[] {
-  let names = limitedColumnsOfSchema.get(schema);
-  if (names === undefined) {
-    const limited = schema.fields.filter(({ type }) => layoutOf(type) === "bytes" && !hasLargeOffsets(type));
-    names = limited.map(({ name }) => name);
-    limitedColumnsOfSchema.set(schema, names);
-  }
-  return names;
-}
-
-/** The most that a plain row of a flat schema can add to any size-limited part. */
-export function loadOfPlain(schema: Schema, row: KeptRow): number {
-  const names = limitedColumnsOf(schema);
-  let most = 0;
-  for (let i = 0; i < names.length; i++) {
-    const value = row[names[i]!] as string | Uint8Array | null;
-    if (value === null) continue;
-    const size = typeof value === "string" ? value.length * UTF8_BYTES_MAX : value.length;
-    if (size > most) most = size;
-  }
-  return most;
+/** The same amount in each part. */
+export function uniformLoad(schema: Schema, amount: number): Load {
+  return placesOf(schema).map(() => amount);
 }
 
 /** The remaining capacity of the size-limited parts given the load; negative if one exceeds its limit. */
-export function roomBeside(schema: Schema, load: Load): number {
+function roomBeside(schema: Schema, load: Load): number {
   const shared = new Map<number, number>();
   let room = Number.POSITIVE_INFINITY;
   for (const [i, { limit, dictionaryId }] of placesOf(schema).entries()) {

@@ -3,11 +3,10 @@
  * column, which are ignored.
  */
 import type { RecordBatch } from "apache-arrow";
-import { narrowed } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import { DELETED } from "./changed-row.ts";
-import { IncomingRows } from "./incoming-rows.ts";
+import { keysIn } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import type { RowWrite } from "./row-write.ts";
 import { Rows } from "./rows.ts";
@@ -19,20 +18,6 @@ import { type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
  */
 export function keyColumnOf(value: StoredValue): string | undefined {
   return value instanceof Rows ? value.keyColumn : undefined;
-}
-
-/**
- * The keys of rows, null where a row has none. Equal keys are equal primitives, regardless of the type.
- *
- * @param key the key of the table, for messages
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`
- * @internal
- */
-export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyValue | null)[] {
-  const incoming = new IncomingRows(rows, keyColumnIndex(rows.schema, keyColumn, key));
-  const keys = new Array<KeyValue | null>(rows.numRows);
-  for (let row = 0; row < keys.length; row++) keys[row] = incoming.keyAt(row);
-  return keys;
 }
 
 /**
@@ -49,12 +34,7 @@ export function findRows(
   key: string,
 ): RecordBatch {
   const table = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
-  const places: number[] = [];
-  for (const each of "schema" in keys ? keysIn(keys, keyColumn, key) : keys) {
-    const place = each === null ? -1 : table.find(each, key);
-    if (place >= 0) places.push(place);
-  }
-  return narrowed(table.rowsAt(places));
+  return table.lookUp("schema" in keys ? keysIn(keys, keyColumn, key) : keys, key).rows;
 }
 
 /**

@@ -14,10 +14,9 @@ import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { continueHistory } from "../table-rules/change-history.ts";
 import { addLoads, fits, fitsOffsets, type Load, loadOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
-import { IncomingRows } from "./incoming-rows.ts";
+import { assertUnique, IncomingRows } from "./incoming-rows.ts";
 import { type KeyColumns, keyColumnIndex } from "./key-column.ts";
-import type { TableChanges } from "./row-table.ts";
-import { assertUnique, Rows } from "./rows.ts";
+import { Rows } from "./rows.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
 
@@ -157,16 +156,6 @@ export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
     if (!fits(first.schema, load)) return narrowed(concatWidening(chunks));
   }
   return rest.reduce<StoredValue>((value, chunk) => appendRows(value, chunk, undefined, ""), first);
-}
-
-/**
- * The changes by key from `base` to `value`. Undefined if there was more than one step, or if rows got new
- * ids.
- */
-export function changesSince(base: StoredValue, value: Rows): TableChanges | undefined {
-  // A table with a different key column has different row ids.
-  if (base instanceof Rows && base.column !== value.column) return undefined;
-  return value.changesSince(tableOver(base, value.column));
 }
 
 /**

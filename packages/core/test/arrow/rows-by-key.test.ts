@@ -2,7 +2,6 @@
 import { Dictionary, Field, Int32, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { RowCodec } from "../../src/index.ts";
-import { Rows } from "../../src/table/rows.ts";
 import { appendRows, deleteRows, findRows, keyColumnOf, keysIn, toBatch } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 
@@ -27,7 +26,6 @@ test("rows are deleted by the keys of another batch", () => {
   expect(towns.rows(toBatch(rest)).map(({ name }) => name)).toEqual(["Oslo", null]);
   expect(keyColumnOf(value)).toBeUndefined();
   expect(keyColumnOf(rest)).toBe("name");
-  expect((rest as Rows).changesSince(Rows.over(value, 0))?.deletedKeys).toEqual(["Ærø"]);
   const none = deleteRows(rest, names.toBatch([{ name: "Oslo" }]), "name", "t");
   expect(towns.rows(toBatch(appendRows(none, value, "name", "t")))).toHaveLength(4);
 });

@@ -1,7 +1,4 @@
-/**
- * Tests tables of rows against plain lists. Chunks are small and row ids are few, so that their limits are
- * reached. Old versions must not change.
- */
+/** Tests tables of rows against plain lists. Old versions must not change. */
 
 import { howMany } from "@khonsu/properties/how-many";
 import {
@@ -48,7 +45,6 @@ const items = new RowCodec<Item>(
     new Field("stock", new Int32(), true),
   ]),
 );
-const SMALL = { chunkBits: 6, placesMax: 2000 };
 
 function randomItem(random: Random, id: number): Item {
   return {
@@ -79,7 +75,7 @@ test("any sequence of changes leaves each version equal to a Map model", () => {
       const random = new Random(seed);
       const size = random.pick([0, 1, 7, 64, 300]);
       const first = Array.from({ length: size }, (_, id) => randomItem(random, id));
-      let table = Rows.over(asColumns(first), 0, SMALL);
+      let table = Rows.over(asColumns(first), 0);
       const model = new Map(first.map((row) => [row.id, row]));
       const versions: { table: Rows; rows: Item[] }[] = [];
       for (let step = 0; step < 600; step++) {
@@ -115,7 +111,7 @@ test("any sequence of changes leaves each version equal to a Map model", () => {
         expect(readAll(table)).toEqual(rows);
         expect(items.rows(table.toBatch())).toEqual(rows);
         for (const [i, { id }] of rows.entries()) {
-          expect(table.keyAt(table.find(id, "t"))).toBe(id);
+          expect(items.rows(table.lookUp([id], "t").rows)).toEqual([rows[i]]);
           if (i % 7 === 0) expect(without(table, id).numRows).toBe(rows.length - 1);
         }
       }
@@ -131,8 +127,10 @@ describe.each(TYPE_CASES.filter(({ make }) => isKeyType(make())))("by a key colu
       const types = [make(), randomType(random, 1)];
       const rowOf = () =>
         batchOfColumns(types.map((type) => buildSliced(type, randomModels(type, 1, random), random, [])));
-      let table = Rows.over(rowOf(), 0, { chunkBits: 6, placesMax: 150 });
-      let model = [{ key: table.keyAt(0)!, tuple: tuplesOf(table.toBatch())[0]! }];
+      let table = Rows.over(rowOf(), 0);
+      let model = [
+        { key: keyReader(table.toBatch().data.children[0]!)(0)!, tuple: tuplesOf(table.toBatch())[0]! },
+      ];
       for (let step = 0; step < 120; step++) {
         const row = rowOf();
         const key = keyReader(row.data.children[0]!)(0);
@@ -190,7 +188,6 @@ test("a full read copies only the changed parts", () => {
   const copied = changed.batches().filter((each) => values(each) !== values(batch));
   expect(copied.reduce((sum, { numRows }) => sum + numRows, 0)).toBeLessThanOrEqual(2 * 4096);
   expect(items.rows(changed.toBatch())).toEqual(rows.with(9000, { ...rows[9000]!, price: -1 }));
-  expect(changed.batches()).toBe(changed.batches());
   expect(isUntouched()).toBe(true);
 });
 
@@ -204,15 +201,14 @@ test("corrupt rows are rejected before anything changes", () => {
   expect(tuplesOf(toBatch(value)).map(([id]) => id)).toEqual([1, 2, 3]);
 });
 
-test("a table reports its changes from the previous version, and returns rows and chunks by row id", () => {
+test("a table returns rows and chunks by row id", () => {
   const rows = Array.from({ length: 300 }, (_, id) => randomItem(new Random(id), id));
-  const base = Rows.over(items.toBatch(rows), 0, SMALL);
+  const base = Rows.over(items.toBatch(rows), 0);
   const put = (id: number) => {
     const row = randomItem(new Random(-id), id);
     return { key: id, plainKey: id, row: new ChangedRow(id, row as unknown as KeptRow, -1) };
   };
   const next = base.apply([put(70), { key: 65, plainKey: 65, row: DELETED }, put(1000)], "t");
-  expect(next.changesSince(base)).toMatchObject({ changed: [70, 65], addedFrom: 300, deletedKeys: [65] });
   expect([next.places, next.numRows, next.has(65), next.has(300), next.has(301)]).toEqual([
     301,
     300,
@@ -221,12 +217,9 @@ test("a table reports its changes from the previous version, and returns rows an
     false,
   ]);
   expect(items.rows(next.rowsAt([300, 70, 3])).map(({ id }) => id)).toEqual([1000, 70, 3]);
-  expect(next.chunk(1)).toMatchObject({ number: 1, missing: [1] });
-  expect(items.rows(next.chunk(1)!.rows)).toHaveLength(63);
+  expect(next.chunk(0)).toMatchObject({ number: 0, missing: [65] });
+  expect(items.rows(next.chunk(0)!.rows)).toHaveLength(300);
   expect(next.chunk(9)).toBeUndefined();
-  const later = without(next, 70);
-  expect(later.changesSince(next)).toMatchObject({ changed: [70], addedFrom: 301, deletedKeys: [70] });
-  expect(later.changesSince(base)).toBeUndefined();
 });
 
 test("plain rows are written over columns of every simple type, with nulls and slices", () => {
@@ -247,7 +240,7 @@ test("plain rows are written over columns of every simple type, with nulls and s
   };
   const rows = Array.from({ length: 300 }, (_, id) => rowOf(id));
   const whole = codec.toBatch([rowOf(-1), rowOf(-2), rowOf(-3), ...rows]);
-  let table = Rows.over(whole.slice(3), 0, SMALL);
+  let table = Rows.over(whole.slice(3), 0);
   for (let step = 0; step < 2000; step++) {
     const id = random.below(300);
     rows[id] = rowOf(id);

@@ -3,6 +3,7 @@ import {
   type Define,
   definitionOf,
   encodeQuery,
+  entryReader,
   exactRowOf,
   type FoundRow,
   foundRowOf,
@@ -12,6 +13,7 @@ import {
   rangeRead,
   type Selection,
   type SomeRowType,
+  selectionIn,
   type TableAccess,
   type TableHead,
   tableBy,
@@ -24,7 +26,14 @@ import {
   RowsOperation,
   type RowWrite,
 } from "@khonsu/core/transactions";
-import { concatWidening, type KeyValue, type Rows, type StoredValue } from "@khonsu/core/values";
+import {
+  concatWidening,
+  findRows,
+  type KeyValue,
+  keysIn,
+  type Rows,
+  type StoredValue,
+} from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import {
   changeRows,
@@ -98,14 +107,14 @@ export class ShardRows implements TableAccess {
     const found = await this.#selectAtShard(query);
     if (found !== undefined) return found;
     const table = await this.#wholeTable(keyColumn);
-    return table && { table, places: table.indexes.select(query, this.#name) };
+    return table && selectionIn(table, query, this.#name);
   }
 
   async count(keyColumn: string, range: IndexRange): Promise<number> {
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
     const head = this.#state.writes.get(this.#name) === undefined ? await this.#declaredHead() : undefined;
     const found = head && (await this.#state.tables.range(this.#name, head.keyColumn!, query, true));
-    if (found === undefined) return (await this.select(keyColumn, query))?.places.length ?? 0;
+    if (found === undefined) return (await this.select(keyColumn, query))?.rows.numRows ?? 0;
     this.#state.reads.rows.addQuery(this.#name, head!.keyColumn!, encodeQuery(query));
     return found.count;
   }
@@ -151,26 +160,26 @@ export class ShardRows implements TableAccess {
     const found = await state.tables.range(name, keyColumn, { ...query, limit }, false);
     if (found === undefined) return undefined;
     if (found.head !== head) return this.#selectAtShard(query);
-    const committed = withDefinition(found.rows, head.definition!, name);
-    const all = Array.from({ length: committed.numRows }, (_, place) => place);
-    const kept =
-      own === undefined ? all : all.filter((place) => own.find(committed.keyAt(place)!) === undefined);
-    const both =
-      mine && concatWidening([committed.rowsAt(kept), mine.rowsAt(mine.indexes.select(query, name))]);
-    const table = both === undefined ? committed : withDefinition(both, head.definition!, name);
-    const places = both === undefined ? all : table.indexes.select(query, name);
-    if (query.limit === 0) return { table, places };
-    const last = places.length === query.limit ? places.at(-1) : undefined;
-    const end =
-      last === undefined ? undefined : table.indexes.entryAt(table.indexes.numberOf(query.index, name), last);
+    let { rows } = found;
+    if (mine !== undefined) {
+      const kept = keysIn(rows, keyColumn, name).filter((key) => own!.find(key!) === undefined);
+      const both = concatWidening([
+        findRows(rows, kept as KeyValue[], keyColumn, name),
+        mine.select(query, name),
+      ]);
+      rows = withDefinition(both, head.definition!, name).select(query, name);
+    }
+    const selection = { rows, keyColumn, definition: head.definition };
+    if (query.limit === 0) return selection;
+    const isFull = rows.numRows === query.limit;
+    const end = isFull ? entryReader(rows, selection, query.index, name)(query.limit - 1) : undefined;
     state.reads.rows.addQuery(name, keyColumn, encodeQuery({ ...query, ...rangeRead(query, end) }));
-    for (const place of places) {
-      const key = table.keyAt(place)!;
+    for (const key of keysIn(rows, keyColumn, name) as KeyValue[]) {
       if (own?.readBack(key) !== undefined || state.isolation !== "read-committed") continue;
       // A later write of the row is based on this read (RW-11).
       state.reads.rows.add(name, keyColumn, key, { version: found.version, found: undefined });
     }
-    return { table, places };
+    return selection;
   }
 
   /** The table with the transaction's own writes. All of it counts as read. */

@@ -2,7 +2,14 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { decodeQuery, differenceSince, emptyBatchOf, hasRowInRange, tableBy } from "@khonsu/core/tables";
+import {
+  decodeQuery,
+  differenceSince,
+  emptyBatchOf,
+  hasRowInRange,
+  type IndexRange,
+  tableBy,
+} from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
 import { RowError, type ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
@@ -25,9 +32,9 @@ export function runTableQuery(
     if (query === "") return { ...head, found: none(), count: rows.numRows };
     const table = tableBy(rows, value.definition === undefined ? keyColumn : value.keyColumn!, key);
     const range = decodeQuery(query!);
-    if (isCountOnly === true) return { ...head, found: none(), count: table.indexes.count(range, key) };
-    const places = table.indexes.select(range, key);
-    return { ...head, found: encodeBatches([table.rowsAt(places)]), count: places.length };
+    if (isCountOnly === true) return { ...head, found: none(), count: table.count(range, key) };
+    const selected = table.select(range, key);
+    return { ...head, found: encodeBatches([selected]), count: selected.numRows };
   } catch (error) {
     if (error instanceof RowError || isKhonsuError(error)) return { ...head, found: undefined };
     throw error;
@@ -63,20 +70,40 @@ export function isRangeOutdated(
   query: string,
   since: CommitTimestamp,
 ): boolean {
-  for (let at = versions.newest(key); at !== undefined && at.timestamp > since; at = at.older) {
+  const values: ShardValue[] = [];
+  let at = versions.newest(key);
+  for (; at !== undefined && at.timestamp > since; at = at.older) {
     const { older, value } = at;
     const keys = value === older?.value ? undefined : value?.changedKeys();
     if (keys === undefined || value!.definition === undefined || older?.value === undefined) return true;
-    const affects = (each: ShardValue) => hasRowInRange(each.decode() as Rows, keys, decodeQuery(query), key);
-    try {
-      if (affects(value!) || affects(older.value)) return true;
-    } catch (error) {
-      // A query that does not match the table counts as outdated on every replica.
-      if (isKhonsuError(error)) return true;
-      throw error;
-    }
+    values.push(value!);
   }
-  return false;
+  if (values.length === 0) return false;
+  try {
+    return changesRange([...values, at!.value!].reverse(), decodeQuery(query), key);
+  } catch (error) {
+    // A query that does not match the table counts as outdated on every replica.
+    if (isKhonsuError(error)) return true;
+    throw error;
+  }
+}
+
+/**
+ * Replicas copy a table at different commits, where its undo log ends. Comparing the versions there gives the
+ * same verdict, because a commit writes each row of a declared table once, at most after deleting it (TX-41).
+ *
+ * @param values at least two consecutive versions, the oldest first
+ */
+function changesRange(values: readonly ShardValue[], range: IndexRange, key: string): boolean {
+  const [before, after] = [values[0]!.decode() as Rows, values.at(-1)!.decode() as Rows];
+  const isChanged = after.changesRange(before, range, key);
+  if (isChanged !== undefined) return isChanged;
+  if (values.length === 2)
+    return [before, after].some((rows) => hasRowInRange(rows, values[1]!.changedKeys()!, range, key));
+  const middle = values.length >>> 1;
+  return (
+    changesRange(values.slice(0, middle + 1), range, key) || changesRange(values.slice(middle), range, key)
+  );
 }
 
 /** The rows that were found in one table. */

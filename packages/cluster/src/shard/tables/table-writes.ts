@@ -17,6 +17,7 @@ import {
   ownKeyOf,
   type Steps,
   tableBy,
+  tableOfChunks,
 } from "@khonsu/core/tables";
 import {
   concatWidening,
@@ -38,7 +39,6 @@ import {
   TABLES_VERSION,
   type Write,
 } from "../transaction.ts";
-import { tableOfChunks } from "./chunked-table.ts";
 
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;

@@ -8,7 +8,7 @@ import { joinKey } from "../../row-codec/composite-key.ts";
 import { sortedPlaces } from "../../table-index/build-index.ts";
 import type { IndexRange } from "../../table-index/index-range.ts";
 import { comparePrefixes, compareValues, type SortValue } from "../../table-index/sort-value.ts";
-import { finish, type Steps } from "../../table-rules/merge-in-steps.ts";
+import { finish, type Steps } from "../../table-rules/steps.ts";
 import type { Cells } from "../cells/cell.ts";
 import type { RowStore } from "../rows/row-store.ts";
 import { BTree, type SortedRows } from "./btree.ts";
@@ -52,11 +52,25 @@ export class RowIndex implements KeyedRows, SortedRows {
     return (this.layout.definition.unique ? this.#hash : this.#tree) !== undefined;
   }
 
+  get hasTree(): boolean {
+    return this.#tree !== undefined;
+  }
+
   /** @throws the error of the violation */
   *build(): Steps<void> {
     if (this.isBuilt) return;
     if (this.layout.definition.unique) yield* this.#buildHash();
     else this.#tree = yield* this.#buildTree();
+  }
+
+  /** Builds the tree now, which a unique index would get at its first range read. */
+  *buildTree(): Steps<void> {
+    this.#tree ??= yield* this.#buildTree();
+  }
+
+  /** Called after the rows from this id on were removed, and before their ids are used again. */
+  truncate(rowId: number): void {
+    this.#consecutive.end = Math.min(this.#consecutive.end, rowId);
   }
 
   /** Drops the entries, after many rows were added without them. */

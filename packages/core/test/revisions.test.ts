@@ -1,0 +1,143 @@
+/**
+ * Compares many revisions of a table, which branch and are read in any order, with lists of their rows. They
+ * share one table, so each read goes through its undo log, or reverts other revisions and applies them again.
+ */
+
+import { howMany } from "@khonsu/properties/how-many";
+import { Int32, Utf8 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { Random } from "../../testkit/src/values/index.ts";
+import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
+import { firstWith } from "../src/row-api/range-query.ts";
+import { deletionOf, upsertOf } from "../src/row-api/row-changes.ts";
+import { Rows } from "../src/table/rows.ts";
+import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table-index/index-range.ts";
+import { comparePrefixes } from "../src/table-index/sort-value.ts";
+
+const Item = rowType({ id: new Int32(), group: new Int32(), code: optional(new Utf8()) }, { key: "id" });
+const DEFINITION = {
+  key: ["id"],
+  indexes: [
+    { name: "byGroup", on: ["group"], unique: false },
+    { name: "byCode", on: ["code"], unique: true },
+    { name: "byBoth", on: ["group", "code"], unique: true },
+  ],
+  retiredColumns: [],
+  retiredIndexes: [],
+};
+const ALL: IndexQuery = { index: "", low: FIRST, high: LAST, isReverse: false, limit: Infinity };
+
+type Row = { id: number; group: number; code: string | null };
+type Version = { table: Rows; rows: Map<number, Row> };
+
+const declared = (rows: Row[] = []) => Rows.over(Item.toBatch(rows), 0).declared(DEFINITION).verify("t");
+const shown = (rows: Iterable<object>) => Array.from(rows, (row) => Object.values(row).join()).join(" ");
+
+function checkOneRead({ table, rows }: Version, random: Random, size: number): void {
+  const { name: index, on } = random.pick([{ name: "", on: [] }, ...DEFINITION.indexes]);
+  const entryOf = (row: Row) => [...on.map((column) => row[column as keyof Row]), row.id];
+  const all = [...rows.values()];
+  const bound = () => ({
+    values: all.length === 0 ? [] : entryOf(random.pick(all)).slice(0, random.below(3)),
+    isAfter: random.chance(2),
+  });
+  const query = {
+    index,
+    low: bound(),
+    high: bound(),
+    isReverse: random.chance(2),
+    limit: random.pick([1, 9, Infinity]),
+  };
+  const inRange = all.filter((row) => isInRange(entryOf(row), query));
+  inRange.sort((a, b) => comparePrefixes(entryOf(a), entryOf(b)) * (query.isReverse ? -1 : 1));
+  expect(shown(Item.rows(table.select(query, "t")))).toBe(shown(inRange.slice(0, query.limit)));
+  expect([table.count(query, "t"), table.count(ALL, "t")]).toEqual([inRange.length, rows.size]);
+  const id = random.below(size);
+  const row = rows.get(id);
+  expect(Item.rows(table.lookUp([id], "t").rows)).toEqual(row === undefined ? [] : [row]);
+  if (row !== undefined && row.code !== null)
+    expect(Item.rows(table.select(firstWith("byBoth", [row.group, row.code]), "t"))).toEqual([row]);
+  if (random.chance(20)) expect(shown(Item.rows(table.toBatch()))).toBe(shown(all));
+}
+
+/** Undefined if a unique value is taken. */
+function changed({ table, rows: before }: Version, random: Random, size: number): Version | undefined {
+  const rows = new Map(before);
+  const next = Math.max(-1, ...rows.keys()) + 1;
+  const count = 1 + random.below(random.pick([2, 2, 40]));
+  // Keys that count up like their row ids have no hash entry.
+  const ids = new Set(Array.from({ length: count }, (_, i) => (size === 50 ? next + i : random.below(size))));
+  if (size === 50) ids.add(random.below(next + 1));
+  const writes = [...ids].map((id) => {
+    if (random.chance(4) && rows.delete(id)) return deletionOf(Item, id);
+    const code = random.chance(9) ? null : `c${random.below(20_000)}`;
+    rows.set(id, {
+      id,
+      group: random.below(9),
+      code: random.chance(2) ? (rows.get(id)?.code ?? code) : code,
+    });
+    return upsertOf(Item, rows.get(id)!);
+  });
+  const codes = [...rows.values()].flatMap(({ code }) => code ?? []);
+  let result: Version | undefined;
+  try {
+    result = { table: table.apply(writes, "t"), rows };
+  } catch (error) {
+    if (!isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) throw error;
+  }
+  expect(result !== undefined).toBe(new Set(codes).size === codes.length);
+  return result;
+}
+
+test.each(Array.from({ length: howMany(4, 200) }, (_, seed) => seed))(
+  "TB-6, TB-11: every revision keeps its rows and index entries (seed %i)",
+  (seed) => {
+    const random = new Random(seed);
+    const size = [20, 50, 100, 300][seed % 4]!;
+    const path: Version[] = [{ table: declared(), rows: new Map() }];
+    const dropped: Version[] = [];
+    const recent = (most: number) => random.below(Math.min(path.length, most));
+    // Enough changes to trim the undo log, and to cut the chain.
+    for (let step = 0; step < (size === 50 ? 200 : 1200); step++) {
+      if (random.chance(8)) dropped.push(...path.splice(path.length - recent(random.chance(20) ? 50 : 3)));
+      const next = changed(path.at(-1)!, random, size);
+      if (next !== undefined) path.push(next);
+      if (random.chance(3)) checkOneRead(path.at(-1 - recent(random.pick([2, 30, 30, 300])))!, random, size);
+      if (random.chance(100)) checkOneRead(random.pick([...path, ...dropped]), random, size);
+    }
+  },
+);
+
+test("TB-6: the reported duplicate does not depend on changes that were never committed", () => {
+  const writes = (...codes: string[]) => codes.map((code, id) => upsertOf(Item, { id, group: id, code }));
+  const [fresh, used] = [declared(), declared()];
+  used.apply(writes("w", "x", "y", "a"), "t");
+  for (const table of [fresh, used])
+    expect(() => table.apply(writes("a", "b", "b", "a"), "t")).toThrow('"b"');
+});
+
+test("rows without a key, or with the same one, are reverted after their tree was built", () => {
+  const codec = new RowCodec<Row>(Item.schema);
+  const rowsOf = (from: number, codes: (string | null)[]) =>
+    codec.toBatch(codes.map((code, i) => ({ id: from + i, group: 0, code })));
+  const idsOf = (table: Rows) => codec.rows(table.select(ALL, "t")).map(({ id }) => id);
+  for (const code of [null, "a"]) {
+    const first = Rows.over(rowsOf(0, [code, code]), 2);
+    const second = first.append(rowsOf(2, Array(100).fill(code)), "t");
+    const third = second.append(rowsOf(102, [code, "b"]), "t");
+    expect([third, second, first].map((table) => idsOf(table).length)).toEqual([104, 102, 2]);
+    expect(idsOf(first.append(rowsOf(7, [code]), "t"))).toEqual([0, 1, 7]);
+    expect(idsOf(third)).toHaveLength(104);
+  }
+});
+
+test("TB-13: an index build starts again if the rows change during a pause", () => {
+  const rows = Array.from({ length: 20_000 }, (_, id) => ({ id, group: id % 7, code: `c${id}` }));
+  const table = Rows.over(Item.toBatch(rows), 0).declared(DEFINITION);
+  const steps = table.verifying("t");
+  for (let i = 0; i < 4; i++) steps.next();
+  const next = table.apply([deletionOf(Item, 3)], "t");
+  for (const _ of steps);
+  const group = { ...firstWith("byGroup", [3]), limit: Infinity };
+  expect([next.count(group, "t"), table.count(group, "t")]).toEqual([2856, 2857]);
+});
