@@ -22,7 +22,7 @@ import { nodeOf, type ReplicaId } from "../src/replica-id.ts";
 export interface Disk {
   records: DurableRecord[];
   pending: PersistEffect[];
-  checkpointTransfer: Map<number, Uint8Array>;
+  checkpoints: Map<number, Uint8Array>;
   staged: Uint8Array;
 }
 
@@ -57,7 +57,7 @@ export class Cluster {
   }
 
   add(id: ReplicaId, start: ReplicaOptions["start"], options: Partial<ReplicaOptions> = {}): Node {
-    const disk: Disk = { records: [], pending: [], checkpointTransfer: new Map(), staged: new Uint8Array() };
+    const disk: Disk = { records: [], pending: [], checkpoints: new Map(), staged: new Uint8Array() };
     const replica = new Replica(
       { self: id, seed: id % 1000, start, ...this.options, ...options },
       EMPTY_DISK,
@@ -107,7 +107,7 @@ export class Cluster {
         break;
       case "takeCheckpoint": {
         const checkpointData = concat(effect.preface, encodeState(node));
-        node.disk.checkpointTransfer.set(effect.slot, checkpointData);
+        node.disk.checkpoints.set(effect.slot, checkpointData);
         const input = {
           kind: "checkpointTaken",
           slot: effect.slot,
@@ -118,7 +118,7 @@ export class Cluster {
         break;
       }
       case "readChunk": {
-        const bytes = node.disk.checkpointTransfer
+        const bytes = node.disk.checkpoints
           .get(effect.slot)
           ?.slice(effect.offset, effect.offset + effect.length);
         this.step(node.id, {
@@ -147,7 +147,7 @@ export class Cluster {
   }
 
   private restore(node: Node, checkpoint: Checkpoint): void {
-    const checkpointData = node.disk.checkpointTransfer.get(checkpoint.slot);
+    const checkpointData = node.disk.checkpoints.get(checkpoint.slot);
     if (checkpointData === undefined)
       throw new Error(`node ${node.id} has no checkpoint at ${checkpoint.slot}`);
     decodeState(node, checkpointData.slice(checkpoint.prefaceSize), checkpoint.slot);
@@ -171,7 +171,7 @@ export class Cluster {
     if (record.kind === "chunk") disk.staged = concat(disk.staged.slice(0, record.offset), record.bytes);
     if (record.kind === "checkpoint" && disk.staged.length === record.checkpoint.size) {
       if (crc32c(disk.staged) === record.checkpoint.checksum)
-        disk.checkpointTransfer.set(record.checkpoint.slot, disk.staged);
+        disk.checkpoints.set(record.checkpoint.slot, disk.staged);
     }
   }
 
@@ -237,7 +237,7 @@ export class Cluster {
   recovered(id: ReplicaId): Recovered {
     const { disk } = this.node(id);
     return recover(disk.records, (checkpoint) => {
-      const checkpointData = disk.checkpointTransfer.get(checkpoint.slot);
+      const checkpointData = disk.checkpoints.get(checkpoint.slot);
       if (checkpointData === undefined || crc32c(checkpointData) !== checkpoint.checksum) return undefined;
       return checkpointData.slice(0, checkpoint.prefaceSize);
     });
@@ -254,8 +254,7 @@ export class Cluster {
     const { checkpoint, preface } = recovered;
     node.applied = [];
     node.appliedThrough = 0;
-    const checkpointData =
-      checkpoint === undefined ? undefined : node.disk.checkpointTransfer.get(checkpoint.slot);
+    const checkpointData = checkpoint === undefined ? undefined : node.disk.checkpoints.get(checkpoint.slot);
     if (checkpoint !== undefined && preface !== undefined && checkpointData !== undefined) {
       decodeState(node, checkpointData.slice(checkpoint.prefaceSize), checkpoint.slot);
     }

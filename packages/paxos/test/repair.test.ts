@@ -191,7 +191,7 @@ test("PX-10 a checkpoint that is not durable yet is not offered, and is not requ
   };
   cluster.tickUntil(() => cluster.node(installing).replica.status().checkpoint > 0);
   cluster.tick(10);
-  expect(cluster.node(installing).disk.checkpointTransfer.size).toBe(0);
+  expect(cluster.node(installing).disk.checkpoints.size).toBe(0);
   expect(offers).toEqual([]);
   cluster.stalled.clear();
   cluster.tickUntil(caughtUp(cluster, lagging));

@@ -23,7 +23,7 @@ interface PendingWrite {
 export class MemoryDisk {
   private records: StoredRecord[] = [];
   private pending: PendingWrite[] = [];
-  private readonly checkpointTransfer = new Map<Slot, Uint8Array>();
+  private readonly checkpoints = new Map<Slot, Uint8Array>();
   private staged: Uint8Array[] = [];
   private failAfter = Number.POSITIVE_INFINITY;
   private broken = false;
@@ -76,18 +76,18 @@ export class MemoryDisk {
 
   /** Flips a bit in the checkpoint at `slot`. */
   corruptImage(slot: Slot): void {
-    const checkpointData = this.checkpointTransfer.get(slot)?.slice();
+    const checkpointData = this.checkpoints.get(slot)?.slice();
     if (checkpointData === undefined)
       throw new RangeError(`Cannot corrupt the checkpoint at slot ${slot}: there is none`);
     checkpointData[checkpointData.length - 1]! ^= 1;
-    this.checkpointTransfer.set(slot, checkpointData);
+    this.checkpoints.set(slot, checkpointData);
   }
 
   /** Deletes everything. */
   wipe(): void {
     this.records = [];
     this.pending = [];
-    this.checkpointTransfer.clear();
+    this.checkpoints.clear();
     this.staged = [];
     this.opened++;
   }
@@ -125,26 +125,29 @@ export class MemoryDisk {
    */
   private makeCurrent({ slot, size }: Checkpoint): void {
     const received = join(this.staged);
-    if (!this.checkpointTransfer.has(slot) && received.length === size)
-      this.checkpointTransfer.set(slot, received);
-    for (const other of this.checkpointTransfer.keys())
-      if (other < slot) this.checkpointTransfer.delete(other);
+    if (!this.checkpoints.has(slot) && received.length === size) this.checkpoints.set(slot, received);
+    for (const other of this.checkpoints.keys()) if (other < slot) this.checkpoints.delete(other);
   }
 
   /** @internal */
   saveImage(slot: Slot, checkpointData: Uint8Array): void {
-    this.checkpointTransfer.set(slot, checkpointData.slice());
+    this.checkpoints.set(slot, checkpointData.slice());
   }
 
   /** @internal */
   checkpointData(slot: Slot): Uint8Array | undefined {
-    return this.checkpointTransfer.get(slot);
+    return this.checkpoints.get(slot);
+  }
+
+  /** @deprecated Use `checkpointData`. */
+  image(slot: Slot): Uint8Array | undefined {
+    return this.checkpointData(slot);
   }
 
   /** The durable state that a newly opened storage would recover. */
   recover(): Recovered {
     return recover(this.records, (checkpoint) => {
-      const checkpointData = this.checkpointTransfer.get(checkpoint.slot);
+      const checkpointData = this.checkpoints.get(checkpoint.slot);
       if (checkpointData === undefined || crc32c(checkpointData) !== checkpoint.checksum) return undefined;
       return checkpointData.slice(0, checkpoint.prefaceSize);
     });

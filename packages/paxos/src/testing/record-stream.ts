@@ -41,7 +41,12 @@ export function membershipAt(at: number, configuration = SUITE_CONFIGURATION): E
 export function checkpointDataAt(
   at: number,
   size: number,
-): { readonly checkpoint: Checkpoint; readonly checkpointData: Uint8Array } {
+): {
+  readonly checkpoint: Checkpoint;
+  readonly checkpointData: Uint8Array;
+  /** @deprecated Use `checkpointData`. */
+  readonly image: Uint8Array;
+} {
   const checkpointData = Uint8Array.from({ length: size }, (_, i) => (i * 31 + at) & 0xff);
   const checkpoint = {
     slot: at as Slot,
@@ -51,13 +56,15 @@ export function checkpointDataAt(
     checksum: crc32c(checkpointData),
     prefaceSize: Math.min(8, size),
   };
-  return { checkpoint, checkpointData };
+  return { checkpoint, checkpointData, image: checkpointData };
 }
 
 export interface StreamStep {
   readonly records: readonly DurableRecord[];
   /** Must be saved before the records are written. */
   readonly checkpointData?: { readonly slot: Slot; readonly bytes: Uint8Array };
+  /** @deprecated Use `checkpointData`. */
+  readonly image?: { readonly slot: Slot; readonly bytes: Uint8Array };
 }
 
 /**
@@ -149,6 +156,7 @@ class StreamBuilder {
     return {
       records: [{ kind: "checkpoint", checkpoint, trimmed: this.trimmed as Slot }],
       checkpointData: { slot, bytes: checkpointData },
+      image: { slot, bytes: checkpointData },
     };
   }
 
