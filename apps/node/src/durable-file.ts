@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { syncDirectory } from "@khonsu/storage-level/internal";
 
 /** Renames `file` to `path`. Resolves once the new name is durable. Both must be in the same directory. */
-export async function putInPlace(file: string, path: string): Promise<void> {
+export async function renameDurably(file: string, path: string): Promise<void> {
   // The file may be read-only. Only Windows needs write access to flush it.
   const contents = await open(file, process.platform === "win32" ? "r+" : "r");
   try {

@@ -61,11 +61,11 @@ function shareObject(previous: PlainObject, next: PlainObject, path: object[]): 
 function shareArray(previous: unknown[], next: unknown[], path: object[]): unknown[] {
   let byContent: Map<string, unknown[]> | undefined;
   const shared = next.map((item, i) => {
-    const inPlace = share(previous[i], item, path);
-    if (inPlace === previous[i] || !isObject(item)) return inPlace;
+    const atSameIndex = share(previous[i], item, path);
+    if (atSameIndex === previous[i] || !isObject(item)) return atSameIndex;
     byContent ??= groupByFingerprint(previous);
     const moved = byContent.get(fingerprintOf(item, 0))?.find((old) => share(old, item, path) === old);
-    return moved ?? inPlace;
+    return moved ?? atSameIndex;
   });
   const isEqual =
     shared.length === previous.length && shared.every((item, i) => Object.is(item, previous[i]));

@@ -18,7 +18,7 @@ export interface SessionOptions {
   readonly keepsTimeUnits?: boolean | undefined;
 }
 
-/** Ends the engine of a store that has gone, where the program has not closed the database. */
+/** Stops the engine when its store is garbage collected and the program has not closed the database. */
 const abandoned = new FinalizationRegistry<EngineHost>((host) => void host.close());
 
 /**
@@ -44,7 +44,7 @@ export class SqlDatabase implements AsyncDisposable {
     );
   }
 
-  /** Ends the engine. The store stays open. */
+  /** Stops the engine. The store stays open. */
   close(): Promise<void> {
     return this.#host.close();
   }

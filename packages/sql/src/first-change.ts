@@ -1,7 +1,7 @@
 /** Waits until one of several keys or ranges has changed since a snapshot. */
 import type { CommitTimestamp, KeySelection, LiveStore, TransactionContext } from "@khonsu/core";
 
-/** What a live query asks of a store in addition. It uses `watch` only if there is no `live`. */
+/** The additional methods that a live query needs of a store. It uses `watch` only if there is no `live`. */
 export interface WatchedStore extends Partial<LiveStore<TransactionContext>> {
   watch(
     options: KeySelection & {
@@ -11,7 +11,7 @@ export interface WatchedStore extends Partial<LiveStore<TransactionContext>> {
   ): AsyncIterable<unknown>;
 }
 
-/** Resolves as well if the signal is aborted, or if the store no longer knows what has changed since then. */
+/** Also resolves if the signal is aborted, or if the store no longer knows what has changed since then. */
 export async function firstChange(
   store: WatchedStore,
   selections: readonly KeySelection[],

@@ -1,12 +1,13 @@
 /** `@khonsu/sql`: SQL over the tables of Khonsu. Start at `sql.ts`, and then at `database.ts`. */
 export { type SessionOptions, SqlDatabase } from "./database.ts";
+export type { Outcome } from "./deprecated.ts";
 export type { EngineOptions } from "./engine/engine-host.ts";
 export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
 export type { SnapshotResult } from "./query/open-query.ts";
 export type { PlannedTable } from "./query/plan.ts";
 export type { ExecuteCall } from "./session.ts";
-export { type IngestTarget, type Outcome, SqlSession, type SqlTable } from "./session.ts";
+export { type ExecuteResult, type IngestTarget, SqlSession, type SqlTable } from "./session.ts";
 export { live, type SqlOptions, type StatementOptions, sql } from "./sql.ts";
 export { SqlError, type SqlErrorCode } from "./sql-error.ts";
 export { SqlStatement } from "./statement.ts";

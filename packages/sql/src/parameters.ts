@@ -1,4 +1,4 @@
-/** The values that a program passes for the parameters of a statement, as the row that statements take. */
+/** Converts the values that a program passes for a statement's parameters to one Arrow row. */
 import { batchOfColumns } from "@khonsu/core/tables";
 import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import {
@@ -106,7 +106,7 @@ function columnFor({ untyped, stored }: ParameterUse, field: Field, value: Param
 
 /** Whether the plain form of a value means the same in the type of the field. */
 function isConvertible(value: Parameter, field: Field): boolean {
-  // Plain values have bytes in base64, which cannot be told from text.
+  // Plain values have bytes in base64, which cannot be distinguished from text.
   if (hasBytes(value) || hasBytesType(field.type)) return false;
   const logical = logicalTypeOf(field);
   // As a decimal, an integer would be divided with a fraction.

@@ -22,7 +22,7 @@ export interface SqlTable {
 export type { IngestTarget };
 
 /** What a statement did: a query has rows, a change the number of rows that it changed. */
-export type Outcome =
+export type ExecuteResult =
   | { readonly rows: SnapshotResult; readonly changed?: undefined }
   | { readonly changed: number; readonly rows?: undefined };
 
@@ -41,7 +41,7 @@ export class SqlSession {
     this.#work = work;
   }
 
-  /** @throws SqlError if the statement is wrong, or names a table that there is not */
+  /** @throws SqlError if the statement is wrong, or names a table that does not exist */
   async prepare(text: string, call: SqlCall = {}): Promise<SqlStatement> {
     const { plans } = await this.#host.get();
     const plan = await this.#work.read(call, (snapshot) => plans.get(snapshot, text, call.signal));
@@ -53,7 +53,7 @@ export class SqlSession {
    *
    * @param parameters the values for `?`, or by name for `$name`
    */
-  async execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<Outcome> {
+  async execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<ExecuteResult> {
     const running = await this.#host.get();
     const { plan, result } = await openQuery(
       running,
@@ -77,7 +77,7 @@ export class SqlSession {
   }
 
   /**
-   * Stores the rows of a stream once all of them have come.
+   * Stores the rows of a stream once the stream has ended.
    *
    * @returns their number
    * @throws SqlError `KHONSU_TABLE_ABSENT`, `KHONSU_TABLE_PRESENT`; `KHONSU_SQL_INVALID` if rows do not fit

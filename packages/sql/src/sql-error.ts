@@ -2,19 +2,19 @@
 import { KhonsuError } from "@khonsu/core/errors";
 
 export type SqlErrorCode =
-  /** The statement is no SQL, names a column or a function that there is not, or fails while it runs. */
+  /** The statement has a syntax error, names an unknown column or function, or fails while it runs. */
   | "KHONSU_SQL_INVALID"
-  /** The statement is SQL that cannot be done here. */
+  /** The statement is valid SQL that Khonsu does not support. */
   | "KHONSU_SQL_UNSUPPORTED"
   /** The statement needs more memory than the engine may use, or is nested too deeply. */
   | "KHONSU_SQL_TOO_LARGE"
   /** There is no such table in the snapshot of the statement. */
   | "KHONSU_TABLE_ABSENT"
-  /** A table that was to be created is there. */
+  /** The table to be created already exists. */
   | "KHONSU_TABLE_PRESENT"
   /** The optional package with the engine is not installed. */
   | "KHONSU_SQL_ENGINE_ABSENT"
-  /** The process of the engine has ended while it worked. */
+  /** The engine's process exited during the statement. */
   | "KHONSU_SQL_ENGINE_FAILED"
   /** The caller has cancelled the statement. */
   | "KHONSU_ABORTED";

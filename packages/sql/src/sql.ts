@@ -18,7 +18,7 @@ export interface StatementOptions extends SqlOptions {
   readonly tx?: TransactionContext | undefined;
 }
 
-/** One for each store, so that tables are handed to the engine once. */
+/** One for each store, so that tables are loaded into the engine once. */
 const databases = new WeakMap<SqlStore, SqlDatabase>();
 
 function sessionOf(store: SqlStore): SqlSession {
@@ -28,10 +28,10 @@ function sessionOf(store: SqlStore): SqlSession {
 }
 
 /**
- * Runs a statement as a transaction of its own. A change that conflicts with another runs again.
+ * Runs a statement in its own transaction. A change that conflicts with another runs again.
  *
  * @param parameters the values for `?`, or by name for `$name`
- * @returns the rows of a query; of a change one row, with the number of rows that it changed as `count`
+ * @returns the rows of a query; for a change, one row whose `count` is the number of changed rows
  * @throws SqlError; errors of the store
  * @example
  * ```ts
@@ -75,7 +75,7 @@ export async function* live(
   }
 }
 
-/** For a store of the caller's own that has `watch` but no `live`. */
+/** For a custom store that has `watch` but no `live`. */
 async function* liveByWatches(
   store: WatchedStore,
   statement: SqlStatement,

@@ -1,4 +1,6 @@
-/** What this package asks of a store: the embedded store, a node and the client of a cluster have it. */
+/**
+ * The methods that this package needs of a store. The embedded store, a node and a cluster client have them.
+ */
 import type { IsolationLevel, MaybePromise, OpenTransaction, TransactionContext } from "@khonsu/core";
 import type { UploadingStore } from "@khonsu/core/tables";
 

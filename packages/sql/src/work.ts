@@ -4,9 +4,9 @@ import type { SqlStore } from "./store.ts";
 import type { Snapshot } from "./tables/snapshot.ts";
 import type { SqlTransaction } from "./transaction.ts";
 
-/** With what a statement runs. */
+/** The transaction and the signal of a statement. */
 export interface SqlCall {
-  /** Without one, and without `tx`, the statement is a transaction of its own. */
+  /** Without one, and without `tx`, the statement runs in its own transaction. */
   readonly transaction?: SqlTransaction | undefined;
   /** A transaction of the store, such as the argument of `transact`, in which the statement runs. */
   readonly tx?: TransactionContext | undefined;

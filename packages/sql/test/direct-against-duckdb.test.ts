@@ -16,8 +16,8 @@ const SEEDS = Number(process.env.KHONSU_SQL_SEEDS ?? howMany(3, 40));
 
 const { db, session, run } = await fixture();
 const plain = await PlainDuckDb.open();
-const ask = vi.spyOn(Engine.prototype, "ask");
-afterAll(() => ask.mockRestore());
+const call = vi.spyOn(Engine.prototype, "call");
+afterAll(() => call.mockRestore());
 
 interface Kind {
   readonly sql: string;
@@ -236,9 +236,9 @@ test.for(KINDS.filter(({ sql }) => sql !== "DECIMAL(38, 30)"))(
     ];
     const key = kind.exact[1]!;
     expect(await all(key)).toEqual([1, 1, [{ b: 2 }], 1]);
-    ask.mockClear();
+    call.mockClear();
     expect(await all(key.replace("69", "68").replace(/^1/, "0"))).toEqual([1, 1, [{ b: 2 }], 1]);
-    expect(ask.mock.calls).toEqual([]);
+    expect(call.mock.calls).toEqual([]);
   },
 );
 

@@ -142,12 +142,12 @@ test("a query that comes again and again reads what there is now", async () => {
 
 test("only what a query reads is handed to the engine, and once while it stays the same", async () => {
   await db.transact((tx) => tx.write("wide", rows("a: int64, b: utf8, c: float64", { a: 1n, b: "x", c: 2 })));
-  const asked = vi.spyOn(Engine.prototype, "ask");
+  const calls = vi.spyOn(Engine.prototype, "call");
   /** The columns that are handed over for a query, by their positions. */
   const handedFor = async (query: string) => {
-    asked.mockClear();
+    calls.mockClear();
     await run(query);
-    return asked.mock.calls.flatMap(([operation, request]) =>
+    return calls.mock.calls.flatMap(([operation, request]) =>
       operation === "load" && "rows" in request
         ? batchFrom(request.rows as Uint8Array).schema.fields.map(({ name }) => name)
         : [],

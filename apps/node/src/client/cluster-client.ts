@@ -4,7 +4,7 @@ import type { ConnectionFlags } from "../commands/options.ts";
 import { connectionOf } from "./connection.ts";
 import { reach } from "./reach.ts";
 import type { StoreClient } from "./store-client.ts";
-import { Unanswered } from "./unanswered.ts";
+import { TimeoutExplainer } from "./timeout-explainer.ts";
 
 /** The timeout for a response from any node, in milliseconds. */
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -16,10 +16,10 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
   const connection = await connectionOf(flags);
   const { token, tls, timeoutMs = RESPONSE_TIMEOUT_MS } = connection;
   const addresses = await reach(connection.addresses, connection.timeoutMs);
-  const unanswered = new Unanswered({ addresses, token, tls }, timeoutMs);
+  const explainer = new TimeoutExplainer({ addresses, token, tls }, timeoutMs);
   const { connectCluster } = await import("@khonsu/transport-connect");
-  const slow = setTimeout(unanswered.onSlow, SLOW_MS);
-  const client = await unanswered.explain(
+  const slow = setTimeout(explainer.onSlow, SLOW_MS);
+  const client = await explainer.explain(
     connectCluster({
       addresses,
       ...(token !== undefined && { token }),
@@ -30,11 +30,11 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
         commitMs: Math.min(timeoutMs, 5000),
         totalMs: timeoutMs,
         isFinal: true,
-        onSlow: unanswered.onSlow,
+        onSlow: explainer.onSlow,
       },
     }).finally(() => clearTimeout(slow)),
   );
-  unanswered.know(() => client.addresses);
+  explainer.know(() => client.addresses);
   return {
     begin: (options) => client.begin(options),
     transact: (body, { onAge, ...options } = {}) => {
@@ -44,11 +44,11 @@ export async function connect(flags: ConnectionFlags): Promise<StoreClient> {
         return result;
       };
       const work = client.transact(onAge === undefined ? body : telling, options);
-      return unanswered.explain(work, options.consistency === "available");
+      return explainer.explain(work, options.consistency === "available");
     },
-    upload: (key, batches, options) => unanswered.explain(client.upload(key, batches, options)),
-    watch: (options) => unanswered.explainEach(client.watch(options)),
-    settled: () => unanswered.explain(client.catchUp()),
+    upload: (key, batches, options) => explainer.explain(client.upload(key, batches, options)),
+    watch: (options) => explainer.explainEach(client.watch(options)),
+    settled: () => explainer.explain(client.catchUp()),
     [Symbol.asyncDispose]: () => client.close(),
   };
 }

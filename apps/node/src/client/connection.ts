@@ -2,10 +2,13 @@
  * Decides which nodes a command talks to, with which credentials, and how long it waits. It takes these from
  * the flags, from the environment, and from the nodes that run on this machine.
  */
+
+import { readFile } from "node:fs/promises";
+import { messageOf } from "@khonsu/core/errors";
 import type { ClientTls } from "@khonsu/transport-connect";
 import { type ConnectionFlags, DEFAULT_ADDRESSES } from "../commands/options.ts";
+import { CommandError } from "../failure.ts";
 import { addressesHere } from "../start/running-nodes.ts";
-import { tlsOf, tokenOf } from "./credentials.ts";
 
 export interface Connection {
   /** The addresses of nodes, at least one. */
@@ -30,4 +33,34 @@ function addressesOf(given: readonly string[]): readonly string[] {
   if (given !== DEFAULT_ADDRESSES) return given;
   const here = addressesHere();
   return here.length > 0 ? here : given;
+}
+
+/** The bearer token. If a file is named, the token is read from it. */
+async function tokenOf({ token, tokenFile }: ConnectionFlags): Promise<string | undefined> {
+  return tokenFile === undefined ? token : (await textOf(tokenFile, "token")).trim();
+}
+
+/** The TLS settings; undefined if the connection is not encrypted. */
+async function tlsOf({ tls, ca, certificate, key }: ConnectionFlags): Promise<ClientTls | undefined> {
+  if ((certificate === undefined) !== (key === undefined))
+    throw new CommandError("--certificate and --key must be given together", {
+      code: "KHONSU_INVALID_OPTION",
+    });
+  if (!tls && ca === undefined && certificate === undefined) return undefined;
+  return {
+    ...(ca !== undefined && { ca: await textOf(ca, "CA") }),
+    ...(certificate !== undefined && { certificate: await textOf(certificate, "certificate") }),
+    ...(key !== undefined && { key: await textOf(key, "key") }),
+  };
+}
+
+async function textOf(path: string, what: string): Promise<string> {
+  try {
+    return await readFile(path, "utf8");
+  } catch (cause) {
+    throw new CommandError(`Cannot read the file of the ${what}, ${path}: ${messageOf(cause)}`, {
+      code: "KHONSU_FILE_FAILED",
+      cause,
+    });
+  }
 }

@@ -38,8 +38,8 @@ export async function reach(
     const first = await Promise.any(tries);
     return [first, ...addresses.filter((address) => address !== first)];
   } catch {
-    const told = addresses.map((address) => `${address}: ${problems.get(address) ?? "no answer"}`);
-    const message = `No node answers: ${told.join("; ")}. khonsu start runs one here, --address names others, --timeout waits longer`;
+    const reasons = addresses.map((address) => `${address}: ${problems.get(address) ?? "no answer"}`);
+    const message = `No node answers: ${reasons.join("; ")}. khonsu start runs one here, --address names others, --timeout waits longer`;
     throw new CommandError(message, { code: "KHONSU_UNAVAILABLE" });
   } finally {
     clearTimeout(timer);

@@ -33,21 +33,21 @@ export async function stampOf(directory: string): Promise<string> {
  *   same time
  */
 export async function copyStore(directory: string): Promise<string | undefined> {
-  const place = await mkdtemp(join(tmpdir(), "khonsu-copy-"));
+  const copy = await mkdtemp(join(tmpdir(), "khonsu-copy-"));
   try {
     const before = await stampOf(directory);
     await pause(QUIET_MS);
     for (const { name } of JSON.parse(before) as { name: string }[]) {
-      const [from, to] = [join(directory, name), join(place, name)];
+      const [from, to] = [join(directory, name), join(copy, name)];
       // Links fail if the temporary directory is on another disk.
       if (/\.(ldb|sst)$/.test(name)) await link(from, to).catch(() => copyFile(from, to));
       else await copyFile(from, to);
     }
-    if ((await stampOf(directory)) === before) return place;
+    if ((await stampOf(directory)) === before) return copy;
   } catch (error) {
     // LevelDB has removed a file during the copy.
     if (!(error instanceof Error && "code" in error && error.code === "ENOENT")) throw error;
   }
-  await rm(place, { recursive: true });
+  await rm(copy, { recursive: true });
   return undefined;
 }

@@ -57,7 +57,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     import("../node/start-node.ts"),
     import("../page/serve-page.ts"),
     import("../node/run-until-stopped.ts"),
-    import("../node/warn-of-misspelt.ts"),
+    import("../node/config/misspelt.ts"),
     import("../node/collection-pace.ts"),
     import("../environment.ts"),
   ]);

@@ -23,7 +23,7 @@ const SETTING_FLAGS = {
 } as const;
 
 /** After this many milliseconds the command prints what the node is waiting for. */
-const SILENT_MS = 3000;
+const WAIT_NOTICE_MS = 3000;
 
 export function startCommand(): Command {
   return new Command("start")
@@ -95,7 +95,7 @@ async function start(flags: StartFlags): Promise<void> {
   announceNode(opened);
   const waiting = setTimeout(() => {
     process.stderr.write(`khonsu: node ${node.node} waits: ${node.status().problems.join("; ")}\n`);
-  }, SILENT_MS);
+  }, WAIT_NOTICE_MS);
   await runUntilStopped(node, () => {
     clearTimeout(waiting);
     const status = node.status();

@@ -17,7 +17,7 @@ import {
   type SentRows,
 } from "@khonsu/flight";
 import { type RecordBatch, Table } from "apache-arrow";
-import { keptColumns } from "../client/tables/kept-columns.ts";
+import { storedColumns } from "../client/tables/stored-columns.ts";
 import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./flight-names.ts";
 
 export interface StoredFlightsOptions {
@@ -81,7 +81,7 @@ export class StoredFlights implements FlightSource {
     const { signal } = call;
     const adds = mode === "append" || mode === "upsert";
     const table = sent.schema.fields.some(holdsText)
-      ? await session.transact((tx) => keptColumns(tx, key, adds), { readOnly: true, signal })
+      ? await session.transact((tx) => storedColumns(tx, key, adds), { readOnly: true, signal })
       : undefined;
     const batches = checkingText(orEmpty(sent.batches, sent.schema), table);
     await using upload = await session.upload(key, batches, { signal });

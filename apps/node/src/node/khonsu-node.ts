@@ -134,7 +134,7 @@ export class KhonsuNode implements RunningNode {
       status: () => this.status(),
       traffic: this.#telemetry.meter.traffic,
       machines: () => this.#member?.node.replicas.map(({ log }) => log.machine) ?? [],
-      ask: async (to, timeoutMs) => this.#peers!.call(to, REPORT_CHANNEL, new Uint8Array(), timeoutMs),
+      call: async (to, timeoutMs) => this.#peers!.call(to, REPORT_CHANNEL, new Uint8Array(), timeoutMs),
     });
   }
 
@@ -346,7 +346,7 @@ export class KhonsuNode implements RunningNode {
   }
 
   async #respond(from: number, channel: string, body: Uint8Array): Promise<Uint8Array> {
-    if (channel === REPORT_CHANNEL) return this.#reporter.answer();
+    if (channel === REPORT_CHANNEL) return this.#reporter.respond();
     const member = this.#running();
     switch (channel) {
       case SHARD_CHANNEL:

@@ -22,10 +22,10 @@ const HIDDEN =
 export function ownAddress(config: NodeConfig, port = portOf(config)): OwnAddress {
   const { advertise, bootstrap, listen, node } = config;
   const initialMember = bootstrap?.find((member) => member.node === node)?.address;
-  const told = advertise ?? initialMember ?? addressOf(listen.host, port);
-  const colon = told.lastIndexOf(":");
-  const host = bareHost(told.slice(0, colon));
-  const advertisedPort = Number(told.slice(colon + 1));
+  const advertised = advertise ?? initialMember ?? addressOf(listen.host, port);
+  const colon = advertised.lastIndexOf(":");
+  const host = bareHost(advertised.slice(0, colon));
+  const advertisedPort = Number(advertised.slice(colon + 1));
   // The list of initial members cannot contain a port that the system chooses.
   const isFree = advertisedPort === 0 || (advertise === undefined && listen.port === 0);
   const isGuess = isWildcard(host);
@@ -35,8 +35,12 @@ export function ownAddress(config: NodeConfig, port = portOf(config)): OwnAddres
 }
 
 /** Whether a node that listens on `own`, a loopback address, is advertised as another host. */
-function isHidden(told: string, own: string): boolean {
-  return isLoopback(own) && told !== own && !(isLoopback(told) && [told, own].includes("localhost"));
+function isHidden(advertised: string, own: string): boolean {
+  return (
+    isLoopback(own) &&
+    advertised !== own &&
+    !(isLoopback(advertised) && [advertised, own].includes("localhost"))
+  );
 }
 
 /** Whether only programs on this machine reach the host. */

@@ -31,8 +31,8 @@ export class PeerAddresses {
 
   #of(node: number, member: string | undefined): readonly string[] {
     const configured = this.#configured.get(node);
-    const isNews = member !== this.#remembered.get(node);
-    const all = isNews ? [member, configured] : [configured, member];
+    const hasChanged = member !== this.#remembered.get(node);
+    const all = hasChanged ? [member, configured] : [configured, member];
     return all.filter((address) => address !== undefined);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { readFile, writeFile } from "node:fs/promises";
 import type { RecordStore } from "@khonsu/cluster";
-import { putInPlace } from "../durable-file.ts";
+import { renameDurably } from "../durable-file.ts";
 
 export class RecordFile implements RecordStore {
   readonly #path: string;
@@ -24,8 +24,8 @@ export class RecordFile implements RecordStore {
   }
 
   async save(text: string): Promise<void> {
-    const beside = `${this.#path}.new`;
-    await writeFile(beside, text);
-    await putInPlace(beside, this.#path);
+    const temporary = `${this.#path}.new`;
+    await writeFile(temporary, text);
+    await renameDurably(temporary, this.#path);
   }
 }

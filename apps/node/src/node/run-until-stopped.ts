@@ -14,12 +14,12 @@ export async function runUntilStopped(node: RunningNode, onServing: () => void):
   try {
     await Promise.race([node.ready(), signals.stopped]);
   } catch (error) {
-    if (!signals.isAsked) {
+    if (!signals.isStopping) {
       await node.stop({ force: true });
       throw error;
     }
   }
-  if (!signals.isAsked) {
+  if (!signals.isStopping) {
     onServing();
     // Node would write the compile cache only at the end of the process. A process that is killed would then
     // start slowly the next time.
@@ -31,13 +31,13 @@ export async function runUntilStopped(node: RunningNode, onServing: () => void):
 }
 
 /** `stopped` resolves once the node has stopped after a signal. */
-function stopOnSignals(node: RunningNode): { readonly isAsked: boolean; readonly stopped: Promise<void> } {
+function stopOnSignals(node: RunningNode): { readonly isStopping: boolean; readonly stopped: Promise<void> } {
   const { promise: stopped, resolve, reject } = Promise.withResolvers<void>();
-  const signals = { isAsked: false, stopped };
+  const signals = { isStopping: false, stopped };
   const onSignal = (signal: NodeJS.Signals): void => {
     // The process ends as in a crash. Everything that was acknowledged is on disk.
-    if (signals.isAsked) process.exit(signal === "SIGINT" ? 130 : 143);
-    signals.isAsked = true;
+    if (signals.isStopping) process.exit(signal === "SIGINT" ? 130 : 143);
+    signals.isStopping = true;
     node.stop().then(resolve, reject);
   };
   process.on("SIGTERM", onSignal);

@@ -23,7 +23,7 @@ export interface ClusterReporterOptions {
   /** The states of the replicas on this node. Default: none. */
   readonly machines?: () => readonly ShardStateMachine[];
   /** Calls another node over this channel. */
-  readonly ask: (node: number, timeoutMs: number) => Promise<Uint8Array>;
+  readonly call: (node: number, timeoutMs: number) => Promise<Uint8Array>;
 }
 
 export class ClusterReporter {
@@ -38,7 +38,7 @@ export class ClusterReporter {
   }
 
   /** This node's response to other nodes. */
-  answer(): Uint8Array {
+  respond(): Uint8Array {
     return Buffer.from(JSON.stringify(this.#digest(this.#options.status())));
   }
 
@@ -57,7 +57,7 @@ export class ClusterReporter {
       if (!members.some((member) => member.node === node)) this.#last.delete(node);
     const responses = await Promise.all(
       members.map(({ node }) =>
-        node === status.node ? { node, digest: this.#digest(status) } : this.#ask(node),
+        node === status.node ? { node, digest: this.#digest(status) } : this.#call(node),
       ),
     );
     return makeReport(status, responses, traffic.time());
@@ -69,10 +69,10 @@ export class ClusterReporter {
     return { ...digestOf(status, traffic.slots(), now), tables: this.#tables.of(machines?.() ?? [], now) };
   }
 
-  async #ask(node: number): Promise<NodeResponse> {
+  async #call(node: number): Promise<NodeResponse> {
     const last = this.#last.get(node);
     try {
-      const bytes = await this.#options.ask(node, TIMEOUT_MS);
+      const bytes = await this.#options.call(node, TIMEOUT_MS);
       const digest = JSON.parse(Buffer.from(bytes).toString()) as NodeDigest;
       if (digest.format !== 1) return { node, isOlder: true, last };
       this.#last.set(node, digest);

@@ -82,7 +82,7 @@ function nodeReport(
     zone,
     weight,
     state,
-    standing: standingOf(response),
+    standing: readinessOf(response),
     problems: digest?.problems ?? (why === undefined || response?.isOlder ? [] : [causeOf(why)]),
     warnings: digest?.warnings ?? [],
     version: digest?.version ?? null,
@@ -103,7 +103,7 @@ function causeOf(problem: string): string {
   return problem.replace(/^Cannot reach node \d+ at \S+: /, "").replace(/^\[\w+\] /, "");
 }
 
-function standingOf(response: NodeResponse | undefined): NodeReport["standing"] {
+function readinessOf(response: NodeResponse | undefined): NodeReport["standing"] {
   if (response?.digest !== undefined) return response.digest.ready ? "ready" : "not ready";
   return response?.isOlder ? "older" : "silent";
 }

@@ -25,17 +25,17 @@ export function shardReports(
   digests: readonly NodeDigest[],
   reached: ReadonlySet<number>,
 ): readonly ShardReport[] {
-  const heard = new Map<number, Replica[]>();
+  const responses = new Map<number, Replica[]>();
   for (const { node, shards } of digests) {
     for (const { shard, ...here } of shards) {
-      const replicas = heard.get(shard);
-      if (replicas === undefined) heard.set(shard, [{ node, here }]);
+      const replicas = responses.get(shard);
+      if (replicas === undefined) responses.set(shard, [{ node, here }]);
       else replicas.push({ node, here });
     }
   }
   const responding = new Set(digests.map(({ node }) => node));
   return placement.map(({ leader, replicas, shard }) => {
-    const reported = (heard.get(shard) ?? []).filter(({ node }) => replicas.includes(node));
+    const reported = (responses.get(shard) ?? []).filter(({ node }) => replicas.includes(node));
     const isVoting = (node: number): boolean => {
       const here = reported.find((replica) => replica.node === node)?.here;
       // A node that only others reach, or one of an older release, is assumed to vote.
@@ -49,24 +49,24 @@ function reportOf(
   shard: number,
   replicas: readonly number[],
   voting: readonly number[],
-  heard: readonly Replica[],
+  responses: readonly Replica[],
   assumedLeader: number | null,
 ): ShardReport {
   const spare = voting.length - (Math.floor(replicas.length / 2) + 1);
-  const byApplied = [...heard].sort((a, b) => b.here.applied - a.here.applied);
+  const byApplied = [...responses].sort((a, b) => b.here.applied - a.here.applied);
   const leader = byApplied.find(({ here }) => here.role === "leader");
-  const hasReported = heard.some(({ node }) => node === assumedLeader);
+  const hasReported = responses.some(({ node }) => node === assumedLeader);
   const unreachedLeader =
     assumedLeader !== null && !hasReported && voting.includes(assumedLeader) ? assumedLeader : null;
   // A leader that has lost its majority may not have noticed it yet.
   const leads = spare < 0 ? null : (leader?.node ?? unreachedLeader);
   const applied = (leader ?? byApplied[0])?.here.applied ?? null;
   const lags = [
-    ...heard.map(({ here }) => Math.max(here.lag, (applied ?? 0) - here.applied)),
+    ...responses.map(({ here }) => Math.max(here.lag, (applied ?? 0) - here.applied)),
     // If a replica does not respond, the leader knows only the last entry that it confirmed.
     ...(leader?.here.followers.filter(({ node }) => voting.includes(node)).map(({ lag }) => lag) ?? []),
   ];
-  const lag = heard.length === 0 ? null : Math.max(0, ...lags);
+  const lag = responses.length === 0 ? null : Math.max(0, ...lags);
   return {
     shard,
     leader: leads,
@@ -75,8 +75,8 @@ function reportOf(
     spare,
     applied,
     lag,
-    inDoubt: leader?.here.inDoubt ?? Math.max(0, ...heard.map(({ here }) => here.inDoubt)),
-    troubles: troublesOf({ replicas, voting, spare, heard, leads, lag }),
+    inDoubt: leader?.here.inDoubt ?? Math.max(0, ...responses.map(({ here }) => here.inDoubt)),
+    troubles: troublesOf({ replicas, voting, spare, responses, leads, lag }),
   };
 }
 
@@ -84,14 +84,14 @@ interface Findings {
   readonly replicas: readonly number[];
   readonly voting: readonly number[];
   readonly spare: number;
-  readonly heard: readonly Replica[];
+  readonly responses: readonly Replica[];
   readonly leads: number | null;
   readonly lag: number | null;
 }
 
-function troublesOf({ heard, lag, leads, replicas, spare, voting }: Findings): string[] {
+function troublesOf({ responses, lag, leads, replicas, spare, voting }: Findings): string[] {
   const troubles = spare < 0 ? ["no majority"] : leads === null ? ["no leader"] : [];
-  for (const { node, here } of heard) {
+  for (const { node, here } of responses) {
     if (here.fencedBecause !== null) troubles.push(`fenced on ${node}: ${here.fencedBecause}`);
     else if (here.fetching !== null) troubles.push(`${node} fetches a checkpoint${shareOf(here.fetching)}`);
     else if (!voting.includes(node)) troubles.push(`${node} does not vote yet`);
@@ -99,7 +99,7 @@ function troublesOf({ heard, lag, leads, replicas, spare, voting }: Findings): s
     troubles.push(...leaderFindings(node, here));
   }
   const unreachable = replicas.filter(
-    (node) => !voting.includes(node) && !heard.some((replica) => replica.node === node),
+    (node) => !voting.includes(node) && !responses.some((replica) => replica.node === node),
   );
   if (unreachable.length > 0) troubles.push(`unreachable: ${unreachable.join(" ")}`);
   if (lag !== null && lag > LAG_MAX) troubles.push("a replica is far behind");

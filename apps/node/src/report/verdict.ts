@@ -75,10 +75,10 @@ function unreachablePoint(
   { address, node, problems, zone }: NodeReport,
   { reached, seenBy }: VerdictFacts,
 ): string {
-  const place = zone === null ? address : `${address}, zone ${zone}`;
+  const location = zone === null ? address : `${address}, zone ${zone}`;
   const why = problems.length === 0 ? "" : `: ${problems.join("; ")}`;
   const others = reached.has(node) ? " Other nodes still reach it." : "";
-  return `Node ${node} (${place}) does not answer node ${seenBy}${why}.${others}`;
+  return `Node ${node} (${location}) does not answer node ${seenBy}${why}.${others}`;
 }
 
 function cutOffPoint(seenBy: number, unreachable: readonly NodeReport[]): string {

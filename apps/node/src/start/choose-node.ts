@@ -21,10 +21,10 @@ import {
   nodeIn,
   nodesIn,
 } from "./node-folder.ts";
-import { type OpenedNode, openNode, type Wishes } from "./open-node.ts";
+import { type OpenedNode, type OpenOptions, openNode } from "./open-node.ts";
 import { runningNodes } from "./running-nodes.ts";
 
-export interface StartChoice extends Wishes {
+export interface StartChoice extends OpenOptions {
   /** The folder of the node; undefined for one in the home folder. */
   readonly data: string | undefined;
   /**
@@ -84,12 +84,12 @@ async function targetOf(
 
 async function openFirstStopped(
   nodes: readonly ExistingNode[],
-  wishes: Wishes,
+  options: OpenOptions,
   members: readonly string[] | undefined,
 ): Promise<OpenedNode | undefined> {
   for (const { folder } of nodes) {
     try {
-      return await openNode(folder, wishes, members);
+      return await openNode(folder, options, members);
     } catch (error) {
       if (codeOf(error) !== "KHONSU_STORAGE_LOCKED") throw error;
     }
@@ -100,19 +100,19 @@ async function openFirstStopped(
 async function openIn(
   folder: string,
   target: ClusterToJoin | undefined,
-  wishes: StartChoice,
+  options: StartChoice,
 ): Promise<OpenedNode> {
   const existing = await nodeIn(folder);
   if (existing === undefined) {
-    const node = await newNode(folder, target, wishes);
+    const node = await newNode(folder, target, options);
     await createNode(folder, node);
-    if (target?.asksClients && isOpenToClients(node.guards)) wishes.onWarning(OPEN_TO_CLIENTS);
+    if (target?.asksClients && isOpenToClients(node.guards)) options.onWarning(OPEN_TO_CLIENTS);
   } else if (isOfAnother(existing, target)) {
     const message = `The node in ${folder} belongs to a different cluster than the one to join: give another folder with --data`;
     throw new CommandError(message, { code: "KHONSU_CLUSTER_MISMATCH" });
   }
   try {
-    return await openNode(folder, wishes, target?.members);
+    return await openNode(folder, options, target?.members);
   } catch (error) {
     if (codeOf(error) !== "KHONSU_STORAGE_LOCKED") throw error;
     throw allRun([{ folder, node: existing?.node ?? 1, clusterId: undefined }]);
@@ -126,7 +126,7 @@ function isOfAnother({ clusterId }: ExistingNode, target: ClusterToJoin | undefi
 async function newNode(
   folder: string,
   target: ClusterToJoin | undefined,
-  { host, port, settings }: Wishes,
+  { host, port, settings }: OpenOptions,
 ): Promise<NewNode> {
   const guards = target?.guards ?? {
     secret: newSecret(),

@@ -72,7 +72,7 @@ async function introducedBy(addresses: readonly string[], guards: Guards): Promi
     const failures: unknown[] = [];
     for (const address of addresses) {
       try {
-        return await ask(address, tls, guards);
+        return await introduction(address, tls, guards);
       } catch (error) {
         failures.push(error);
       }
@@ -83,7 +83,11 @@ async function introducedBy(addresses: readonly string[], guards: Guards): Promi
   }
 }
 
-async function ask(address: string, tls: TlsIdentity | undefined, guards: Guards): Promise<Introduced> {
+async function introduction(
+  address: string,
+  tls: TlsIdentity | undefined,
+  guards: Guards,
+): Promise<Introduced> {
   const { secret } = guards;
   try {
     const { cluster, members, node, ...rest } = await fetchIntroduction({ address, tls, secret });
@@ -135,16 +139,16 @@ function seeds(members: readonly Seed[], reached: Seed): string[] {
 
 /** The error that explains why no node has introduced its cluster, and what to do about it. */
 function refused(addresses: readonly string[], failures: readonly unknown[], guards: Guards): CommandError {
-  const told = failures.map((error, index) => `${addresses[index]}: ${messageOf(error)}`).join("; ");
+  const reasons = failures.map((error, index) => `${addresses[index]}: ${messageOf(error)}`).join("; ");
   const isRefusal = failures.some((error) => codeOf(error) === "KHONSU_PEER_UNAUTHENTICATED");
-  return new CommandError(`No node lets this one join: ${told}. ${hintFor(told, isRefusal, guards)}`, {
+  return new CommandError(`No node lets this one join: ${reasons}. ${hintFor(reasons, isRefusal, guards)}`, {
     code: isRefusal ? "KHONSU_PEER_UNAUTHENTICATED" : "KHONSU_PEER_UNREACHABLE",
   });
 }
 
-function hintFor(told: string, isRefusal: boolean, { secret, tls }: Guards): string {
+function hintFor(reasons: string, isRefusal: boolean, { secret, tls }: Guards): string {
   const certificate = "with --set tls.certificate=…, --set tls.key=… and --set tls.peerCa=…";
-  if (isRefusal && !told.includes("secret"))
+  if (isRefusal && !reasons.includes("secret"))
     return `Give this node a certificate from the cluster's CA, ${certificate}`;
   if (isRefusal && secret === undefined)
     return "Set KHONSU_SECRET to the secret of the cluster: the first node printed the whole command, and keeps the secret in the file cluster.secret beside its data";

@@ -13,7 +13,7 @@ import { statusPage } from "../page/serve-page.ts";
 import { givenSettings } from "./given-settings.ts";
 import { CONFIG_FILE, keepSecret, moveNode, SECRET_FILE } from "./node-folder.ts";
 
-export interface Wishes {
+export interface OpenOptions {
   /** The address to listen on; undefined for the node's previous one. */
   readonly host: string | undefined;
   readonly port: number | undefined;
@@ -39,16 +39,16 @@ const PORTS_MAX = 100;
  */
 export async function openNode(
   folder: string,
-  wishes: Wishes,
+  options: OpenOptions,
   members?: readonly string[],
 ): Promise<OpenedNode> {
-  const settings = givenSettings(wishes.settings, folder);
+  const settings = givenSettings(options.settings, folder);
   const loaded = await loadConfig({ file: join(folder, CONFIG_FILE), flags: settings });
   const { config, given } = withOwnSecret(loaded, folder);
   const others = members?.filter((member) => !member.startsWith(`${config.node}@`)) ?? [];
   const seeds = others.length === 0 ? undefined : { bootstrap: undefined, join: others };
-  const host = wishes.host ?? config.listen.host;
-  const first = wishes.port ?? config.listen.port!;
+  const host = options.host ?? config.listen.host;
+  const first = options.port ?? config.listen.port!;
   for (let port = first; ; port++) {
     const advertise = config.advertise ?? addressOf(reachableHost(host), port);
     try {
@@ -68,7 +68,7 @@ export async function openNode(
         secret: await readSecret(config),
       };
     } catch (error) {
-      if (!isTaken(error) || wishes.port !== undefined || port - first >= PORTS_MAX) throw error;
+      if (!isTaken(error) || options.port !== undefined || port - first >= PORTS_MAX) throw error;
     }
   }
 }

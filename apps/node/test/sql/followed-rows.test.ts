@@ -12,10 +12,10 @@ import { withSql } from "./stores.ts";
 
 const STORES = [withSql("embedded", await inMemory()), withSql("a node", await oneNode(false))];
 const ROWS = 9000;
-const ask = vi.spyOn(Engine.prototype, "ask");
-const loads = () => ask.mock.calls.splice(0).filter(([operation]) => operation === "load").length;
+const calls = vi.spyOn(Engine.prototype, "call");
+const loads = () => calls.mock.calls.splice(0).filter(([operation]) => operation === "load").length;
 beforeEach(() => void loads());
-afterAll(() => ask.mockRestore());
+afterAll(() => calls.mockRestore());
 
 describe.for(STORES)("$name", ({ store, session, run, name }) => {
   const stored = async (key: string) =>

@@ -56,8 +56,8 @@ interface Sample {
  * @throws RowFault
  */
 export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions): Dialect {
-  const [line = "", said] = SEPARATOR_LINE.exec(start.toString("latin1", 0, 16)) ?? [];
-  const delimiter = options.delimiter ?? said;
+  const [line = "", declared] = SEPARATOR_LINE.exec(start.toString("latin1", 0, 16)) ?? [];
+  const delimiter = options.delimiter ?? declared;
   const text = start.subarray(line.length);
   const sample =
     delimiter === undefined
@@ -212,14 +212,14 @@ function quotedSample(
 function rowOf(cells: Cells, row: number): SampleRow {
   const { bytes, kind, start } = cells;
   const first = cells.first[row]!;
-  const places = Array.from({ length: cells.widthOf(row) }, (_, i) => first + i);
-  const following = places.slice(1).filter((at) => kind[at] === RAW);
+  const indexes = Array.from({ length: cells.widthOf(row) }, (_, i) => first + i);
+  const following = indexes.slice(1).filter((at) => kind[at] === RAW);
   const isSpaced = (at: number) => bytes[start[at]!] === SPACE;
   return {
-    cells: places.map((at) => textOf(cells, at)),
+    cells: indexes.map((at) => textOf(cells, at)),
     isSpaced: following.length === 0 ? undefined : following.every(isSpaced),
     isAfterGap: row > 0 && cells.rowStart[row]! > endOf(cells, row - 1),
-    quoted: places.map((at) => kind[at]! > RAW),
+    quoted: indexes.map((at) => kind[at]! > RAW),
   };
 }
 

@@ -85,8 +85,8 @@ function causeOfText({ firstText, isMostlyTyped }: ColumnTypes): string | undefi
 
 /** The single value on which all decided columns agree; undefined if there is none. */
 function only<T>(found: readonly (T | undefined)[]): T | undefined {
-  const said = new Set(found.filter((value) => value !== undefined));
-  return said.size === 1 ? [...said][0] : undefined;
+  const decided = new Set(found.filter((value) => value !== undefined));
+  return decided.size === 1 ? [...decided][0] : undefined;
 }
 
 function orderOf({ fits, isText }: ColumnTypes): DateOrder | undefined {

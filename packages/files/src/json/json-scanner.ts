@@ -43,7 +43,7 @@ export class JsonScanner implements Scanner {
   line = 1;
   /** The names of the columns found so far. */
   readonly names: string[];
-  readonly #places = new Map<string, number>();
+  readonly #indexes = new Map<string, number>();
   readonly #nameBytes: Buffer[] = [];
   #isList = false;
   #isBegun = false;
@@ -173,11 +173,11 @@ export class JsonScanner implements Scanner {
     const isEscaped = this.#skipText();
     const text = this.#bytes.toString("utf8", start, this.#at - 1);
     const name = isEscaped ? (JSON.parse(`"${text}"`) as string) : text;
-    return this.#places.get(name) ?? this.#addName(name);
+    return this.#indexes.get(name) ?? this.#addName(name);
   }
 
   #addName(name: string): number {
-    this.#places.set(name, this.names.length);
+    this.#indexes.set(name, this.names.length);
     this.#nameBytes.push(Buffer.from(JSON.stringify(name).slice(1, -1)));
     return this.names.push(name) - 1;
   }

@@ -126,9 +126,9 @@ export class ThriftReader {
 
   #varint(): bigint {
     let value = 0n;
-    for (let shift = 0n; shift < 70n; shift += 7n) {
+    for (let bit = 0n; bit < 70n; bit += 7n) {
       const byte = this.#byte();
-      value |= BigInt(byte & 127) << shift;
+      value |= BigInt(byte & 127) << bit;
       if (byte < 128) return value;
     }
     throw damaged();

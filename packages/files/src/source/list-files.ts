@@ -83,11 +83,11 @@ async function filesIn(root: string, folder: string): Promise<Entry[]> {
  */
 export function dataFiles<T extends Entry>(
   entries: readonly T[],
-  place: string,
+  location: string,
   onNote?: (note: string) => void,
 ): T[] {
   const invalid = (why: string): FileError =>
-    new FileError("KHONSU_FILE_INVALID", `Cannot read ${place}: ${why}`);
+    new FileError("KHONSU_FILE_INVALID", `Cannot read ${location}: ${why}`);
   const [, log] = LOGS.find(([pattern]) => entries.some(({ name }) => pattern.test(name))) ?? [];
   if (log !== undefined)
     throw invalid(`it is a table of ${log}, whose files may have deleted rows: export it as plain Parquet`);

@@ -24,9 +24,9 @@ export function planColumns(
   const owner = schemaOf === "user" ? "schema" : "key";
   const schema =
     options.schema ?? new Schema(names.map((name, at) => new Field(name, judged[at]!.type, true)));
-  const places = new Map(names.map((name, at) => [name, at]));
+  const positions = new Map(names.map((name, at) => [name, at]));
   const plans = schema.fields.map((field) => {
-    const at = places.get(field.name) ?? -1;
+    const at = positions.get(field.name) ?? -1;
     if (at < 0 && !(isPartial && (field.nullable || !isRectangular)))
       throw new RowFault(
         headerLine,

@@ -144,8 +144,8 @@ export class TextFile implements AsyncDisposable {
   }
 
   #failure(fault: RowFault): FileError {
-    const place = fault.line > 0 ? `${this.#name}, line ${fault.line}` : this.#name;
-    return new FileError("KHONSU_FILE_INVALID", `Cannot read ${place}: ${fault.message}`, fault);
+    const location = fault.line > 0 ? `${this.#name}, line ${fault.line}` : this.#name;
+    return new FileError("KHONSU_FILE_INVALID", `Cannot read ${location}: ${fault.message}`, fault);
   }
 }
 

@@ -265,17 +265,17 @@ function dictionaryColumn(
   base: Base,
   path: string,
 ): Data {
-  const places = new Map<string, { readonly index: number; readonly first: number }>();
+  const entryOf = new Map<string, { readonly index: number; readonly first: number }>();
   const entries: Plain[] = [];
   const indices = values.map((value, i) => {
     if (value === null) return 0;
     const name = `${typeof value} ${toJson(value)}`;
-    const known = places.get(name);
+    const known = entryOf.get(name);
     if (known !== undefined) return known.index;
-    places.set(name, { index: entries.length, first: i });
+    entryOf.set(name, { index: entries.length, first: i });
     return entries.push(value) - 1;
   });
-  const firsts = [...places.values()].map(({ first }) => rowOf(first));
+  const firsts = [...entryOf.values()].map(({ first }) => rowOf(first));
   const content = build(type.dictionary, false, { values: entries, rowOf: (i) => firsts[i]!, format }, path);
   const dictionary = new Vector([content]);
   const data = indexBuffer(type, indices, path);

@@ -2,13 +2,13 @@
  * Conversions between Arrow values and text: rows as plain objects, lossless JSON, and the text form of
  * schemas.
  */
+
+export { RowError } from "../deprecated.ts";
 export { type Json, parseJson, plainNumber } from "../json/parse-json.ts";
 export { batchOf, batchOfRows, inferRows, type PlainRow } from "./build-batch.ts";
 export {
   buildColumn,
   CellError,
-  /** @deprecated Use `CellError`. */
-  CellError as RowError,
 } from "./build-column.ts";
 export type { CellFormat, DateOrder } from "./cell-format.ts";
 export { checkingText, withCheckedText } from "./checked-text.ts";

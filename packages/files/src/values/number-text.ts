@@ -60,11 +60,11 @@ export function wholeOf({ sign, whole, fraction, exponent }: NumberParts): bigin
 export function scaled(whole: string, fraction: string, exponent: number, scale: number): string | undefined {
   const digits = (whole + fraction).replace(/^0+/, "");
   if (digits === "") return "0";
-  const shift = exponent + scale - fraction.length;
-  if (shift > 100) return undefined;
-  if (shift >= 0) return digits + "0".repeat(shift);
-  const kept = digits.slice(0, shift);
-  return /[1-9]/.test(digits.slice(shift)) ? undefined : kept || "0";
+  const power = exponent + scale - fraction.length;
+  if (power > 100) return undefined;
+  if (power >= 0) return digits + "0".repeat(power);
+  const kept = digits.slice(0, power);
+  return /[1-9]/.test(digits.slice(power)) ? undefined : kept || "0";
 }
 
 /**

@@ -29,15 +29,15 @@ function* slices(batches: readonly RecordBatch[], from: number, to: number): Gen
   }
 }
 
-/** Rows as they are after a change, each once, with the positions where they stand. */
+/** Rows as they are after a change, each once, with their positions in the table. */
 export interface ChangedRows {
-  /** Rising. */
+  /** Ascending. */
   readonly positions: readonly number[];
   readonly rows: RecordBatch;
 }
 
 /**
- * @param positions where the changed rows stand; a row may have been changed several times
+ * @param positions of the changed rows; a row may have been changed several times
  * @param changed the new values of some columns
  */
 export function changedRows(
@@ -84,7 +84,7 @@ function withColumns(batch: RecordBatch, changed: RecordBatch): RecordBatch {
     changed.schema.fields.findIndex(({ name }) => name === field.name),
   );
   const children = found.map((at, i) => (at < 0 ? batch.data.children[i]! : changed.data.children[at]!));
-  // The dictionary of a changed column may have other indices.
+  // The dictionary of a changed column may have a different index type.
   const fields = found.map((at, i) => (at < 0 ? schema.fields[i]! : changed.schema.fields[at]!));
   const isSame = fields.every(({ type }, i) => type === schema.fields[i]!.type);
   return batchOfColumns(isSame ? schema : new Schema(fields, schema.metadata), children);

@@ -16,7 +16,7 @@ import { columnsAt, fitted, fittedFrom } from "./fitted.ts";
 import { changedRows, takeRows } from "./merge-rows.ts";
 import type { TableWriter } from "./table-writer.ts";
 
-/** After so many runs the statement gets the whole table. */
+/** After this many runs, the statement runs on the whole table. */
 const ROUNDS_MAX = 3;
 
 type Run = (value: TableValue | undefined) => Promise<RecordBatch>;
@@ -27,9 +27,10 @@ export function replacesSomeColumns({ table: { columns }, listed }: PlannedTarge
 }
 
 /**
- * Such a statement as one with ON CONFLICT. The engine's own OR REPLACE refuses a table with a unique index.
+ * Rewrites such a statement with ON CONFLICT, because the engine's OR REPLACE rejects a table with a unique
+ * index.
  *
- * @param shape has the key
+ * @param shape must have a key
  */
 export function asOnConflict(target: PlannedTarget, shape: TableShape): PlannedTarget {
   const { columns, constraints, schemaOfRows } = shape;
@@ -70,13 +71,13 @@ export async function insertResolving(
   const { known, rows } = found;
   if (rows.numRows === 0) return rows;
   const all = fittedFrom(rows, 0, schema);
-  const placeOf = new Map(known === undefined ? [] : writer.keysOf(known).map((each, row) => [each, row]));
+  const positionOf = new Map(known === undefined ? [] : writer.keysOf(known).map((each, row) => [each, row]));
   const last = [...new Map(writer.keysOf(all).map((each, row) => [each, row]))];
   const added = takeRows(
     [all],
-    last.flatMap(([each, row]) => (placeOf.has(each) ? [] : [row])),
+    last.flatMap(([each, row]) => (positionOf.has(each) ? [] : [row])),
   );
-  const updates = last.filter(([each]) => placeOf.has(each));
+  const updates = last.filter(([each]) => positionOf.has(each));
   if (updates.length === 0) await writer.replace(all.slice(0, 0), added);
   else {
     // Columns that are not assigned keep their exact bits.
@@ -93,7 +94,7 @@ export async function insertResolving(
     );
     const changed = changedRows(
       [known!],
-      updates.map(([each]) => placeOf.get(each)!),
+      updates.map(([each]) => positionOf.get(each)!),
       values,
     );
     await writer.replace(takeRows([known!], changed.positions), concatWidening([changed.rows, added]));
@@ -119,7 +120,7 @@ async function runOnColliding(
     try {
       rows = await run(known && valueOfRows(known));
     } catch (error) {
-      // The row that fails may be one that a stored row would have kept out.
+      // The failing row may collide with a stored row, and would then have been skipped.
       if (error instanceof SqlError && error.code === "KHONSU_SQL_INVALID") return undefined;
       throw error;
     }

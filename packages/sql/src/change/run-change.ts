@@ -1,6 +1,6 @@
 /**
- * Runs INSERT, UPDATE and DELETE. The engine runs the statement on a table of its own that has rows of the
- * target, and says with RETURNING what it did. That becomes a write of the transaction.
+ * Runs INSERT, UPDATE and DELETE. The engine runs the statement on a scratch table with rows of the target,
+ * and reports the changed rows through RETURNING. These become a write of the transaction.
  */
 import { concatBatches } from "@khonsu/core";
 import { plainKeyName } from "@khonsu/core/tables";
@@ -104,7 +104,7 @@ async function attempt(
       if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
     }
   } else {
-    // To assign an inferred key writes the whole table, since the new values may repeat.
+    // Assigning to an inferred key rewrites the whole table, since the new values may repeat.
     const keyColumn = shape.head?.keyColumn;
     const isKeyLost =
       keyColumn !== undefined &&
@@ -195,23 +195,23 @@ async function writeChanged(
   isWhole: boolean,
   rows: RecordBatch,
 ): Promise<void> {
-  const places = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
+  const changedAt = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
   const valuesFor = (schema: Schema, skipped: number) => {
     const fields = positionsOf(table.columns, assigned).map((i) => schema.fields[i - skipped]!);
     return (part: RecordBatch) => (kind === "update" ? fittedFrom(part, 1, new Schema(fields)) : undefined);
   };
   if (table.ref.key !== undefined) {
     const writer = new TableWriter(snapshot, table.ref.key, shape);
-    return writer.change(value.batches, isWhole, places, valuesFor(value.schema, 0)(rows));
+    return writer.change(value.batches, isWhole, changedAt, valuesFor(value.schema, 0)(rows));
   }
   // Each batch of a prefix is one key. A violation in one of them undoes the others.
   const { tx } = snapshot;
-  const order = [...places.keys()].sort((a, b) => places[a]! - places[b]!);
+  const order = [...changedAt.keys()].sort((a, b) => changedAt[a]! - changedAt[b]!);
   await atomically(tx, async () => {
     let [start, next] = [0, 0];
     for (const batch of value.batches) {
       const first = next;
-      while (next < order.length && places[order[next]!]! < start + batch.numRows) next++;
+      while (next < order.length && changedAt[order[next]!]! < start + batch.numRows) next++;
       const own = order.slice(first, next);
       if (own.length > 0) {
         const key = batch.getChildAt(0)!.get(0) as string;
@@ -224,7 +224,7 @@ async function writeChanged(
           schema.metadata,
         );
         const values = valuesFor(schema, 1)(takeRows([rows], own));
-        const positions = own.map((i) => places[i]! - start);
+        const positions = own.map((i) => changedAt[i]! - start);
         await new TableWriter(snapshot, key, keyShape).change([current], true, positions, values);
       }
       start += batch.numRows;

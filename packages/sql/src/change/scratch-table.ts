@@ -1,4 +1,4 @@
-/** The table of the engine that a change runs on, and the statement that reports what it did there. */
+/** The engine's scratch table that a change runs on, and the statement that reports the changed rows. */
 import { type PlannedTarget, pathOf, positionsOf, schemaFor } from "../query/plan.ts";
 import { definitionOf } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";
@@ -8,7 +8,7 @@ import { isName, isSameName, tableAt } from "../text/clauses.ts";
 import { quotedName } from "../text/quote.ts";
 import { isSymbol, isWord, nameAt, tokensOf } from "../text/tokens.ts";
 
-/** The column of the engine's table that has the position of each row. */
+/** The column of the scratch table with the position of each row. */
 const ROW = "_khonsu_row";
 const CHANGED = quotedName("khonsu:changed");
 const SCRATCH = quotedName("khonsu:target");
@@ -37,7 +37,7 @@ export function scratchFor(target: PlannedTarget, lease: Lease | undefined): Scr
   };
   const path = pathOf(table);
   const own = returning === undefined ? "" : `, ${returning}`;
-  // The aliases leave the names of the columns to the statement's own RETURNING.
+  // The aliases keep the column names free for the statement's own RETURNING.
   const reported = (positions: readonly number[]) =>
     positions.map((i) => `${quotedName(table.columns[i]!.name)} AS ${ROW}_${i}`);
   if (isInsert(target)) {
@@ -82,8 +82,8 @@ const IN_FROM = ["from", "join", "using"];
 const IN_EXPRESSION = ["select", "where", "set", "on", "returning", "by", "having"];
 
 /**
- * Keeps the column with the positions out of the statement's sight. The target as a value becomes a struct of
- * its columns. If the statement also reads the table, that name is left to a view.
+ * Hides the position column from the statement. Where the target is used as a value, it becomes a struct of
+ * its columns. If the statement also reads the table, it reads a view with the table's name.
  */
 function withoutRowColumn({ nameIndex, table }: PlannedTarget, text: string) {
   const tokens = tokensOf(text);
@@ -97,7 +97,7 @@ function withoutRowColumn({ nameIndex, table }: PlannedTarget, text: string) {
   /** For each open parenthesis, whether it is in a list of tables. */
   const inFrom = [false];
   let isRenamed = false;
-  /** Whether the name may also stand for another table. */
+  /** Whether the name may also refer to another table. */
   let isShadowed = tokens.slice(0, nameIndex).some((token) => isSameName(token.text, name));
   for (let at = 0; at < tokens.length; at++) {
     const token = tokens[at]!;

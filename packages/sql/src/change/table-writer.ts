@@ -70,7 +70,7 @@ export class TableWriter {
       await this.replace(none, rows);
     } catch (error) {
       if (!isDuplicate(error)) throw error;
-      // An inferred key ends with its first duplicate.
+      // The first duplicate removes an inferred key.
       this.#write(narrowed(concatWidening([toRecordBatch((await tx.read(this.#key))!), rows])));
     }
   }
@@ -86,7 +86,7 @@ export class TableWriter {
     return new TableWriter(this.#snapshot, this.#key, shape);
   }
 
-  /** INSERT OR REPLACE of whole rows. Of several rows with one key the last one counts. */
+  /** INSERT OR REPLACE of whole rows. Of several rows with one key the last one wins. */
   async upsert(rows: RecordBatch): Promise<void> {
     const [key] = this.shape.constraints;
     if (key === undefined) {
@@ -108,17 +108,17 @@ export class TableWriter {
    * @param batches the rows that the statement has read. They are not read again: under read committed that
    *   could give other rows.
    * @param isWhole whether they are all rows of the table
-   * @param places the positions of the changed rows in `batches`
-   * @param values the assigned columns, one row for each place; undefined to delete the rows
+   * @param changedAt the positions of the changed rows in `batches`
+   * @param values the assigned columns, one row for each position; undefined to delete the rows
    */
   async change(
     batches: readonly RecordBatch[],
     isWhole: boolean,
-    places: readonly number[],
+    changedAt: readonly number[],
     values: RecordBatch | undefined,
   ): Promise<void> {
-    const changed = values && changedRows(batches, places, values);
-    const positions = changed?.positions ?? [...new Set(places)].sort((a, b) => a - b);
+    const changed = values && changedRows(batches, changedAt, values);
+    const positions = changed?.positions ?? [...new Set(changedAt)].sort((a, b) => a - b);
     const total = batches.reduce((sum, { numRows }) => sum + numRows, 0);
     const { head, constraints } = this.shape;
     if (isWhole && changed === undefined && positions.length === total)
@@ -136,7 +136,7 @@ export class TableWriter {
     this.#write(changed === undefined ? removeRows(all, positions) : replaceRows(all, changed));
   }
 
-  /** The key, or the store's key column if it tells these rows apart. */
+  /** The key, or the store's key column if it is unique among these rows. */
   #keyOfWhole(batches: readonly RecordBatch[]): string | undefined {
     const { head } = this.shape;
     if (head === undefined || head.definition !== undefined) return head?.keyColumn;

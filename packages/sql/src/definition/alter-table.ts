@@ -1,4 +1,4 @@
-/** Runs ALTER TABLE. A declared table changes its definition, and any other one is written again. */
+/** Runs ALTER TABLE. A declared table changes its definition, and any other table is rewritten. */
 
 import { concatBatches } from "@khonsu/core";
 import { emptyBatchOf, loadRows } from "@khonsu/core/tables";

@@ -1,4 +1,4 @@
-/** Lets the engine create an empty table from definitions of columns, and reads it back from its catalog. */
+/** Has the engine create an empty table from column definitions, and reads the result from its catalog. */
 import { Field, type RecordBatch } from "apache-arrow";
 import type { ChangeContext } from "../change/run-change.ts";
 import { runQuery } from "../query/run-query.ts";
@@ -27,7 +27,7 @@ const CATALOG = `SELECT to_json({
     FROM duckdb_constraints() ${OWN})
 })::VARCHAR, definition.* FROM (SELECT 1) LEFT JOIN definition ON false`;
 
-/** @param text what stands between the parentheses of CREATE TABLE */
+/** @param text the text between the parentheses of CREATE TABLE */
 export async function interpretColumns(context: ChangeContext, text: string): Promise<Columns> {
   const row = await firstRow(context, CATALOG, `CREATE TABLE definition (${text})`);
   const { columns, constraints } = JSON.parse(row.getChildAt(0)!.get(0) as string) as Catalog;

@@ -1,6 +1,6 @@
 /**
- * Reads the outline of CREATE, ALTER and DROP. The engine interprets the definitions of columns. Anything
- * that a table cannot keep is refused by name, never ignored.
+ * Parses the structure of CREATE, ALTER and DROP. The engine interprets the column definitions. A feature
+ * that Khonsu's tables lack is rejected with its name, never ignored.
  */
 import { SqlError } from "../sql-error.ts";
 import { unsupported } from "../text/check-statement.ts";
@@ -119,7 +119,7 @@ class Parser {
       if (!this.#take("as") || this.#at === this.#tokens.length) throw this.#expected("AS and a query");
       const { start } = this.#tokens[this.#at]!;
       this.#at = this.#tokens.length;
-      // The blanks keep the positions of errors.
+      // The padding preserves the positions of errors.
       return { kind: "create", table, ifPresent, names, query: " ".repeat(start) + this.#text.slice(start) };
     }
     const [open, close] = outermost(this.#tokens.slice(this.#at));

@@ -119,7 +119,7 @@ async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex):
   if (unique) await verify(snapshot, table.key);
 }
 
-/** An index is named within its table, so `table.index` settles a name that several tables have. */
+/** An index is named within its table, so `table.index` disambiguates a name that several tables use. */
 async function dropIndex(
   { snapshot }: ChangeContext,
   parts: readonly string[],

@@ -12,7 +12,7 @@ export type Expression =
   | { readonly column: number }
   | { readonly operator: "+" | "-" | "*"; readonly left: Expression; readonly right: Expression };
 
-/** It holds if the column compares with one of the constants in one of the ways. */
+/** True if comparing the column with one of the constants gives one of the signs. */
 export interface Comparison {
   readonly column: number;
   /** -1 for less, 0 for equal, 1 for greater. */

@@ -10,7 +10,7 @@ import {
   tableToIPC,
 } from "apache-arrow";
 
-/** For so few rows, apache-arrow takes longer to write or read a schema than the engine takes to run. */
+/** Below this size, apache-arrow takes longer to write or read a schema than the engine takes to run. */
 const SMALL_BYTES_MAX = 2 ** 16;
 
 export function schemaBytes(schema: Schema): Uint8Array {

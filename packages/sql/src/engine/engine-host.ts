@@ -1,6 +1,5 @@
 /**
- * The engine of a database with the tables that it has: started for the first statement, and again if it has
- * ended.
+ * A database's engine and its caches. It starts with the first statement, and is restarted if it has exited.
  */
 import { PlanCache } from "../query/plan-cache.ts";
 import { TableCache } from "../tables/table-cache.ts";
@@ -9,11 +8,11 @@ import { engineBytes, processMemory, residentBytesMax } from "./memory-budget.ts
 
 export interface EngineOptions {
   /**
-   * The memory of the engine in bytes, for kept columns and for queries. Default: a quarter of the machine's
-   * or the container's. The engine gets less while this process leaves less.
+   * The memory of the engine in bytes, for cached columns and for queries. Default: a quarter of the
+   * machine's or the container's. The engine gets less if this process does not leave that much free.
    */
   readonly memoryBytes?: number | undefined;
-  /** Default: as many as the machine has processors. */
+  /** Default: the number of processors. */
   readonly threads?: number | undefined;
 }
 
@@ -23,11 +22,14 @@ export interface Running {
   readonly plans: PlanCache;
 }
 
-/** The share of the engine's memory that kept columns may take. */
-const KEPT_SHARE = 0.5;
+/** The share of the engine's memory that cached columns may use. */
+const CACHE_SHARE = 0.5;
 
 const CHECK_MS = 500;
-/** An engine that started while memory was short ends after so many idle checks, if it could have more. */
+/**
+ * An engine that started while memory was short is stopped after this many idle checks, if it could now have
+ * more.
+ */
 const IDLE_CHECKS = 10;
 const GROWTH_MIN = 1.5;
 
@@ -58,11 +60,11 @@ export class EngineHost {
     const memoryBytes = engineBytes(processMemory(), wanted);
     const engine = await Engine.start({ memoryBytes, threads });
     keepWithinBudget(engine, memoryBytes, wanted);
-    return { engine, plans: new PlanCache(engine), cache: new TableCache(engine, memoryBytes * KEPT_SHARE) };
+    return { engine, plans: new PlanCache(engine), cache: new TableCache(engine, memoryBytes * CACHE_SHARE) };
   }
 }
 
-/** Follows the memory that this process leaves, until the engine has ended. */
+/** Adjusts the engine's limit to the memory that this process leaves free, until the engine exits. */
 function keepWithinBudget(engine: Engine, memoryBytes: number, wanted: number | undefined): void {
   let sent: number | undefined;
   let [idleAt, idleChecks] = [engine.idleAt, 0];

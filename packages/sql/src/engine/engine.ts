@@ -1,6 +1,6 @@
 /**
- * The engine as the library sees it: a process that is started for the first statement, and again if it has
- * ended. It does not keep the library's process alive.
+ * The parent's side of the engine's child process: requests, responses and cancellation. An idle engine does
+ * not keep the parent alive.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -9,27 +9,27 @@ import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SqlError } from "../sql-error.ts";
 import { errorOf } from "./fault-error.ts";
-import type { Answers, FromEngine, Operation, Requests, ToEngine } from "./protocol.ts";
+import type { FromEngine, RequestKind, Requests, Responses, ToEngine } from "./protocol.ts";
 
 /** The engine runs a query in each thread of Node's pool. */
 const QUERIES_MAX = 64;
-/** An interrupted query that does not end within this time ends the process. */
-const STUBBORN_MS = 5000;
+/** The process is killed if an interrupted query does not end within this time. */
+const INTERRUPT_TIMEOUT_MS = 5000;
 
 export interface EngineLimits {
   readonly memoryBytes: number;
-  /** Default: as many as the machine has processors. */
+  /** Default: the number of processors. */
   readonly threads?: number | undefined;
 }
 
 interface Waiting {
-  readonly resolve: (answer: never) => void;
+  readonly resolve: (response: never) => void;
   readonly reject: (error: Error) => void;
 }
 
 /** One process of the engine. */
 export class Engine {
-  /** The database in which tables are kept. Nobody can guess it, so no statement can name it. */
+  /** The database with the cached tables. Its name is random, so that no statement can refer to it. */
   readonly catalog = `khonsu_${randomBytes(16).toString("hex")}`;
   readonly #child: ChildProcess;
   readonly #waiting = new Map<number, Waiting>();
@@ -51,14 +51,14 @@ export class Engine {
     this.#child.once("exit", (code, signal) =>
       this.#end(new Error(`it ended with ${signal ?? `status ${code}`}`)),
     );
-    this.#rest();
+    this.#unref();
   }
 
   /** @throws SqlError `KHONSU_SQL_ENGINE_ABSENT`, `KHONSU_SQL_ENGINE_FAILED` */
   static async start({ memoryBytes, threads = availableParallelism() }: EngineLimits): Promise<Engine> {
     const engine = new Engine();
     try {
-      await engine.ask("open", { settings: { memoryBytes, threads }, catalog: engine.catalog });
+      await engine.call("open", { settings: { memoryBytes, threads }, catalog: engine.catalog });
       return engine;
     } catch (error) {
       engine.close();
@@ -71,17 +71,17 @@ export class Engine {
   }
 
   /** @throws SqlError */
-  ask<O extends Operation>(operation: O, request: Requests[O], signal?: AbortSignal): Promise<Answers[O]> {
+  call<O extends RequestKind>(kind: O, request: Requests[O], signal?: AbortSignal): Promise<Responses[O]> {
     if (this.#ended !== undefined) return Promise.reject(failed(this.#ended));
     if (signal?.aborted) return Promise.reject(aborted(signal));
     const id = ++this.#count;
-    if (operation === "end") this.#results.delete((request as Requests["end"]).result);
-    const answer = new Promise<Answers[O]>((resolve, reject) => {
+    if (kind === "end") this.#results.delete((request as Requests["end"]).result);
+    const response = new Promise<Responses[O]>((resolve, reject) => {
       this.#waiting.set(id, { resolve: resolve as Waiting["resolve"], reject });
     });
-    if (this.#waiting.size === 1) this.#work();
-    this.#send({ id, operation, request });
-    return signal === undefined ? answer : this.#cancellable(id, answer, signal);
+    if (this.#waiting.size === 1) this.#ref();
+    this.#send({ id, kind, request });
+    return signal === undefined ? response : this.#cancellable(id, response, signal);
   }
 
   /** The number of requests so far; undefined while a request or a result is open. */
@@ -99,15 +99,15 @@ export class Engine {
     this.#end(new Error("it was closed"));
   }
 
-  async #cancellable<T>(id: number, answer: Promise<T>, signal: AbortSignal): Promise<T> {
+  async #cancellable<T>(id: number, response: Promise<T>, signal: AbortSignal): Promise<T> {
     let deadline: NodeJS.Timeout | undefined;
     const cancel = () => {
       this.#send({ cancel: id });
-      deadline = setTimeout(() => this.close(), STUBBORN_MS);
+      deadline = setTimeout(() => this.close(), INTERRUPT_TIMEOUT_MS);
     };
     signal.addEventListener("abort", cancel, { once: true });
     try {
-      return await answer;
+      return await response;
     } catch (error) {
       throw signal.aborted ? aborted(signal) : error;
     } finally {
@@ -130,12 +130,12 @@ export class Engine {
     }
     const waiting = this.#waiting.get(message.id);
     this.#waiting.delete(message.id);
-    if (this.#waiting.size === 0) this.#rest();
+    if (this.#waiting.size === 0) this.#unref();
     if ("fault" in message) waiting?.reject(errorOf(message.fault));
     else {
-      const { result } = (message.answer ?? {}) as { readonly result?: number };
+      const { result } = (message.response ?? {}) as { readonly result?: number };
       if (result !== undefined) this.#results.add(result);
-      waiting?.resolve(message.answer as never);
+      waiting?.resolve(message.response as never);
     }
   }
 
@@ -145,13 +145,13 @@ export class Engine {
     this.#waiting.clear();
   }
 
-  /** Keeps this process alive while the engine owes an answer. */
-  #work(): void {
+  /** Keeps this process alive while a request is in flight. */
+  #ref(): void {
     this.#child.ref();
     this.#child.channel?.ref();
   }
 
-  #rest(): void {
+  #unref(): void {
     this.#child.unref();
     this.#child.channel?.unref();
   }

@@ -1,9 +1,9 @@
-/** Faults of the engine as errors of this package. */
+/** Converts the engine's errors to those of this package. */
 import { SqlError, type SqlErrorCode } from "../sql-error.ts";
 import { ColumnNotLoaded, NOT_LOADED } from "./column-not-loaded.ts";
 import type { Fault } from "./protocol.ts";
 
-/** What users need to hear in other words than the engine's, by its class of error. */
+/** The error code for each of the engine's error classes. All others mean an invalid statement. */
 const CODES: Readonly<Record<string, SqlErrorCode>> = {
   "Out of Memory": "KHONSU_SQL_TOO_LARGE",
   "Not implemented": "KHONSU_SQL_UNSUPPORTED",
@@ -19,7 +19,7 @@ export function errorOf({ type, message, position }: Fault): SqlError {
   if (message.includes(NOT_LOADED)) return new ColumnNotLoaded();
   if (message.startsWith("memory exhausted") || message.startsWith("Max expression depth"))
     return new SqlError("KHONSU_SQL_TOO_LARGE", "The statement is nested too deeply", { position });
-  // What follows the first line is advice for those who can change the engine's settings.
+  // The other lines suggest settings of the engine, which users cannot change.
   const isMemory = type === "Out of Memory";
   const what = isMemory
     ? `The statement needs more memory than it may use: ${message.split("\n")[0]}`

@@ -1,18 +1,18 @@
 /**
  * The engine and the process that starts it share the memory of one machine or container. Stored data comes
- * first: the engine gets its share only as far as that process leaves it (SQ-9).
+ * first: the engine gets its share only if that process leaves enough free (SQ-9).
  */
 import { totalmem } from "node:os";
 
 const MIB = 2 ** 20;
 const DEFAULT_SHARE = 0.25;
-/** The engine counts tables and joins against its limit, but not the values that a function makes. */
+/** The engine counts tables and joins against its limit, but not the values that a function allocates. */
 const UNCOUNTED_FACTOR = 1.5;
-/** What Node itself and the results on their way take in the engine's process, at least and at most. */
+/** The minimum and maximum that Node itself and results in transit use in the engine's process. */
 const [BASE_BYTES, BASE_BYTES_MAX] = [192 * MIB, 512 * MIB];
 /** With this much the engine still starts, so that a full store can run DELETE and DROP TABLE. */
 const MEMORY_BYTES_MIN = 64 * MIB;
-/** About what V8 does not count in this process. */
+/** An estimate of this process's memory that V8 does not count. */
 const NATIVE_BYTES = 64 * MIB;
 
 /** The memory of the machine or the container, and how much of it this process uses. */

@@ -1,12 +1,12 @@
 /**
- * What the library and the process of the engine say to each other. Rows and schemas travel as Arrow streams.
+ * The messages between the library and the engine's process. Rows and schemas are sent as Arrow streams.
  */
 
-/** The table that takes the rows which travel with a statement. */
+/** The table for rows that are sent with a statement. */
 export const INLINE_TABLE = "khonsu:rows";
 
 export interface Requests {
-  /** Opens the engine. `catalog` is the database in which tables are kept. */
+  /** Opens the engine. `catalog` is the database for cached tables. */
   readonly open: { readonly settings: EngineSettings; readonly catalog: string };
   /** Parses and binds a statement without running it. */
   readonly plan: PlanRequest;
@@ -24,7 +24,7 @@ export interface Requests {
     /** The request fails unless the last new row gets this id. */
     readonly lastId: number | undefined;
   };
-  /** Begins to run a statement. `setup` makes what it reads; the end of the result undoes that. */
+  /** Starts a statement. `setup` creates what it reads, and is rolled back when the result ends. */
   readonly run: {
     readonly setup: string;
     readonly text: string;
@@ -40,14 +40,14 @@ export interface Requests {
   readonly end: { readonly result: number };
 }
 
-export interface Answers {
+export interface Responses {
   readonly open: { readonly version: string };
-  readonly plan: PlanAnswer;
+  readonly plan: PlanResponse;
   readonly exec: undefined;
   readonly load: undefined;
   readonly patch: undefined;
   readonly run: Piece & {
-    /** What `next` and `end` need; undefined if these are all rows, and the statement has ended. */
+    /** The id for `next` and `end`; undefined if these are all rows, and the statement has ended. */
     readonly result: number | undefined;
   };
   readonly next: Piece;
@@ -61,7 +61,7 @@ export interface Piece {
   readonly isLast: boolean;
 }
 
-export type Operation = keyof Requests;
+export type RequestKind = keyof Requests;
 
 export interface EngineSettings {
   readonly memoryBytes: number;
@@ -76,12 +76,12 @@ export interface PlanRequest {
   readonly returns?: boolean | undefined;
 }
 
-export type PlanAnswer =
+export type PlanResponse =
   | { readonly missing: MissingTable }
   | {
       readonly kind: StatementKind;
       readonly schema: Uint8Array;
-      /** False if the columns of the result show only when the statement runs. */
+      /** False if the columns of the result are known only when the statement runs. */
       readonly isSchemaKnown: boolean;
       readonly parameters: Uint8Array;
       /** The parameters whose type the statement does not determine. `parameters` lists them as text. */
@@ -92,7 +92,7 @@ export type PlanAnswer =
 
 /** A table that the statement names and `setup` has not created. */
 export interface MissingTable {
-  /** Where its name stands in the statement, if the engine tells. It does not for DESCRIBE. */
+  /** The offset of its name in the statement, if the engine reports it. It does not for DESCRIBE. */
   readonly position: number | undefined;
   /** The whole name, or its first or last part. */
   readonly name: string;
@@ -110,19 +110,19 @@ export interface Fault {
   /** The class of the engine's error, such as "Binder"; "Fault" if the error is not the engine's. */
   readonly type: string;
   readonly message: string;
-  /** Where in the statement, in UTF-16 code units. */
+  /** The offset in the statement, in UTF-16 code units. */
   readonly position?: number | undefined;
 }
 
 export type ToEngine =
-  | { readonly id: number; readonly operation: Operation; readonly request: Requests[Operation] }
-  /** Stops what runs for the request `id`. */
+  | { readonly id: number; readonly kind: RequestKind; readonly request: Requests[RequestKind] }
+  /** Cancels the request with this id. */
   | { readonly cancel: number }
-  /** The process ends if it takes more memory. */
+  /** The process exits if it uses more memory. */
   | { readonly residentBytesMax: number };
 
 export type FromEngine =
-  | { readonly id: number; readonly answer: Answers[Operation] }
+  | { readonly id: number; readonly response: Responses[RequestKind] }
   | { readonly id: number; readonly fault: Fault }
-  /** The process ends, since it has taken more memory than it may. */
+  /** The process exits, because it has exceeded its memory limit. */
   | { readonly full: true };

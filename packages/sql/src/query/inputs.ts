@@ -1,4 +1,4 @@
-/** Hands the rows that a statement reads to the engine, and names them as the statement does. */
+/** Loads the rows that a statement reads into the engine, under the names that the statement uses. */
 
 import type { RecordBatch } from "apache-arrow";
 import { NOT_LOADED } from "../engine/column-not-loaded.ts";
@@ -12,13 +12,13 @@ import { quotedName } from "../text/quote.ts";
 import { type PlannedTable, pathOf, schemaFor } from "./plan.ts";
 
 export interface Inputs {
-  /** Makes the tables for the statement, in the engine. */
+  /** Creates the statement's tables in the engine. */
   readonly setup: string;
   /** A statement of the user that defines a table. It runs after `setup`. */
   readonly definition?: string | undefined;
   /** A few rows that are sent with the statement instead of being cached. `setup` creates their table. */
   readonly rows?: Uint8Array | undefined;
-  /** Statements that run after `setup`, for each run again. */
+  /** Statements that run after `setup`, on every execution. */
   readonly fill?: string | undefined;
   release(): void;
 }
@@ -35,7 +35,7 @@ export async function currentValue(snapshot: Snapshot, table: PlannedTable): Pro
   return value !== undefined && sameColumns(columnsOf(value.schema), table.columns) ? value : undefined;
 }
 
-/** Some rows of a table, which the engine does not keep. */
+/** Some rows of a table, which the engine does not cache. */
 export function valueOfRows(rows: RecordBatch): TableValue {
   return { schema: rows.schema, batches: [rows], identity: undefined };
 }

@@ -60,7 +60,7 @@ export async function fetchByKey(
     const rows = await table.between(head, range!.index, low, high, RANGE_ROWS_MAX + 1);
     return rows.numRows > RANGE_ROWS_MAX ? undefined : toRecordBatch(rows);
   } catch (error) {
-    // A constant does not fit its column, or an earlier release has let a duplicate into a working key.
+    // A constant does not fit its column, or an earlier release allowed a duplicate in a working key.
     const codes = ["KHONSU_SQL_INVALID", "KHONSU_KEY_COLUMN_DUPLICATE"];
     if (isKhonsuError(error) && codes.includes(error.code)) return undefined;
     throw error;

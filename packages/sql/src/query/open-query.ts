@@ -1,4 +1,4 @@
-/** Reads what a query needs from one snapshot, and begins to run it. */
+/** Reads what a query needs from one snapshot, and starts it. */
 import type { CommitTimestamp } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
 import { runDirect } from "../direct/run-direct.ts";
@@ -20,7 +20,7 @@ export interface SnapshotResult extends QueryResult {
 }
 
 export interface QueryCall extends SqlCall {
-  /** As the option of a session. */
+  /** See the session's option. */
   readonly keepsTimeUnits?: boolean | undefined;
 }
 
@@ -60,7 +60,7 @@ async function attempt(
   const { signal } = call;
   if (signal?.aborted) throw aborted(signal);
   let plan!: Plan;
-  let inputs: Inputs | Answer | undefined;
+  let inputs: Inputs | DirectResult | undefined;
   let readAt: CommitTimestamp | undefined;
   let row: RecordBatch | undefined;
   let units: StoredUnits | undefined;
@@ -88,13 +88,13 @@ async function attempt(
     throw error;
   }
   const result =
-    "answer" in inputs ? resultOf(inputs.answer) : await runQuery(engine, plan.text, inputs, row, signal);
+    "direct" in inputs ? resultOf(inputs.direct) : await runQuery(engine, plan.text, inputs, row, signal);
   return { plan, result: Object.assign(units?.convert(result) ?? result, { readAt }) };
 }
 
 /** The result of a query that has run without the engine. */
-interface Answer extends Pick<Inputs, "release"> {
-  readonly answer: RecordBatch;
+interface DirectResult extends Pick<Inputs, "release"> {
+  readonly direct: RecordBatch;
 }
 
 /** As `openInputs`, with only the rows that the key or an index finds, if the query allows that. */
@@ -103,12 +103,12 @@ async function openQueryInputs(
   snapshot: Snapshot,
   plan: Plan,
   parameters: RecordBatch | undefined,
-): Promise<Inputs | Answer | undefined> {
+): Promise<Inputs | DirectResult | undefined> {
   if (plan.conditions.length === 0) return openInputs(cache, snapshot, plan.tables);
   const shape = await currentShape(snapshot, plan.tables[0]!);
   if (shape === undefined) return undefined;
   const found = await fetchByKey(snapshot, plan, shape, parameters);
-  const answer = found && runDirect(plan, shape, found, parameters);
-  if (answer !== undefined) return { answer, release: () => {} };
+  const direct = found && runDirect(plan, shape, found, parameters);
+  if (direct !== undefined) return { direct, release: () => {} };
   return openInputs(cache, snapshot, plan.tables, found && valueOfRows(found));
 }

@@ -1,6 +1,6 @@
 /**
- * Finds out what a statement needs. The engine binds it against empty tables and tells the first table that
- * it misses. That table is looked up in the store, and the engine tries again.
+ * Plans a statement. The engine binds it against empty tables and reports the first missing table. That table
+ * is looked up in the store, and the engine tries again.
  */
 import { Schema } from "apache-arrow";
 import { type Definition, parseDefinition } from "../definition/parse-definition.ts";
@@ -38,12 +38,12 @@ export interface Plan extends ParameterUse {
   readonly text: string;
   readonly kind: StatementKind;
   readonly schema: Schema;
-  /** False if the columns of the result show only when the statement runs. */
+  /** False if the columns of the result are known only when the statement runs. */
   readonly isSchemaKnown: boolean;
   readonly tables: readonly PlannedTable[];
-  /** The table that a change is for. */
+  /** The target table of a change. */
   readonly target: PlannedTarget | undefined;
-  /** What each row of the only table has to meet. */
+  /** The conditions on the rows of the statement's only table. */
   readonly conditions: readonly Condition[];
   /** Set if the statement is simple enough to run without the engine. */
   readonly direct?: DirectStatement | undefined;
@@ -91,7 +91,7 @@ export async function planStatement(
   const suffix = target?.returning === undefined ? "" : ` RETURNING ${target.returning}`;
   const found: Found[] = [];
   for (;;) {
-    const answer = await engine.ask(
+    const response = await engine.call(
       "plan",
       {
         setup: emptyTables(found, target?.resolves === true),
@@ -100,9 +100,9 @@ export async function planStatement(
       },
       signal,
     );
-    if (!("missing" in answer)) {
-      const { kind, scans, isSchemaKnown, untyped } = answer;
-      const parameters = schemaFrom(answer.parameters);
+    if (!("missing" in response)) {
+      const { kind, scans, isSchemaKnown, untyped } = response;
+      const parameters = schemaFrom(response.parameters);
       // The plan is made with null for each parameter, which removes the expressions around them.
       const isPlanComplete = target === undefined && parameters.fields.length === 0;
       const names = isPlanComplete ? [] : tokens.map((token) => token.text);
@@ -121,7 +121,7 @@ export async function planStatement(
       return {
         text,
         kind: kind === "query" && target !== undefined ? "other" : kind,
-        schema: schemaFrom(answer.schema),
+        schema: schemaFrom(response.schema),
         isSchemaKnown,
         parameters,
         untyped,
@@ -132,7 +132,7 @@ export async function planStatement(
         target: targetTable && { ...target!, listed, table: targetTable },
       };
     }
-    const parts = missingName(tokens, answer.missing) ?? target?.parts;
+    const parts = missingName(tokens, response.missing) ?? target?.parts;
     if (parts === undefined || found.some((table) => isSame(table, nameIn(parts)))) {
       throw new SqlError(
         "KHONSU_SQL_INVALID",
@@ -172,7 +172,7 @@ function isInformationSchema(tokens: readonly Token[], at: number): boolean {
 
 const SHOW_TABLES = `SELECT * FROM ${LIST} ORDER BY ALL`;
 
-/** Schemas of the engine, which has tables of its own there. */
+/** Schemas that the engine reserves. */
 const TAKEN = ["information_schema", "pg_catalog", "system", "temp"];
 
 async function findTable(snapshot: Snapshot, parts: readonly string[]): Promise<Found> {
@@ -193,7 +193,7 @@ function nameIn(parts: readonly string[]): TableName {
   return parts.length === 1 ? { schema: MAIN, name: parts[0]! } : { schema: parts[0]!, name: parts[1]! };
 }
 
-/** SQL does not tell upper from lower case in names. */
+/** Names in SQL are case-insensitive. */
 function isSame(a: TableName, b: TableName): boolean {
   return a.schema.toLowerCase() === b.schema.toLowerCase() && a.name.toLowerCase() === b.name.toLowerCase();
 }
@@ -280,7 +280,7 @@ function withScans(table: Found, scans: readonly Scan[], names: readonly string[
   const wanted = own.flatMap((scan) => scan.columns);
   // A struct of which only a part is needed is named with that part.
   const matches = (each: string, name: string) => each === name || each.startsWith(`${name}.`);
-  // The engine tells a name with a line break as two names.
+  // The engine reports a name with a line break as two names.
   const isClear = wanted.every((each) => table.columns.some(({ name }) => matches(each, name)));
   const named = new Set(positionsOf(table.columns, names));
   const needed = table.columns.flatMap(({ name }, i) =>

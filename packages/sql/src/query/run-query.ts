@@ -1,4 +1,4 @@
-/** Runs a statement in the engine and hands out its rows as fast as they are taken. */
+/** Runs a statement in the engine and streams its rows, with backpressure. */
 import { toRecordBatch } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { batchBytes, tableFrom } from "../engine/arrow-stream.ts";
@@ -23,7 +23,7 @@ export async function runQuery(
   const rows = parameters === undefined ? undefined : batchBytes(toRecordBatch(parameters));
   try {
     const { release: _, ...request } = inputs;
-    const first = await engine.ask("run", { ...request, text, parameters: rows }, signal);
+    const first = await engine.call("run", { ...request, text, parameters: rows }, signal);
     const { result } = first;
     if (result === undefined) inputs.release();
     return new Rows(first, result === undefined ? undefined : { engine, result, inputs, signal });
@@ -43,7 +43,7 @@ export function resultOf(rows: RecordBatch): QueryResult {
   };
 }
 
-/** What is in progress in the engine. */
+/** The part of a result that is still in the engine. */
 interface Rest {
   readonly engine: Engine;
   readonly result: number;
@@ -86,7 +86,7 @@ class Rows implements QueryResult {
   #next(isEnd: boolean): Promise<Piece | undefined> {
     if (isEnd) return Promise.resolve(undefined);
     const { engine, result, signal } = this.#rest!;
-    const next = engine.ask("next", { result }, signal);
+    const next = engine.call("next", { result }, signal);
     next.catch(() => {});
     return next;
   }
@@ -95,7 +95,7 @@ class Rows implements QueryResult {
     if (this.#rest === undefined) return;
     const { engine, result, inputs } = this.#rest;
     try {
-      if (!engine.hasEnded) await engine.ask("end", { result });
+      if (!engine.hasEnded) await engine.call("end", { result });
     } finally {
       inputs.release();
     }

@@ -1,4 +1,4 @@
-/** Finds a table whose name is written in another case, and else names those that look most like it. */
+/** Finds a table whose name is written in another case, or else suggests the most similar names. */
 import { editDistance } from "@khonsu/files/values";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
@@ -9,7 +9,7 @@ import { quotedName } from "../text/quote.ts";
 
 const SUGGESTIONS_MAX = 3;
 
-/** @throws SqlError `KHONSU_TABLE_ABSENT` unless one key, and only one, differs in nothing but its case */
+/** @throws SqlError `KHONSU_TABLE_ABSENT` unless one key, and only one, differs only in case */
 export async function similarRef(snapshot: Snapshot, { key, prefix }: TableRef): Promise<TableRef> {
   if (prefix !== undefined)
     throw new SqlError("KHONSU_TABLE_ABSENT", `No key begins with ${JSON.stringify(prefix)}`);

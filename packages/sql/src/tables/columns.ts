@@ -12,16 +12,16 @@ export interface Column {
   readonly isNullable: boolean;
   /** The engine has no type for the values, so it gets them as text. */
   readonly isText: boolean;
-  /** The stored unit of a time or a zoned timestamp, which its SQL type does not tell. */
+  /** The stored unit of a time or a zoned timestamp, which its SQL type does not show. */
   readonly unit: TimeUnit | undefined;
   readonly default?: string | undefined;
 }
 
-/** SQL does not tell upper from lower case, so the second of two such names gets a number. */
+/** Names in SQL are case-insensitive, so the second of two names that differ only in case gets a number. */
 export function columnsOf(schema: Schema): readonly Column[] {
   const taken = new Set<string>();
   return schema.fields.map((field) => {
-    // The engine has no empty names, and a text ends for it at the character 0.
+    // The engine allows no empty names, and its strings end at NUL.
     const own = field.name.replaceAll("\0", "\ufffd") || "_";
     let name = own;
     for (let i = 1; taken.has(name.toLowerCase()); i++) name = `${own}_${i}`;
@@ -58,7 +58,7 @@ export function sameSqlColumns(a: readonly Column[], b: readonly Column[]): bool
   );
 }
 
-/** Whether a plan for the one also holds for the other. */
+/** Whether a plan for one list of columns is also valid for the other. */
 export function sameColumns(a: readonly Column[], b: readonly Column[]): boolean {
   return sameSqlColumns(a, b) && a.every(({ unit }, i) => unit === b[i]!.unit);
 }

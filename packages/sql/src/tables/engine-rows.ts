@@ -3,7 +3,7 @@ import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
 import { type Data, Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
 import { type Column, isZonedNanos } from "./columns.ts";
 
-/** Rows are handed over in pieces of about this size. */
+/** Rows are loaded in pieces of about this size. */
 export const PIECE_BYTES = 2 ** 24;
 
 /** The columns of a table of the engine, as CREATE TABLE lists them. */

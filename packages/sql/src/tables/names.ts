@@ -1,7 +1,7 @@
 /**
  * How tables are named. The part of a key up to its last slash is the schema, the rest is the table:
  * `eu/flights` is `eu.flights`. A key without a slash is a table of the schema `main`. Written as one name,
- * `"eu/flights"` stands for the whole key. A name that ends with `*` stands for all keys that begin so.
+ * `"eu/flights"` is the whole key. A name that ends with `*` selects all keys with that prefix.
  */
 import { SqlError } from "../sql-error.ts";
 
@@ -12,7 +12,7 @@ export interface TableName {
   readonly name: string;
 }
 
-/** What a name in a statement stands for. */
+/** What a name in a statement refers to. */
 export type TableRef =
   | { readonly key: string; readonly prefix?: undefined; readonly isList?: undefined }
   | {
@@ -27,7 +27,7 @@ export type TableRef =
 /** The table that lists all tables. SHOW TABLES reads it. */
 export const LIST = "khonsu_tables";
 
-/** The engine has its own `information_schema`, so statements get this name, which is as long. */
+/** The engine has its own `information_schema`, so statements get this name, which has the same length. */
 export const INFORMATION = "khonsu_information";
 
 /** @param parts the names that the statement joins with dots */

@@ -1,6 +1,6 @@
 /**
- * The copies of tables that the engine has. A column is handed over when a statement needs it, and is kept
- * while there is room. The newest copy of a key follows its changed rows (SQ-7).
+ * Caches copies of tables in the engine. A column is loaded when a statement needs it, and stays until its
+ * memory is needed. The newest copy of a key is updated with the changed rows (SQ-7).
  */
 import { type BatchTable, batchTableOf, type TableDifference } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
@@ -14,7 +14,7 @@ import type { Snapshot } from "./snapshot.ts";
 import { TableCopy } from "./table-copy.ts";
 import { identityOf, type TableValue } from "./table-value.ts";
 
-/** Rows up to this size that are not kept travel with their statement, which saves three requests. */
+/** Uncached rows up to this size are sent with their statement, which saves three requests. */
 const INLINE_BYTES_MAX = 2 ** 20;
 
 interface Entry {
@@ -24,18 +24,18 @@ interface Entry {
   /** Set for a version of one key. */
   of: { readonly key: string; readonly version: number } | undefined;
   uses: number;
-  /** Work on the copy is done in turn. It rejects if the copy is useless. */
+  /** Serializes the work on the copy. It rejects if the copy is invalid. */
   ready: Promise<void>;
 }
 
-/** A table that stays as it is until it is released. */
+/** A table that does not change until it is released. */
 export interface Lease {
-  /** What stands after FROM. */
+  /** The table expression for FROM. */
   readonly source: string;
   /** An expression for the position of a row. */
   readonly position: string;
   readonly columns: ReadonlySet<number>;
-  /** Rows that the statement has to bring, and the SQL that creates their table. */
+  /** Rows to send with the statement, and the SQL that creates their table. */
   readonly inline?: { readonly setup: string; readonly rows: Uint8Array } | undefined;
   release(): void;
 }
@@ -54,8 +54,8 @@ export class TableCache {
   }
 
   /**
-   * The transaction's version of a key from what the engine has, and at most the changed rows. That counts as
-   * a read of the whole table.
+   * Builds the transaction's version of a key from a cached copy, loading at most the changed rows. That
+   * counts as a read of the whole table.
    *
    * @returns undefined if the caller has to read the rows and call `lease`
    */
@@ -99,7 +99,7 @@ export class TableCache {
     }
   }
 
-  /** As `lease`, for the only table of a statement whose rows are not kept. */
+  /** As `lease`, for the only table of a statement whose rows are not cached. */
   async leaseOnce(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
     const [batch, other] = value.batches;
     const isOne = value.identity === undefined && wanted.length > 0 && other === undefined;
@@ -117,7 +117,7 @@ export class TableCache {
     };
   }
 
-  /** An entry that is in use for the caller. */
+  /** The caller must release the entry. */
   async #entryFor(table: BatchTable, key: string, columns: readonly Column[]): Promise<Entry | undefined> {
     const since = this.#newest.get(key)?.of?.version;
     const seen = await table.changesSince(since);
@@ -183,7 +183,7 @@ export class TableCache {
     return { source, position, columns: new Set(columns), release: () => this.#release(entry) };
   }
 
-  /** Drops what is not in use, the oldest first, until the rest has room. */
+  /** Evicts unused copies, least recently used first, until the cache is within its limit. */
   #release(released: Entry): void {
     if (--released.uses > 0) return;
     if (released.identity === undefined) released.copy.drop();

@@ -7,7 +7,7 @@ import type { Column } from "./columns.ts";
 import { engineColumns, PIECE_BYTES, piecesOf, selected } from "./engine-rows.ts";
 import { RowIds } from "./row-ids.ts";
 
-/** After so many deletions a copy is written again, which frees their memory and speeds up scans. */
+/** After this many deletions a copy is rewritten, which frees their memory and speeds up scans. */
 const UNUSED_MAX = 4096;
 
 let tables = 0;
@@ -28,7 +28,7 @@ export class TableCopy {
     this.#ids = new RowIds(rows);
   }
 
-  /** What stands after FROM. */
+  /** The table expression for FROM. */
   get source(): string {
     return this.#table === undefined ? `range(${this.#ids.rows}) AS rows(rowid)` : this.#path(this.#table);
   }
@@ -49,7 +49,7 @@ export class TableCopy {
       for (const batch of batches)
         for (const piece of piecesOf(selected(batch, columns, missing))) {
           bytes += piece.data.byteLength;
-          await this.#engine.ask("load", { table, rows: batchBytes(piece) });
+          await this.#engine.call("load", { table, rows: batchBytes(piece) });
         }
       if (this.#table === undefined) this.#table = table;
       else await this.#rewrite(`${this.source} POSITIONAL JOIN ${this.#path(table)}`);
@@ -68,7 +68,7 @@ export class TableCopy {
   }
 
   /**
-   * Makes this the copy of a later version. No statement may be reading it. It is useless after a failure.
+   * Makes this the copy of a later version. No statement may be reading it. It is invalid after a failure.
    */
   async apply(difference: TableDifference, columns: readonly Column[]): Promise<void> {
     if (!this.canApply(difference, columns)) throw new Error("The copy has got a column of lists meanwhile");
@@ -84,7 +84,7 @@ export class TableCopy {
     // A checkpoint lets the engine use the ids at the end again.
     const isEndUnused = ids.unused.at(-1) === ids.next - 1 || deleted.at(-1) === ids.next - 1;
     const lastId = isEndUnused && this.#ids.next > ids.next ? this.#ids.next - 1 : undefined;
-    await this.#engine.ask("patch", { table: this.#table, updated, deleted, rows: batchBytes(own), lastId });
+    await this.#engine.call("patch", { table: this.#table, updated, deleted, rows: batchBytes(own), lastId });
     this.bytes += own.data.byteLength;
     if (this.#ids.unused.length > UNUSED_MAX) await this.#rewrite(this.source);
   }
@@ -116,7 +116,7 @@ export class TableCopy {
   }
 
   #drop(table: string): void {
-    // If the engine has ended, the table has gone with it.
+    // If the engine has exited, there is nothing to drop.
     this.#exec(`DROP TABLE ${this.#path(table)}`).catch(() => {});
   }
 
@@ -125,6 +125,6 @@ export class TableCopy {
   }
 
   async #exec(sql: string): Promise<void> {
-    await this.#engine.ask("exec", { sql });
+    await this.#engine.call("exec", { sql });
   }
 }

@@ -1,8 +1,7 @@
 /**
- * The table that a change is for, found by the order of the words. The engine checks the statement
+ * Finds the target table of a change from its tokens. The engine checks the statement
  * afterwards.
  */
-import { assignedNames } from "./assigned-names.ts";
 import { itemsOf, outermost, tableAt, withoutEnd } from "./clauses.ts";
 import { isSymbol, isWord, nameAt, type Token } from "./tokens.ts";
 
@@ -28,7 +27,7 @@ export interface ChangeTarget {
 
 const BEFORE_NAME = ["into", "from", "table", "only"];
 
-/** @returns undefined if the statement is no change */
+/** @returns undefined if the statement is not a change */
 export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarget | undefined {
   const top = outermost(tokens);
   const first = top.findIndex((token) => isWord(token, "insert", "update", "delete", "truncate"));
@@ -97,4 +96,35 @@ function afterSet(tokens: readonly Token[], top: readonly Token[], first: number
 
 function blanked(text: string, start: number, end: number): string {
   return text.slice(0, start) + " ".repeat(end - start) + text.slice(end);
+}
+
+const OPENING = ["(", "[", "{"];
+const CLOSING = [")", "]", "}"];
+
+/**
+ * The columns that UPDATE assigns: those before each `=` of its SET clause.
+ * @param start the position after SET
+ */
+function assignedNames(tokens: readonly Token[], start: number): readonly string[] {
+  const names: string[] = [];
+  let depth = 0;
+  let isName = true;
+  for (let at = start; at < tokens.length; at++) {
+    const token = tokens[at]!;
+    if (isName && !isSymbol(token, "(")) {
+      names.push(nameAt(tokens, at).parts.at(-1) ?? "");
+      isName = false;
+    } else if (isName) {
+      // SET (a, b) = (1, 2)
+      for (at++; at < tokens.length && !isSymbol(tokens[at], ")"); at++)
+        if (!isSymbol(tokens[at], ",")) names.push(tokens[at]!.text);
+      isName = false;
+    } else if (token.kind === "symbol" && OPENING.includes(token.text)) depth++;
+    else if (token.kind === "symbol" && CLOSING.includes(token.text)) depth--;
+    else if (depth > 0) continue;
+    else if (isSymbol(token, ",")) isName = true;
+    else if (isWord(token, "where", "returning")) break;
+    else if (isWord(token, "from") && !isWord(tokens[at - 1], "distinct")) break;
+  }
+  return names;
 }

@@ -1,4 +1,4 @@
-/** Refuses statements that are not for tables, before the engine says something about them that misleads. */
+/** Rejects unsupported statements, for which the engine would give a misleading error. */
 import { SqlError } from "../sql-error.ts";
 import { isSymbol, isWord, type Token } from "./tokens.ts";
 
@@ -62,7 +62,7 @@ export function checkStatement(tokens: readonly Token[]): void {
     throw unsupported(`EXPLAIN ${word.toUpperCase()}`, "Explain a query.", first!.start);
 }
 
-/** The index of the statement that EXPLAIN is for; 0 for any other statement. */
+/** The index of the statement after EXPLAIN; 0 for any other statement. */
 export function explainedIndex(tokens: readonly Token[]): number {
   if (!isWord(tokens[0], "explain")) return 0;
   let at = 1;

@@ -34,7 +34,7 @@ export function conditionsOf(text: string, all: readonly Token[]): readonly Cond
   const table = tableAt(tokens, isUpdate ? 1 : tokens.findIndex((token) => isWord(token, "from")) + 1);
   if (where < 0 || !isWord(tokens[table.next], isUpdate ? "set" : "where")) return [];
   const end = top.findIndex((token, i) => i > where && isWord(token, ...AFTER_WHERE));
-  // Some of the words that end the clause can also be names, so OR counts anywhere behind WHERE.
+  // Some of the words that end the clause can also be names, so OR counts anywhere after WHERE.
   if (top.slice(where).some((token) => isWord(token, "or", "case", "lambda"))) return [];
   const reader = new ConditionReader(text, tokens, table.alias ?? table.parts.at(-1)!);
   const conditions: Condition[] = [];

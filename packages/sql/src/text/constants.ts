@@ -72,7 +72,7 @@ export function withoutLiterals(text: string, tokens: readonly Token[]): string 
     const isString = kind === "string" && text[start] === "'";
     if (isString && text.slice(start, end) !== `'${value.replaceAll("'", "''")}'`) return undefined;
     if (!isString && !(kind === "number" && /^\d+$/.test(value))) continue;
-    // No statement has the character 0.
+    // No statement contains NUL.
     result += `${text.slice(from, start)}\0${kind}\0`;
     from = end;
   }

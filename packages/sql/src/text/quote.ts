@@ -1,4 +1,4 @@
-/** Names as SQL writes them. */
+/** Quotes identifiers and strings for SQL. */
 
 export function quotedName(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;

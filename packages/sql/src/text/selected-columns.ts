@@ -6,7 +6,7 @@ import { isSymbol, isWord, type Token } from "./tokens.ts";
 export interface SelectedColumn {
   /** Its position in the table. */
   readonly position: number;
-  /** Whether the query uses it for nothing else than to return it and to order by it. */
+  /** Whether the query uses it only in its result and in ORDER BY. */
   readonly isOnlyReturned: boolean;
 }
 

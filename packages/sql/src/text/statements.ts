@@ -1,10 +1,10 @@
-/** Separates the statements of a script, as a user types them or as a file has them. */
+/** Separates the statements of a script, from a prompt or a file. */
 import { isSymbol, tokensOf } from "./tokens.ts";
 
 export interface Statements {
   /** Those that a semicolon ends, without it. */
   readonly complete: readonly string[];
-  /** What stands behind the last semicolon; empty if that is only blanks and comments. */
+  /** The text after the last semicolon; empty if that is only blanks and comments. */
   readonly rest: string;
 }
 

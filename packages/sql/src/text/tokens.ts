@@ -1,6 +1,6 @@
 /**
- * Cuts a statement into tokens, as the engine does. The engine parses every statement; this is for what it
- * does not tell: the name that stands at a position, and the table that a change is for.
+ * Tokenizes a statement as the engine does. The engine parses every statement; the tokens supply what it does
+ * not report, such as the name at a position and the target of a change.
  */
 
 export interface Token {
@@ -61,7 +61,7 @@ function token(kind: Token["kind"], sql: string, start: number, end: number): To
   return { kind, text: sql.slice(start, end), start, end };
 }
 
-/** Text between two marks; a doubled mark stands for one. */
+/** Text between two quotes. A doubled quote is an escaped one. */
 function quoted(sql: string, start: number, kind: "name" | "string"): Token {
   const mark = sql[start]!;
   let end = start + 1;
@@ -70,7 +70,7 @@ function quoted(sql: string, start: number, kind: "name" | "string"): Token {
   return { kind, text, start, end: Math.min(end + 1, sql.length) };
 }
 
-/** E'…', in which a backslash takes the next character along. */
+/** E'…', in which a backslash escapes the next character. */
 function escaped(sql: string, start: number): Token {
   let end = start + 2;
   while (end < sql.length && !(sql[end] === "'" && sql[end + 1] !== "'"))

@@ -57,7 +57,7 @@ function stringAt(data: Data, row: number): Scalar | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (isBytes(type)) return { kind: "bytes", value: buffer.toString("latin1") };
   const value = buffer.toString();
-  // The character may stand for bytes that are not UTF-8.
+  // The character may have replaced bytes that are not UTF-8.
   return value.includes("\ufffd") ? undefined : { kind: "text", value };
 }
 

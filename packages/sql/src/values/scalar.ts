@@ -1,6 +1,6 @@
 /**
  * Single values with the types that the engine gives them, and the conversions whose result is certain to be
- * the engine's. Undefined always means that only the engine can tell (SQ-8).
+ * the engine's. Undefined always means that only the engine can decide (SQ-8).
  */
 import { DataType, DateUnit, type Decimal, type Int, Precision, TimeUnit } from "apache-arrow";
 
@@ -29,9 +29,9 @@ const NANOS = {
 const DECIMAL_DIGITS_MAX = 38;
 /** Those of the widest integer type. */
 const INTEGER_DIGITS = 20;
-/** The engine converts a decimal number with at most so many digits to the nearest double. */
+/** The engine converts a decimal number with at most this many digits to the nearest double. */
 const DOUBLE_DIGITS = 15;
-/** The years 1 to 9999, which are far from the values that stand for infinity. */
+/** The years 1 to 9999, which are far from the values that represent infinity. */
 const [TIME_MIN, TIME_MAX] = [-62_135_596_800n * 10n ** 9n, 253_402_300_800n * 10n ** 9n];
 
 /** The type of the values, also of a dictionary. */

@@ -90,7 +90,7 @@ function typeText(type: DataType): string | undefined {
     case Type.Struct: {
       const members = type.children.map((child: Field) => [child.name, sqlTypeOf(child)] as const);
       const names = new Set(members.map(([name]) => name.toLowerCase()));
-      // The engine has no empty names, and does not tell upper from lower case.
+      // The engine allows no empty names, and ignores their case.
       if (names.size < members.length || names.has("")) return undefined;
       if (members.length === 0 || members.some(([, text]) => text === undefined)) return undefined;
       return `STRUCT(${members.map(([name, text]) => `${quotedName(name)} ${text}`).join(", ")})`;

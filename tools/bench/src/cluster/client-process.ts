@@ -39,17 +39,17 @@ function operationOf(
 ): () => Promise<unknown> {
   if (operation === "write") {
     const own = shards === undefined ? next : pickKeys(keysIn(shards));
-    return () => persistently(() => opened.write(own()));
+    return () => withRetries(() => opened.write(own()));
   }
-  if (operation === "read") return () => persistently(() => opened.read(next()));
-  return () => persistently(() => opened[operation](...pair()));
+  if (operation === "read") return () => withRetries(() => opened.read(next()));
+  return () => withRetries(() => opened[operation](...pair()));
 }
 
 /**
  * Retries an operation that timed out on a busy machine; the wait counts in its latency. Every operation is
  * safe to repeat.
  */
-async function persistently(operation: () => Promise<unknown>): Promise<void> {
+async function withRetries(operation: () => Promise<unknown>): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
       await operation();
@@ -69,7 +69,7 @@ async function respond(message: ToClient): Promise<FromClient> {
     let loaded = 0;
     await concurrently(64, () => {
       const key = keys[loaded++]!;
-      return persistently(() => client!.write(key));
+      return withRetries(() => client!.write(key));
     })(message.keys, []);
     return { kind: "done" };
   }

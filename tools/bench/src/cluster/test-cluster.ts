@@ -51,13 +51,13 @@ export async function untilReady(cluster: TestCluster, index: number): Promise<v
 }
 
 /**
- * Repeats `ask` until its result is defined.
+ * Repeats `poll` until its result is defined.
  * @throws Error after a minute
  */
-export async function until<T>(ask: () => Promise<T | undefined>): Promise<T> {
+export async function until<T>(poll: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + LIMIT_MS;
   for (;;) {
-    const response = await ask();
+    const response = await poll();
     if (response !== undefined) return response;
     if (performance.now() > deadline) throw new Error(`Not within ${LIMIT_MS} ms`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));

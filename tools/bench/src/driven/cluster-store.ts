@@ -73,7 +73,7 @@ class CallerStore implements TransactionStore {
   async #hasCommitted(error: unknown): Promise<boolean> {
     const { code, transactionId } = error as Partial<ClusterError>;
     if (code !== "KHONSU_IN_DOUBT" || transactionId === undefined) throw error;
-    for (let asked = 0; asked < REQUESTS_MAX; asked++) {
+    for (let attempt = 0; attempt < REQUESTS_MAX; attempt++) {
       const { outcome } = await this.#client.outcomeOf(transactionId);
       if (outcome === "committed" || outcome === "not-applied") return outcome === "committed";
     }

@@ -22,10 +22,10 @@ export async function lmdbRecords<S extends Columns>(
     add: put,
     scan: (from, limit) => db.getRange({ start: from, limit }).map(({ value }) => value),
   };
-  const turns = new OneAtATime();
+  const queue = new OneAtATime();
   return {
     // Given a promise, lmdb commits once it is fulfilled and aborts if it is rejected.
-    transact: (body) => turns.run(async () => db.transactionSync(() => body(records))),
+    transact: (body) => queue.run(async () => db.transactionSync(() => body(records))),
     [Symbol.asyncDispose]: async () => {
       await db.close();
       await rm(directory, { recursive: true });

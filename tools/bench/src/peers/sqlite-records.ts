@@ -26,10 +26,10 @@ export async function sqliteRecords<S extends Columns>(
     rollback: db.prepare("ROLLBACK"),
   };
   const records = recordsIn(db, type);
-  const turns = new OneAtATime();
+  const queue = new OneAtATime();
   return {
     transact: (body) =>
-      turns.run(async () => {
+      queue.run(async () => {
         statements.begin.run();
         try {
           const result = await body(records);

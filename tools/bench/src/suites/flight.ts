@@ -29,7 +29,7 @@ function fetching(url: string, mebibytes: number): BenchCase {
     const client = await python("get", address);
     return {
       run: async () => {
-        const bytes = Number(await client.ask());
+        const bytes = Number(await client.call());
         if (bytes < mebibytes * 2 ** 20)
           throw new Error(`received ${bytes} bytes instead of ${mebibytes} MiB`);
       },
@@ -65,7 +65,7 @@ function querying(url: string, operations: number): BenchCase[] {
       const client = await python(kind, url, query);
       return {
         run: async (count) => {
-          for (let i = 0; i < count; i++) await client.ask();
+          for (let i = 0; i < count; i++) await client.call();
         },
         close: () => client.close(),
       };
@@ -112,7 +112,7 @@ class Program implements AsyncDisposable {
     return program;
   }
 
-  ask(): Promise<string> {
+  call(): Promise<string> {
     this.#child.stdin.write("\n");
     return this.#line();
   }

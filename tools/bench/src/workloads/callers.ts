@@ -17,13 +17,13 @@ export function callers<U>(
   run: (unit: U, caller: number) => Promise<unknown>,
 ): Prepared["run"] {
   const streams = Array.from({ length: count }, (_, caller) => new Prng("callers").split(caller));
-  const turns = new EventLoopTurns();
+  const barrier = new NextTurnBarrier();
   return async (operations, latencies) => {
     let left = operations;
     const calls = async (random: Prng, caller: number) => {
       while (left > 0) {
         left--;
-        await turns.next();
+        await barrier.next();
         const unit = workload.next(random);
         const started = performance.now();
         await run(unit, caller);
@@ -35,7 +35,7 @@ export function callers<U>(
 }
 
 /** All callers that wait for the next turn continue in it together. */
-class EventLoopTurns {
+class NextTurnBarrier {
   #next: Promise<void> | undefined = undefined;
 
   next(): Promise<void> {

@@ -8,10 +8,10 @@ export type Expectation =
   | { readonly kind: "version"; readonly version: number }
   | { readonly kind: "rows"; readonly rows: RecordBatch };
 
-export type Operation = { readonly line: number; readonly key: string } & (
+export type ScriptStep = { readonly line: number; readonly key: string } & (
   | { readonly verb: "get" | "delete" | "scan" }
   | { readonly verb: "put" | "append" | "upsert"; readonly rows: RecordBatch; readonly input: RowsInput }
   | { readonly verb: "expect"; readonly expectation: Expectation }
 );
 
-export type Script = readonly Operation[];
+export type Script = readonly ScriptStep[];

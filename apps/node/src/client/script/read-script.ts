@@ -20,7 +20,7 @@ import {
   schemaText,
 } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
-import type { Expectation, Operation, Script } from "./operation.ts";
+import type { Expectation, Script, ScriptStep } from "./operation.ts";
 
 /** A bare word or a JSON string, followed by the rest of the line. */
 const WORD = /^\s*(?:("(?:[^"\\]|\\.)*")|(\S+))\s*(.*)$/s;
@@ -42,7 +42,7 @@ export async function readScript(
 
 /** @param directory the base directory for the files that the script names */
 export async function parseScript(text: string, name: string, directory: string): Promise<Script> {
-  const operations: Operation[] = [];
+  const operations: ScriptStep[] = [];
   let schema: Schema | undefined;
   for (const [i, content] of text.split(/\r?\n/).entries()) {
     const line = i + 1;
@@ -74,7 +74,12 @@ function isMistake(error: unknown): error is Error {
   return error instanceof Mistake || codeOf(error) !== undefined || isKhonsuError(error);
 }
 
-async function operation(line: number, verb: string, text: string, around: Surroundings): Promise<Operation> {
+async function operation(
+  line: number,
+  verb: string,
+  text: string,
+  around: Surroundings,
+): Promise<ScriptStep> {
   const [key, rest] = word(text, "a key");
   checkKey(key);
   switch (verb) {

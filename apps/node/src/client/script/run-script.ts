@@ -3,15 +3,15 @@
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { holdsText } from "@khonsu/core/values";
+import type { RowsInput } from "@khonsu/files";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson, withCheckedText } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import colors from "picocolors";
 import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
-import { keptColumns } from "../tables/kept-columns.ts";
-import { rowsFor } from "../write-rows.ts";
-import type { Expectation, Operation, Script } from "./operation.ts";
+import { storedColumns } from "../tables/stored-columns.ts";
+import type { Expectation, Script, ScriptStep } from "./operation.ts";
 
 export interface RunOptions {
   readonly isolation: IsolationLevel;
@@ -43,7 +43,7 @@ export async function runScript(
 }
 
 /** The columns that the rows of each operation have to fit, for the check of their text. */
-type Tables = ReadonlyMap<Operation, Schema | undefined>;
+type Tables = ReadonlyMap<ScriptStep, Schema | undefined>;
 
 async function tablesOf(store: StoreClient, script: Script): Promise<Tables> {
   const [deleted, replaced] = [new Set<string>(), new Set<string>()];
@@ -57,7 +57,7 @@ async function tablesOf(store: StoreClient, script: Script): Promise<Tables> {
   });
   if (writes.length === 0) return new Map();
   const schemas = await store.transact(
-    (tx) => Promise.all(writes.map(({ operation, adds }) => keptColumns(tx, operation.key, adds))),
+    (tx) => Promise.all(writes.map(({ operation, adds }) => storedColumns(tx, operation.key, adds))),
     { readOnly: true, isolation: "repeatable-read" },
   );
   return new Map(writes.map(({ operation }, i) => [operation, schemas[i]]));
@@ -101,7 +101,7 @@ interface Found {
  */
 async function carryOut(
   tx: TransactionContext,
-  operation: Operation,
+  operation: ScriptStep,
   table: Schema | undefined,
   fits: boolean,
 ): Promise<readonly Found[]> {
@@ -181,7 +181,7 @@ function shorten(text: string): string {
   return text.length > 200 ? `${text.slice(0, 199)}…` : text;
 }
 
-function show({ line, verb }: Operation, { key, rows }: Found, format: "json" | "table"): string {
+function show({ line, verb }: ScriptStep, { key, rows }: Found, format: "json" | "table"): string {
   if (format === "json") {
     const plain: Plain = rows === undefined ? null : [...rowsOf(rows)];
     return `${toJson({ line, operation: verb, key, rows: plain })}\n`;
@@ -189,4 +189,20 @@ function show({ line, verb }: Operation, { key, rows }: Found, format: "json" | 
   const title = colors.bold(printable(key));
   if (rows === undefined) return `${title}: ${colors.dim("absent")}\n`;
   return `${title}\n${tableText(rows, process.stdout.isTTY ? { width: process.stdout.columns, rowsMax: 40 } : {})}`;
+}
+
+/**
+ * Converts the rows to the key's column types, as the transaction sees them.
+ *
+ * @param isPartial whether the rows may lack columns. An upsert would set these to null in existing rows.
+ */
+async function rowsFor(
+  tx: TransactionContext,
+  key: string,
+  rows: RecordBatch,
+  input: RowsInput,
+  isPartial: boolean,
+): Promise<RecordBatch> {
+  const there = await tx.read(key);
+  return there === undefined ? rows : input(there.schema, isPartial);
 }

@@ -8,12 +8,12 @@ import { decodeFrame, SQL_ACTION, type SqlFrame, type SqlRequest } from "../../f
 import type { Connection } from "../connection.ts";
 import { reach } from "../reach.ts";
 
-export type NodeOutcome =
+export type NodeResult =
   | { readonly batches: AsyncIterable<RecordBatch>; readonly changed?: undefined }
   | { readonly changed: number; readonly batches?: undefined };
 
 /** The time limit for a node to answer a ping, in milliseconds. */
-const ANSWER_MS = 10_000;
+const RESPONSE_MS = 10_000;
 /** The gRPC statuses with which a node refuses a call before it runs: denied, unknown and unauthenticated. */
 const REFUSALS: readonly unknown[] = [7, 12, 16];
 
@@ -27,7 +27,7 @@ export async function runOnNode(
   connection: Connection,
   request: SqlRequest,
   signal: AbortSignal | undefined,
-): Promise<NodeOutcome | undefined> {
+): Promise<NodeResult | undefined> {
   const session = await open(connection).catch(() => undefined);
   if (session === undefined) return undefined;
   return send(session, connection, request, signal).catch(unlessRefused);
@@ -57,7 +57,7 @@ export class NodeTransaction {
   }
 
   /** @throws CommandError */
-  async run(request: SqlRequest, signal: AbortSignal | undefined): Promise<NodeOutcome> {
+  async run(request: SqlRequest, signal: AbortSignal | undefined): Promise<NodeResult> {
     if (this.#isLost) throw lostTransaction();
     return send(this.#session, this.#connection, { ...request, transaction: "continue" }, signal);
   }
@@ -95,7 +95,7 @@ async function send(
   connection: Connection,
   request: SqlRequest,
   signal: AbortSignal | undefined,
-): Promise<NodeOutcome> {
+): Promise<NodeResult> {
   const frames = framesOf(session, connection, request, signal);
   const first = (await frames.next()).value!;
   if ("rows" in first) return { batches: batchesOf(first.rows, frames) };
@@ -103,7 +103,7 @@ async function send(
   return first;
 }
 
-async function open({ addresses, tls, timeoutMs = ANSWER_MS }: Connection): Promise<ClientHttp2Session> {
+async function open({ addresses, tls, timeoutMs = RESPONSE_MS }: Connection): Promise<ClientHttp2Session> {
   const [address] = await reach(addresses);
   const session =
     tls === undefined
@@ -118,13 +118,13 @@ async function open({ addresses, tls, timeoutMs = ANSWER_MS }: Connection): Prom
     throw error;
   }
   // A statement may take any time, but its node has to stay alive.
-  let isAnswered = true;
+  let hasResponded = true;
   const pings = setInterval(() => {
     if (session.destroyed) return;
-    if (!isAnswered) return session.destroy(new Error("The node does not answer"));
-    isAnswered = false;
+    if (!hasResponded) return session.destroy(new Error("The node does not answer"));
+    hasResponded = false;
     session.ping(() => {
-      isAnswered = true;
+      hasResponded = true;
     });
   }, timeoutMs);
   session.once("close", () => clearInterval(pings));

@@ -60,7 +60,7 @@ export async function runPrompt(
   lines.once("close", () => {
     hasEnded = true;
   });
-  const ask = () => {
+  const showPrompt = () => {
     if (hasEnded) return;
     lines.setPrompt(typed !== "" ? "   ...> " : shell.isInTransaction ? "khonsu*> " : "khonsu> ");
     lines.prompt();
@@ -70,7 +70,7 @@ export async function runPrompt(
     if (running !== undefined) return running.abort("Ctrl-C");
     for (const name of ["e", "u"]) lines.write(null, { ctrl: true, name });
     output.write("^C\n");
-    ask();
+    showPrompt();
   });
   /** @returns whether it was not cancelled */
   const perform = async (work: (signal: AbortSignal) => Promise<void>) => {
@@ -86,7 +86,7 @@ export async function runPrompt(
     return !signal.aborted;
   };
   output.write("Statements end with a semicolon; .help shows more.\n");
-  ask();
+  showPrompt();
   let count = 0;
   for await (const line of lines) {
     if (++count <= cancelledUpTo) continue;
@@ -102,7 +102,7 @@ export async function runPrompt(
       for (const statement of shell.split(all).complete)
         if (!(await perform((signal) => shell.run(statement, undefined, signal)))) break;
     }
-    ask();
+    showPrompt();
   }
   lines.close();
 }

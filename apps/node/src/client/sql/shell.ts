@@ -1,4 +1,6 @@
 /** Runs statements one after the other, keeps the transaction that BEGIN opened, and prints results. */
+
+import { codeOf } from "@khonsu/core/errors";
 import { toRecordBatch } from "@khonsu/core/values";
 import { writeBatches } from "@khonsu/files";
 import { printable } from "@khonsu/files/printable";
@@ -8,8 +10,7 @@ import type { ConnectionFlags, OutputFlags } from "../../commands/options.ts";
 import { CommandError } from "../../failure.ts";
 import type { Connection } from "../connection.ts";
 import type { StoreClient } from "../store-client.ts";
-import { withExcerpt } from "./excerpt.ts";
-import type { NodeOutcome, NodeTransaction } from "./node-statements.ts";
+import type { NodeResult, NodeTransaction } from "./node-statements.ts";
 
 /** What the command was called with. */
 export interface SqlFlags extends ConnectionFlags, OutputFlags {
@@ -51,7 +52,7 @@ export class Shell implements AsyncDisposable {
   readonly #connection: Connection | undefined;
   #transaction: Transaction | undefined;
   /** Whether a node may have committed something that this client has not seen. */
-  #isBehind = false;
+  #mayLag = false;
 
   constructor(
     database: SqlDatabase,
@@ -131,7 +132,7 @@ export class Shell implements AsyncDisposable {
       this.#transaction = await NodeTransaction.begin(this.#connection, this.#flags.isolation);
     }
     if (this.#transaction !== undefined) {
-      this.#isBehind = true;
+      this.#mayLag = true;
       return;
     }
     await this.#catchUp();
@@ -172,13 +173,13 @@ export class Shell implements AsyncDisposable {
     text: string,
     values: readonly string[] | undefined,
     signal: AbortSignal | undefined,
-  ): Promise<NodeOutcome> {
+  ): Promise<NodeResult> {
     const transaction = this.#transaction;
     const request = { text, values, isolation: this.#flags.isolation };
     if (transaction !== undefined && "run" in transaction) return transaction.run(request, signal);
     if (transaction === undefined && this.#connection !== undefined) {
       const { runOnNode } = await import("./node-statements.ts");
-      this.#isBehind = true;
+      this.#mayLag = true;
       const outcome = await runOnNode(this.#connection, request, signal);
       if (outcome !== undefined) return outcome;
     }
@@ -188,8 +189,8 @@ export class Shell implements AsyncDisposable {
   }
 
   async #catchUp(): Promise<void> {
-    if (this.#isBehind) await this.#store.settled?.();
-    this.#isBehind = false;
+    if (this.#mayLag) await this.#store.settled?.();
+    this.#mayLag = false;
   }
 }
 
@@ -201,4 +202,19 @@ async function* atLeastOne(schema: Schema, batches: AsyncIterable<RecordBatch>):
     yield toRecordBatch(batch);
   }
   if (isEmpty) yield toRecordBatch(new Table(schema));
+}
+
+/** So much of a line is shown before and after the place. */
+const AROUND = 60;
+
+/** @returns the error itself if it names no place in the statement */
+function withExcerpt(statement: string, error: unknown): unknown {
+  if (!(error instanceof Error) || !("position" in error) || typeof error.position !== "number") return error;
+  const { position } = error;
+  const start = Math.max(statement.lastIndexOf("\n", position - 1) + 1, position - AROUND);
+  const [line = ""] = statement.slice(start, position + AROUND).split("\n");
+  const before = line.slice(0, position - start).replaceAll(/[^\t]/g, " ");
+  const code = codeOf(error);
+  const message = `${error.message}\n  ${line}\n  ${before}^`;
+  return new CommandError(message, { cause: error.cause, ...(code !== undefined && { code }) });
 }

@@ -17,7 +17,7 @@ export async function changeMembers(connection: StatusConnection, command: Admin
   for (const address of await reach(connection.addresses, connection.timeoutMs)) {
     try {
       const request = { method: "POST", path: "/admin/directory", body: JSON.stringify(command) } as const;
-      const { status, text } = await send(address, request, { ...connection, patienceMs: CHANGE_MS });
+      const { status, text } = await send(address, request, { ...connection, responseTimeoutMs: CHANGE_MS });
       if (status === 200) return;
       unable = refused(text, `${address} answered ${status}`);
       // A node that is starting or lagging cannot make the change, while another one can.

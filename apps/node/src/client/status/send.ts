@@ -9,7 +9,7 @@ export interface NodeConnection {
   /** The TLS settings; undefined for an unencrypted connection. */
   readonly tls?: ClientTls | undefined;
   /** The response timeout, in milliseconds. Default: 2,000. */
-  readonly patienceMs?: number;
+  readonly responseTimeoutMs?: number;
 }
 
 export interface NodeRequestParts {
@@ -23,7 +23,7 @@ export interface NodeRequestParts {
 export function send(
   address: string,
   { method, path, body }: NodeRequestParts,
-  { token, tls, patienceMs = 2000 }: NodeConnection,
+  { token, tls, responseTimeoutMs = 2000 }: NodeConnection,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const options = {
     method,
@@ -31,7 +31,7 @@ export function send(
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
       ...(body !== undefined && { "content-type": "application/json" }),
     },
-    signal: AbortSignal.timeout(patienceMs),
+    signal: AbortSignal.timeout(responseTimeoutMs),
     ...(tls !== undefined && { ca: tls.ca, cert: tls.certificate, key: tls.key }),
   };
   return new Promise((resolve, reject) => {
@@ -41,7 +41,7 @@ export function send(
         : httpsRequest(`https://${address}${path}`, options);
     const isLate = (error: Error) => error.name === "TimeoutError" || error.name === "AbortError";
     request.on("error", (error) =>
-      reject(isLate(error) ? new Error(`no answer within ${patienceMs} ms`) : error),
+      reject(isLate(error) ? new Error(`no answer within ${responseTimeoutMs} ms`) : error),
     );
     request.on("response", (response) => {
       textOf(response).then((text) => resolve({ status: response.statusCode ?? 0, text }), reject);

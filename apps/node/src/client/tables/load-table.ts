@@ -21,7 +21,7 @@ import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import type { InputFlags } from "../../commands/options.ts";
 import type { Phase, Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";
-import { keptColumns } from "./kept-columns.ts";
+import { storedColumns } from "./stored-columns.ts";
 
 export interface LoadHow extends TableFlags, InputFlags {
   readonly append?: boolean | undefined;
@@ -69,12 +69,12 @@ export async function loadTable(
   try {
     const first = how.isReadOnce === true ? undefined : await rowsFor(undefined);
     await using store = await open();
-    const before = await keptSchema(store, key, how);
+    const before = await storedSchema(store, key, how);
     try {
       return await commit(store, key, first ?? (await rowsFor(before)), before, how);
     } catch (error) {
       if (first === undefined || codeOf(error) !== "KHONSU_SCHEMA_MISMATCH") throw error;
-      const table = await keptSchema(store, key, how);
+      const table = await storedSchema(store, key, how);
       if (table === undefined) throw error;
       return await commit(store, key, await rowsFor(table), table, how);
     }
@@ -120,10 +120,10 @@ function tableOptions(
 }
 
 /** The columns of the table, if the write keeps them. */
-async function keptSchema(store: StoreClient, key: string, how: LoadHow): Promise<Schema | undefined> {
+async function storedSchema(store: StoreClient, key: string, how: LoadHow): Promise<Schema | undefined> {
   const adds = how.append === true || how.upsert === true;
   if (!adds && how.primaryKey !== undefined) return undefined;
-  return await store.transact((tx) => keptColumns(tx, key, adds), { readOnly: true });
+  return await store.transact((tx) => storedColumns(tx, key, adds), { readOnly: true });
 }
 
 async function commit(

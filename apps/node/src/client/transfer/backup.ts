@@ -5,7 +5,7 @@ import type { TransactionContext } from "@khonsu/core";
 import { type LoadOptions, loadRows, stageRows } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
-import { putInPlace } from "../../durable-file.ts";
+import { renameDurably } from "../../durable-file.ts";
 import type { Phase, Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";
 import { checkBackup, readBackup } from "./backup-file.ts";
@@ -20,17 +20,17 @@ const PART_KEYS = 64;
  * @throws FileError; the errors of a transaction
  */
 export async function backUp(store: StoreClient, path: string, progress: Progress): Promise<Exported> {
-  const place = `${path}.backing-up`;
+  const temporary = `${path}.backing-up`;
   const phase = progress.begin(`Backing up to ${path}`);
   try {
     return await writeSnapshot(store, {
       path,
-      place,
+      temporary,
       write: async (tx, counts) => {
         const options = { madeAtMs: Date.now(), tables: await tablesToBackUp(tx) };
-        await writeFile(place, backupFrames(entriesOf(tx, counts, phase), options));
+        await writeFile(temporary, backupFrames(entriesOf(tx, counts, phase), options));
       },
-      finish: () => putInPlace(place, path),
+      finish: () => renameDurably(temporary, path),
     });
   } finally {
     phase.end();

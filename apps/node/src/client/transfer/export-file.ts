@@ -37,21 +37,21 @@ export async function exportToFile(
   const isStream = isStandard || (await stat(path).catch(() => undefined))?.isFile() === false;
   const directory = isStream ? await mkdtemp(join(tmpdir(), "khonsu-export-")) : undefined;
   const remove = atEnd(() => directory && rmSync(directory, { recursive: true, force: true }));
-  const place = directory === undefined ? `${path}.exporting${ending}` : join(directory, `rows${ending}`);
+  const temporary = directory === undefined ? `${path}.exporting${ending}` : join(directory, `rows${ending}`);
   const { delimiter, compression, escapeFormulas: escapesFormulas } = options;
   const phase = progress.begin(`Exporting to ${isStandard ? "standard output" : path}`);
   try {
     return await writeSnapshot(store, {
       path,
-      place,
+      temporary,
       write: (tx, counts) =>
         withCommonMetadata(
           () => batchesOf(tx, options, counts, phase),
-          (batches) => writeBatches(place, batches, { format, delimiter, escapesFormulas, compression }),
+          (batches) => writeBatches(temporary, batches, { format, delimiter, escapesFormulas, compression }),
         ),
       finish: () => {
-        if (!isStream) return rename(place, path);
-        return isStandard ? print(createReadStream(place)) : writeFile(path, createReadStream(place));
+        if (!isStream) return rename(temporary, path);
+        return isStandard ? print(createReadStream(temporary)) : writeFile(path, createReadStream(temporary));
       },
     });
   } finally {

@@ -116,12 +116,12 @@ async function noteOf(files: readonly ListedFile[], options: Options): Promise<s
   if (files.some(({ size }) => size === undefined)) return undefined;
   const { rows, by, exists, inputFormat, schema, delimiter } = options;
   const { delimiter: _, ...others } = textFlags(options);
-  const said = [rows, by ?? null, exists, inputFormat ?? null, schema ?? null, delimiter ?? null];
+  const given = [rows, by ?? null, exists, inputFormat ?? null, schema ?? null, delimiter ?? null];
   const partitions = files.map(({ partition }) => [...partition]);
   return sourceOf(
     files.map(({ path }) => path),
     [
-      ...said,
+      ...given,
       ...(Object.keys(others).length === 0 ? [] : [JSON.stringify(others)]),
       ...(partitions.flat().length === 0 ? [] : [partitions]),
     ],

@@ -23,7 +23,7 @@ export interface SnapshotFile {
   /** The final path, for messages. */
   readonly path: string;
   /** The path of the temporary file. It is removed at the end if it still exists. */
-  readonly place: string;
+  readonly temporary: string;
   write(tx: TransactionContext, counts: Counts): Promise<void>;
   /** Moves the temporary file to its final path. */
   finish(): Promise<void>;
@@ -32,13 +32,13 @@ export interface SnapshotFile {
 /** @throws FileError; the errors of a transaction */
 export async function writeSnapshot(
   store: StoreClient,
-  { path, place, write, finish }: SnapshotFile,
+  { path, temporary, write, finish }: SnapshotFile,
 ): Promise<Exported> {
   const counts = { rows: 0, keys: 0 };
-  const remove = atEnd(() => rmSync(place, { force: true }));
+  const remove = atEnd(() => rmSync(temporary, { force: true }));
   try {
     // `write` keeps the permissions of this file, and so the final file keeps its own.
-    await (await createReplacement(place, path)).close();
+    await (await createReplacement(temporary, path)).close();
     await store.settled?.();
     await store.transact(
       async (tx) => {

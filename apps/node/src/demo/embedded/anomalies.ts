@@ -121,10 +121,10 @@ async function writeSkew(db: Khonsu, isolation: IsolationLevel): Promise<boolean
 }
 
 async function rangeWriteSkew(db: Khonsu, isolation: IsolationLevel): Promise<boolean> {
-  const places = 1;
+  const seats = 1;
   await clear(db, "anomaly/standby/");
   const take = (tx: Transaction, who: string) => {
-    if (countOf(tx, "anomaly/standby/") < places) tx.write(`anomaly/standby/${who}`, one(1));
+    if (countOf(tx, "anomaly/standby/") < seats) tx.write(`anomaly/standby/${who}`, one(1));
   };
   using first = db.begin({ isolation });
   using second = db.begin({ isolation });
@@ -132,7 +132,7 @@ async function rangeWriteSkew(db: Khonsu, isolation: IsolationLevel): Promise<bo
   take(second, "ben");
   await tryCommit(first);
   await tryCommit(second);
-  return (await db.transact((tx) => countOf(tx, "anomaly/standby/"))) > places;
+  return (await db.transact((tx) => countOf(tx, "anomaly/standby/"))) > seats;
 }
 
 /**

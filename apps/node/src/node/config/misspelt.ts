@@ -2,8 +2,11 @@
  * Finds environment variables that look like a setting but are not. They cause a warning and not an error.
  * Otherwise a node would refuse to start because of another program's variable.
  */
+
+import { createLogger } from "../logger.ts";
 import { nearest } from "./nearest.ts";
 import { VARIABLES } from "./overrides.ts";
+import type { NodeConfig } from "./schema.ts";
 
 export interface Misspelt {
   readonly variable: string;
@@ -46,4 +49,13 @@ export function misspeltVariables(
 /** `KHONSU_PORT` may come from Kubernetes or be a misspelt setting. Its value shows which. */
 function isOfKubernetes(variable: string, value: string): boolean {
   return OF_KUBERNETES.test(variable) && (variable !== "KHONSU_PORT" || LINK.test(value));
+}
+
+/** @param others the names of additional valid variables */
+export function warnOfMisspelt({ cluster, log, node }: NodeConfig, others: readonly string[]): void {
+  const found = misspeltVariables(process.env, others);
+  if (found.length === 0) return;
+  const logger = createLogger(log.level, { cluster, node });
+  for (const { variable, nearest } of found)
+    logger.warn({ variable, nearest }, `${variable} is not a setting: did you mean ${nearest}?`);
 }

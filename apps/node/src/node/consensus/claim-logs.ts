@@ -4,7 +4,7 @@
  * where the logs are. A Khonsu version that does not know such a file also refuses to start there.
  */
 import { readFile, stat, writeFile } from "node:fs/promises";
-import { putInPlace } from "../../durable-file.ts";
+import { renameDurably } from "../../durable-file.ts";
 import { NodeError } from "../config/errors.ts";
 
 type Kind = "etcd" | "paxos";
@@ -18,9 +18,9 @@ const NAMES: Readonly<Record<Kind, string>> = { etcd: "etcd", paxos: "Khonsu's o
 export async function claimLogs(path: string, kind: Kind): Promise<void> {
   const before = await kindAt(path);
   if (before === undefined && kind === "etcd") {
-    const beside = `${path}.new`;
-    await writeFile(beside, `${JSON.stringify({ kind })}\n`);
-    await putInPlace(beside, path);
+    const temporary = `${path}.new`;
+    await writeFile(temporary, `${JSON.stringify({ kind })}\n`);
+    await renameDurably(temporary, path);
   }
   if (before === undefined || before === kind) return;
   throw new NodeError(

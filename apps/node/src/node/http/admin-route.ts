@@ -135,10 +135,10 @@ function parse(body: string): AdminCommand | undefined {
   }
 }
 
-function respond(response: NodeResponse, status: number, answer: object): void {
+function respond(response: NodeResponse, status: number, body: object): void {
   response.statusCode = status;
   if (status === 401) response.setHeader("www-authenticate", BEARER_CHALLENGE);
   response.setHeader("content-type", "application/json");
   response.setHeader("cache-control", "no-store");
-  response.end(`${JSON.stringify(answer)}\n`);
+  response.end(`${JSON.stringify(body)}\n`);
 }

@@ -8,7 +8,7 @@
 export function nodeColors(members) {
   const order = members.map(({ node }) => node).sort((a, b) => a - b);
   return (node) => {
-    const place = node === null ? -1 : order.indexOf(node);
-    return place < 0 ? "var(--no-node)" : `var(--node-${place % 8})`;
+    const index = node === null ? -1 : order.indexOf(node);
+    return index < 0 ? "var(--no-node)" : `var(--node-${index % 8})`;
   };
 }

@@ -9,7 +9,7 @@ import { duration } from "./format.js";
 import { page } from "./view.js";
 
 const PERIOD_MS = 1000;
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 
 const app = /** @type {HTMLElement} */ (document.querySelector("#app"));
 const announcer = /** @type {HTMLElement} */ (document.querySelector("#announcer"));
@@ -18,7 +18,7 @@ const state = {
   report: undefined,
   /** @type {string | undefined} */
   problem: undefined,
-  answeredAt: performance.now(),
+  respondedAt: performance.now(),
   isPaused: false,
   isTroubledOnly: false,
   /** @type {number | undefined} */
@@ -48,14 +48,14 @@ function show(change = {}) {
   }
   const mark = report.verdict.level === "well" && state.problem === undefined ? "" : "⚠ ";
   document.title = `${mark}${report.cluster} · node ${report.seenBy}`;
-  render(page({ report, ageMs: performance.now() - state.answeredAt, ...rest }, actions), app);
+  render(page({ report, ageMs: performance.now() - state.respondedAt, ...rest }, actions), app);
 }
 
 /** @returns {Promise<ClusterReport>} */
-async function ask() {
+async function fetchReport() {
   const response = await fetch("/cluster.json", {
     cache: "no-store",
-    signal: AbortSignal.timeout(PATIENCE_MS),
+    signal: AbortSignal.timeout(TIMEOUT_MS),
   });
   if (!response.ok) throw new Error(`it answered ${response.status} ${response.statusText}`);
   const report = await response.json();
@@ -63,12 +63,12 @@ async function ask() {
   return report;
 }
 
-async function turn() {
+async function refresh() {
   if (state.isPaused || document.hidden) return;
   try {
-    const report = await ask();
+    const report = await fetchReport();
     announce(undefined, report.verdict.headline);
-    show({ report, problem: undefined, answeredAt: performance.now() });
+    show({ report, problem: undefined, respondedAt: performance.now() });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     const problem = `The node does not answer: ${reason}.`;
@@ -87,17 +87,17 @@ async function turn() {
 function announce(problem, headline) {
   if ((problem === undefined) !== (state.problem === undefined))
     announcer.textContent =
-      problem ?? `The node answers again, after ${duration(performance.now() - state.answeredAt)}.`;
+      problem ?? `The node answers again, after ${duration(performance.now() - state.respondedAt)}.`;
   else if (headline !== undefined && state.report !== undefined && headline !== state.report.verdict.headline)
     announcer.textContent = `${headline}.`;
 }
 
 async function run() {
   for (;;) {
-    await turn();
+    await refresh();
     await new Promise((resolve) => setTimeout(resolve, PERIOD_MS));
   }
 }
 
-document.addEventListener("visibilitychange", turn);
+document.addEventListener("visibilitychange", refresh);
 run();

@@ -189,15 +189,15 @@ export function infoRows({ name, version }: Product, wanted: readonly number[]):
 /** Each kind of value has its own column. A row names the kind, and the offset in that column. */
 function unionOf(infos: readonly Info[]): Data {
   const columns = KINDS.map((): unknown[] => []);
-  const places = infos.map((info) => {
+  const slots = infos.map((info) => {
     const kind = KINDS.findIndex((each) => each in info);
     return [kind, columns[kind]!.push(info[KINDS[kind]!]) - 1] as const;
   });
   return makeData({
     type: VALUE,
     length: infos.length,
-    typeIds: Int8Array.from(places, ([kind]) => kind),
-    valueOffsets: Int32Array.from(places, ([, place]) => place),
+    typeIds: Int8Array.from(slots, ([kind]) => kind),
+    valueOffsets: Int32Array.from(slots, ([, offset]) => offset),
     // A column without values gets a dummy value that no row refers to, since it still needs its buffers.
     children: VALUE.children.map(({ type }, i) =>
       dataOf(columns[i]!.length === 0 ? [null] : columns[i]!, type),

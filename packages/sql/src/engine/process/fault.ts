@@ -1,6 +1,10 @@
-/** Errors of the engine, as they travel to the parent. */
+/** Converts the engine's errors to the form that is sent to the parent. */
 import type { Fault } from "../protocol.ts";
-import { TypeUnsupported } from "./type-unsupported.ts";
+
+/** The error for a type of the engine that has no counterpart in Arrow. */
+export class TypeUnsupported extends Error {
+  override readonly name = "TypeUnsupported";
+}
 
 export class EngineFault extends Error {
   readonly fault: Fault;
@@ -11,7 +15,7 @@ export class EngineFault extends Error {
   }
 }
 
-/** @param text the statement, which tells what the engine's position in bytes is in code units */
+/** @param text the statement, to convert the engine's position from bytes to code units */
 export function faultOf(error: unknown, text = ""): Fault {
   const fault = bytewise(error);
   const { position } = fault;
@@ -31,7 +35,7 @@ function bytewise(error: unknown): Fault {
   return structured(message) ?? plain(message);
 }
 
-/** Also where the package is there and its binary for this platform is not. */
+/** Also true if the package is installed without its binary for this platform. */
 function isAbsent(error: unknown): boolean {
   const isMissing = error instanceof Error && "code" in error && /MODULE_NOT_FOUND$/.test(String(error.code));
   return isMissing && error.message.includes("@duckdb/");
@@ -44,7 +48,8 @@ interface StructuredError {
 }
 
 /**
- * With the setting `errors_as_json` the engine tells the position. Syntax errors have a word before the JSON.
+ * With the setting `errors_as_json` the engine reports the position. Syntax errors have a word before the
+ * JSON.
  */
 function structured(message: string): Fault | undefined {
   const start = message.indexOf('{"exception_type"');

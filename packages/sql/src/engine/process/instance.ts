@@ -1,4 +1,4 @@
-/** Opens a database of the engine in memory that reaches nothing outside of its process. */
+/** Opens a database of the engine in memory that has no access to anything outside its process. */
 import duckdb, { type Connection, type Database } from "@duckdb/node-bindings";
 import type { EngineSettings } from "../protocol.ts";
 import { EngineFault } from "./fault.ts";
@@ -11,7 +11,7 @@ export interface Instance {
 
 /** No files, no network, no extensions that are not built in. */
 const CLOSED = {
-  // By default the engine writes what has no room in memory into the working directory. This has to be the
+  // By default the engine spills to the working directory when memory is short. This has to be the
   // first setting, since it cannot be changed after the next one.
   temp_directory: "",
   enable_external_access: "false",

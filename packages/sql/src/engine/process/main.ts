@@ -1,23 +1,23 @@
 /**
- * The process of the engine. It answers the requests of `protocol.ts` and ends with its parent. A process of
- * its own keeps a fault or a lack of memory of the engine, and its work, away from the store.
+ * The process of the engine. It serves the requests of `protocol.ts` and exits with its parent. A separate
+ * process isolates the store from the engine's crashes, memory use and CPU load.
  */
-import type { Answers, Fault, FromEngine, Operation, Requests, ToEngine } from "../protocol.ts";
+import type { Fault, FromEngine, RequestKind, Requests, Responses, ToEngine } from "../protocol.ts";
 import { faultOf } from "./fault.ts";
 import { watchMemory } from "./memory-watch.ts";
 
-type Work = typeof import("./work.ts");
+type Handlers = typeof import("./handlers.ts");
 
-/** The optional package with the engine is loaded here, so that its absence can be told. */
-const work: Promise<Work> = import("./work.ts");
-work.catch(() => {});
+/** The optional package with the engine is loaded here, so that its absence can be reported. */
+const loading: Promise<Handlers> = import("./handlers.ts");
+loading.catch(() => {});
 
-/** Ends the process at once. `process.exit` would wait for the queries that run. */
+/** Ends the process at once. `process.exit` would wait for running queries. */
 function end(): void {
   process.kill(process.pid, "SIGKILL");
 }
 
-/** The process may hold what no request can free, so it ends. */
+/** The process exits, because it may hold memory that no request can free. */
 function endFull(): void {
   process.send!({ full: true } satisfies FromEngine, end);
 }
@@ -25,16 +25,16 @@ function endFull(): void {
 const limitMemory = watchMemory(endFull);
 const running = new Map<number, AbortController>();
 
-async function answer(id: number, operation: Operation, request: Requests[Operation]): Promise<void> {
+async function respond(id: number, kind: RequestKind, request: Requests[RequestKind]): Promise<void> {
   const controller = new AbortController();
   running.set(id, controller);
   try {
-    const { handlers } = await work;
-    const handler = handlers[operation] as (
+    const { handlers } = await loading;
+    const handler = handlers[kind] as (
       request: unknown,
       signal: AbortSignal,
-    ) => Promise<Answers[Operation]>;
-    send({ id, answer: await handler(request, controller.signal) });
+    ) => Promise<Responses[RequestKind]>;
+    send({ id, response: await handler(request, controller.signal) });
   } catch (error) {
     const fault: Fault = faultOf(error, "text" in request ? request.text : undefined);
     send({ id, fault });
@@ -50,8 +50,8 @@ function send(message: FromEngine): void {
 process.on("message", (message: ToEngine) => {
   if ("cancel" in message) running.get(message.cancel)?.abort();
   else if ("residentBytesMax" in message) limitMemory(message.residentBytesMax);
-  else void answer(message.id, message.operation, message.request);
+  else void respond(message.id, message.kind, message.request);
 });
 process.on("disconnect", end);
-// An interrupt at the terminal is for the parent, which decides what becomes of its queries.
+// The parent handles Ctrl-C, and decides whether to cancel its queries.
 process.on("SIGINT", () => {});

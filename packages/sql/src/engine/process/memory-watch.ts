@@ -1,8 +1,8 @@
-/** Ends the process when it takes more memory than its parent allows. */
+/** Reports when the process uses more memory than its parent allows. */
 const INTERVAL_MS = 50;
 
 /**
- * @param onFull tells the parent, and ends the process
+ * @param onFull notifies the parent, and ends the process
  * @returns a function that sets the largest resident size, in bytes
  */
 export function watchMemory(onFull: () => void): (bytesMax: number) => void {

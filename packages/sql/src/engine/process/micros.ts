@@ -11,7 +11,7 @@ const PER_UNIT = {
 /**
  * Nanoseconds are rounded down.
  *
- * @throws EngineFault if the time is too far away for the engine
+ * @throws EngineFault if the time is outside the engine's range
  */
 export function microsOf(value: bigint, unit: TimeUnit): bigint {
   if (unit === TimeUnit.NANOSECOND) return (value - (((value % 1000n) + 1000n) % 1000n)) / 1000n;

@@ -1,26 +1,26 @@
 /**
- * Parses and binds statements against empty tables. That tells the columns of the result, the types of the
+ * Parses and binds statements against empty tables. That yields the columns of the result, the types of the
  * parameters, and which columns of which tables the statement needs.
  */
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
 import { type Field, Schema } from "apache-arrow";
 import { schemaBytes } from "../arrow-stream.ts";
-import type { Fault, MissingTable, PlanAnswer, PlanRequest, StatementKind } from "../protocol.ts";
+import type { Fault, MissingTable, PlanRequest, PlanResponse, StatementKind } from "../protocol.ts";
+import { ConnectionPool, type PooledConnection } from "./connection-pool.ts";
 import { EngineFault, faultOf } from "./fault.ts";
 import { openInstance } from "./instance.ts";
 import { readText } from "./read-text.ts";
 import { arrowFieldOf, distinctNames } from "./result-type.ts";
 import { scansOf } from "./scans.ts";
-import { type Workplace, Workplaces } from "./workplaces.ts";
 
 const { StatementType, Type } = duckdb;
 
-/** It holds no rows. */
+/** The planner's database holds no rows. */
 const SETTINGS = { memoryBytes: 2 ** 28, threads: 1 };
 
 /**
- * With the others, a scan would leave out what is only known to be unneeded because the tables are empty, or
- * would filter by a column that it does not name.
+ * With the other optimizers, a scan would omit columns that are unneeded only because the tables are empty,
+ * or would filter by a column that it does not list.
  */
 const OPTIMIZERS = ["unused_columns"];
 
@@ -33,36 +33,36 @@ const KINDS: ReadonlyMap<number, StatementKind> = new Map([
 ]);
 
 export class Planner {
-  readonly #places: Workplaces;
+  readonly #pool: ConnectionPool;
 
-  private constructor(places: Workplaces) {
-    this.#places = places;
+  private constructor(pool: ConnectionPool) {
+    this.#pool = pool;
   }
 
   static async open(): Promise<Planner> {
     const instance = await openInstance(SETTINGS, disableOptimizers);
-    return new Planner(new Workplaces(instance));
+    return new Planner(new ConnectionPool(instance));
   }
 
-  async plan({ setup, text, returns = false }: PlanRequest): Promise<PlanAnswer> {
-    const place = await this.#places.take(setup);
+  async plan({ setup, text, returns = false }: PlanRequest): Promise<PlanResponse> {
+    const pooled = await this.#pool.take(setup);
     try {
-      return await planned(place, text, returns);
+      return await planned(pooled, text, returns);
     } catch (error) {
       const fault = faultOf(error, text);
       const missing = missingTable(fault);
       if (missing !== undefined) return { missing };
       throw error;
     } finally {
-      await this.#places.give(place);
+      await this.#pool.release(pooled);
     }
   }
 }
 
-async function planned(place: Workplace, text: string, returns: boolean): Promise<PlanAnswer> {
-  const { connection } = place;
+async function planned(pooled: PooledConnection, text: string, returns: boolean): Promise<PlanResponse> {
+  const { connection } = pooled;
   const prepared = await duckdb.prepare(connection, text);
-  if (duckdb.prepared_statement_type(prepared) === StatementType.MULTI) return plannedPivot(place, text);
+  if (duckdb.prepared_statement_type(prepared) === StatementType.MULTI) return plannedPivot(pooled, text);
   const kind = KINDS.get(duckdb.prepared_statement_type(prepared)) ?? "other";
   const parameters = parametersOf(prepared);
   const untyped = parameters.names
@@ -72,7 +72,7 @@ async function planned(place: Workplace, text: string, returns: boolean): Promis
   const isSchemaKnown = schema.fields.every(
     (_, i) => duckdb.prepared_statement_column_type(prepared, i) !== Type.INVALID,
   );
-  const scans = kind === "other" ? [] : await scansOf(place, text, parameters.fields.length);
+  const scans = kind === "other" ? [] : await scansOf(pooled, text, parameters.fields.length);
   return {
     kind,
     schema: schemaBytes(schema),
@@ -84,9 +84,9 @@ async function planned(place: Workplace, text: string, returns: boolean): Promis
 }
 
 /** PIVOT without a list of values is bound only when it runs, and its columns depend on the rows. */
-async function plannedPivot(place: Workplace, text: string): Promise<PlanAnswer> {
+async function plannedPivot(pooled: PooledConnection, text: string): Promise<PlanResponse> {
   // This only finds the missing tables. Any other fault may come from the tables being empty.
-  await scansOf(place, text, 0).catch((error: unknown) => {
+  await scansOf(pooled, text, 0).catch((error: unknown) => {
     if (missingTable(faultOf(error, text)) !== undefined) throw error;
   });
   const none = schemaBytes(new Schema([]));

@@ -19,7 +19,7 @@ interface Range {
   end: number;
 }
 
-/** @param isNull rows whose entries mean nothing */
+/** @param isNull rows whose entries are undefined */
 export function readBytes(
   vector: Vector,
   length: number,
@@ -61,7 +61,7 @@ export function readBytes(
   return { valueOffsets, data };
 }
 
-/** Puts a value into the last range if it lies beside it, and else into a new one. */
+/** Puts a value into the last range if it is close to it, and else into a new one. */
 function findRange(ranges: Range[], row: number, address: number, size: number): number {
   const last = ranges.at(-1);
   const end = address + size;

@@ -1,6 +1,6 @@
 /**
- * Copies vectors of the engine into Arrow columns. The engine frees a chunk with the object that stands for
- * it.
+ * Copies vectors of the engine into Arrow columns. The engine frees a chunk when its JavaScript wrapper is
+ * collected.
  */
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
 import { uuidOfDigits } from "@khonsu/core/values";
@@ -81,7 +81,7 @@ interface Common {
   readonly nullBitmap: Uint8Array | undefined;
 }
 
-/** Both use a bit for each row, which is set if there is a value. */
+/** Arrow and the engine both use a bit for each row, which is set if there is a value. */
 function validityOf(vector: Vector, length: number): Uint8Array | undefined {
   const validity = duckdb.vector_get_validity(vector, Math.ceil(length / 64) * 8);
   return validity === null ? undefined : copyOf(validity);

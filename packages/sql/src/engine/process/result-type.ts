@@ -35,11 +35,11 @@ import {
   Utf8,
 } from "apache-arrow";
 import type { LogicalTypeName } from "../../values/sql-type.ts";
-import { TypeUnsupported } from "./type-unsupported.ts";
+import { TypeUnsupported } from "./fault.ts";
 
 const { Type } = duckdb;
 
-/** The engine's whole numbers of 128 bits travel as decimal numbers, as in its other clients. */
+/** The engine's 128-bit integers are returned as decimals, as in its other clients. */
 const HUGE_DIGITS = 38;
 
 const SIMPLE: ReadonlyMap<number, () => DataType> = new Map<number, () => DataType>([

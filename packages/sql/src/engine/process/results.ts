@@ -1,27 +1,27 @@
-/** Runs statements and hands out their results piece by piece, as fast as they are asked for. */
+/** Runs statements and returns their results in pieces, one for each request. */
 import duckdb, { type LogicalType, type PreparedStatement, type Result } from "@duckdb/node-bindings";
 import { concatBatches } from "@khonsu/core";
 import { makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { batchBytes, batchFrom, schemaBytes } from "../arrow-stream.ts";
-import { type Answers, INLINE_TABLE, type Piece, type Requests } from "../protocol.ts";
+import { INLINE_TABLE, type Piece, type Requests, type Responses } from "../protocol.ts";
 import { bindParameters } from "./bind-parameters.ts";
+import { ConnectionPool, type PooledConnection } from "./connection-pool.ts";
 import { EngineFault } from "./fault.ts";
 import type { Instance } from "./instance.ts";
-import { KeptQueries } from "./kept-queries.ts";
+import { QueryCache } from "./query-cache.ts";
 import { readVector } from "./read-vector.ts";
 import { arrowFieldOf, distinctNames } from "./result-type.ts";
 import { append } from "./tables.ts";
-import { type Workplace, Workplaces } from "./workplaces.ts";
 
-/** A piece of a result has at least so many rows, or bytes, unless it is the last one. */
+/** A piece of a result has at least this many rows, or bytes, unless it is the last one. */
 const PIECE_ROWS = 65_536;
 const PIECE_BYTES = 2 ** 22;
 
 interface Running {
-  readonly place: Workplace;
+  readonly pooled: PooledConnection;
   readonly prepared: PreparedStatement;
-  /** Whether the setup of the workplace is committed. */
-  readonly isKept: boolean;
+  /** Whether the connection's setup is committed. */
+  readonly isCached: boolean;
   readonly isInTransaction: boolean;
   /** The result for one row of parameters. */
   result: Result;
@@ -32,39 +32,39 @@ interface Running {
 }
 
 export class Results {
-  readonly #places: Workplaces;
-  readonly #kept = new KeptQueries((place) => void this.#places.remove(place).catch(() => {}));
+  readonly #pool: ConnectionPool;
+  readonly #cache = new QueryCache((pooled) => void this.#pool.remove(pooled).catch(() => {}));
   readonly #running = new Map<number, Running>();
   #count = 0;
 
   constructor(instance: Instance) {
-    this.#places = new Workplaces(instance);
+    this.#pool = new ConnectionPool(instance);
   }
 
-  async run(request: Requests["run"], signal: AbortSignal): Promise<Answers["run"]> {
+  async run(request: Requests["run"], signal: AbortSignal): Promise<Responses["run"]> {
     const { setup, text, definition, parameters, rows, fill } = request;
-    const ready = definition === undefined ? this.#kept.take(setup, text) : undefined;
-    const isKept = ready !== undefined || (definition === undefined && this.#kept.isAgain(setup, text));
-    const place = ready?.place ?? (await this.#places.take(setup));
-    const { connection } = place;
+    const ready = definition === undefined ? this.#cache.take(setup, text) : undefined;
+    const isCached = ready !== undefined || (definition === undefined && this.#cache.isRepeated(setup, text));
+    const pooled = ready?.pooled ?? (await this.#pool.take(setup));
+    const { connection } = pooled;
     let isInTransaction = ready === undefined;
     try {
-      const running = await interruptible(place, signal, async (): Promise<Running> => {
-        if (isKept && isInTransaction) await this.#places.commit(place);
-        isInTransaction = !isKept;
+      const running = await interruptible(pooled, signal, async (): Promise<Running> => {
+        if (isCached && isInTransaction) await this.#pool.commit(pooled);
+        isInTransaction = !isCached;
         if (definition !== undefined)
           await duckdb.execute_prepared(await duckdb.prepare(connection, definition));
         const prepared = ready?.text === text ? ready.prepared : await duckdb.prepare(connection, text);
         const isQuery = duckdb.prepared_statement_type(prepared) === duckdb.StatementType.SELECT;
-        if (isKept && (!isQuery || rows !== undefined || fill !== undefined)) {
+        if (isCached && (!isQuery || rows !== undefined || fill !== undefined)) {
           await duckdb.query(connection, "BEGIN");
           isInTransaction = true;
         }
-        if (rows !== undefined) append(connection, place.catalog, INLINE_TABLE, batchFrom(rows));
+        if (rows !== undefined) append(connection, pooled.catalog, INLINE_TABLE, batchFrom(rows));
         if (fill !== undefined) await duckdb.query(connection, fill);
-        return { place, prepared, isKept, isInTransaction, ...(await start(prepared, parameters)) };
+        return { pooled, prepared, isCached, isInTransaction, ...(await start(prepared, parameters)) };
       });
-      const piece = await interruptible(place, signal, () => pieceOf(running));
+      const piece = await interruptible(pooled, signal, () => pieceOf(running));
       if (piece.isLast) {
         await this.#finish(running, setup, text);
         return { ...piece, result: undefined };
@@ -73,7 +73,7 @@ export class Results {
       this.#running.set(result, running);
       return { ...piece, result };
     } catch (error) {
-      await this.#leave({ place, isKept, isInTransaction });
+      await this.#leave({ pooled, isCached, isInTransaction });
       throw error;
     }
   }
@@ -81,7 +81,7 @@ export class Results {
   async next(result: number, signal: AbortSignal): Promise<Piece> {
     const running = this.#running.get(result);
     if (running === undefined) throw new EngineFault({ type: "Fault", message: "The result has ended" });
-    return interruptible(running.place, signal, () => pieceOf(running));
+    return interruptible(running.pooled, signal, () => pieceOf(running));
   }
 
   async end(result: number): Promise<undefined> {
@@ -91,18 +91,22 @@ export class Results {
     await this.#leave(running);
   }
 
-  /** After all rows have come. */
-  async #finish({ isKept, isInTransaction, place, prepared }: Running, setup: string, text: string) {
-    if (!isKept) return void this.#places.give(place);
-    if (isInTransaction) await duckdb.query(place.connection, "ROLLBACK");
-    this.#kept.keep({ setup, text, place, prepared });
+  /** Called after the last row. */
+  async #finish({ isCached, isInTransaction, pooled, prepared }: Running, setup: string, text: string) {
+    if (!isCached) return void this.#pool.release(pooled);
+    if (isInTransaction) await duckdb.query(pooled.connection, "ROLLBACK");
+    this.#cache.put({ setup, text, pooled, prepared });
   }
 
-  async #leave({ isKept, isInTransaction, place }: Pick<Running, "isKept" | "isInTransaction" | "place">) {
-    if (!isKept) return this.#places.give(place);
+  async #leave({
+    isCached,
+    isInTransaction,
+    pooled,
+  }: Pick<Running, "isCached" | "isInTransaction" | "pooled">) {
+    if (!isCached) return this.#pool.release(pooled);
     // An interrupted BEGIN or COMMIT may have left no transaction.
-    if (isInTransaction) await duckdb.query(place.connection, "ROLLBACK").catch(() => {});
-    await this.#places.remove(place).catch(() => {});
+    if (isInTransaction) await duckdb.query(pooled.connection, "ROLLBACK").catch(() => {});
+    await this.#pool.remove(pooled).catch(() => {});
   }
 }
 
@@ -163,9 +167,9 @@ async function pieceOf(running: Running): Promise<Piece> {
   return { rows: batches.length === 0 ? schemaBytes(schema) : batchBytes(concatBatches(batches)), isLast };
 }
 
-/** Runs the work of a connection, and interrupts it when the signal says so. */
+/** Runs the work of a connection, and interrupts it when the signal is aborted. */
 async function interruptible<T>(
-  { connection }: Workplace,
+  { connection }: PooledConnection,
   signal: AbortSignal,
   work: () => Promise<T>,
 ): Promise<T> {

@@ -1,11 +1,11 @@
-/** Which columns of which tables a statement needs, as the plan of the engine tells. */
+/** Which columns of which tables a statement needs, according to the engine's plan. */
 import duckdb, { type Connection } from "@duckdb/node-bindings";
 import { explainedIndex } from "../../text/check-statement.ts";
 import { isWord, nameAt, tokensOf } from "../../text/tokens.ts";
 import type { Scan } from "../protocol.ts";
+import type { PooledConnection } from "./connection-pool.ts";
 import { EngineFault, faultOf } from "./fault.ts";
 import { readText } from "./read-text.ts";
-import type { Workplace } from "./workplaces.ts";
 
 interface PlanNode {
   readonly name: string;
@@ -21,7 +21,7 @@ interface PlanNode {
  * @returns undefined if the statement cannot be bound before the types of its parameters are known
  */
 export async function scansOf(
-  { connection, catalog }: Workplace,
+  { connection, catalog }: PooledConnection,
   text: string,
   parameters: number,
 ): Promise<readonly Scan[] | undefined> {
@@ -61,7 +61,7 @@ async function explain(
   }
 }
 
-/** The statement that EXPLAIN is for; any other statement as it is. */
+/** The statement after EXPLAIN. Any other statement is returned unchanged. */
 function explained(text: string): string {
   const tokens = tokensOf(text);
   const at = explainedIndex(tokens);

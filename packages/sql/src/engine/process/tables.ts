@@ -1,4 +1,4 @@
-/** The tables that are kept for several statements. */
+/** Loads and updates the cached tables, which outlive a statement. */
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
 import { type Data, DataType, type RecordBatch } from "apache-arrow";
 import { converted } from "../../values/scalar.ts";
@@ -10,13 +10,13 @@ import { EngineFault } from "./fault.ts";
 import type { Instance } from "./instance.ts";
 import { writeVector } from "./write-vector.ts";
 
-/** So few rows are updated one by one, which costs less than a join. */
+/** Up to this many rows are updated one by one, which costs less than a join. */
 const BOUND_ROWS_MAX = 3;
 
 export class Tables {
   readonly #connection: Connection;
   readonly #catalog: string;
-  /** A connection does one thing at a time. */
+  /** A connection runs one statement at a time. */
   #last: Promise<unknown> = Promise.resolve();
   #lastUpdate: { readonly text: string; readonly prepared: PreparedStatement } | undefined;
 
@@ -32,21 +32,21 @@ export class Tables {
   }
 
   exec(sql: string): Promise<undefined> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       await duckdb.query(this.#connection, sql);
       return undefined;
     });
   }
 
   load(table: string, rows: Uint8Array): Promise<undefined> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       append(this.#connection, this.#catalog, table, batchFrom(rows));
       return undefined;
     });
   }
 
   patch({ table, updated, deleted, rows, lastId }: Requests["patch"]): Promise<undefined> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       const [connection, batch] = [this.#connection, batchFrom(rows)];
       const path = `${this.#catalog}.main.${table}`;
       if (updated.length > 0) await this.#update(path, updated, batch);
@@ -86,7 +86,7 @@ export class Tables {
     await duckdb.query(connection, `${update}; DROP TABLE ${staged}`);
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #serialized<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#last.then(work);
     this.#last = done.catch(() => undefined);
     return done;

@@ -1,6 +1,6 @@
 /**
- * Copies text and bytes into vectors of the engine. All long values of a vector are handed over as one piece,
- * to whose parts the entries then point. A call for each value would take most of the time.
+ * Copies text and bytes into vectors of the engine. All long values of a vector are copied as one buffer,
+ * into which the entries then point. A call for each value would take most of the time.
  */
 import { isUtf8 } from "node:buffer";
 import duckdb, { type Vector as EngineVector } from "@duckdb/node-bindings";
@@ -16,7 +16,7 @@ import {
 } from "apache-arrow";
 import { addressAt, ENTRY_BYTES, ENTRY_WORDS, INLINE_BYTES, setAddress } from "./text-entry.ts";
 
-/** Where the value of each row stands in `bytes`. */
+/** The range of each row's value in `bytes`. */
 interface Spans {
   readonly bytes: Uint8Array;
   readonly starts: ArrayLike<number>;
@@ -34,11 +34,11 @@ export function writeBytes(vector: EngineVector, data: Data, start: number, leng
 export function writeChosenBytes(vector: EngineVector, dictionary: Data, rows: ArrayLike<number>): void {
   const { length } = rows;
   const bytesAt = bytesReader(dictionary);
-  const places = new Map<number, number>();
-  for (let i = 0; i < length; i++) if (!places.has(rows[i]!)) places.set(rows[i]!, places.size);
-  const distinct = joined([...places.keys()].map((row) => bytesAt(row)));
-  const starts = Array.from({ length }, (_, i) => distinct.starts[places.get(rows[i]!)!]!);
-  const ends = Array.from({ length }, (_, i) => distinct.ends[places.get(rows[i]!)!]!);
+  const indexes = new Map<number, number>();
+  for (let i = 0; i < length; i++) if (!indexes.has(rows[i]!)) indexes.set(rows[i]!, indexes.size);
+  const distinct = joined([...indexes.keys()].map((row) => bytesAt(row)));
+  const starts = Array.from({ length }, (_, i) => distinct.starts[indexes.get(rows[i]!)!]!);
+  const ends = Array.from({ length }, (_, i) => distinct.ends[indexes.get(rows[i]!)!]!);
   writeSpans(vector, { bytes: distinct.bytes, starts, ends }, length);
 }
 
@@ -104,14 +104,14 @@ function writeSpans(vector: EngineVector, { bytes, starts, ends }: Spans, length
     const inline = size <= INLINE_BYTES ? size : 4;
     for (let i = 0; i < inline; i++) target[entry + i] = bytes[start + i]!;
     if (size <= INLINE_BYTES) continue;
-    address ??= handOver(vector, bytes);
+    address ??= copyToVector(vector, bytes);
     setAddress(words, row, address + start);
   }
   duckdb.copy_data_to_vector(vector, 0, words.buffer, 0, words.byteLength);
 }
 
 /** Copies the bytes into memory that lives as long as the vector, and returns their address. */
-function handOver(vector: EngineVector, bytes: Uint8Array): number {
+function copyToVector(vector: EngineVector, bytes: Uint8Array): number {
   duckdb.vector_assign_string_element_len(vector, 0, bytes);
   const { buffer, byteOffset } = duckdb.vector_get_data(vector, ENTRY_BYTES);
   const entry = new Uint32Array(buffer, byteOffset, ENTRY_WORDS);

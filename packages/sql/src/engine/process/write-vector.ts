@@ -68,7 +68,7 @@ function copyInto(vector: Vector, { buffer, byteOffset, byteLength }: ArrayBuffe
   duckdb.copy_data_to_vector(vector, 0, buffer as ArrayBuffer, byteOffset, byteLength);
 }
 
-/** Both use a bit for each row, which is set if there is a value. */
+/** Arrow and the engine both use a bit for each row, which is set if there is a value. */
 function writeValidity(vector: Vector, data: Data, start: number, length: number): void {
   if (data.nullCount === 0 || data.nullBitmap === undefined || data.nullBitmap === null) {
     if (data.type.typeId !== Type.Null) return;

@@ -5,7 +5,7 @@ import { CommandError } from "../failure.ts";
 import type { StatusConnection, StatusResponse } from "./status/fetch-status.ts";
 
 /** The errors of a client that got no response, or none in time. */
-const UNANSWERED: ReadonlySet<string> = new Set([
+const TIMEOUT_CODES: ReadonlySet<string> = new Set([
   "KHONSU_UNAVAILABLE",
   "KHONSU_PEER_TIMEOUT",
   "KHONSU_PEER_UNREACHABLE",
@@ -15,7 +15,7 @@ const REQUEST_TIMEOUT_MS = 700;
 /** The maximum length of a problem that a node reports. It may name many shards. */
 const LENGTH_MAX = 80;
 
-export class Unanswered {
+export class TimeoutExplainer {
   readonly #connection: StatusConnection;
   readonly #timeoutMs: number;
   #addresses: () => readonly string[];
@@ -52,12 +52,12 @@ export class Unanswered {
   async #explained(error: unknown, isStaleRead = false): Promise<unknown> {
     const code = codeOf(error);
     const isUnknown = code === "KHONSU_IN_DOUBT";
-    if (!isUnknown && !UNANSWERED.has(code ?? "")) return error;
+    if (!isUnknown && !TIMEOUT_CODES.has(code ?? "")) return error;
     const what = isUnknown
       ? "Whether the commit took effect is not known yet"
       : `The cluster did not answer within ${this.#timeoutMs / 1000} s`;
     const next = isUnknown ? ". Read what you wrote before you write it again" : "";
-    return new CommandError(`${what}: ${await this.#standing(isStaleRead)}${next}`, {
+    return new CommandError(`${what}: ${await this.#reachability(isStaleRead)}${next}`, {
       code: isUnknown ? code : "KHONSU_UNAVAILABLE",
     });
   }
@@ -78,7 +78,7 @@ export class Unanswered {
   };
 
   /** Describes which nodes can be reached, and what to do about the others. */
-  async #standing(isStaleRead: boolean): Promise<string> {
+  async #reachability(isStaleRead: boolean): Promise<string> {
     const responses = await this.#queryNodes();
     if (responses.every(({ status }) => status !== undefined))
       return `${described(responses)}. Try again, or wait longer with --timeout`;
@@ -90,7 +90,7 @@ export class Unanswered {
 
   async #queryNodes(): Promise<readonly StatusResponse[]> {
     const { queryNodes } = await import("./status/fetch-status.ts");
-    return queryNodes(this.#addresses(), { ...this.#connection, patienceMs: REQUEST_TIMEOUT_MS });
+    return queryNodes(this.#addresses(), { ...this.#connection, responseTimeoutMs: REQUEST_TIMEOUT_MS });
   }
 }
 

@@ -9,7 +9,7 @@ import type { Schema } from "apache-arrow";
  * @param tx a transaction other than that of the write, which would otherwise conflict with every writer
  * @param adds whether the write appends or upserts. Any other keeps only the columns of a declared table.
  */
-export async function keptColumns(
+export async function storedColumns(
   tx: TransactionContext,
   key: string,
   adds: boolean,

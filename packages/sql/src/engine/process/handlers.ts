@@ -1,5 +1,5 @@
-/** What the process does for each request. */
-import type { Answers, Operation, Requests } from "../protocol.ts";
+/** The handlers of the requests. */
+import type { RequestKind, Requests, Responses } from "../protocol.ts";
 import { EngineFault } from "./fault.ts";
 import { openInstance } from "./instance.ts";
 import { Planner } from "./planner.ts";
@@ -7,7 +7,7 @@ import { Results } from "./results.ts";
 import { Tables } from "./tables.ts";
 
 type Handlers = {
-  readonly [O in Operation]: (request: Requests[O], signal: AbortSignal) => Promise<Answers[O]>;
+  readonly [O in RequestKind]: (request: Requests[O], signal: AbortSignal) => Promise<Responses[O]>;
 };
 
 let opened: { readonly planner: Planner; readonly tables: Tables; readonly results: Results } | undefined;

@@ -1,0 +1,5 @@
+/** Earlier names of exports. */
+export {
+  /** @deprecated Use `CellError`. */
+  CellError as RowError,
+} from "./values/build-column.ts";

@@ -1,0 +1,5 @@
+/** Earlier names of exports. */
+import type { ExecuteResult } from "./session.ts";
+
+/** @deprecated Use `ExecuteResult`. */
+export type Outcome = ExecuteResult;
