@@ -3,17 +3,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { firstProgram } from "../src/first-program.ts";
+import { readTasks, writeTasks } from "../src/first-program.ts";
 
-test("written data is read back in a new transaction, and after a reopen", async () => {
+test("inserted and updated rows are there after a reopen", async () => {
   const directory = mkdtempSync(join(tmpdir(), "khonsu-first-program-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const { written, read, reopened } = await firstProgram(directory);
-  expect(written).toEqual([
-    { id: 1, value: 0.5 },
-    { id: 2, value: 1.5 },
-    { id: 3, value: 2.5 },
+  await writeTasks(directory);
+  expect(await readTasks(directory)).toEqual([
+    { id: 1, title: "Install Khonsu", isDone: true },
+    { id: 2, title: "Read the manual", isDone: false },
   ]);
-  expect(read).toEqual(written);
-  expect(reopened).toEqual(written);
 });
