@@ -218,7 +218,7 @@ test("requests beyond the concurrency limit are rejected", async () => {
   const asked = Array.from({ length: 5 }, () =>
     a.network.call(2, "shard", bytes("?")).then(text, ({ code }: { code: string }) => code),
   );
-  expect(await asked[4]).toBe("KHONSU_OVERLOADED"); // above asksMax, at once
+  expect(await asked[4]).toBe("KHONSU_OVERLOADED"); // above callsMax, at once
   expect(await Promise.all([asked[2], asked[3]])).toEqual(["KHONSU_OVERLOADED", "KHONSU_OVERLOADED"]);
   respond(bytes("done"));
   expect(await Promise.all([asked[0], asked[1]])).toEqual(["done", "done"]);
