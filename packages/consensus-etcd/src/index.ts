@@ -5,8 +5,18 @@
  * invariants of the logs.
  */
 export type { EtcdTls } from "./client/endpoint.ts";
-export type { Change, Compare, Etcd, EtcdSpace, Operation, Range, Txn, WatchedRange } from "./client/etcd.ts";
+export type {
+  Change,
+  Compare,
+  Etcd,
+  EtcdOperation,
+  EtcdSpace,
+  Range,
+  Txn,
+  WatchedRange,
+} from "./client/etcd.ts";
 export { EtcdClient, type EtcdClientOptions } from "./client/etcd-client.ts";
+export type { Operation } from "./deprecated.ts";
 export { EtcdError, type EtcdErrorCode } from "./errors.ts";
 export { EtcdLogs, type EtcdLogsOptions } from "./etcd-logs.ts";
 export type {

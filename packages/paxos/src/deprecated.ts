@@ -3,6 +3,10 @@ export {
   /** @deprecated Use `bootstrapConfiguration`. */
   bootstrapConfiguration as foundingConfiguration,
 } from "./driver/log-admin.ts";
+export type {
+  /** @deprecated Use `ProposalOutcome`. */
+  ProposalOutcome as Outcome,
+} from "./driver/waiting.ts";
 export {
   /** @deprecated Moved to `@khonsu/paxos/internal`. */
   acceptQuorumSize,

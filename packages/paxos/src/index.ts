@@ -25,6 +25,7 @@ export {
   isAcceptQuorum,
   isPrepareQuorum,
   maxBallot,
+  type Outcome,
   prepareQuorumSize,
   quorumsMeet,
   type StagedImage,
@@ -45,7 +46,7 @@ export {
   type ReplicatedLogOptions,
   type ReplicatedLogStatus,
 } from "./driver/replicated-log.ts";
-export { type Outcome, RefusedError, type Waiter } from "./driver/waiting.ts";
+export { type ProposalOutcome, RefusedError, type Waiter } from "./driver/waiting.ts";
 export type { Effect, EffectKind, EffectOf, PersistEffect, WriteId } from "./effect.ts";
 export { PaxosError, type PaxosErrorCode, type Refusal, type RefusalCode } from "./errors.ts";
 export type { Input, InputKind, InputOf } from "./input.ts";

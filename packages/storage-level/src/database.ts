@@ -2,7 +2,7 @@
  * The ordered key-value store under the storage. `LevelDatabase` requires only the part of `abstract-level`
  * that the storage uses, so that tests can pass a failing or an in-memory database.
  */
-import type { Operation } from "./write-batch.ts";
+import type { BatchOperation } from "./write-batch.ts";
 
 /**
  * An ordered key-value store over bytes, with atomic batches. `Level`, `ClassicLevel` and `MemoryLevel`
@@ -16,7 +16,7 @@ export interface LevelDatabase {
   readonly pristine?: boolean;
   /** Whether it has a journal, without which it is incomplete. Default: false. */
   readonly isJournaled?: boolean;
-  batch(operations: Operation[], options: { readonly sync: boolean }): Promise<void>;
+  batch(operations: BatchOperation[], options: { readonly sync: boolean }): Promise<void>;
   getMany(keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   iterator(options: {
     readonly gte?: Uint8Array;

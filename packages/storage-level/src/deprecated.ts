@@ -11,3 +11,7 @@ export {
   /** @deprecated Moved to `@khonsu/storage-level/internal`. */
   syncDirectory,
 } from "./internal.ts";
+export type {
+  /** @deprecated Use `BatchOperation`. */
+  BatchOperation as Operation,
+} from "./write-batch.ts";

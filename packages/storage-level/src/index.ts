@@ -13,8 +13,9 @@ export {
   FreeSpace,
   type FreeSpaceOptions,
   makeDirectory,
+  type Operation,
   syncDirectory,
 } from "./deprecated.ts";
 export { LevelStorage } from "./node/level-storage.ts";
 export type { LevelStorageOptions, OpenedStorageOptions, SalvageOptions } from "./options.ts";
-export type { Operation } from "./write-batch.ts";
+export type { BatchOperation } from "./write-batch.ts";

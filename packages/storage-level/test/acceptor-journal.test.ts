@@ -6,7 +6,7 @@ import type { Slot, WriteId } from "@khonsu/paxos";
 import { ballotOf, commandAt } from "@khonsu/paxos/testing";
 import { Prng } from "@khonsu/testkit/simulator";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { LevelAcceptorLog, type LevelDatabase, type Operation } from "../src/acceptor/index.ts";
+import { type BatchOperation, LevelAcceptorLog, type LevelDatabase } from "../src/acceptor/index.ts";
 import { withJournal } from "../src/acceptor/log-journal.ts";
 import { openSynced } from "../src/node/open-database.ts";
 import { unpacked } from "./earlier-stores.ts";
@@ -103,7 +103,7 @@ test("no acknowledged batch is lost or undone, whenever LevelDB stops accepting 
     for (;;) {
       const i = random.integer(0, keys.length - 1);
       const size = random.integer(0, 19) === 0 ? random.integer(400, 500) : random.integer(1, 99);
-      const put: Operation = { type: "put", key: keys[i]!, value: new Uint8Array(size) };
+      const put: BatchOperation = { type: "put", key: keys[i]!, value: new Uint8Array(size) };
       possible[i]!.push(size);
       if (await database.batch([put], { sync: true }).catch(() => true)) break;
       possible[i] = [size];

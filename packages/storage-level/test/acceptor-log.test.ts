@@ -6,15 +6,15 @@ import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
 import { recover, replicaId } from "@khonsu/paxos";
 import { ballotOf, checkpointDataAt, commandAt, randomStream } from "@khonsu/paxos/testing";
 import { expect, test, vi } from "vitest";
-import { LevelAcceptorLog, type LevelDatabase, type Operation } from "../src/acceptor/index.ts";
+import { type BatchOperation, LevelAcceptorLog, type LevelDatabase } from "../src/acceptor/index.ts";
 import { LOG_TAG, rangeOf } from "../src/acceptor/log-keys.ts";
 import { LevelStorage } from "../src/index.ts";
 import { memoryDatabase } from "./media.ts";
 
 /** A database that keeps the operations of each batch, in order. */
-function recordingDatabase(): LevelDatabase & { readonly batches: Operation[][] } {
+function recordingDatabase(): LevelDatabase & { readonly batches: BatchOperation[][] } {
   const database = memoryDatabase();
-  const batches: Operation[][] = [];
+  const batches: BatchOperation[][] = [];
   return {
     ...database,
     batches,

@@ -1,12 +1,12 @@
 /** Counts what a storage writes. */
-import type { LevelDatabase, Operation } from "../src/index.ts";
+import type { BatchOperation, LevelDatabase } from "../src/index.ts";
 import { memoryDatabase } from "./media.ts";
 
 /** A database that counts the bytes of each batch written to it. */
 export function countingDatabase(): LevelDatabase & { readonly written: number[] } {
   const database = memoryDatabase();
   const written: number[] = [];
-  const sizeOf = (operation: Operation) =>
+  const sizeOf = (operation: BatchOperation) =>
     operation.key.byteLength + (operation.type === "put" ? operation.value.byteLength : 0);
   return {
     ...database,

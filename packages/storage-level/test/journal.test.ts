@@ -18,7 +18,7 @@ import {
 } from "@khonsu/testkit/storage-suite";
 import { ClassicLevel } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { LevelStorage, type Operation } from "../src/index.ts";
+import { type BatchOperation, LevelStorage } from "../src/index.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES } from "../src/journal/journal-file.ts";
 import { endOfRecord } from "../src/journal/journal-record.ts";
 import { JournaledDatabase } from "../src/journal/journaled-database.ts";
@@ -202,7 +202,7 @@ test("LevelDB is given a batch only after the journal has it, and in order", asy
   const order: string[] = [];
   const database = {
     ...memoryDatabase(),
-    batch: async ([operation]: Operation[]) => void order.push(`LevelDB ${operation!.key[0]}`),
+    batch: async ([operation]: BatchOperation[]) => void order.push(`LevelDB ${operation!.key[0]}`),
   };
   const journaled = await JournaledDatabase.create(root, { database, flush: async () => {} });
   for (const key of [1, 2, 3]) {

@@ -21,7 +21,7 @@ import {
 export type Range = MessageInitShape<typeof RangeRequestSchema>;
 export type Txn = MessageInitShape<typeof TxnRequestSchema>;
 export type Compare = MessageInitShape<typeof CompareSchema>;
-export type Operation = MessageInitShape<typeof RequestOpSchema>;
+export type EtcdOperation = MessageInitShape<typeof RequestOpSchema>;
 
 export interface WatchedRange {
   readonly key: Uint8Array;
@@ -85,15 +85,15 @@ export function compareAbsent(key: Uint8Array): Compare {
   return compareModified(key, 0n);
 }
 
-export function put(key: Uint8Array, value: Uint8Array, lease = 0n): Operation {
+export function put(key: Uint8Array, value: Uint8Array, lease = 0n): EtcdOperation {
   return { request: { case: "requestPut", value: { key, value, lease } } };
 }
 
-export function rangeOf(value: Range): Operation {
+export function rangeOf(value: Range): EtcdOperation {
   return { request: { case: "requestRange", value } };
 }
 
-export function remove(key: Uint8Array, rangeEnd: Uint8Array): Operation {
+export function remove(key: Uint8Array, rangeEnd: Uint8Array): EtcdOperation {
   return { request: { case: "requestDeleteRange", value: { key, rangeEnd } } };
 }
 

@@ -18,7 +18,7 @@ import {
 } from "../client/etcd.ts";
 import { EtcdError, invariant } from "../errors.ts";
 import type { KeyValue } from "../gen/etcdserverpb/rpc_pb.ts";
-import type { Applier, Outcome } from "./applier.ts";
+import type { Applier, EntryOutcome } from "./applier.ts";
 import type { Keys } from "./keys.ts";
 import { COMMAND_OVERHEAD, ENTRY_OVERHEAD, encodeEntry, type LogEntry } from "./log-entry.ts";
 import {
@@ -132,7 +132,7 @@ export class Appender implements Append {
   }
 
   /** Called for every entry that was applied. */
-  onEntry({ number, writer }: LogEntry, outcomes: readonly Outcome[]): void {
+  onEntry({ number, writer }: LogEntry, outcomes: readonly EntryOutcome[]): void {
     if (writer !== this.#options.writer) return;
     const batch = this.#batches.find((each) => each.number === number);
     invariant(batch !== undefined, "ET-3", `entry ${number} of ${writer} is in the log twice`);

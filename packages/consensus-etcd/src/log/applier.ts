@@ -15,7 +15,7 @@ export interface Position {
 }
 
 /** The outcome of each command in an entry. */
-export type Outcome =
+export type EntryOutcome =
   | { readonly kind: "applied"; readonly result: unknown }
   /** The command continues in the writer's next entry. */
   | { readonly kind: "cut" }
@@ -53,7 +53,7 @@ const remainder = record<{ readonly unfinished: readonly Unfinished[] }>("unfini
 
 export class Applier {
   readonly #application: LogApplication;
-  readonly #onEntry: (entry: LogEntry, outcomes: readonly Outcome[]) => void;
+  readonly #onEntry: (entry: LogEntry, outcomes: readonly EntryOutcome[]) => void;
   #position: Position;
   #applied = 0;
   /** Keyed by writer. A writer has at most one incomplete split command. */
@@ -66,7 +66,7 @@ export class Applier {
   constructor(
     application: LogApplication,
     start: Position,
-    onEntry: (entry: LogEntry, outcomes: readonly Outcome[]) => void,
+    onEntry: (entry: LogEntry, outcomes: readonly EntryOutcome[]) => void,
   ) {
     this.#application = application;
     this.#position = start;
@@ -92,7 +92,7 @@ export class Applier {
     if (number <= this.#position.number) return true;
     if (number > this.#position.number + 1) return false;
     const entry = decodeEntry(value);
-    const outcomes: Outcome[] = [];
+    const outcomes: EntryOutcome[] = [];
     for (const command of this.#reassemble(number, entry)) {
       if (!(command instanceof Uint8Array)) {
         outcomes.push(command);
@@ -136,7 +136,7 @@ export class Applier {
   #reassemble(
     at: number,
     { commands, isContinued, isCut, number, writer }: LogEntry,
-  ): (Outcome | Uint8Array)[] {
+  ): (EntryOutcome | Uint8Array)[] {
     for (const [other, { at: last }] of this.#unfinished) {
       if (at - last > PIECES_KEPT_ENTRIES) this.#unfinished.delete(other);
     }

@@ -27,7 +27,7 @@ import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts
 import { PendingResults, stopped } from "./pending-results.ts";
 import { ProposalBatcher } from "./proposal-batcher.ts";
 import { Ticks } from "./ticks.ts";
-import type { Outcome, Waiter } from "./waiting.ts";
+import type { ProposalOutcome, Waiter } from "./waiting.ts";
 import { Writes } from "./writes.ts";
 
 export interface DriverOptions {
@@ -173,7 +173,7 @@ export class Driver {
    * @throws RefusedError `KHONSU_OVERLOADED`, `KHONSU_NOT_LEADER`, `KHONSU_OUTCOME_UNKNOWN`,
    * `KHONSU_SESSION_EXPIRED`, `KHONSU_COMMAND_TOO_LARGE` or `KHONSU_REPLICA_STOPPED`.
    */
-  propose(proposal: Proposal): Promise<Outcome> {
+  propose(proposal: Proposal): Promise<ProposalOutcome> {
     return new Promise((resolve, reject) => this.submit(proposal, { resolve, reject }));
   }
 
@@ -181,7 +181,7 @@ export class Driver {
    * Like `propose`, but notifies `waiter` instead of returning a promise, for callers with many proposals. It
    * may be notified before the call returns.
    */
-  submit(proposal: Proposal, waiter: Waiter<Outcome>): void {
+  submit(proposal: Proposal, waiter: Waiter<ProposalOutcome>): void {
     if (this.closed) {
       waiter.reject(stopped(CLOSED));
       return;

@@ -3,9 +3,9 @@
  * the usual case: few clients, and one caller for each proposal.
  */
 import type { ProposalId } from "../log/entry.ts";
-import type { Outcome, Waiter } from "./waiting.ts";
+import type { ProposalOutcome, Waiter } from "./waiting.ts";
 
-type OutcomeWaiter = Waiter<Outcome>;
+type OutcomeWaiter = Waiter<ProposalOutcome>;
 type Waiters = OutcomeWaiter | readonly OutcomeWaiter[];
 
 export class Outcomes {
@@ -25,7 +25,7 @@ export class Outcomes {
     waiting.set(sequence, others === undefined ? waiter : [others, waiter].flat());
   }
 
-  resolve(id: ProposalId, outcome: Outcome): void {
+  resolve(id: ProposalId, outcome: ProposalOutcome): void {
     const waiters = this.take(id);
     if (waiters === undefined) return;
     if (isList(waiters)) for (const waiter of waiters) waiter.resolve(outcome);

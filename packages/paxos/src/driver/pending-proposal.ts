@@ -5,7 +5,7 @@
 import type { Proposal } from "../log/entry.ts";
 import type { Driver } from "./driver.ts";
 import type { DriverClock } from "./interfaces.ts";
-import { type Outcome, RefusedError, type Waiter } from "./waiting.ts";
+import { type ProposalOutcome, RefusedError, type Waiter } from "./waiting.ts";
 
 /**
  * The initial and maximum delay before a command is proposed again, in milliseconds. The delay doubles each
@@ -25,7 +25,7 @@ export interface PursuitContext {
   ended(sequence: number): void;
 }
 
-export class PendingProposal implements Waiter<Outcome> {
+export class PendingProposal implements Waiter<ProposalOutcome> {
   private readonly context: PursuitContext;
   private readonly proposal: Proposal;
   private readonly deadline: number;
@@ -43,7 +43,7 @@ export class PendingProposal implements Waiter<Outcome> {
     this.context.driver.submit(this.proposal, this);
   }
 
-  resolve({ result }: Outcome): void {
+  resolve({ result }: ProposalOutcome): void {
     this.context.ended(this.proposal.sequence);
     this.done.resolve(result);
   }

@@ -25,7 +25,7 @@ export class RefusedError extends Error {
 }
 
 /** The outcome of a proposal that was applied. */
-export interface Outcome {
+export interface ProposalOutcome {
   readonly slot: Slot;
   /** The state machine's result; undefined if the proposal had already been applied. */
   readonly result: unknown;

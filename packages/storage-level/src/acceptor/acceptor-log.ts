@@ -12,7 +12,7 @@ import { FORMAT_KEY, HEAD_KEY } from "../key-codec.ts";
 import { openSynced } from "../node/open-database.ts";
 import { decodeHead, encodeHead, type Head, unseal } from "../record.ts";
 import { Totals } from "../totals.ts";
-import { type Operation, WriteBatch } from "../write-batch.ts";
+import { type BatchOperation, WriteBatch } from "../write-batch.ts";
 import { openWhole } from "./envelope.ts";
 import { FoundRecords } from "./found-records.ts";
 import { addAll, GroupCommit } from "./group-commit.ts";
@@ -105,7 +105,7 @@ export class LevelAcceptorLog {
   async remove(group: string): Promise<void> {
     this.#requireFree(group);
     this.#found.forget(group);
-    const operations: Operation[] = [];
+    const operations: BatchOperation[] = [];
     const removed: { checksum: number; bytes: number }[] = [];
     for (const tag of Object.values(LOG_TAG)) {
       for await (const [key, value] of this.#database.iterator(rangeOf(tag, group))) {

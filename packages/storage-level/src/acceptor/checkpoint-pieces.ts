@@ -7,7 +7,7 @@ import { crc32 } from "node:zlib";
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { Totals } from "../totals.ts";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 import { envelop, type Opened, open } from "./envelope.ts";
 import { checkpointKey, integersIn } from "./log-keys.ts";
 
@@ -63,7 +63,7 @@ export class CheckpointPieces {
   }
 
   /** Adds a piece to the checkpoint at `slot`, and deletes the pieces from `offset` on. */
-  put(slot: number, offset: number, content: Uint8Array, operations: Operation[]): void {
+  put(slot: number, offset: number, content: Uint8Array, operations: BatchOperation[]): void {
     const pieces = this.#pieces(slot);
     while (pieces.length > 0 && pieces.at(-1)!.offset >= offset) this.#drop(slot, pieces.pop()!, operations);
     if (this.size(slot) !== offset)
@@ -77,7 +77,7 @@ export class CheckpointPieces {
   }
 
   /** Deletes the checkpoints for whose slots `isUnwanted` returns true. */
-  remove(isUnwanted: (slot: number) => boolean, operations: Operation[]): void {
+  remove(isUnwanted: (slot: number) => boolean, operations: BatchOperation[]): void {
     for (const [slot, pieces] of this.#checkpointData) {
       if (!isUnwanted(slot)) continue;
       for (const piece of pieces) this.#drop(slot, piece, operations);
@@ -85,7 +85,7 @@ export class CheckpointPieces {
     }
   }
 
-  #drop(slot: number, piece: Piece, operations: Operation[]): void {
+  #drop(slot: number, piece: Piece, operations: BatchOperation[]): void {
     this.#totals.remove(piece.checksum, piece.bytes);
     operations.push({ type: "del", key: checkpointKey(this.#group, slot, piece.offset) });
   }

@@ -9,16 +9,16 @@ import { failed } from "../failures.ts";
 import { HEAD_KEY } from "../key-codec.ts";
 import { encodeHead } from "../record.ts";
 import type { Totals } from "../totals.ts";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 
 /** Adds operations to a batch that is about to be written, and updates the totals for them. */
-export type AddOperations = (operations: Operation[]) => void;
+export type AddOperations = (operations: BatchOperation[]) => void;
 
 /**
  * Adds operations whose totals are already updated. The caller must not await between the update and this
  * call.
  */
-export function addAll(made: readonly Operation[]): AddOperations {
+export function addAll(made: readonly BatchOperation[]): AddOperations {
   return (operations) => {
     for (const operation of made) operations.push(operation);
   };
@@ -100,7 +100,7 @@ export class GroupCommit {
   }
 
   async #land(group: readonly Waiting[]): Promise<void> {
-    const operations: Operation[] = [];
+    const operations: BatchOperation[] = [];
     for (const one of group) one.add(operations);
     if (operations.length === 0) return;
     const { records, bytes, digest } = this.#totals;

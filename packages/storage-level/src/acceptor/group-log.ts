@@ -16,7 +16,7 @@ import {
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { Totals } from "../totals.ts";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 import { type Base, fold, highestSlot, recordsOf, type Scalar, scalarsOf } from "./base.ts";
 import { CheckpointPieces, type FoundPiece } from "./checkpoint-pieces.ts";
 import { envelop, enveloped, open } from "./envelope.ts";
@@ -114,7 +114,7 @@ export class GroupLog implements AcceptorStorage {
 
   async saveImageFrom(slot: Slot, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     this.#requireOpen();
-    const operations: Operation[] = [];
+    const operations: BatchOperation[] = [];
     this.#checkpointData.remove((other) => other === slot, operations);
     // The totals have changed, so the next batch needs the deletions. A failure also fails the writes below.
     this.#commit.write(addAll(operations.splice(0))).catch(() => {});
@@ -147,7 +147,7 @@ export class GroupLog implements AcceptorStorage {
     this.#onClose();
   }
 
-  #land(operations: Operation[]): void {
+  #land(operations: BatchOperation[]): void {
     const records = this.#pending;
     this.#pending = [];
     this.#landing = undefined;
@@ -158,7 +158,7 @@ export class GroupLog implements AcceptorStorage {
     if (this.#trimmed > trimmed) this.#trim(operations);
   }
 
-  #append(records: readonly DurableRecord[], operations: Operation[]): void {
+  #append(records: readonly DurableRecord[], operations: BatchOperation[]): void {
     const sequence = this.#next++;
     const key = this.#logKey(sequence);
     const { value, checksum } = enveloped(key, packRecords(records));
@@ -178,7 +178,7 @@ export class GroupLog implements AcceptorStorage {
   }
 
   /** Stores or deletes checkpoint data as `record` requires, in the same batch. */
-  #store(record: DurableRecord, operations: Operation[]): void {
+  #store(record: DurableRecord, operations: BatchOperation[]): void {
     if (record.kind === "chunk") {
       const { slot } = record.checkpoint;
       if (record.offset === 0)
@@ -211,7 +211,7 @@ export class GroupLog implements AcceptorStorage {
    * Deletes the writes at the beginning of the stream that have no entry above `#trimmed`, and adds them to
    * the base.
    */
-  #trim(operations: Operation[]): void {
+  #trim(operations: BatchOperation[]): void {
     const kept = this.#writes.findIndex((write) => write.highest > this.#trimmed);
     const count = kept < 0 ? this.#writes.length - 1 : kept;
     if (count <= 0) return;
@@ -223,7 +223,7 @@ export class GroupLog implements AcceptorStorage {
     this.#writeBase(operations);
   }
 
-  #writeBase(operations: Operation[]): void {
+  #writeBase(operations: BatchOperation[]): void {
     const key = baseKey(this.#group);
     const header: BaseHeader = {
       next: this.#writes[0]!.sequence,

@@ -3,7 +3,7 @@ import { KhonsuError } from "@khonsu/core";
 import { Level } from "level";
 import type { LevelDatabase } from "../database.ts";
 import { failed } from "../failures.ts";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 import type { IndexedDatabase } from "./platform.ts";
 import type { WebLock } from "./web-lock.ts";
 
@@ -50,7 +50,7 @@ export async function openIndexedDb(location: string, lock: WebLock): Promise<Le
 function write(
   db: IndexedDatabase,
   name: string,
-  operations: readonly Operation[],
+  operations: readonly BatchOperation[],
   sync: boolean,
 ): Promise<void> {
   return new Promise((resolve, reject) => {

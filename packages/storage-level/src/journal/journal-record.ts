@@ -11,7 +11,7 @@
  * An operation consists of the key length, the value length (2^32 - 1 for a deletion), the key and the value.
  */
 import { crc32 } from "node:zlib";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 
 export const RECORD_HEADER_BYTES = 16;
 /** Records begin at multiples of this. */
@@ -20,7 +20,7 @@ const NO_VALUE = 0xffff_ffff;
 const OPERATION_HEADER_BYTES = 8;
 
 /** The size of the operations in a record. */
-export function bytesOf(operations: readonly Operation[]): number {
+export function bytesOf(operations: readonly BatchOperation[]): number {
   let bytes = 0;
   for (const operation of operations)
     bytes += OPERATION_HEADER_BYTES + operation.key.byteLength + valueBytes(operation);
@@ -33,7 +33,7 @@ export function bytesOf(operations: readonly Operation[]): number {
  * @param spare is overwritten with the record if it fits
  */
 export function encodeRecord(
-  operations: readonly Operation[],
+  operations: readonly BatchOperation[],
   bytes: number,
   sequence: number,
   salt: number,
@@ -69,8 +69,8 @@ export function endOfRecord(file: Buffer, at: number, sequence: number, salt: nu
 }
 
 /** The operations of the complete record at `at`. Views of `file`. */
-export function decodeRecord(file: Buffer, at: number): Operation[] {
-  const operations: Operation[] = [];
+export function decodeRecord(file: Buffer, at: number): BatchOperation[] {
+  const operations: BatchOperation[] = [];
   const end = at + RECORD_HEADER_BYTES + file.readUInt32LE(at + 4);
   for (let from = at + RECORD_HEADER_BYTES; from < end; ) {
     const keyAt = from + OPERATION_HEADER_BYTES;
@@ -94,7 +94,7 @@ export function readUint64(source: Buffer, offset: number): number {
   return source.readUInt32LE(offset) + source.readUInt32LE(offset + 4) * 2 ** 32;
 }
 
-function valueBytes(operation: Operation): number {
+function valueBytes(operation: BatchOperation): number {
   return operation.type === "put" ? operation.value.byteLength : 0;
 }
 

@@ -4,7 +4,7 @@
  * are in LevelDB's tables on disk (SF-9). So the two files have every batch that LevelDB may lose in a crash.
  */
 
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { FILE_HEADER_BYTES, JournalFile, pathOf } from "./journal-file.ts";
 import { bytesOf, encodeRecord } from "./journal-record.ts";
@@ -85,7 +85,7 @@ export class Journal {
   }
 
   /** Writes `operations` as the next record, which is durable when this resolves. Calls must not overlap. */
-  append(operations: readonly Operation[], settle: Settle): Promise<void> {
+  append(operations: readonly BatchOperation[], settle: Settle): Promise<void> {
     const bytes = bytesOf(operations);
     const { end } = this.#current;
     if (end === FILE_HEADER_BYTES || end + bytes <= this.#limits.fileBytesMax)
@@ -106,7 +106,7 @@ export class Journal {
     for (const file of this.#files) await file.close();
   }
 
-  #write(operations: readonly Operation[], bytes: number): Promise<void> {
+  #write(operations: readonly BatchOperation[], bytes: number): Promise<void> {
     return this.#current.append(
       encodeRecord(operations, bytes, this.#next++, this.#current.header.salt, this.#spare),
     );

@@ -5,7 +5,7 @@
  * had, because it never has a batch that the journal lacks (SF-9).
  */
 import type { LevelDatabase } from "../database.ts";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 import { JOURNAL_LIMITS, Journal, type JournalLimits } from "./journal.ts";
 import { bytesOf } from "./journal-record.ts";
 import type { JournalContents } from "./read-journal.ts";
@@ -34,7 +34,7 @@ export class JournaledDatabase implements LevelDatabase {
   readonly #journal: Journal;
   readonly #limits: JournalLimits;
   /** The operations that are in the journal but not yet submitted to LevelDB, and their size. */
-  #pending: Operation[] | undefined = undefined;
+  #pending: BatchOperation[] | undefined = undefined;
   #pendingBytes = 0;
   /** Resolves once LevelDB has applied all submitted batches. */
   #applied: Promise<void> = Promise.resolve();
@@ -79,7 +79,7 @@ export class JournaledDatabase implements LevelDatabase {
     return { ...this.#below.database, isJournaled: true };
   }
 
-  async batch(operations: Operation[]): Promise<void> {
+  async batch(operations: BatchOperation[]): Promise<void> {
     const bytes = bytesOf(operations);
     if (bytes > this.#limits.batchBytesMax) return this.writeDirectly(operations);
     const written = this.#journal.append(operations, this.#settle);
@@ -123,7 +123,7 @@ export class JournaledDatabase implements LevelDatabase {
    * Writes a batch directly, bypassing the journal. The journal is emptied first, or a replay would overwrite
    * the batch with older records.
    */
-  async writeDirectly(operations: Operation[]): Promise<void> {
+  async writeDirectly(operations: BatchOperation[]): Promise<void> {
     await this.#journal.clear(this.#settle);
     await this.#below.database.batch(operations, { sync: true });
   }
@@ -138,7 +138,7 @@ export class JournaledDatabase implements LevelDatabase {
     await this.#below.flush();
   };
 
-  #gather(operations: readonly Operation[], bytes: number): void {
+  #gather(operations: readonly BatchOperation[], bytes: number): void {
     if (this.#pending === undefined) this.#unapplied++;
     this.#pending ??= [];
     for (const operation of operations) this.#pending.push(operation);
@@ -157,14 +157,14 @@ export class JournaledDatabase implements LevelDatabase {
     return this.#applied;
   }
 
-  async #hand(operations: Operation[]): Promise<void> {
+  async #hand(operations: BatchOperation[]): Promise<void> {
     await this.#below.database.batch(operations, UNSYNCED);
     this.#unapplied--;
   }
 }
 
 async function replay({ records }: JournalContents, database: LevelDatabase): Promise<void> {
-  let operations: Operation[] = [];
+  let operations: BatchOperation[] = [];
   for (const record of records) {
     operations.push(...record);
     if (operations.length < REPLAYED_OPERATIONS) continue;

@@ -6,7 +6,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { corrupt } from "../failures.ts";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES, type FileHeader, pathOf } from "./journal-file.ts";
 import { ALIGNMENT, decodeRecord, endOfRecord, RECORD_HEADER_BYTES, readUint64 } from "./journal-record.ts";
 
@@ -18,7 +18,7 @@ export interface JournalContents {
   /** The number of the next record. */
   readonly next: number;
   /** The records that may be missing in LevelDB. */
-  readonly records: readonly Operation[][];
+  readonly records: readonly BatchOperation[][];
 }
 
 /**
@@ -35,7 +35,7 @@ export async function readJournal(location: string): Promise<JournalContents | u
   }
   const newest = a.first > b.first ? 0 : 1;
   const [older, newer] = newest === 0 ? [b, a] : [a, b];
-  const records: Operation[][] = [];
+  const records: BatchOperation[][] = [];
   if (older.first < newer.first && newer.settled < newer.first) {
     const end = readRecords(files[1 - newest]!, older, newer.settled, records, location);
     if (older.first > newer.settled || end !== newer.first)
@@ -54,7 +54,7 @@ function readRecords(
   file: Buffer,
   { first, salt }: FileHeader,
   from: number,
-  records: Operation[][],
+  records: BatchOperation[][],
   location: string,
 ): number {
   let at = FILE_HEADER_BYTES;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ClassicLevel } from "classic-level";
 import type { LevelDatabase } from "../database.ts";
 import { bytesOf } from "../journal/journal-record.ts";
-import type { Operation } from "../write-batch.ts";
+import type { BatchOperation } from "../write-batch.ts";
 
 export type OpenLevel = ClassicLevel<Uint8Array, Uint8Array>;
 
@@ -76,7 +76,7 @@ async function logsOf({ location }: OpenLevel): Promise<string[]> {
  * Passes operations one by one. An array would be slower: the native code reads each property of each of its
  * objects.
  */
-function chained(level: OpenLevel, operations: readonly Operation[]) {
+function chained(level: OpenLevel, operations: readonly BatchOperation[]) {
   const batch = level.batch();
   for (const operation of operations) {
     if (operation.type === "put") batch.put(operation.key, operation.value);
