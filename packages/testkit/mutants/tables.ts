@@ -31,7 +31,7 @@ const mutants: readonly Mutant[] = [
     name: "tb-6-change-record-not-checked",
     description: "A change record is not checked against a unique index.",
     file: core("engine/resolve-changes.ts"),
-    search: "checkUnique(table, table.indexes[uniqueIndexes[i]!]!, rows);",
+    search: "checkUnique(table, table.indexes[number]!, rows);",
     replace: "continue;",
   },
   {
@@ -59,15 +59,15 @@ const mutants: readonly Mutant[] = [
     name: "tb-8-leaving-row-overlooked",
     description: "A row that leaves a range does not conflict with its readers.",
     file: core("engine/table-reads.ts"),
-    search: 'if (!table.log.scan(index, range, "before", asOf, false, report)) return false;',
-    replace: "",
+    search: 'range, "either", asOf',
+    replace: 'range, "after", asOf',
   },
   {
     name: "tb-8-entering-row-overlooked",
     description: "A row that enters a range does not conflict with its readers.",
     file: core("engine/table-reads.ts"),
-    search: 'if (!table.log.scan(index, range, "after", asOf, false, report)) return false;',
-    replace: "",
+    search: 'range, "either", asOf',
+    replace: 'range, "before", asOf',
   },
   {
     name: "tb-8-pivot-overlooks-range",

@@ -85,9 +85,12 @@ export function decodeChanges(reader: ByteReader, columns: number): RowChange[] 
   return changes;
 }
 
+/** Copying an array is much faster than filling one. Most records are for the last table. */
+let noCells: (Cell | undefined)[] = [];
+
 export function decodeCells(reader: ByteReader, columns: number): Cells {
-  const cells: (Cell | undefined)[] = [];
-  for (let i = 0; i < columns; i++) cells.push(undefined);
+  if (noCells.length !== columns) noCells = Array.from({ length: columns }, () => undefined);
+  const cells = noCells.slice();
   for (let next = reader.varint(); next > 0; next = reader.varint()) {
     if (next > columns) throw new RangeError(`a change names column ${next} of ${columns}`);
     cells[next - 1] = reader.cell() as Cell;

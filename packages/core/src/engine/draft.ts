@@ -16,11 +16,11 @@ import { chunksAddedTo, chunksOf, toBatch } from "../table/stored-value.ts";
 import { planTableChange, type TableChange, type TablePlan } from "../table-rules/table-change.ts";
 import { conformWhole, keyMismatch, mergeRows } from "../table-rules/table-writes.ts";
 import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
+import type { Derivation, OldRow } from "./history-segment.ts";
 import { resolveChanges } from "./resolve-changes.ts";
 import { NO_SAVEPOINTS, RowBuffer } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
-import { type Derivation, type OldRow, oldRowsUpTo } from "./table-history.ts";
 import {
   batchesOfContents,
   batchOfValue,
@@ -136,7 +136,7 @@ export class Draft {
   /** Returns whether any row has changed. */
   #apply(table: Table, buffer: RowBuffer): boolean {
     const record = resolveChanges(buffer, table);
-    noteChanges(table, oldRowsUpTo(table.apply(record)), record.ordered !== undefined);
+    noteChanges(table, table.apply(record)?.takeOldRows() ?? [], record.ordered !== undefined);
     return record.hasEffect;
   }
 
@@ -191,7 +191,7 @@ function noteChanges(table: Table, changed: readonly OldRow[], hasNewOrder: bool
   const { addedFrom } = derivation;
   let all = changed;
   if (derivation.oldRows.length > 0)
-    all = [...new Map([...derivation.oldRows, ...changed].map((old) => [old.rowId, old])).values()];
+    all = [...new Map([...derivation.oldRows, ...changed].map((row) => [row.rowId, row])).values()];
   const oldRows = all.filter(({ rowId }) => rowId < addedFrom);
   table.derivation = { oldRows, addedFrom, hasNewOrder: hasNewOrder || derivation.hasNewOrder };
 }

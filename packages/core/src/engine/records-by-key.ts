@@ -8,7 +8,8 @@ import { hashOf } from "./indexes/hash-index.ts";
 
 export interface KeyedRecord<R> {
   readonly key: KeyValue | null;
-  /** Only `RecordsByKey` uses it. */
+  /** Only `RecordsByKey` uses these. */
+  hash: number;
   nextInBucket: R | undefined;
 }
 
@@ -22,7 +23,7 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
   #size = 0;
 
   get(key: KeyValue): R | undefined {
-    let record = this.#size === 0 ? undefined : this.#buckets[this.#bucketOf(key)];
+    let record = this.#size === 0 ? undefined : this.#buckets[this.#bucketOf(hashOf(key))];
     while (record !== undefined && !isSameKey(record.key, key)) record = record.nextInBucket;
     return record;
   }
@@ -30,6 +31,7 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
   /** Returns the record that it replaces. */
   set(record: R): R | undefined {
     if (this.#size >= this.#buckets.length) this.#resize(Math.max(BITS_MIN, this.#bits + 1));
+    record.hash = hashOf(record.key!);
     const old = this.get(record.key!);
     if (old !== undefined) this.#unlink(old);
     this.#link(record);
@@ -42,19 +44,19 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
     if (this.#bits > BITS_MIN && 8 * this.#size < this.#buckets.length) this.#resize(this.#bits - 1);
   }
 
-  #bucketOf(key: KeyValue): number {
-    return Math.imul(hashOf(key), 0x9e3779b1) >>> (32 - this.#bits);
+  #bucketOf(hash: number): number {
+    return Math.imul(hash, 0x9e3779b1) >>> (32 - this.#bits);
   }
 
   #link(record: R): void {
-    const bucket = this.#bucketOf(record.key!);
+    const bucket = this.#bucketOf(record.hash);
     record.nextInBucket = this.#buckets[bucket];
     this.#buckets[bucket] = record;
     this.#size++;
   }
 
   #unlink(record: R): void {
-    const bucket = this.#bucketOf(record.key!);
+    const bucket = this.#bucketOf(record.hash);
     let before = this.#buckets[bucket]!;
     if (before === record) {
       this.#buckets[bucket] = record.nextInBucket;

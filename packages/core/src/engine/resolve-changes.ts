@@ -8,7 +8,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { Outcome } from "../isolation/write-set.ts";
-import { isInferredKey, isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
+import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
 import { conformColumn } from "../table-rules/conform.ts";
 import { checkCapacity } from "./capacity.ts";
 import type { Cells } from "./cells/cell.ts";
@@ -21,10 +21,7 @@ import { TableWrite } from "./table-write.ts";
 import type { Value } from "./value.ts";
 
 export function canChangeInPlace(table: Table, keyColumn: string, rows: number): boolean {
-  return (
-    table.rows.nextRowId + rows <= ROW_IDS_MAX &&
-    (table.keyColumn === keyColumn || isSameKeyName(table.keyColumn, keyColumn))
-  );
+  return table.rows.nextRowId + rows <= ROW_IDS_MAX && table.isKeyedBy(keyColumn);
 }
 
 /** Makes the rows of a buffer the outcome of a write. @throws as `resolveChanges` */
@@ -44,11 +41,11 @@ export function writeInPlace(outcome: Outcome<Value>, table: Table, buffer: RowB
 export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   let { rows } = buffer;
   if (buffer.hasIgnored) rows = rows.filter(isKept);
-  if (table !== buffer.table && !hasColumnsOf(buffer, table.rows))
-    rows = convertRows(rows, buffer.table, table);
+  const isSameTable = table === buffer.table;
+  if (!isSameTable && !hasColumnsOf(buffer, table.rows)) rows = convertRows(rows, buffer.table, table);
   const keyColumn =
     buffer.keyColumn === table.keyColumn ? table.keyColumn : keyNameAfter(table.keyColumn, buffer.keyColumn);
-  const isSameTable = table === buffer.table;
+  let hasUniqueCells = false;
   const hasLostRows = table.rows.deletions !== buffer.deletionsSeen;
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!;
@@ -56,10 +53,11 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
     const isKnown = row.seenRowId >= 0 && isSameTable && (!hasLostRows || table.rows.has(row.seenRowId));
     row.rowId = isKnown ? row.seenRowId : row.key === null ? -1 : table.primary.find(row.key);
     if (!isKnown || row.origin === "append") checkRow(table, row, keyColumn);
+    if (row.cells !== undefined && table.hasUniqueCell(row.cells)) hasUniqueCells = true;
   }
-  const { uniqueIndexes } = table;
-  for (let i = 0; i < uniqueIndexes.length; i++) checkUnique(table, table.indexes[uniqueIndexes[i]!]!, rows);
-  const ordered = table.rows.ordered === undefined ? undefined : newOrderOf(table.rows, rows, buffer);
+  if (hasUniqueCells)
+    for (const number of table.uniqueIndexes) checkUnique(table, table.indexes[number]!, rows);
+  const ordered = table.rows.ordered && newOrderOf(table.rows, rows, buffer);
   const record = new TableWrite(table, rows, keyColumn, ordered);
   checkCapacity(table, record);
   return record;
@@ -76,7 +74,7 @@ function isKept({ isIgnored }: PendingRow): boolean {
 /** The rows that a snapshot sees with the changes of its transaction, whether or not these could commit. */
 export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: number): RowStore {
   const rows = table.rowsAt(snapshot).copy();
-  const ordered = newOrderOf(rows, buffer.rows, buffer);
+  const ordered = rows.ordered && newOrderOf(rows, buffer.rows, buffer);
   for (const { key, cells, origin } of buffer.rows) {
     const rowId = key === null ? -1 : table.rowIdAt(key, snapshot);
     if (rowId >= 0 && origin === "append") throw table.violation(table.primary, rows.row(rowId));
@@ -131,9 +129,8 @@ function vacatedRows({ layout }: RowIndex, rows: readonly PendingRow[]): Set<num
   return new Set(leaving.map(({ rowId }) => rowId));
 }
 
-/** The ordered dictionaries after the changes; undefined if they stay (AV-24). */
+/** The ordered dictionaries of a store that has some, after the changes; undefined if they stay (AV-24). */
 function newOrderOf(store: RowStore, rows: readonly PendingRow[], buffer: RowBuffer): NewOrder | undefined {
-  if (store.ordered === undefined) return undefined;
   const written = rows.flatMap(({ cells }) => (cells === undefined ? [] : [cells]));
   if (written.length === 0) return undefined;
   const columns = store.types.map((type, i) => type.build(written.map((cells) => cells[i] ?? null)));

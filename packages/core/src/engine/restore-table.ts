@@ -83,7 +83,7 @@ export function viewOfRows(
     definition === undefined ? undefined : decodeDefinition(definition),
   );
   table.storedChunkRows = chunkPlaces;
-  return new TableView(table.history.installed(false));
+  return new TableView(table.history.installed(0, false).commitAt(0));
 }
 
 /** The rows of the segments that no chunk replaces. */

@@ -14,8 +14,8 @@ import { finish, type Steps } from "../table-rules/steps.ts";
 import { type Cells, withMissingCells } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
 import { HiddenRuns } from "./hidden-runs.ts";
+import type { OldRow } from "./history-segment.ts";
 import { Table } from "./table.ts";
-import { type OldRow, oldRowsUpTo } from "./table-history.ts";
 import type { TableReader } from "./table-reader.ts";
 import { TableWrite } from "./table-write.ts";
 import { CommitStamp, UndoRecord } from "./undo-log.ts";
@@ -35,11 +35,11 @@ class Link {
   readonly numRows: number;
   readonly ordered: OrderedValues | undefined;
   /** The rows that the change to this state has updated or deleted. */
-  old: OldRow | undefined;
+  old: readonly OldRow[];
   next: Link | undefined = undefined;
   reverted: { readonly parent: Link; readonly changes: readonly RowChange[] } | undefined = undefined;
 
-  constructor({ rows }: Table, stamp: number, old: OldRow | undefined) {
+  constructor({ rows }: Table, stamp: number, old: readonly OldRow[]) {
     this.stamp = stamp;
     this.nextRowId = rows.nextRowId;
     this.numRows = rows.numRows;
@@ -66,13 +66,13 @@ class Chain {
 
   constructor(table: Table) {
     this.table = table;
-    this.head = new Link(table, 0, undefined);
+    this.head = new Link(table, 0, []);
   }
 
   extend(record: ChangeRecord): Link {
     const { head, table } = this;
     const stamp = head.stamp + record.changes.length + Math.floor(record.size / BYTES_PER_WEIGHT);
-    this.head = head.next = new Link(table, stamp, table.apply(record, stamp));
+    this.head = head.next = new Link(table, stamp, table.apply(record, stamp)!.takeOldRows());
     this.moves++;
     // The last logged link leads to all later ones, so a log that is no longer read has to let go of it.
     const unlogged = stamp - (this.#logged?.stamp ?? stamp);
@@ -90,7 +90,7 @@ class Chain {
     this.#revertTo(common);
     for (const each of path.reverse()) {
       const record = new TableWrite(table, each.reverted!.changes, table.keyColumn, undefined);
-      each.old = table.apply(record);
+      each.old = table.apply(record)!.takeOldRows();
       each.reverted = undefined;
       this.head = this.head.next = each;
     }
@@ -141,7 +141,8 @@ class Chain {
     for (let i = links.length - 1; i > 0; i--) {
       const [parent, each] = [links[i - 1]!, links[i]!];
       each.reverted = { parent, changes: this.table.revert(each.old, parent.nextRowId) };
-      each.old = parent.next = undefined;
+      each.old = [];
+      parent.next = undefined;
     }
     this.head = link;
   }
@@ -264,10 +265,8 @@ function undoRecordsAfter(first: Link, table: Table): UndoRecord[] {
       const after = cellsOf(rowId);
       records.push(new UndoRecord(layout.keyOf(after), rowId, undefined, after, stamp));
     }
-    for (const old of oldRowsUpTo(link.old)) {
-      const { rowId } = old;
-      const cells = old.cellsOf(table.schema.fields.length);
-      const after = old.isDeleted ? undefined : cellsOf(rowId);
+    for (const { rowId, isDeleted, cells } of link.old) {
+      const after = isDeleted ? undefined : cellsOf(rowId);
       const before = after === undefined ? cells : withMissingCells(cells, after);
       earlier.set(rowId, before);
       records.push(new UndoRecord(layout.keyOf(before), rowId, before, after, stamp));

@@ -2,144 +2,15 @@
  * The commits of a table, for those who read it as of a commit without holding a snapshot: watches, storages
  * and the copy that SQL keeps.
  *
- * Each commit points to the next, which has the old cells of its rows. So a commit leads to everything that a
- * view of it needs, and the garbage collector frees what no view leads to. While views exist, the chain ends
- * now and then at a frozen copy of the rows, so that a view never holds more than about two tables (RW-16).
+ * The commits form a chain of segments with the old cells of their rows. So a commit leads to everything that
+ * a view of it needs, and the garbage collector frees what no view leads to. While views exist, the chain
+ * ends now and then at a frozen copy of the rows, so that a view never holds more than about two tables
+ * (RW-16).
  */
-import type { Schema } from "apache-arrow";
-import type { TableDefinition } from "../table/definition.ts";
-import type { KeyColumns } from "../table/key-column.ts";
-import type { OrderedValues } from "../table/ordered-values.ts";
-import type { Cell, Cells } from "./cells/cell.ts";
+import type { CellRow } from "./cells/cell.ts";
 import type { ChangeRecord } from "./change-record.ts";
-import type { RowStore } from "./rows/row-store.ts";
+import { type CommittedTable, HistorySegment } from "./history-segment.ts";
 
-/**
- * A row before a commit updated or deleted it. The last 1,024 commits survive each young collection, so they
- * have few objects: their rows form a list, and an update of one cell has no array.
- */
-export class OldRow {
-  declare readonly rowId: number;
-  /** The row that the commit has changed before this one. */
-  declare readonly previous: OldRow | undefined;
-  /** The position of the only cell, `SEVERAL` or `DELETED`. */
-  declare private readonly position: number;
-  declare private readonly value: Cell | Cells;
-
-  constructor(rowId: number, position: number, value: Cell | Cells, previous: OldRow | undefined) {
-    this.rowId = rowId;
-    this.previous = previous;
-    this.position = position;
-    this.value = value;
-  }
-
-  get isDeleted(): boolean {
-    return this.position === DELETED;
-  }
-
-  /** At least those that have changed. All of a deleted row. */
-  cellsOf(columns: number): Cells {
-    if (this.position < 0) return this.value as Cells;
-    return Array.from({ length: columns }, (_, i) =>
-      i === this.position ? (this.value as Cell) : undefined,
-    );
-  }
-}
-
-/** In place of a position, for an update of any other number of cells, and for a deletion. */
-export const SEVERAL = -1;
-export const DELETED = -2;
-
-/** In the order of their changes. */
-export function oldRowsUpTo(last: OldRow | undefined): OldRow[] {
-  const rows: OldRow[] = [];
-  for (let row = last; row !== undefined; row = row.previous) rows.push(row);
-  return rows.reverse();
-}
-
-/** How a table differs from an earlier state with the same columns and row ids. */
-export interface Derivation {
-  readonly oldRows: readonly OldRow[];
-  /** All rows with this id or a higher one were added. */
-  readonly addedFrom: number;
-  /** Whether an ordered dictionary has changed. */
-  readonly hasNewOrder: boolean;
-}
-
-/** What commits and their views need of a `Table`. */
-export interface CommittedTable {
-  readonly rows: RowStore;
-  readonly schema: Schema;
-  readonly definition: TableDefinition | undefined;
-  readonly keyColumn: string;
-  readonly keyColumns: KeyColumns;
-  readonly timestamp: number;
-  readonly storedChunkRows: number;
-  derivation: Derivation | undefined;
-}
-
-/** A commit to a table, and the state after it. */
-export class TableCommit implements Derivation {
-  declare readonly table: CommittedTable;
-  /** The last of a list, unless the table was derived. */
-  declare private old: OldRow | readonly OldRow[] | undefined;
-  /** -1 if the whole table is new. */
-  declare readonly addedFrom: number;
-  declare readonly hasNewOrder: boolean;
-  declare readonly nextRowId: number;
-  declare readonly numRows: number;
-  declare readonly ordered: OrderedValues | undefined;
-  declare next: TableCommit | undefined;
-  /** The rows after this commit, if the chain ends here. */
-  declare frozen: RowStore | undefined;
-  /** Whether a view of this commit or an earlier one may need `next`. */
-  declare isViewed: boolean;
-  /** Whether `release` has to be called. It is enough to cut the chain now and then. */
-  declare needsRelease: boolean;
-
-  constructor(
-    table: CommittedTable,
-    old: OldRow | readonly OldRow[] | undefined,
-    addedFrom: number,
-    hasNewOrder: boolean,
-  ) {
-    this.table = table;
-    this.old = old;
-    this.addedFrom = addedFrom;
-    this.hasNewOrder = hasNewOrder;
-    this.next = undefined;
-    this.frozen = undefined;
-    this.isViewed = false;
-    this.needsRelease = true;
-    this.nextRowId = table.rows.nextRowId;
-    this.numRows = table.rows.numRows;
-    this.ordered = table.rows.ordered;
-  }
-
-  get oldRows(): readonly OldRow[] {
-    const { old } = this;
-    return old === undefined || old instanceof OldRow ? oldRowsUpTo(old) : old;
-  }
-
-  /** Called before a view is made. */
-  keepForView(): void {
-    for (let commit: TableCommit | undefined = this; commit?.isViewed === false; commit = commit.next) {
-      commit.isViewed = true;
-    }
-  }
-
-  /**
-   * Called once no new view can be made. A dead commit in the old generation of the heap would otherwise keep
-   * all later ones from being collected young.
-   */
-  release(): void {
-    if (this.isViewed) return;
-    this.next = undefined;
-    this.old = undefined;
-  }
-}
-
-const RELEASE_INTERVAL = 128;
 /** A chain is not cut before it has this many rows and commits. */
 const CHAIN_WEIGHT_MIN = 4096;
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
@@ -154,8 +25,8 @@ export interface FeedEntry {
 
 export class TableHistory {
   readonly #table: CommittedTable;
-  #last: TableCommit | undefined = undefined;
-  #commits = 0;
+  /** Undefined before the first commit, and after the chain has ended. */
+  #last: HistorySegment | undefined = undefined;
   /** The size of the chain since its first view. */
   #chainWeight = 0;
   /** All commits after `#feedStart`. Undefined until a reader asks. */
@@ -168,35 +39,35 @@ export class TableHistory {
   }
 
   /**
-   * The commit that has made a private table the value of its key.
+   * Adds the commit that has made a private table the value of its key.
    *
    * @param isDerived whether the table was computed from the committed value
    */
-  installed(isDerived: boolean): TableCommit {
-    const {
-      oldRows,
-      addedFrom = -1,
-      hasNewOrder = false,
-    } = (isDerived ? this.#table.derivation : undefined) ?? {};
-    this.#table.derivation = undefined;
-    this.#last = new TableCommit(this.#table, oldRows, addedFrom, hasNewOrder);
-    return this.#last;
+  installed(timestamp: number, isDerived: boolean): HistorySegment {
+    const table = this.#table;
+    const { oldRows = [], addedFrom = -1, hasNewOrder = false } = (isDerived && table.derivation) || {};
+    table.derivation = undefined;
+    const segment = new HistorySegment(table, addedFrom, hasNewOrder, table.rows.ordered);
+    for (const { rowId, isDeleted, cells } of oldRows) {
+      if (isDeleted) segment.addDeleted(rowId, cells as CellRow);
+      else segment.addRow(rowId);
+    }
+    segment.addCommit(timestamp);
+    this.#last = segment;
+    return segment;
   }
 
-  /** The commit that has just applied a record. */
-  changed(record: ChangeRecord, lastOld: OldRow | undefined, addedFrom: number): TableCommit {
-    const table = this.#table;
-    const commit = new TableCommit(table, lastOld, addedFrom, record.ordered !== undefined);
-    if (record.changes.length < RELEASE_INTERVAL && ++this.#commits % RELEASE_INTERVAL > 0)
-      commit.needsRelease = false;
+  /** The segment that takes the old cells of a record, which has an effect and is about to be applied. */
+  segmentFor({ ordered }: ChangeRecord): HistorySegment {
     const last = this.#last;
-    this.#last = commit;
-    if (last !== undefined) {
-      last.next = commit;
-      if (last.isViewed) this.#extendChain(commit, record);
-    }
-    if (this.#feed !== undefined) this.#extendFeed(this.#feed, commit);
-    return commit;
+    return last !== undefined && ordered === undefined && !last.isFull ? last : this.#extend(ordered);
+  }
+
+  /** Called once the record has been applied. */
+  committed(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
+    segment.addCommit(timestamp);
+    if (this.#feed !== undefined) this.#extendFeed(this.#feed, segment, timestamp);
+    if (segment.isViewed) this.#weigh(segment, record);
   }
 
   /**
@@ -211,20 +82,33 @@ export class TableHistory {
     return feed.slice(feed.findLastIndex(({ timestamp }) => timestamp <= since) + 1);
   }
 
-  #extendChain(commit: TableCommit, record: ChangeRecord): void {
-    commit.isViewed = true;
+  #extend(newOrder: ChangeRecord["ordered"]): HistorySegment {
+    const { rows } = this.#table;
+    const ordered = newOrder?.values ?? rows.ordered;
+    const segment = new HistorySegment(this.#table, rows.nextRowId, newOrder !== undefined, ordered);
+    const last = this.#last;
+    if (last !== undefined) {
+      last.next = segment;
+      segment.isViewed = last.isViewed;
+    }
+    this.#last = segment;
+    return segment;
+  }
+
+  #weigh(segment: HistorySegment, record: ChangeRecord): void {
+    const { rows } = this.#table;
     this.#chainWeight += 1 + record.changes.length + record.size / 256;
-    if (this.#chainWeight < CHAIN_WEIGHT_MIN + commit.numRows) return;
-    commit.frozen = this.#table.rows.copy();
+    if (this.#chainWeight < CHAIN_WEIGHT_MIN + rows.numRows) return;
+    segment.frozen = rows.copy();
     this.#last = undefined;
     this.#chainWeight = 0;
   }
 
-  #extendFeed(feed: FeedEntry[], { oldRows, addedFrom }: TableCommit): void {
+  #extendFeed(feed: FeedEntry[], segment: HistorySegment, timestamp: number): void {
+    const { oldRows, addedFrom } = segment.commitAt(timestamp);
     this.#feedWeight += 1 + oldRows.length;
     if (this.#feedWeight > FEED_WEIGHT_MAX) this.#feed = undefined;
-    else
-      feed.push({ timestamp: this.#table.timestamp, rowIds: oldRows.map(({ rowId }) => rowId), addedFrom });
+    else feed.push({ timestamp, rowIds: oldRows.map(({ rowId }) => rowId), addedFrom });
   }
 
   #restartFeed(): void {

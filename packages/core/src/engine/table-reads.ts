@@ -126,8 +126,7 @@ export class TableReads implements RowReads {
     if (this.hasCount && !table.log.recordsAfter(asOf).filter(changesCount).every(report)) return false;
     for (const range of this.ranges) {
       const index = table.indexNumber(range.index);
-      if (!table.log.scan(index, range, "before", asOf, false, report)) return false;
-      if (!table.log.scan(index, range, "after", asOf, false, report)) return false;
+      if (!table.log.scan(index, range, "either", asOf, false, report)) return false;
     }
     return true;
   }

@@ -8,9 +8,9 @@ import { encodeDefinition } from "../table/definition.ts";
 import { positionsOf } from "../table/key-column.ts";
 import type { ChangedPlaces, RowTable, TableChunk } from "../table/row-table.ts";
 import { type CellRow, type Cells, sizeOfCell, withMissingCells } from "./cells/cell.ts";
+import type { HistorySegment, OldRow, TableCommit } from "./history-segment.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import type { TableCommit } from "./table-history.ts";
 
 /** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
 const STORED_CHUNK_BYTES = 2 ** 20;
@@ -20,16 +20,20 @@ const SAMPLED_ROWS = 32;
 export class TableView implements RowTable {
   readonly keyColumn: string;
   readonly #commit: TableCommit;
-  /** The last commit whose old rows are in `#oldRows`. */
-  #reached: TableCommit;
+  /** The first commit whose old cells are not in `#oldRows`: a segment, and a position in it. */
+  #segment: HistorySegment;
+  #next: number;
+  #hasLaterCommits = false;
   /** The cells that later commits have changed, by row id. */
   #oldRows: Map<number, Cells> | undefined = undefined;
   #changedChunks: Set<number> | undefined = undefined;
 
   constructor(commit: TableCommit) {
-    commit.keepForView();
+    commit.segment.keepForView();
     this.keyColumn = commit.table.keyColumn;
-    this.#commit = this.#reached = commit;
+    this.#commit = commit;
+    this.#segment = commit.segment;
+    this.#next = commit.number + 1;
   }
 
   get schema(): Schema {
@@ -108,7 +112,7 @@ export class TableView implements RowTable {
   /** All rows. The caller must read them at once, and must not change them. */
   rows(): RowStore {
     const newer = this.#newerRows();
-    if (this.#reached === this.#commit) return newer;
+    if (!this.#hasLaterCommits) return newer;
     const rows = newer.copy();
     for (let rowId = this.places; rowId < newer.nextRowId; rowId++) rows.restore(rowId, undefined);
     for (const [rowId, cells] of this.#oldRows ?? []) rows.restore(rowId, cells);
@@ -134,9 +138,7 @@ export class TableView implements RowTable {
   /** The keys of the rows that the commit has deleted, as plain values. */
   deletedKeys(): unknown[] {
     const { table, oldRows } = this.#commit;
-    const deleted = oldRows.flatMap((old) =>
-      old.isDeleted ? [old.cellsOf(table.schema.fields.length)] : [],
-    );
+    const deleted = oldRows.flatMap(({ isDeleted, cells }) => (isDeleted ? [cells] : []));
     const parts = positionsOf(table.keyColumns).map((position) => {
       const column = table.rows.types[position]!.build(deleted.map((cells) => cells[position]!));
       return deleted.map((_, row) => codecsOf(table.schema)[position]!.read(column, row));
@@ -146,20 +148,26 @@ export class TableView implements RowTable {
 
   /** The rows at the end of the chain. Afterwards `#oldRows` has all that differ. */
   #newerRows(): RowStore {
-    while (this.#reached.next !== undefined) {
-      this.#reached = this.#reached.next;
-      for (const old of this.#reached.oldRows) {
-        const { rowId } = old;
-        if (rowId >= this.places) continue;
-        const cells = old.cellsOf(this.schema.fields.length);
-        this.#oldRows ??= new Map();
-        this.#changedChunks ??= new Set();
-        const earlier = this.#oldRows.get(rowId);
-        this.#oldRows.set(rowId, earlier === undefined ? cells : withMissingCells(earlier, cells));
-        this.#changedChunks.add(rowId >>> CHUNK_BITS);
+    for (let segment = this.#segment; ; segment = segment.next) {
+      if (this.#next < segment.commits) {
+        for (const old of segment.oldRowsOf(this.#next, segment.commits)) this.#addOldRow(old);
+        this.#next = segment.commits;
+        this.#hasLaterCommits = true;
       }
+      if (segment.next === undefined) return segment.frozen ?? segment.table.rows;
+      this.#segment = segment.next;
+      this.#next = 0;
     }
-    return this.#reached.frozen ?? this.#commit.table.rows;
+  }
+
+  /** The first change of a cell after the commit has the value that the view shows. */
+  #addOldRow({ rowId, cells }: OldRow): void {
+    if (rowId >= this.places) return;
+    this.#oldRows ??= new Map();
+    this.#changedChunks ??= new Set();
+    const earlier = this.#oldRows.get(rowId);
+    this.#oldRows.set(rowId, earlier === undefined ? cells : withMissingCells(earlier, cells));
+    this.#changedChunks.add(rowId >>> CHUNK_BITS);
   }
 }
 

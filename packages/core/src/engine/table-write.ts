@@ -2,8 +2,8 @@
 import type { RowReads, RowTracker, RowWrites } from "../isolation/row-tracker.ts";
 import { sizeOfCell } from "./cells/cell.ts";
 import type { ChangeRecord, NewOrder, RowChange } from "./change-record.ts";
+import type { HistorySegment } from "./history-segment.ts";
 import type { Table } from "./table.ts";
-import type { TableCommit } from "./table-history.ts";
 import type { TableReads } from "./table-reads.ts";
 
 /** Beyond this many comparisons of rows with ranges, a write counts as affecting them. */
@@ -17,7 +17,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
   declare size: number;
   declare hasEffect: boolean;
   /** Set by `apply`, if the record has an effect. */
-  declare commit: TableCommit | undefined;
+  declare segment: HistorySegment | undefined;
   declare private keys: Set<RowChange["key"]> | undefined;
 
   constructor(table: Table, changes: readonly RowChange[], keyColumn: string, ordered: NewOrder | undefined) {
@@ -27,7 +27,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
     this.ordered = ordered;
     this.size = 0;
     this.hasEffect = false;
-    this.commit = undefined;
+    this.segment = undefined;
     this.keys = undefined;
     const { sizedPositions } = table.rows;
     for (let i = 0; i < changes.length; i++) {
@@ -41,18 +41,19 @@ export class TableWrite implements ChangeRecord, RowWrites {
   }
 
   apply(timestamp: number, earliestOut: number, tracker: RowTracker | undefined): void {
-    const { table } = this;
-    const addedFrom = table.rows.nextRowId;
-    const lastOld = table.apply(this, timestamp, earliestOut, tracker);
-    if (this.hasEffect) this.commit = table.history.changed(this, lastOld, addedFrom);
+    this.segment = this.table.apply(this, timestamp, earliestOut, tracker);
   }
 
   overwrites(rowReads: RowReads): boolean {
-    const { keys, overwrittenKeys, ranges, hasAllRows, hasCount } = rowReads as TableReads;
+    const reads = rowReads as TableReads;
+    const { overwrittenKeys, ranges, hasAllRows, hasCount } = reads;
     const { changes } = this;
     if (hasAllRows || ranges.length * changes.length > COMPARISONS_MAX) return true;
     this.keys ??= new Set(changes.map(({ key }) => key));
-    if (keys.some((key) => this.keys!.has(key) && overwrittenKeys?.has(key) !== true)) return true;
+    for (let i = 0; i < reads.keyCount; i++) {
+      const key = reads.keyAt(i);
+      if (this.keys!.has(key) && overwrittenKeys?.has(key) !== true) return true;
+    }
     if (hasCount && changes.some(({ rowId, cells }) => rowId < 0 !== (cells === undefined))) return true;
     return ranges.some((range) => {
       const index = this.table.indexes[this.table.indexNumber(range.index)]!;

@@ -5,8 +5,8 @@
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { appended, NONE } from "../isolation/growing-list.ts";
 import type { RowTracker } from "../isolation/row-tracker.ts";
+import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "../table/definition.ts";
 import {
   describeKey,
@@ -21,11 +21,12 @@ import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
 import { type Cell, type Cells, sizeOfCell } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
+import type { Derivation, HistorySegment, OldRow } from "./history-segment.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import { DELETED, type Derivation, OldRow, SEVERAL, TableHistory } from "./table-history.ts";
+import { TableHistory } from "./table-history.ts";
 import { CommitStamp, UndoLog, UndoRecord } from "./undo-log.ts";
 import type { TableWaiters } from "./waiters.ts";
 
@@ -58,6 +59,7 @@ export class Table {
   binding: CellBinding | undefined = undefined;
   /** The unique secondary indexes, by their positions in `indexes`. */
   readonly uniqueIndexes: readonly number[];
+  readonly #uniquePositions: readonly number[];
   readonly #noCells: Cells;
   /** For each column, whether a secondary index is on it. */
   readonly #isIndexed: readonly boolean[];
@@ -85,6 +87,9 @@ export class Table {
     this.log = new UndoLog(layouts);
     this.history = new TableHistory(this);
     this.uniqueIndexes = layouts.flatMap(({ definition }, i) => (i > 0 && definition.unique ? [i] : []));
+    this.#uniquePositions = this.uniqueIndexes.flatMap((i) =>
+      layouts[i]!.positions.slice(0, layouts[i]!.width),
+    );
     this.#noCells = schema.fields.map(() => undefined);
     const indexed = layouts.slice(1).flatMap(({ positions, width }) => positions.slice(0, width));
     this.#isIndexed = schema.fields.map((_, position) => indexed.includes(position));
@@ -93,6 +98,11 @@ export class Table {
 
   get numRows(): number {
     return this.rows.numRows;
+  }
+
+  /** Whether its key has these columns, however the key arose. */
+  isKeyedBy(keyColumn: string): boolean {
+    return this.keyColumn === keyColumn || isSameKeyName(this.keyColumn, keyColumn);
   }
 
   /** The position in `indexes`. @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if there is no such index */
@@ -105,6 +115,13 @@ export class Table {
   /** A new array with no cell for each column. */
   noCells(): (Cell | undefined)[] {
     return this.#noCells.slice();
+  }
+
+  /** Whether the cells include a column of a unique secondary index. */
+  hasUniqueCell(cells: Cells): boolean {
+    const positions = this.#uniquePositions;
+    for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] !== undefined) return true;
+    return false;
   }
 
   /** The error for a row whose values another row has in a unique index, or whose primary key is null. */
@@ -229,66 +246,69 @@ export class Table {
    * @param timestamp of the commit; 0 for a private table
    * @param earliestOut as in `CommitMark`
    * @param tracker given if a snapshot before the commit is open
-   * @returns the last row that was updated or deleted
+   * @returns where the history has the commit; undefined if the record has no effect
    */
-  apply(record: ChangeRecord, timestamp = 0, earliestOut = 0, tracker?: RowTracker): OldRow | undefined {
+  apply(
+    record: ChangeRecord,
+    timestamp = 0,
+    earliestOut = 0,
+    tracker?: RowTracker,
+  ): HistorySegment | undefined {
     const { rows } = this;
     const { changes } = record;
     const isObserved = tracker !== undefined || this.waiters !== undefined;
     const stamp = isObserved ? new CommitStamp(timestamp, earliestOut, this.timestamp, rows) : undefined;
-    let old: OldRow | undefined;
+    // Storages and checkpoints learn only of commits with an effect.
+    const segment = record.hasEffect ? this.history.segmentFor(record) : undefined;
     let hasDeleted = false;
     for (let i = 0; i < changes.length; i++) {
       const change = changes[i]!;
       const { cells } = change;
       let { rowId } = change;
+      let before: Cells | undefined;
       if (rowId < 0) {
         if (cells !== undefined) rowId = this.#insert(cells, rows.nextRowId);
       } else if (cells !== undefined) {
-        old = this.#update(rowId, cells, isObserved, old);
+        before = this.#update(rowId, cells, segment, isObserved);
       } else {
-        old = this.#delete(rowId, old);
+        before = this.#delete(rowId, segment);
         hasDeleted = true;
       }
-      if (stamp !== undefined) this.#noteChange(change, rowId, old, stamp, tracker !== undefined);
+      if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker !== undefined);
     }
     if (hasDeleted) for (let i = 0; i < this.indexes.length; i++) this.indexes[i]!.compact();
     if (record.ordered !== undefined) rows.ordered = record.ordered.values;
     if (this.sizeBound !== undefined) this.sizeBound += record.size;
-    // Storages and checkpoints learn only of commits with an effect.
-    if (record.hasEffect) {
+    if (segment !== undefined) {
       this.keyColumn = record.keyColumn;
       this.timestamp = timestamp;
+      this.history.committed(segment, record, timestamp);
     }
     if (tracker !== undefined) this.log.committed(tracker);
-    return old;
+    return segment;
   }
 
   /**
    * Takes back the last record that was applied. Its row ids are used again, which only a `Revision` allows.
    *
-   * @param lastOld the result of `apply`
+   * @param oldRows those of the record
    * @param addedFrom the next row id before the record
    * @returns changes that apply the record again
    */
-  revert(lastOld: OldRow | undefined, addedFrom: number): RowChange[] {
+  revert(oldRows: readonly OldRow[], addedFrom: number): RowChange[] {
     const { rows } = this;
     const changes: RowChange[] = [];
-    for (let rowId = rows.nextRowId - 1; rowId >= addedFrom; rowId--) {
-      const cells = this.#delete(rowId, undefined).cellsOf(this.#noCells.length);
-      changes.push({ rowId: -1, cells, key: undefined });
-    }
+    for (let rowId = rows.nextRowId - 1; rowId >= addedFrom; rowId--)
+      changes.push({ rowId: -1, cells: this.#delete(rowId), key: undefined });
     rows.nextRowId = addedFrom;
     this.primary.truncate(addedFrom);
-    for (let old = lastOld; old !== undefined; old = old.previous) {
-      const { rowId } = old;
-      const before = old.cellsOf(this.#noCells.length);
-      const cells = old.isDeleted
+    for (const { rowId, isDeleted, cells: before } of oldRows.toReversed()) {
+      const cells = isDeleted
         ? undefined
         : before.map((cell, i) => (cell === undefined ? cell : rows.cell(rowId, i)));
       changes.push({ rowId, cells, key: undefined });
-      if (old.isDeleted) this.#insert(before, rowId);
-      else this.#update(rowId, before, false, undefined);
+      if (isDeleted) this.#insert(before, rowId);
+      else this.#update(rowId, before, undefined, true);
       // The table may have been measured without these cells.
       if (this.sizeBound !== undefined) for (const cell of before) this.sizeBound += sizeOfCell(cell);
     }
@@ -297,13 +317,12 @@ export class Table {
 
   /** Tells the undo log and the waiters of a change that has just been applied. */
   #noteChange(
-    { key, cells, rowId: oldRowId }: RowChange,
+    { key, cells }: RowChange,
     rowId: number,
-    old: OldRow | undefined,
+    before: Cells | undefined,
     stamp: CommitStamp,
     isLogged: boolean,
   ): void {
-    const before = oldRowId < 0 ? undefined : old!.cellsOf(this.#noCells.length);
     if (before !== undefined && cells !== undefined) this.#addCells(before, rowId, this.#entryPositions);
     const rowKey = key === undefined ? this.primary.layout.keyOf(before ?? cells!) : key;
     const undo = new UndoRecord(rowKey, rowId, before, cells, stamp);
@@ -319,53 +338,62 @@ export class Table {
     return rowId;
   }
 
-  #delete(rowId: number, previous: OldRow | undefined): OldRow {
+  /** Returns the old cells. */
+  #delete(rowId: number, segment?: HistorySegment): Cells {
     const { indexes } = this;
     const before = this.rows.row(rowId);
     for (let i = 0; i < indexes.length; i++) indexes[i]!.remove(rowId, before);
     this.rows.delete(rowId);
-    return new OldRow(rowId, DELETED, before, previous);
+    segment?.addDeleted(rowId, before);
+    return before;
   }
 
-  /** @param needsArray whether the old cells will be read at once */
-  #update(rowId: number, cells: Cells, needsArray: boolean, previous: OldRow | undefined): OldRow {
+  /** Returns the old cells that have changed, if `needsOld` is set, as it is without a segment. */
+  #update(
+    rowId: number,
+    cells: Cells,
+    segment: HistorySegment | undefined,
+    needsOld: boolean,
+  ): Cells | undefined {
     const { rows } = this;
     const chunk = rows.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
-    let before: (Cell | undefined)[] | undefined;
+    let before = needsOld ? this.noCells() : undefined;
+    let hasChanged = false;
     let movesEntries = false;
-    for (let i = nextCell(cells, 0), next = 0; i >= 0; i = next) {
-      next = nextCell(cells, i + 1);
+    for (let i = nextCell(cells, 0); i >= 0; i = nextCell(cells, i + 1)) {
       const cell = cells[i]!;
-      const old = chunk.columns[i]!.get(slot);
-      // Zero may change its sign.
-      if (old === cell && (old !== 0 || Object.is(old, cell))) continue;
-      if (this.#isIndexed[i] === true) movesEntries = true;
-      else rows.set(chunk, slot, i, cell);
-      const isOnlyCell = next < 0 && before === undefined;
-      if (isOnlyCell && !movesEntries && !needsArray) return new OldRow(rowId, i, old, previous);
-      before ??= this.noCells();
-      before[i] = old;
+      const column = chunk.columns[i]!;
+      const isIndexed = this.#isIndexed[i] === true;
+      if (needsOld || isIndexed || !column.saveBytes(slot, segment!, rowId, i)) {
+        const old = column.get(slot);
+        // Zero may change its sign.
+        if (old === cell && (old !== 0 || Object.is(old, cell))) continue;
+        segment?.addCell(rowId, i, old);
+        if (isIndexed) {
+          movesEntries = true;
+          before ??= this.noCells();
+        }
+        if (before !== undefined) before[i] = old;
+      }
+      rows.set(chunk, slot, i, cell);
+      hasChanged = true;
     }
-    if (movesEntries) this.#updateIndexed(rowId, cells, before!);
-    return new OldRow(rowId, SEVERAL, before ?? this.noCells(), previous);
+    if (!hasChanged) segment?.addRow(rowId);
+    if (movesEntries) this.#moveEntries(rowId, cells, before!);
+    return before;
   }
 
-  /** Writes the indexed columns, and moves the entries that depend on them. */
-  #updateIndexed(rowId: number, cells: Cells, before: Cells): void {
-    const { indexes, rows } = this;
-    let moved: readonly RowIndex[] = NONE;
-    for (let i = 1; i < indexes.length; i++)
-      if (indexes[i]!.layout.isAffectedBy(before)) moved = appended(moved, indexes[i]!);
-    for (let i = 0; i < moved.length; i++) {
-      this.#addCells(before, rowId, moved[i]!.layout.positions);
-      moved[i]!.remove(rowId, before);
+  /** Called after the cells were written. */
+  #moveEntries(rowId: number, cells: Cells, before: Cells): void {
+    const { indexes } = this;
+    for (let i = 1; i < indexes.length; i++) {
+      const index = indexes[i]!;
+      if (!index.layout.differs(cells, before)) continue;
+      this.#addCells(before, rowId, index.layout.positions);
+      index.remove(rowId, before);
+      index.add(rowId, cells, before);
     }
-    const chunk = rows.chunkOf(rowId);
-    const slot = chunk.slotOf(rowId);
-    for (let i = nextCell(cells, 0); i >= 0; i = nextCell(cells, i + 1))
-      if (this.#isIndexed[i] === true) rows.set(chunk, slot, i, cells[i]!);
-    for (let i = 0; i < moved.length; i++) moved[i]!.add(rowId, cells, before);
   }
 
   /** Adds the cells at these positions to the old cells of an update, which lack those that stay. */

@@ -9,7 +9,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import type { IndexRange } from "../table-index/index-range.ts";
-import { type Cells, withMissingCells } from "./cells/cell.ts";
+import { type Cell, type Cells, withMissingCells } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
@@ -56,6 +56,7 @@ export class UndoRecord {
   /** The previous record with the same key. */
   declare older: UndoRecord | undefined;
   declare isNewest: boolean;
+  declare hash: number;
   declare nextInBucket: UndoRecord | undefined;
 
   constructor(
@@ -72,6 +73,7 @@ export class UndoRecord {
     this.stamp = stamp;
     this.older = undefined;
     this.isNewest = true;
+    this.hash = 0;
     this.nextInBucket = undefined;
   }
 
@@ -157,14 +159,14 @@ export class UndoLog implements ExpiringLog {
 
   /**
    * Visits the records after the snapshot whose row was in the range before or after the change. Returns
-   * false as soon as `visit` does.
+   * false as soon as `visit` does. For "either", it may visit a record twice.
    *
    * @param visit also learns whether the records come in the order of the range
    */
   scan(
     index: number,
     range: IndexRange,
-    side: "before" | "after",
+    side: "before" | "after" | "either",
     snapshot: number,
     isReverse: boolean,
     visit: (record: UndoRecord, isInOrder: boolean) => boolean,
@@ -173,19 +175,31 @@ export class UndoLog implements ExpiringLog {
     const records = this.#records;
     const distant = records[records.length - 1 - Math.min(records.length - 1, SCANNED_RECORDS_MAX)]!;
     if (records.length > SCANNED_RECORDS_MAX && distant.stamp.timestamp > snapshot) {
-      const list = this.#listOf(index, side);
-      return list.scan(
-        range,
-        isReverse,
-        (record) => record.stamp.timestamp <= snapshot || visit(record, true),
+      const visitNewer = (record: UndoRecord) => record.stamp.timestamp <= snapshot || visit(record, true);
+      return (
+        (side === "after" || this.#listOf(index, "before").scan(range, isReverse, visitNewer)) &&
+        (side === "before" || this.#listOf(index, "after").scan(range, isReverse, visitNewer))
       );
     }
     const layout = this.#indexes[index]!;
-    for (let i = records.length - 1; i >= 0 && records[i]!.stamp.timestamp > snapshot; i--) {
+    const position = layout.positions[0]!;
+    const low = layout.firstCellOf(range.low);
+    const high = layout.firstCellOf(range.high);
+    const [needsBefore, needsAfter] = [side !== "after", side !== "before"];
+    for (let i = records.length - 1; i >= 0; i--) {
       const record = records[i]!;
-      const cells = side === "before" ? record.before : record.after;
-      if (cells !== undefined && layout.isInRange(range, cells, record.before) && !visit(record, false))
-        return false;
+      if (record.stamp.timestamp <= snapshot) break;
+      const { before, after } = record;
+      const old = before?.[position];
+      const wasIn =
+        needsBefore && before !== undefined && mayBeWithin(old, low, high) && layout.isInRange(range, before);
+      const isIn =
+        !wasIn &&
+        needsAfter &&
+        after !== undefined &&
+        mayBeWithin(after[position] === undefined ? old : after[position], low, high) &&
+        layout.isInRange(range, after, before);
+      if ((wasIn || isIn) && !visit(record, false)) return false;
     }
     return true;
   }
@@ -305,4 +319,11 @@ export class UndoLog implements ExpiringLog {
       after[position] !== undefined && after[position] !== before[position];
     return this.#indexes.some(({ positions }) => positions.some(isChanged));
   }
+}
+
+/** The first column of an index decides for most rows. A bound is undefined if it tells nothing. */
+function mayBeWithin(cell: Cell | undefined, low: unknown, high: unknown): boolean {
+  if (typeof cell === "number")
+    return !(typeof low === "number" && cell < low) && !(typeof high === "number" && cell > high);
+  return typeof low !== "string" || low !== high || cell === low;
 }

@@ -1,7 +1,6 @@
 /** The value of a key in an embedded store: a batch, a list of chunks, or a table that changes in place. */
 import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
 import { checkRows } from "../arrow/check-rows.ts";
-import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { ChunkedValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { RowStore } from "./rows/row-store.ts";
@@ -46,9 +45,7 @@ export function definitionOf(value: Value | undefined): TableDefinition | undefi
 }
 
 export function isTableBy(value: Value | undefined, keyColumn: string): value is Table {
-  return (
-    value instanceof Table && (value.keyColumn === keyColumn || isSameKeyName(value.keyColumn, keyColumn))
-  );
+  return value instanceof Table && value.isKeyedBy(keyColumn);
 }
 
 const tablesOfBatch = new WeakMap<RecordBatch, Table>();

@@ -60,10 +60,10 @@ function resolvedOperation(entry: Entry): Entry["operation"] | undefined {
 }
 
 /** Computes the results of effects from the newest versions. */
-export function evaluate(effects: readonly Entry[], { store }: Manager): readonly Entry[] {
+export function evaluate(effects: readonly Entry[], manager: Manager): readonly Entry[] {
   for (let i = 0; i < effects.length; i++) {
     const effect = effects[i]!;
-    effect.replaced = store.find(effect.key);
+    effect.replaced = manager.findTable(effect.key);
     effect.base = effect.replaced?.value;
     applyOperation(effect, effect.operation);
   }

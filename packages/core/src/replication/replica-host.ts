@@ -82,7 +82,7 @@ export abstract class ReplicaHost extends StoreHost {
 
   /** Runs all checks of a commit against the current state, and installs nothing. It may be repeated. */
   protected certify(state: TransactionState): void {
-    const finish = this.hasDefinitions ? keepDefinitions : undefined;
+    const finish = this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined;
     this.manager.certify(state.active, state.writes.entries, resolveConflict, finish);
   }
 
@@ -92,13 +92,10 @@ export abstract class ReplicaHost extends StoreHost {
    * @returns the commit timestamp; undefined for an entry with only `ensure` operations
    */
   protected replay(effects: readonly Entry[]): CommitTimestamp | undefined {
-    if (effects.every(isProtection)) {
-      this.#install(effects, undefined);
-      return undefined;
-    }
-    const timestamp = next(this.manager.lastCommit);
+    const isWrite = effects[0]?.rows !== undefined || !effects.every(isProtection);
+    const timestamp = isWrite ? next(this.manager.lastCommit) : undefined;
     this.#install(effects, timestamp);
-    this.publication.committed(timestamp, effects);
+    if (timestamp !== undefined) this.publication.committed(timestamp, effects);
     return timestamp;
   }
 
@@ -129,7 +126,7 @@ export abstract class ReplicaHost extends StoreHost {
   }
 
   #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined): void {
-    for (let i = 0; i < effects.length; i++)
+    for (let i = 0; !this.hasDefinitions && i < effects.length; i++)
       if (definitionOf(effects[i]!.result) !== undefined) this.hasDefinitions = true;
     this.manager.install(effects, timestamp);
   }

@@ -200,7 +200,7 @@ export class KeyedTable<
     const found = open.find(wanted);
     if (found === undefined) return false;
     if (this.#declare(open)) return this.update(key, changes);
-    if (open.table.uniqueIndexes.length > 0) checkUnique(open, wanted, cells, found);
+    if (open.table.hasUniqueCell(cells)) checkUnique(open, wanted, cells, found);
     const onConflict = this.#policy.onConflict;
     // A row that may replace the row of another transaction does so whole.
     const mayReplace = onConflict === "replace" || onConflict === "append" || state.active.isReadCommitted;

@@ -2,7 +2,7 @@
  * Composite keys. Where a key column name is expected, a composite key uses the names of its columns joined
  * by a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
  */
-import type { KeyValue } from "../arrow/key-value.ts";
+import { bytesKey, type KeyValue } from "../arrow/key-value.ts";
 
 const SEPARATOR = "\u001f";
 
@@ -45,13 +45,45 @@ export function plainKeyName(keyName: string): string {
  * Null if a part is null. Each part is prefixed with its length, so different parts produce different keys.
  */
 export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
-  let key = "";
-  for (const part of parts) {
-    if (part === null) return null;
-    const text = String(part);
-    key += `${text.length}:${text}`;
+  let end = 0;
+  for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, end);
+  if (end >= 0) return bytesKey(shortKey, 0, end);
+  return parts.includes(null) ? null : parts.map((part) => `${String(part).length}:${part}`).join("");
+}
+
+/** A key that fits is put together here. Concatenating and flattening strings costs three times as much. */
+const shortKey = new Uint8Array(64);
+const { charCodeAt } = String.prototype;
+const [ZERO, COLON] = [48, 58];
+
+/** Returns the end of the part in `shortKey`, or -1 if it does not fit. */
+function writeShortPart(part: KeyValue | null, start: number): number {
+  if (part === null) return -1;
+  const isDigits = typeof part === "number" && part >= 0 && (part | 0) === part;
+  const text = isDigits ? "" : typeof part === "string" ? part : String(part);
+  const length = isDigits ? digitsOf(part | 0) : text.length;
+  const at = start + (length < 10 ? 2 : 3);
+  if (at + length > shortKey.length) return -1;
+  writeDigits(length, start, at - 1);
+  shortKey[at - 1] = COLON;
+  if (isDigits) writeDigits(part | 0, at, at + length);
+  for (let i = 0; !isDigits && i < length; i++) {
+    const code = charCodeAt.call(text, i);
+    if (code > 255) return -1;
+    shortKey[at + i] = code;
   }
-  return key;
+  return at + length;
+}
+
+function digitsOf(number: number): number {
+  let digits = 1;
+  for (let rest = number; rest >= 10; rest = (rest / 10) | 0) digits++;
+  return digits;
+}
+
+function writeDigits(number: number, from: number, to: number): void {
+  for (let at = to - 1, rest = number; at >= from; at--, rest = (rest / 10) | 0)
+    shortKey[at] = ZERO + (rest % 10);
 }
 
 /** The parts of a joined key, as text. */

@@ -6,8 +6,8 @@
 import { widestSchema } from "../arrow/index-types.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
+import { type CommittedTable, TableCommit } from "../engine/history-segment.ts";
 import { Table } from "../engine/table.ts";
-import { type CommittedTable, TableCommit } from "../engine/table-history.ts";
 import { TableView } from "../engine/table-view.ts";
 import type { TableWrite } from "../engine/table-write.ts";
 import { definitionOf, type PlainValue, type Value } from "../engine/value.ts";

@@ -64,15 +64,13 @@ export function orderedName(index: string, values: readonly SortValue[], isAfter
   return isAfter ? `${name}\uffff` : name;
 }
 
-/** The values as JSON, which cannot represent bigints or all numbers. */
-function toJson(values: readonly SortValue[]): unknown[] {
-  return values.map((value) => {
-    if (typeof value === "bigint") return { integer: String(value) };
-    return typeof value === "number" && !Number.isFinite(value) ? { number: String(value) } : value;
-  });
+/** A value as JSON, which cannot represent bigints or all numbers. */
+function toJson(value: SortValue): unknown {
+  if (typeof value === "bigint") return { integer: String(value) };
+  return typeof value === "number" && !Number.isFinite(value) ? { number: String(value) } : value;
 }
 
-/** @throws TypeError, SyntaxError if the list is not valid output of `toJson` */
+/** @throws TypeError, SyntaxError if the list does not hold results of `toJson` */
 function fromJson(values: unknown): SortValue[] {
   return (values as unknown[]).map((value) => {
     if (value === null || typeof value !== "object") return value as SortValue;
@@ -83,9 +81,15 @@ function fromJson(values: unknown): SortValue[] {
 
 /** A cursor holds the entry of the last row, so it stays valid when that row is deleted (TB-9). */
 export function encodeCursor(index: string, entry: readonly SortValue[]): string {
-  const json = JSON.stringify([encodeURIComponent(index), ...toJson(entry)]);
-  return base64Url(json);
+  if (index !== last.index) last = { index, start: `["${encodeURIComponent(index)}"` };
+  // `JSON.stringify` of the whole list would cost as much as reading several rows.
+  let json = last.start;
+  for (const value of entry) json += `,${Number.isFinite(value) ? value : JSON.stringify(toJson(value))}`;
+  return base64Url(`${json}]`);
 }
+
+/** The index of the last cursor, and the beginning of its JSON. */
+let last = { index: "", start: '[""' };
 
 const DIGITS = new TextEncoder().encode("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_");
 const digits = new Uint8Array(64);
@@ -95,10 +99,14 @@ function base64Url(bytes: string): string {
   const length = Math.ceil((4 * bytes.length) / 3);
   if (length > digits.length)
     return btoa(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
-  for (let i = 0; i < length; i++) {
-    const at = (3 * i) >> 2;
-    const pair = (bytes.charCodeAt(at) << 8) | (at + 1 < bytes.length ? bytes.charCodeAt(at + 1) : 0);
-    digits[i] = DIGITS[(pair >> (10 - ((6 * i) & 7))) & 63]!;
+  for (let i = 0, at = 0; i < bytes.length; i += 3, at += 4) {
+    const second = i + 1 < bytes.length ? bytes.charCodeAt(i + 1) : 0;
+    const bits =
+      (bytes.charCodeAt(i) << 16) | (second << 8) | (i + 2 < bytes.length ? bytes.charCodeAt(i + 2) : 0);
+    digits[at] = DIGITS[bits >> 18]!;
+    digits[at + 1] = DIGITS[(bits >> 12) & 63]!;
+    digits[at + 2] = DIGITS[(bits >> 6) & 63]!;
+    digits[at + 3] = DIGITS[bits & 63]!;
   }
   return bytesKey(digits, 0, length);
 }
@@ -116,7 +124,7 @@ export function decodeCursor(index: string, cursor: string, length: number): Sor
 
 /** @internal */
 export function encodeQuery({ index, low, high, isReverse, limit }: IndexQuery): string {
-  const bounds = [low, high].map(({ values, isAfter }) => [isAfter, toJson(values)]);
+  const bounds = [low, high].map(({ values, isAfter }) => [isAfter, values.map(toJson)]);
   return JSON.stringify([index, ...bounds, isReverse, Number.isFinite(limit) ? limit : null]);
 }
 

@@ -6,8 +6,8 @@
  * Invariant: timestamps increase, and all commits after `forgottenUpTo` are kept.
  */
 
+import { HistorySegment, TableCommit } from "../engine/history-segment.ts";
 import { Table } from "../engine/table.ts";
-import { TableCommit } from "../engine/table-history.ts";
 import type { TableWrite } from "../engine/table-write.ts";
 import type { PlainValue } from "../engine/value.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
@@ -15,6 +15,9 @@ import type { Entry } from "../transaction/conflict-policy.ts";
 
 /** A value as of its commit. */
 export type CommittedValue = PlainValue | TableCommit;
+
+/** A value as the history keeps it. A table's segment has the commit under its timestamp. */
+type KeptValue = PlainValue | HistorySegment;
 
 /**
  * The keys that a commit wrote, and their values in the same order. The value of a deleted key is undefined.
@@ -31,14 +34,21 @@ export function committedOf(timestamp: CommitTimestamp, entries: readonly Entry[
   return {
     timestamp,
     keys: kept.map(({ key }) => key),
-    values: kept.map(committedValueOf),
+    values: kept.map((entry) => valueAt(timestamp, keptValueOf(timestamp, entry))),
   };
 }
 
 /** Called once for each write, within its commit. */
-export function committedValueOf({ result, rows, isDerived }: Entry): CommittedValue | undefined {
-  if (rows !== undefined) return (rows as TableWrite).commit;
-  return result instanceof Table ? result.history.installed(isDerived) : result;
+export function keptValueOf(
+  timestamp: CommitTimestamp,
+  { result, rows, isDerived }: Entry,
+): KeptValue | undefined {
+  if (rows !== undefined) return (rows as TableWrite).segment;
+  return result instanceof Table ? result.history.installed(timestamp, isDerived) : result;
+}
+
+function valueAt(timestamp: CommitTimestamp, value: KeptValue | undefined): CommittedValue | undefined {
+  return value instanceof HistorySegment ? value.commitAt(timestamp) : value;
 }
 
 const SEGMENT_COMMITS_MAX = 64;
@@ -46,12 +56,12 @@ const SEGMENT_COMMITS_MAX = 64;
 /** Consecutive commits. */
 class Segment {
   /** The timestamp, key and value of each write. */
-  readonly writes: (CommitTimestamp | string | CommittedValue | undefined)[];
+  readonly writes: (CommitTimestamp | string | KeptValue | undefined)[];
   length = 0;
   commits = 0;
   last = BEFORE_ANY;
-  /** The values that have to be released. The others have long left the CPU cache by then. */
-  readonly releases: TableCommit[] = [];
+  /** The segments of tables among the values. */
+  readonly releases: HistorySegment[] = [];
 
   constructor(commits: number) {
     this.writes = new Array(3 * commits);
@@ -65,7 +75,7 @@ class Segment {
       const values: (CommittedValue | undefined)[] = [];
       for (; writes[at] === timestamp; at += 3) {
         keys.push(writes[at + 1] as string);
-        values.push(writes[at + 2] as CommittedValue | undefined);
+        values.push(valueAt(timestamp, writes[at + 2] as KeptValue | undefined));
       }
       yield { timestamp, keys, values };
     }
@@ -99,11 +109,16 @@ export class CommitHistory {
     return surplus > 0 ? [...this.#segments[0]!][surplus - 1]!.timestamp : this.#droppedUpTo;
   }
 
+  addCommit({ timestamp, keys, values }: Committed): void {
+    for (const [i, value] of values.entries())
+      this.add(timestamp, keys[i]!, value instanceof TableCommit ? value.segment : value);
+  }
+
   /** Adds one write of a commit. */
-  add(timestamp: CommitTimestamp, key: string, value: CommittedValue | undefined): void {
+  add(timestamp: CommitTimestamp, key: string, value: KeptValue | undefined): void {
     if (this.#commitsMax === 0) {
       this.#droppedUpTo = timestamp;
-      if (value instanceof TableCommit) value.release();
+      if (value instanceof HistorySegment) value.release(timestamp);
       return;
     }
     let segment = this.#current;
@@ -118,7 +133,8 @@ export class CommitHistory {
     writes[length + 1] = key;
     writes[length + 2] = value;
     segment.length = length + 3;
-    if (value instanceof TableCommit && value.needsRelease) segment.releases.push(value);
+    if ((length === 0 || writes[length - 1] !== value) && value instanceof HistorySegment)
+      segment.releases.push(value);
   }
 
   /** Oldest first. */
@@ -136,7 +152,7 @@ export class CommitHistory {
 
   #dropOldest(): void {
     const { commits, last, releases } = this.#segments.shift()!;
-    for (const value of releases) value.release();
+    for (const value of releases) value.release(last);
     this.#commits -= commits;
     this.#droppedUpTo = last;
   }

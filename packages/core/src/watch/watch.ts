@@ -7,7 +7,7 @@ import { KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { CommitHistory, type Committed, committedOf, committedValueOf } from "./commit-history.ts";
+import { CommitHistory, type Committed, committedOf, keptValueOf } from "./commit-history.ts";
 import { type Watch, Watcher } from "./watcher.ts";
 
 export type WatchOptions = KeySelection & {
@@ -42,8 +42,7 @@ export class WatchHub {
   /** Delivers a durable commit to all watches. Timestamps must increase with each call. */
   publish(committed: Committed): void {
     for (const watcher of this.#watchers) watcher.offer(committed);
-    const { timestamp, keys, values } = committed;
-    for (let i = 0; i < keys.length; i++) this.#history.add(timestamp, keys[i]!, values[i]);
+    this.#history.addCommit(committed);
   }
 
   /** Like `publish`, within the commit. Without a watch it allocates nothing. */
@@ -54,7 +53,7 @@ export class WatchHub {
     }
     for (let i = 0; i < entries.length; i++) {
       const entry = entries[i]!;
-      if (!entry.isDropped) this.#history.add(timestamp, entry.key, committedValueOf(entry));
+      if (!entry.isDropped) this.#history.add(timestamp, entry.key, keptValueOf(timestamp, entry));
     }
   }
 

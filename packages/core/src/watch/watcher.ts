@@ -5,7 +5,7 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
-import { TableCommit } from "../engine/table-history.ts";
+import { TableCommit } from "../engine/history-segment.ts";
 import { TableView } from "../engine/table-view.ts";
 import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";

@@ -53,7 +53,7 @@ export function readCommit(reader: Reader, manager: Manager): Entry[] {
 function readOperation(reader: Reader, key: string, manager: Manager): Entry["operation"] {
   const kind = reader.byte();
   if (kind === Kind.record)
-    return new LoggedChanges(readRecord(reader, manager.store.find(key)!.value as Table));
+    return new LoggedChanges(readRecord(reader, manager.findTable(key)!.value as Table));
   if (kind === Kind.put) return { kind: "put", value: readValue(reader, key) };
   if (kind !== Kind.merge) return { kind: kind === Kind.delete ? "delete" : "ensure" };
   let steps: MergeOperation | undefined;

@@ -35,12 +35,19 @@ export class ByteWriter {
   }
 
   byte(value: number): void {
-    const at = this.reserve(1);
+    const at = this.length;
+    if (at === this.bytes.length) this.resize(2 * at, at);
     this.bytes[at] = value;
+    this.length = at + 1;
   }
 
   /** An integer from 0 to 2^32 - 1, in groups of seven bits. */
   varint(value: number): void {
+    if (value < 128) this.byte(value);
+    else this.#longVarint(value);
+  }
+
+  #longVarint(value: number): void {
     let at = this.reserve(VARINT_BYTES_MAX);
     const { bytes } = this;
     let rest = value;
@@ -68,7 +75,7 @@ export class ByteWriter {
 
   cell(cell: Cell | boolean): void {
     if (typeof cell === "number") {
-      const isInteger = Object.is(cell | 0, cell);
+      const isInteger = (cell | 0) === cell && (cell !== 0 || 1 / cell > 0);
       this.byte(!isInteger ? Tag.float : cell < 0 ? Tag.negative : Tag.natural);
       if (isInteger) this.varint(cell < 0 ? ~cell : cell);
       else this.float(cell);
@@ -124,12 +131,20 @@ export class ByteReader {
   }
 
   byte(): number {
-    return this.bytes[this.skip(1)]!;
+    const byte = this.bytes[this.position];
+    if (byte === undefined) throw endOfBytes();
+    this.position++;
+    return byte;
   }
 
   varint(): number {
-    let value = 0;
-    for (let shift = 0; shift < 7 * VARINT_BYTES_MAX; shift += 7) {
+    const first = this.byte();
+    return first < 128 ? first : this.#longVarint(first);
+  }
+
+  #longVarint(first: number): number {
+    let value = first & 127;
+    for (let shift = 7; shift < 7 * VARINT_BYTES_MAX; shift += 7) {
       const byte = this.byte();
       value |= (byte & 127) << shift;
       if (byte < 128) return value >>> 0;
@@ -161,9 +176,11 @@ export class ByteReader {
 
   cell(): Cell | boolean {
     const tag = this.byte();
+    return tag === Tag.natural ? this.varint() : this.#otherCell(tag);
+  }
+
+  #otherCell(tag: number): Cell | boolean {
     switch (tag) {
-      case Tag.natural:
-        return this.varint();
       case Tag.negative:
         return ~this.varint();
       case Tag.float:
@@ -191,8 +208,12 @@ export class ByteReader {
   /** Returns the position of the skipped bytes. */
   protected skip(size: number): number {
     const at = this.position;
-    if (at + size > this.bytes.length) throw new RangeError("the bytes end within a value");
+    if (at + size > this.bytes.length) throw endOfBytes();
     this.position = at + size;
     return at;
   }
+}
+
+function endOfBytes(): RangeError {
+  return new RangeError("the bytes end within a value");
 }

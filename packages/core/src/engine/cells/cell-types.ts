@@ -19,6 +19,11 @@ export type { CellType };
 
 const cellTypes = new WeakMap<DataType, CellType>();
 
+/** Whether the cells are numbers in a typed array. That includes booleans. */
+export function isNumeric({ storage }: CellType): boolean {
+  return storage === "integer" || storage === "float" || storage === "int64";
+}
+
 export function cellTypeOf(type: DataType): CellType {
   let cellType = cellTypes.get(type);
   if (cellType === undefined) {
@@ -98,8 +103,8 @@ function listCells(type: DataType, item: CellType): CellType {
   // A cell may come from a list of the same values in another encoding (TB-3).
   let plain = item;
   while (DataType.isDictionary(plain.type)) plain = cellTypeOf(plain.type.dictionary);
-  const takesBytes = !DataType.isBool(plain.type) && ["integer", "float", "int64"].includes(plain.storage);
-  const isNumeric = takesBytes && plain === item;
+  const takesBytes = !DataType.isBool(plain.type) && isNumeric(plain);
+  const hasNumbers = takesBytes && plain === item;
   /** Numbers without a null, such as those of an embedding, are copied as bytes. */
   const width = takesBytes ? newArray(plain.type, 0).BYTES_PER_ELEMENT : 0;
   const lengthOf = (cell: Cell): number => {
@@ -133,11 +138,11 @@ function listCells(type: DataType, item: CellType): CellType {
       const items = column.children[0]!;
       const from = size === undefined ? Number(column.valueOffsets[row]) : row * size;
       const to = size === undefined ? Number(column.valueOffsets[row + 1]) : from + size;
-      if (!isNumeric || from === to || hasNullIn(items, from, to)) return readRange(item, items, from, to);
+      if (!hasNumbers || from === to || hasNullIn(items, from, to)) return readRange(item, items, from, to);
       return asBytes(items.values).slice(from * width, to * width);
     },
     build: (cells) => {
-      const areBytes = isNumeric && cells.every((cell) => cell === null || cell instanceof Uint8Array);
+      const areBytes = hasNumbers && cells.every((cell) => cell === null || cell instanceof Uint8Array);
       const items = areBytes ? numbersOf(cells as Uint8Array[]) : item.build(cells.flatMap(itemsOf));
       const { nulls, bitmap } = validityOf(cells);
       const buffers =

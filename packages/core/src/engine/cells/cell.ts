@@ -30,10 +30,13 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Up to this length a loop is faster than a call into the platform. */
 const LOOP_LENGTH_MAX = 64;
 const NOT_ASCII = /[\u0080-\uffff]/;
+/** Strings have more than four V8 maps, so `text.charCodeAt` would be looked up for each character. */
+const { charCodeAt } = String.prototype;
 
 export function isAscii(text: string): boolean {
-  if (text.length > LOOP_LENGTH_MAX) return !NOT_ASCII.test(text);
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 127) return false;
+  const { length } = text;
+  if (length > LOOP_LENGTH_MAX) return !NOT_ASCII.test(text);
+  for (let i = 0; i < length; i++) if (charCodeAt.call(text, i) > 127) return false;
   return true;
 }
 
@@ -46,8 +49,9 @@ export function byteString(bytes: Uint8Array, from: number, to: number): string 
 }
 
 export function copyByteString(cell: string, target: Uint8Array, at: number): void {
-  if (cell.length > LOOP_LENGTH_MAX && isAscii(cell)) encoder.encodeInto(cell, target.subarray(at));
-  else for (let i = 0; i < cell.length; i++) target[at + i] = cell.charCodeAt(i);
+  const { length } = cell;
+  if (length > LOOP_LENGTH_MAX && isAscii(cell)) encoder.encodeInto(cell, target.subarray(at));
+  else for (let i = 0; i < length; i++) target[at + i] = charCodeAt.call(cell, i);
 }
 
 export function bytesOfCell(cell: string): Uint8Array {

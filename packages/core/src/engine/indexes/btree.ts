@@ -21,7 +21,6 @@ const FANOUT = 1 << FANOUT_BITS;
 const FILLED = FANOUT - 4;
 /** A smaller tree stays in the CPU cache. */
 const PREFETCHED_NODES_MIN = 256;
-const HEIGHT_MAX = 32;
 const ROWS_PER_STEP = 8192;
 
 export class BTree {
@@ -37,10 +36,10 @@ export class BTree {
   #root = 0;
   #height = 0;
   /** The result of a search: a slot at each level, starting with the leaf. */
-  readonly #path = new Int32Array(HEIGHT_MAX);
+  readonly #path: number[] = [0];
   #leaf = 0;
   /** What is searched for: its prefixes, values and side, and its row if it is an entry. */
-  readonly #probe = new Float64Array(2);
+  readonly #probe = { first: 0.5, second: 0.5 };
   #values: readonly SortValue[] = [];
   #isAfter = false;
   #rowId = -1;
@@ -59,7 +58,7 @@ export class BTree {
     for (let i = 0; i < count; i++) {
       const node = Math.floor(i / FILLED);
       tree.#aim(rows.entryAt(rowIds[i]!), true, -1);
-      tree.#push(node, tree.#probe[0]!, tree.#probe[1]!, rowIds[i]!, 1);
+      tree.#push(node, tree.#probe.first, tree.#probe.second, rowIds[i]!, 1);
       if (i % ROWS_PER_STEP === ROWS_PER_STEP - 1) yield;
     }
     for (count = Math.ceil(count / FILLED); count > 1; count = Math.ceil(count / FILLED)) {
@@ -75,7 +74,7 @@ export class BTree {
       }
       first += count;
       tree.#root = first;
-      tree.#height++;
+      tree.#path[++tree.#height] = 0;
     }
     return tree;
   }
@@ -90,6 +89,7 @@ export class BTree {
     copy.#freeNodes = this.#freeNodes.slice();
     copy.#root = this.#root;
     copy.#height = this.#height;
+    copy.#path.push(...this.#path.slice(1));
     return copy;
   }
 
@@ -100,19 +100,17 @@ export class BTree {
 
   add(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, -1);
-    this.#seek();
-    this.#count(1);
-    this.#insert(0, this.#leaf, this.#path[0]!, this.#probe[0]!, this.#probe[1]!, rowId);
+    this.#seek(1);
+    this.#insert(0, this.#leaf, this.#path[0]!, this.#probe.first, this.#probe.second, rowId);
   }
 
-  /** The row must still have the values of the entry. */
+  /** The row may have other values by now. */
   remove(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, rowId);
-    this.#seek();
+    this.#seek(-1);
     let slot = this.#path[0]! - 1;
     if (slot >> FANOUT_BITS !== this.#leaf || this.#targets[slot] !== rowId)
       throw new Error("Invariant TB-11: a tree has the entry of every row");
-    this.#count(-1);
     for (let level = 0; ; slot = this.#path[++level]!) {
       const node = slot >> FANOUT_BITS;
       const size = --this.#sizes[2 * node]!;
@@ -136,7 +134,7 @@ export class BTree {
   scan({ low, high }: IndexRange, isReverse: boolean, visit: (rowId: number) => boolean): void {
     const [start, end] = isReverse ? [high, low] : [low, high];
     this.#aim(start.values, start.isAfter, -1);
-    this.#seek();
+    this.#seek(0);
     this.#aim(end.values, end.isAfter, -1);
     const step = isReverse ? -1 : 1;
     for (let slot = this.#path[0]! + (isReverse ? -1 : 0); ; slot += step) {
@@ -149,10 +147,10 @@ export class BTree {
     const probe = this.#probe;
     const beyond = isAfter ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
     const first = values[0];
-    probe[0] = first === undefined ? beyond : prefixOf(first, 0);
+    probe.first = first === undefined ? beyond : prefixOf(first, 0);
     if (first !== undefined && !isWholePrefix(first))
-      probe[1] = typeof first === "string" ? prefixOf(first, 1) : 0;
-    else probe[1] = values.length > 1 ? prefixOf(values[1]!, 0) : beyond;
+      probe.second = typeof first === "string" ? prefixOf(first, 1) : 0;
+    else probe.second = values.length > 1 ? prefixOf(values[1]!, 0) : beyond;
     this.#values = values;
     this.#isAfter = isAfter;
     this.#rowId = rowId;
@@ -161,31 +159,49 @@ export class BTree {
   /** Whether the first entry at or below a slot is before the probe. */
   #isBefore(slot: number, level: number): boolean {
     const prefixes = this.#prefixes;
-    const probe = this.#probe;
-    if (prefixes[2 * slot] !== probe[0]) return prefixes[2 * slot]! < probe[0]!;
-    if (prefixes[2 * slot + 1] !== probe[1]) return prefixes[2 * slot + 1]! < probe[1]!;
+    const { first, second } = this.#probe;
+    if (prefixes[2 * slot] !== first) return prefixes[2 * slot]! < first;
+    if (prefixes[2 * slot + 1] !== second) return prefixes[2 * slot + 1]! < second;
     let target = this.#targets[slot]!;
     for (let below = level; below > 0; below--) target = this.#targets[target << FANOUT_BITS]!;
     const order = target === this.#rowId ? 0 : this.#rows.compare(target, this.#values);
     return order < 0 || (order === 0 && this.#isAfter);
   }
 
-  /** Finds the first entry that is not before the probe, or the end of the leaf before it. */
-  #seek(): void {
+  /**
+   * Finds the first entry that is not before the probe, or the end of the leaf before it.
+   *
+   * @param change is added to the number of entries of each node on the way
+   */
+  #seek(change: number): void {
     const prefixes = this.#prefixes;
-    const first = this.#probe[0]!;
-    const second = this.#probe[1]!;
+    const sizes = this.#sizes;
+    const { first, second } = this.#probe;
     const prefetchedLevels = this.#nodes < PREFETCHED_NODES_MIN ? 0 : this.#height - 1;
     let node = this.#root;
     for (let level = this.#height; ; level--) {
       if (level < prefetchedLevels) this.#prefetch(node);
-      let low = (node << FANOUT_BITS) + (level > 0 ? 1 : 0);
-      const high = (node << FANOUT_BITS) + this.#sizes[2 * node]!;
+      let low = (node << FANOUT_BITS) | (level > 0 ? 1 : 0);
+      const high = (node << FANOUT_BITS) | sizes[node << 1]!;
+      sizes[(node << 1) | 1]! += change;
       // A linear search mispredicts fewer branches than a binary one. It first skips four slots at a time.
-      while (low + 3 < high && isBelow(prefixes, low + 3, first, second)) low += 4;
-      while (low < high && isBelow(prefixes, low, first, second)) low++;
-      if (low < high && prefixes[2 * low] === first && prefixes[2 * low + 1] === second)
-        low = this.#seekAmongEqual(low, high, level);
+      for (let skipped = 3; ; ) {
+        const slot = (low + skipped) | 0;
+        if (slot < high) {
+          const prefix = prefixes[slot << 1]!;
+          const next = prefixes[(slot << 1) | 1]!;
+          if (prefix < first || (prefix === first && next < second)) {
+            low = (slot + 1) | 0;
+            continue;
+          }
+          if (skipped === 0 && prefix === first && next === second) {
+            low = this.#seekAmongEqual(low, high, level);
+            break;
+          }
+        }
+        if (skipped === 0) break;
+        skipped = 0;
+      }
       if (level === 0) {
         this.#path[0] = low;
         this.#leaf = node;
@@ -198,6 +214,7 @@ export class BTree {
 
   /** Like `#seek` within a node, from a slot that has the prefixes of the probe. */
   #seekAmongEqual(from: number, to: number, level: number): number {
+    if (level === 0 && this.#targets[from] === this.#rowId) return from + 1;
     if (!this.#isBefore(from, level)) return from;
     if (from + 1 === to || !this.#isBefore(from + 1, level)) return from + 1;
     let low = from + 2;
@@ -221,7 +238,7 @@ export class BTree {
 
   #rank({ values, isAfter }: Bound): number {
     this.#aim(values, isAfter, -1);
-    this.#seek();
+    this.#seek(0);
     let rank = this.#path[0]! & (FANOUT - 1);
     for (let level = 1; level <= this.#height; level++) {
       const end = this.#path[level]!;
@@ -250,13 +267,6 @@ export class BTree {
       path[level - 1] = (this.#leaf << FANOUT_BITS) + (step > 0 ? 0 : this.#sizes[2 * this.#leaf]! - 1);
     }
     return path[0]!;
-  }
-
-  /** Adds to the number of entries of each node on the path. */
-  #count(change: number): void {
-    this.#sizes[2 * this.#leaf + 1]! += change;
-    for (let level = 1; level <= this.#height; level++)
-      this.#sizes[2 * (this.#path[level]! >> FANOUT_BITS) + 1]! += change;
   }
 
   #insert(level: number, node: number, slot: number, first: number, second: number, target: number): void {
@@ -303,12 +313,18 @@ export class BTree {
   #move(from: number, to: number, destination: number): void {
     const prefixes = this.#prefixes;
     const targets = this.#targets;
-    const shift = destination - from;
-    const step = shift > 0 ? -1 : 1;
-    for (let left = to - from, slot = shift > 0 ? to - 1 : from; left > 0; left--, slot += step) {
-      prefixes[2 * (slot + shift)] = prefixes[2 * slot]!;
-      prefixes[2 * (slot + shift) + 1] = prefixes[2 * slot + 1]!;
-      targets[slot + shift] = targets[slot]!;
+    const step = destination > from ? -1 : 1;
+    const start = destination > from ? to - from - 1 : 0;
+    let source = from + start;
+    let target = destination + start;
+    for (let left = to - from; left > 0; left = (left - 1) | 0) {
+      const first = prefixes[source << 1]!;
+      const second = prefixes[(source << 1) | 1]!;
+      prefixes[(target << 1) | 1] = second;
+      prefixes[target << 1] = first;
+      targets[target] = targets[source]!;
+      source = (source + step) | 0;
+      target = (target + step) | 0;
     }
   }
 
@@ -324,11 +340,6 @@ export class BTree {
     this.#sizes[2 * node] = this.#sizes[2 * node + 1] = 0;
     return node;
   }
-}
-
-function isBelow(prefixes: Float64Array, slot: number, first: number, second: number): boolean {
-  const prefix = prefixes[2 * slot]!;
-  return prefix < first || (prefix === first && prefixes[2 * slot + 1]! < second);
 }
 
 /** This many digits of base 257 fit into a number. The digit 0 means that the text has ended. */

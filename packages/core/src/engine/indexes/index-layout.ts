@@ -21,6 +21,8 @@ export class IndexLayout {
   readonly #toSortValue: readonly CellType["toKey"][];
   /** The primary key is hashed as `keyReader` reads it, and other indexes by their sort values. */
   readonly #toKey: readonly CellType["toKey"][];
+  /** Whether numbers and strings among the cells of the first column are their own sort values. */
+  readonly #isFirstPlain: boolean;
 
   constructor({ fields }: Schema, key: readonly string[], definition: IndexDefinition) {
     this.definition = definition;
@@ -31,12 +33,23 @@ export class IndexLayout {
     this.width = definition.on.length;
     const types = this.positions.map((position) => cellTypeOf(fields[position]!.type));
     this.#toSortValue = types.map(({ toKey, toSortValue }) => toSortValue ?? toKey);
+    this.#isFirstPlain = this.#toSortValue[0] === undefined || types[0]!.storage === "float";
     this.#toKey = this.isPrimary ? types.map(({ toKey }) => toKey) : this.#toSortValue;
   }
 
   /** Whether the cells include an indexed column. */
   isAffectedBy(cells: Cells): boolean {
     for (let i = 0; i < this.width; i++) if (cells[this.positions[i]!] !== undefined) return true;
+    return false;
+  }
+
+  /** Whether an update from `before` to `cells` changes an indexed column. Both have the changed cells. */
+  differs(cells: Cells, before: Cells): boolean {
+    for (let i = 0; i < this.width; i++) {
+      const position = this.positions[i]!;
+      const old = before[position];
+      if (old !== undefined && cells[position] !== undefined && !Object.is(old, cells[position])) return true;
+    }
     return false;
   }
 
@@ -69,15 +82,12 @@ export class IndexLayout {
     return joinKey(parts);
   }
 
+  /** The first value of a bound, if it has one and cells compare like their values. */
+  firstCellOf({ values }: Bound): SortValue | undefined {
+    return this.#isFirstPlain ? values[0] : undefined;
+  }
+
   isInRange(range: IndexRange, cells: Cells, others: Cells = cells): boolean {
-    // The first column decides for most rows.
-    const first = this.#valueOf(cells, others, 0);
-    const low = range.low.values[0];
-    const high = range.high.values[0];
-    if (typeof first === "number") {
-      if ((typeof low === "number" && first < low) || (typeof high === "number" && first > high))
-        return false;
-    } else if (typeof low === "string" && low === high && first !== low) return false;
     return !this.#isBefore(range.low, cells, others) && this.#isBefore(range.high, cells, others);
   }
 

@@ -19,6 +19,10 @@ import type { IndexLayout } from "./index-layout.ts";
 const ROWS_PER_STEP = 8192;
 /** A CPU has only about this many cache misses in flight. */
 const PREFETCHED_COLUMNS_MAX = 8;
+/** V8 would look up the method at each call if it met more than four classes of columns. */
+const PREFETCHED_STORAGES: readonly string[] = ["integer", "float", "bytes"];
+
+const NO_RECENT_KEYS = { key: "", rowId: -1, earlierKey: "", earlierRowId: -1 };
 
 /** Returns the error for a row with a duplicate key, or with a null key where none is allowed. */
 export type Violation = (index: RowIndex, cells: Cells) => Error;
@@ -35,6 +39,8 @@ export class RowIndex implements KeyedRows, SortedRows {
   /** The rows that the hash leaves out. None in a secondary index, whose values can change. */
   #consecutive = new ConsecutiveKeys();
   #tree: BTree | undefined = undefined;
+  /** The last two rows that were found by a primary key that is a string. */
+  #recent = NO_RECENT_KEYS;
 
   constructor(layout: IndexLayout, rows: RowStore, violation: Violation, refusesNull: boolean) {
     this.layout = layout;
@@ -43,7 +49,8 @@ export class RowIndex implements KeyedRows, SortedRows {
     this.#refusesNull = refusesNull;
     const { type } = rows.types[layout.positions[0]!]!;
     const positions = new Set([...layout.positions.slice(0, layout.width), ...rows.types.keys()]);
-    this.#prefetched = [...positions].slice(0, PREFETCHED_COLUMNS_MAX);
+    const isPrefetched = (position: number) => PREFETCHED_STORAGES.includes(rows.types[position]!.storage);
+    this.#prefetched = [...positions].filter(isPrefetched).slice(0, PREFETCHED_COLUMNS_MAX);
     this.#isHashExact = layout.width === 1 && DataType.isInt(type) && type.bitWidth <= 32 && type.isSigned;
   }
 
@@ -71,6 +78,7 @@ export class RowIndex implements KeyedRows, SortedRows {
   /** Called after the rows from this id on were removed, and before their ids are used again. */
   truncate(rowId: number): void {
     this.#consecutive.end = Math.min(this.#consecutive.end, rowId);
+    this.#recent = NO_RECENT_KEYS;
   }
 
   /** Drops the entries, after many rows were added without them. */
@@ -108,7 +116,19 @@ export class RowIndex implements KeyedRows, SortedRows {
   /** The id of the row with this key in a unique index, or -1. */
   find(key: KeyValue): number {
     if (this.#hash === undefined) finish(this.#buildHash());
-    return this.#findIn(this.#hash!, this.#consecutive, key);
+    return typeof key === "string" && this.layout.isPrimary
+      ? this.#findText(key)
+      : this.#findIn(this.#hash!, this.#consecutive, key);
+  }
+
+  /** Most updates follow a read of their row. A row id keeps its key until `truncate`. */
+  #findText(key: string): number {
+    const recent = this.#recent;
+    let rowId = key === recent.key ? recent.rowId : key === recent.earlierKey ? recent.earlierRowId : -1;
+    if (rowId >= 0 && this.#rows.has(rowId)) return rowId;
+    rowId = this.#hash!.find(key, this);
+    if (rowId >= 0) this.#recent = { key, rowId, earlierKey: recent.key, earlierRowId: recent.rowId };
+    return rowId;
   }
 
   /** Visits the rows in a range in order, until `visit` returns false. */
@@ -135,7 +155,7 @@ export class RowIndex implements KeyedRows, SortedRows {
     this.#tree?.add(this.layout.entryOf(cells, others), rowId);
   }
 
-  /** Removes the entry of a row that has yet to be written. */
+  /** Removes the entry that a row has with these cells. */
   remove(rowId: number, cells: Cells): void {
     if (this.#hash !== undefined && rowId >= this.#consecutive.end) {
       const key = this.layout.keyOf(cells);

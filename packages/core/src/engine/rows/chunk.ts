@@ -40,9 +40,9 @@ export class Chunk {
     this.#capacity = capacity;
   }
 
-  /** @param isBusy whether the chunk is likely to fill up */
-  static empty(types: readonly CellType[], isBusy: boolean): Chunk {
-    const capacity = isBusy ? CHUNK_ROWS : CAPACITY_MIN;
+  /** @param tableRows the rows of the table. It is likely to get as many again. */
+  static empty(types: readonly CellType[], tableRows: number): Chunk {
+    const capacity = Math.min(CHUNK_ROWS, Math.max(CAPACITY_MIN, tableRows));
     return new Chunk(
       types.map((type) => emptyColumn(type, capacity)),
       0,

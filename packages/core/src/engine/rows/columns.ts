@@ -17,8 +17,15 @@ import {
   textOfCell,
 } from "../cells/cell.ts";
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
-import { buildDictionary, type CellType } from "../cells/cell-types.ts";
+import { buildDictionary, type CellType, isNumeric } from "../cells/cell-types.ts";
 import { type FloatArray, offsetsOf, readNaN, writeNaN } from "../cells/flat-cells.ts";
+
+export const SAVED_BYTES_MAX = 32;
+
+/** Takes the bytes, at most `SAVED_BYTES_MAX`, of a cell that is about to be overwritten. */
+export interface OldBytes {
+  addBytes(rowId: number, position: number, bytes: Uint8Array, from: number, to: number): void;
+}
 
 export abstract class Column {
   readonly type: CellType;
@@ -41,6 +48,11 @@ export abstract class Column {
   text(slot: number): string | null {
     const cell = this.get(slot);
     return cell === null ? null : textOfCell(cell as string);
+  }
+
+  /** Passes on the bytes of a cell, if that is cheaper than `get`. Returns whether it has. */
+  saveBytes(_slot: number, _target: OldBytes, _rowId: number, _position: number): boolean {
+    return false;
   }
 
   /** Loads a slot into the CPU cache, without a branch that waits for it. Returns any integer. */
@@ -227,6 +239,15 @@ class HeapColumn extends Column {
     return this.#start(slot);
   }
 
+  override saveBytes(slot: number, target: OldBytes, rowId: number, position: number): boolean {
+    const start = this.#start(slot);
+    const end = this.#end(slot);
+    // A shared column is copied only if the cell changes, so the caller has to compare it.
+    if (this.isShared || start === LARGE || end - start > SAVED_BYTES_MAX || this.isNull(slot)) return false;
+    target.addBytes(rowId, position, this.#heap, start, end);
+    return true;
+  }
+
   override prefetchHeap(slot: number): number {
     return this.#heap[this.#start(slot)] ?? 0;
   }
@@ -251,11 +272,16 @@ class HeapColumn extends Column {
   }
 
   override release(slot: number): void {
-    this.#allocate(slot, 0);
+    const start = this.#start(slot);
+    if (start === LARGE) this.#large!.delete(slot);
+    else this.#live -= this.#end(slot) - start;
+    this.#spans[2 * slot] = this.#spans[2 * slot + 1] = 0;
+    if (this.#isMostlyGarbage()) this.#compact(0);
   }
 
   override copy(size: number, capacity: number): Column {
     const copy = emptyColumn(this.type, capacity) as HeapColumn;
+    if (this.#stride === 2 && this.#large === undefined) return copy.#takeHeapOf(this, size);
     let bytes = 0;
     for (let slot = 0; slot < size; slot++) {
       const length = this.#end(slot) - this.#start(slot);
@@ -295,6 +321,16 @@ class HeapColumn extends Column {
     const start = this.#allocate(slot, to - from);
     if (start === LARGE) this.#large!.set(slot, new Uint8Array(bytes.subarray(from, to)));
     else copyBytes(bytes, from, to, this.#heap, start);
+  }
+
+  /** Copies the buffers whole, with their garbage. */
+  #takeHeapOf(source: HeapColumn, size: number): this {
+    this.#spans.set(source.#spans.subarray(0, 2 * size));
+    this.#heap = new Uint8Array((this.capacity > source.capacity ? 2 : 1) * source.#heap.length);
+    this.#heap.set(source.#heap.subarray(0, source.#used));
+    this.#used = source.#used;
+    this.#live = source.#live;
+    return this.withValidityOf(source, size);
   }
 
   #start(slot: number): number {
@@ -374,6 +410,10 @@ class EncodedColumn extends HeapColumn {
     scratch.cell(cell);
     this.setBytes(slot, scratch.bytes, 0, scratch.length);
     scratch.clear();
+  }
+
+  override saveBytes(): boolean {
+    return false;
   }
 
   protected override decode(bytes: Uint8Array, from: number, to: number): Cell {
@@ -475,8 +515,7 @@ export function columnOver(type: CellType, data: Data): Column {
   if (hasOffsets(type.type)) {
     return new HeapColumn(type, valueOffsets.subarray(0, length + 1), 1, values ?? NO_BYTES).over(data);
   }
-  const isNumeric = type.storage === "integer" || type.storage === "float" || type.storage === "int64";
-  if (isNumeric && !DataType.isBool(type.type))
+  if (isNumeric(type) && !DataType.isBool(type.type))
     return fixedColumn(type, values.subarray(0, length)).over(data);
   return new ArrowColumn(type, data);
 }

@@ -13,7 +13,7 @@ import { nullColumn } from "../../arrow/null-column.ts";
 import { type RowRange, wholeRanges } from "../../arrow/ranges.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
 import type { Cell, CellRow, Cells } from "../cells/cell.ts";
-import { type CellType, cellTypeOf } from "../cells/cell-types.ts";
+import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
 import { type Column, columnOver } from "./columns.ts";
 
@@ -55,9 +55,7 @@ export class RowStore implements Model {
     this.schema = declaredSchema(schema);
     this.metadata = metadata;
     this.types = this.schema.fields.map(({ type }) => cellTypeOf(type));
-    this.sizedPositions = this.types.flatMap(({ storage }, i) =>
-      storage === "integer" || storage === "float" || storage === "int64" ? [] : [i],
-    );
+    this.sizedPositions = this.types.flatMap((type, i) => (isNumeric(type) ? [] : [i]));
     this.#nulls = this.types.map(() => null);
     this.hasDictionaries = hasDictionaries(schema);
     this.#ordered = this.hasDictionaries ? OrderedValues.of([], this.schema) : undefined;
@@ -149,8 +147,7 @@ export class RowStore implements Model {
   /** Missing cells become null. @param rowId `nextRowId`, or that of a row which is restored */
   insert(rowId: number, cells: Cells): void {
     const number = rowId >>> CHUNK_BITS;
-    const chunk =
-      this.chunks[number] ?? this.#add(number, Chunk.empty(this.types, this.numRows >= CHUNK_ROWS));
+    const chunk = this.chunks[number] ?? this.#add(number, Chunk.empty(this.types, this.numRows));
     chunk.insert(rowId & OFFSET_MASK, cells);
     this.numRows++;
     if (rowId >= this.nextRowId) this.nextRowId = rowId + 1;

@@ -1,0 +1,28 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { decodeCursor, encodeCursor } from "./index-range.ts";
+
+test("a cursor is the JSON of its index and its entry, in base64url", () => {
+  const value = fc.oneof(
+    fc.integer(),
+    fc.double({ noNaN: true, noDefaultInfinity: true }),
+    fc.boolean(),
+    fc.string(),
+  );
+  fc.assert(
+    fc.property(
+      fc.string({ unit: "grapheme" }),
+      fc.array(fc.option(value), { maxLength: 3 }),
+      (index, entry) => {
+        const json = JSON.stringify([encodeURIComponent(index), ...entry]);
+        expect(encodeCursor(index, entry)).toBe(Buffer.from(json, "latin1").toString("base64url"));
+      },
+    ),
+    { numRuns: 1000 },
+  );
+});
+
+test("a cursor keeps the values that JSON lacks", () => {
+  const entry = [2n ** 70n, Number.NaN, Number.NEGATIVE_INFINITY, "\u00ff"];
+  expect(decodeCursor("", encodeCursor("", entry), entry.length)).toEqual(entry);
+});

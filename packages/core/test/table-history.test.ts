@@ -1,0 +1,75 @@
+/** RW-16: a watch that starts in the past sees each commit as it was, however the table has kept it. */
+import { Float64, Int32, Utf8 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { Random } from "../../testkit/src/values/index.ts";
+import { type CommitTimestamp, Khonsu, optional, rowType } from "../src/index.ts";
+
+const Note = rowType(
+  { id: new Utf8(), text: optional(new Utf8()), rank: new Int32(), score: new Float64() },
+  { key: "id", indexes: { byRank: { on: ["rank"] } } },
+);
+const KEYS = 12;
+
+/** Of every length around those that are kept as words, with bytes above 127. */
+function textOf(random: Random) {
+  const letters = Array.from({ length: random.below(36) }, () => "ab\u0000ÿ"[random.below(4)]);
+  return random.chance(10) ? null : letters.join("");
+}
+
+/** Commits a few random changes, and returns what a watch must report. */
+async function commitChanges(db: Khonsu, model: Map<string, object>, random: Random) {
+  const ids = [...new Set(Array.from({ length: 1 + random.below(3) }, () => `n${random.below(KEYS)}`))];
+  const put: object[] = [];
+  const deletedKeys: string[] = [];
+  using tx = db.begin();
+  const notes = tx.table("notes", Note);
+  for (const id of ids) {
+    const old = model.get(id);
+    if (old !== undefined && random.chance(15)) {
+      notes.delete(id);
+      model.delete(id);
+      deletedKeys.push(id);
+      continue;
+    }
+    const choices = [{ text: textOf(random) }, { rank: random.below(3), score: random.below(9) / 4 }, {}];
+    const changes = { ...choices[random.below(3)], ...choices[random.below(3)] };
+    const row = { id, text: null, rank: 0, score: 0, ...old, ...changes };
+    if (old === undefined) notes.insert(row);
+    else notes.update(id, changes);
+    model.set(id, row);
+    put.push(row);
+  }
+  return { timestamp: await tx.commit(), rows: [...model.values()], put, deletedKeys };
+}
+
+const byId = (rows: Iterable<object>) =>
+  new Map(Array.from(rows, (row) => [(row as { id: string }).id, row]));
+
+test.each([1, 5, 40, 1024])("a watch replays the last %i commits", async (watchHistoryCommits) => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const random = new Random(seed);
+    await using db = await Khonsu.open({ watchHistoryCommits });
+    await db.transact((tx) => tx.defineTable("notes", Note));
+    const model = new Map();
+    const commits = [];
+    for (let step = 0; step < 200; step++) {
+      commits.push(await commitChanges(db, model, random));
+      // Commits of another key push those of the table out of the history.
+      for (let left = random.chance(5) ? 50 : 0; left > 0; left--)
+        await db.transact((tx) => tx.write("other", Note.toBatch([])));
+    }
+    commits.push(await commitChanges(db, model, random));
+    const fromTimestamp = Math.max(1, db.stats().lastCommit - watchHistoryCommits) as CommitTimestamp;
+    const watch = db.watch({ key: "notes", fromTimestamp });
+    for (let step = 0; step < 50; step++) commits.push(await commitChanges(db, model, random));
+    for (const { timestamp, rows, put, deletedKeys } of commits) {
+      if (timestamp <= fromTimestamp) continue;
+      const event = (await watch.next()).value!;
+      const change = event.changes[0]!;
+      expect(event.timestamp).toBe(timestamp);
+      expect([...Note.each([change.batch!])]).toEqual(rows);
+      expect(byId(Note.each([change.rows!.put]))).toEqual(byId(put));
+      expect(change.rows!.deletedKeys).toEqual(deletedKeys);
+    }
+  }
+});
