@@ -115,8 +115,8 @@ const mutants: readonly Mutant[] = [
     name: "tb-11-old-entry-stays",
     description: "An updated row keeps its old index entry.",
     file: core("engine/table.ts"),
-    search: "moved[i]!.remove(rowId, before);",
-    replace: "void i;",
+    search: "index.remove(rowId, before);",
+    replace: "",
   },
   {
     name: "tb-12-name-comes-back",
