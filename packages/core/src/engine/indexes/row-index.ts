@@ -17,6 +17,7 @@ import { HashIndex, type KeyedRows } from "./hash-index.ts";
 import type { IndexLayout } from "./index-layout.ts";
 
 const ROWS_PER_STEP = 8192;
+const FIRST_STEP_ROWS = 256;
 /** A CPU has only about this many cache misses in flight. */
 const PREFETCHED_COLUMNS_MAX = 8;
 /** V8 would look up the method at each call if it met more than four classes of columns. */
@@ -242,8 +243,14 @@ export class RowIndex implements KeyedRows, SortedRows {
       yield;
     }
     const hash = new HashIndex(rowIds.length - start);
-    for (; start < rowIds.length; start += ROWS_PER_STEP) {
-      this.#hashRows(hash, consecutive, rowIds.subarray(start, start + ROWS_PER_STEP));
+    // At first nearly every row touches a new page of the hash table, which costs as much as fifty rows.
+    for (
+      let step = FIRST_STEP_ROWS;
+      start < rowIds.length;
+      step = Math.min(ROWS_PER_STEP, step + FIRST_STEP_ROWS)
+    ) {
+      this.#hashRows(hash, consecutive, rowIds.subarray(start, start + step));
+      start += step;
       yield;
     }
     this.#hash = hash;

@@ -221,9 +221,8 @@ export class RowStore implements Model {
   rowIds(): Int32Array {
     const rowIds = new Int32Array(this.numRows);
     let count = 0;
-    for (const number of this.chunkNumbers()) {
-      for (const offset of this.chunks[number]!.offsets()) rowIds[count++] = number * CHUNK_ROWS + offset;
-    }
+    for (const number of this.chunkNumbers())
+      count = this.chunks[number]!.writeRowIds(rowIds, count, number << BITS);
     return rowIds;
   }
 
