@@ -61,10 +61,15 @@ test.each([1, 5, 40, 1024])("a watch replays the last %i commits", async (watchH
     commits.push(await commitChanges(db, model, random));
     const fromTimestamp = Math.max(1, db.stats().lastCommit - watchHistoryCommits) as CommitTimestamp;
     const watch = db.watch({ key: "notes", fromTimestamp });
-    for (let step = 0; step < 50; step++) commits.push(await commitChanges(db, model, random));
-    for (const { timestamp, rows, put, deletedKeys } of commits) {
-      if (timestamp <= fromTimestamp) continue;
-      const event = (await watch.next()).value!;
+    for (let step = 0; step < 5; step++) commits.push(await commitChanges(db, model, random));
+    const watched = commits.filter(({ timestamp }) => timestamp > fromTimestamp);
+    const events = [];
+    for (const _ of watched) events.push((await watch.next()).value!);
+    await watch.return?.();
+    // The events are first read when the store has long forgotten their commits.
+    for (let step = 0; step < 150; step++) await commitChanges(db, model, random);
+    for (const [i, { timestamp, rows, put, deletedKeys }] of watched.entries()) {
+      const event = events[i]!;
       const change = event.changes[0]!;
       expect(event.timestamp).toBe(timestamp);
       expect([...Note.each([change.batch!])]).toEqual(rows);
