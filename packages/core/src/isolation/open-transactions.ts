@@ -46,8 +46,8 @@ export class OpenTransactions<V> {
     const transaction = new ActiveTransaction<V>(++this.#sequence, level, isReadOnly, snapshot, isCertified);
     this.count++;
     if (isCertified) this.trackedCount++;
-    if (level === "read-committed") this.readCommittedCount++;
-    else if (level === "serializable" && !isReadOnly) this.#writers++;
+    if (transaction.isReadCommitted) this.readCommittedCount++;
+    else if (transaction.isSerializableWriter) this.#writers++;
     return transaction;
   }
 
@@ -99,8 +99,8 @@ export class OpenTransactions<V> {
   }
 
   isOnSafeSnapshot(transaction: ActiveTransaction<V>): boolean {
-    const { isTracked, snapshot } = transaction;
-    return !isTracked || (!snapshot.unsafe && !this.mayHaveWriterBefore(transaction, snapshot.timestamp));
+    const { isTracked, snapshot, snapshotAt } = transaction;
+    return !isTracked || (!snapshot.unsafe && !this.mayHaveWriterBefore(transaction, snapshotAt));
   }
 
   /**
