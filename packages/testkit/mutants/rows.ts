@@ -94,16 +94,16 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-42-chunks-by-rows",
     description: "The chunks of a table are bounded in rows.",
-    file: shard("shard-value.ts"),
-    search: "version >= WIDENING_VERSION ? partsBySize(table) :",
-    replace: "version < 0 ? partsBySize(table) :",
+    file: shard("legacy/compaction.ts"),
+    search: "if (version >= WIDENING_VERSION) return partsBySize",
+    replace: "if (version < 0) return partsBySize",
   },
   {
     name: "tx-42-compaction-at-each-change",
     description: "A table with few wide rows is written again at each change.",
-    file: shard("shard-value.ts"),
-    search: "this.#changesBytes >= this.#columnsBytes",
-    replace: "this.#changesBytes >= 0",
+    file: shard("legacy/compaction.ts"),
+    search: "changes >= columns",
+    replace: "columns >= 0",
   },
   {
     name: "tx-43-new-rules-at-once",
@@ -112,13 +112,48 @@ const mutants: readonly Mutant[] = [
     search: "isVote: true",
     replace: "isVote: false",
   },
+  {
+    name: "tx-49-parts-count-as-chunks",
+    description: "The number of a table's chunks depends on what a replica has purged.",
+    file: shard("chunk-list.ts"),
+    search: "encodeHeld(held, first.count)",
+    replace: "encodeHeld(held, 0)",
+  },
+  {
+    name: "tx-49-freed-at-any-version",
+    description: "A shard that has nodes of earlier releases frees the chunks of a table.",
+    file: shard("versions.ts"),
+    search: "this.freesChunks && next",
+    replace: "next",
+  },
+  {
+    name: "tx-49-ensure-loses-changes",
+    description: "The purge of a version frees the chunks of the `ensure` that repeats it.",
+    file: shard("shard-value.ts"),
+    search: "next === this || ",
+    replace: "",
+  },
+  {
+    name: "tx-49-pieces-count-parts",
+    description: "A key migration counts the parts of a table instead of the chunks that they replace.",
+    file: "packages/cluster/src/migration/pieces.ts",
+    search: "count = countWith(count, readTableChunk(chunk));",
+    replace: "count++;",
+  },
+  {
+    name: "tx-49-order-lost",
+    description: "The parts of a table lack the unused values of an ordered dictionary.",
+    file: shard("chunk-list.ts"),
+    search: "let isFirst = true;",
+    replace: "let isFirst = false;",
+  },
 ];
 
 export const rowsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(10, {
     root: "cluster",
-    args: "src/shard/rows.test.ts src/shard/tables test/released-logs",
+    args: "src/shard/rows.test.ts src/shard/chunk-list.test.ts src/shard/tables test/released-logs",
   }),
   mutants,
 };

@@ -41,13 +41,6 @@ const mutants: readonly Mutant[] = [
     replace: 'gatherColumns(fields, sources, ranges, "used", ordered && undefined)',
   },
   {
-    name: "tx-41-compaction-by-reads",
-    description: "Only a replica that has served a read of a table writes it in new chunks.",
-    file: cluster("shard/shard-value.ts"),
-    search: "      this.#changesBytes >= CHANGES_BYTES_MIN &&",
-    replace: "      this.#rows !== undefined &&\n      this.#changesBytes >= CHANGES_BYTES_MIN / 8 &&",
-  },
-  {
     name: "tx-42-chunks-sent-whole",
     description: "A key migration sends each chunk in one entry, whatever its size.",
     file: cluster("migration/copy-keys.ts"),

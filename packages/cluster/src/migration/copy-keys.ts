@@ -175,7 +175,11 @@ class Copy {
       // SH-7: a former leader may have sent other versions under the same number.
       return digest === xxHash32(encoded, 0);
     };
+    // SH-6: a GC threshold that was proposed before the lease may have been applied meanwhile.
+    const isPassed = () => after !== undefined && after < machine.versions.floor;
     for (const versions of this.#versionsAfter(after, upTo)) {
+      // TX-49: their chunks may no longer be those that another leader has begun to send.
+      if (isPassed()) return undefined;
       for (const piece of await this.#piecesOf(versions)) {
         if (this.#options.isOver() || !(await send(piece, false))) return undefined;
         // SH-21: while the keys cannot be handed over, clients may write enough for any number of passes.
@@ -185,8 +189,7 @@ class Copy {
         if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
       }
     }
-    // SH-6: a GC threshold that was proposed before the lease may have been applied meanwhile.
-    if (after !== undefined && after < machine.versions.floor) return undefined;
+    if (isPassed()) return undefined;
     return (await send({ versions: [] }, true)) ? { attempt, pieces, now: pieces - before } : undefined;
   }
 

@@ -3,6 +3,7 @@ import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { violated } from "../errors.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
 import type { ShardValue } from "../shard/shard-value.ts";
+import { countWith, readTableChunk } from "../shard/table-chunks.ts";
 
 /** The default size of a piece: a quarter of the smallest `limits.messageBytes`. */
 export const PIECE_BYTES = 256 * 1024;
@@ -94,17 +95,18 @@ function* toParts(
   }
   const base = hasBase && older?.overwrittenAt === timestamp ? older.value : undefined;
   const added = base === undefined ? undefined : value.chunksBehind(base);
-  const chunks = added ?? value.chunks();
-  const behind = value.chunkCount - chunks.length;
-  let [from, bytes] = [0, 0];
-  for (const [at, { length }] of chunks.entries()) {
-    if (at > from && bytes + CHUNK_BYTES + length > bytesMax) {
-      yield { key, timestamp, behind: behind + from, chunks: chunks.slice(from, at) };
-      [from, bytes] = [at, 0];
+  let behind = added === undefined ? 0 : base!.chunkCount;
+  let [chunks, count, bytes] = [[] as Uint8Array[], behind, 0];
+  for (const chunk of added ?? value.eachChunk()) {
+    if (chunks.length > 0 && bytes + CHUNK_BYTES + chunk.length > bytesMax) {
+      yield { key, timestamp, behind, chunks };
+      [behind, chunks, bytes] = [count, [], 0];
     }
-    bytes += CHUNK_BYTES + length;
+    chunks.push(chunk);
+    count = countWith(count, readTableChunk(chunk));
+    bytes += CHUNK_BYTES + chunk.length;
   }
-  yield { key, timestamp, behind: behind + from, chunks: chunks.slice(from) };
+  yield { key, timestamp, behind, chunks };
 }
 
 function sizeOf({ chunks = [], key }: ReceivedVersion): number {

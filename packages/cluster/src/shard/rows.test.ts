@@ -382,7 +382,7 @@ test.each([
   },
 );
 
-test("a shard tracks the size of its newest values, and of those that were replaced as a whole", () => {
+test("a shard tracks the size of its newest values, of those that were replaced as a whole, and of changes", () => {
   const table = new Table();
   const { versions } = table.machine;
   table.put({ 1: 0 });
@@ -393,7 +393,11 @@ test("a shard tracks the size of its newest values, and of those that were repla
   table.change({ put: { 3: 0 } });
   versions.change("t", late, [{ ...toStep({ put: { 4: 0 } }), keyColumn: "id" }]);
   expect(versions.byteLength).toBe(versions.newest("t")!.value!.byteLength);
-  expect([versions.supersededBytes, table.restored().machine.versions.supersededBytes]).toEqual([size, size]);
+  const [, ...changes] = versions.newest("t")!.value!.chunks();
+  const changed = changes.reduce((sum, { length }) => sum + length, 0);
+  expect(table.restored().machine.versions.supersededBytes).toBe(size + changed);
+  // The late decision has added a change to a version that was already counted.
+  expect(versions.supersededBytes).toBe(size + changed - changes[1]!.length);
   versions.raiseFloor(table.clock);
   versions.purge(100);
   expect(versions.supersededBytes).toBe(0);

@@ -3,35 +3,25 @@
  * the decoded rows are cached. A value after an append shares the chunks of the previous value, and so does a
  * table after a row-level change (`table-chunks.ts`).
  *
- * Every replica has the same chunks, except that it encodes the rows of a `table` chunk itself. Before the
- * rows of other values are re-encoded, they are decoded from the chunks. The rows that a replica has cached
- * may be split differently, depending on its reads.
+ * Every replica has the same chunks, except that it replaces those of a table's purged versions with their
+ * rows (`chunk-list.ts`). How the cached rows are split depends on the reads of a replica.
  */
 
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
 import {
-  applyTableChange,
-  decodeDefinition,
-  decodeTableChange,
-  definitionOf,
   type EncodedChange,
   finish,
   isSameKeyName,
   keyNameAfter,
   mergeInSteps,
   type Steps,
-  tableOfChunks,
-  withDefinition,
 } from "@khonsu/core/tables";
 import {
   appendRows,
-  assertSchemaFits,
   chunksOf,
   decodeBatches,
-  deleteRows,
   encodeBatches,
   findRows,
-  fromChunks,
   hasDictionaries,
   type KeyValue,
   keyColumnOf,
@@ -42,21 +32,29 @@ import {
   toBatch,
   xxHash32,
 } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { violated } from "../errors.ts";
+import { ChunkList } from "./chunk-list.ts";
+import { type OnRows, plainDefinition, withChange, withChunks } from "./decode-chunks.ts";
+import { compactedParts, isCompactionDue } from "./legacy/compaction.ts";
+import { assertReleasedAccepts, releasedAfter, releasedAfterChange } from "./legacy/released-chunks.ts";
+import type { ReleasedDictionaries } from "./legacy/released-dictionaries.ts";
 import { changedRows, decodeRows, keysOfChange, type Origin, type RowsChange } from "./rows-change.ts";
 import {
   changeChunk,
-  changesBytesOf,
+  countWith,
   definitionChunk,
   hashWith,
   mergeChunk,
   readTableChunk,
   tableChunk,
 } from "./table-chunks.ts";
-import { ReleasedDictionaries } from "./tables/released-dictionaries.ts";
-import { partsByRows, partsBySize } from "./tables/table-parts.ts";
-import { LATEST_VERSION, type MergeBy, ROWS_VERSION, WIDENING_VERSION } from "./transaction.ts";
+import {
+  HELD_ROWS_VERSION,
+  LATEST_VERSION,
+  type MergeBy,
+  ROWS_VERSION,
+  WIDENING_VERSION,
+} from "./transaction.ts";
 
 /** The rules by which rows are combined. */
 export interface RowRules {
@@ -77,48 +75,25 @@ export class RowError extends Error {
   }
 }
 
-/**
- * A chunk, linked to those before it. A typed array view of the chunk would take twice the memory of this
- * whole object.
- */
-interface Chunks {
-  readonly before: Chunks | undefined;
-  readonly buffer: ArrayBufferLike;
-  readonly offset: number;
-  readonly length: number;
-  readonly count: number;
-}
-
-/**
- * A table's changes are compacted into a whole table once they reach this many bytes, this many per row, and
- * from `WIDENING_VERSION` on the size of the table. The amortized cost per change is then small, and the
- * chunks take at most about twice the space of the table.
- */
-const CHANGES_BYTES_MIN = 2 ** 16;
-const CHANGES_BYTES_A_ROW = 64;
-
 /** The combined rows of a larger value are encoded for each read, so that a replica holds no second copy. */
 const CACHED_BYTES_MAX = 2 ** 20;
 
 export class ShardValue {
-  readonly #chunks: Chunks;
+  readonly #chunks: ChunkList;
   /** The value before the last chunk. It is kept until this one is decoded. */
   #before: ShardValue | undefined;
   #decoded: StoredValue | undefined;
   /** The hash of the chunks in order. It is the same on every replica. */
   readonly hash: number;
+  /** The size of the chunks, or of the rows of a table that was decoded when this value was made. */
   readonly byteLength: number;
   /** The column by which rows were last changed. Undefined: the value was written as a whole. */
   readonly keyColumn: string | undefined;
   /** A result of `encodeDefinition`. Undefined unless the table is declared. */
   readonly definition: string | undefined;
-  /** The bytes of the changes that follow the table's columns. */
-  readonly #changesBytes: number;
-  /** The size of the other chunks, equal on every replica. */
-  readonly #columnsBytes: number;
   /** Whether some of the chunks are not Arrow streams. */
   readonly isTable: boolean;
-  /** Whether the chunks are the result of a compaction, with no change since. */
+  /** Whether the chunks are all `table` chunks. */
   readonly #isWhole: boolean;
   /**
    * The chunks after this many are the row changes that produced this value from the previous version.
@@ -139,27 +114,17 @@ export class ShardValue {
   ) {
     this.#before = decoded === undefined ? before : undefined;
     const chunks = before === undefined ? undefined : before.#chunks;
-    this.#chunks = {
-      before: chunks,
-      buffer: last.buffer,
-      offset: last.byteOffset,
-      length: last.length,
-      count: (before?.chunkCount ?? 0) + 1,
-    };
+    this.#chunks = new ChunkList(chunks, last, countWith(before?.chunkCount ?? 0, chunk));
     this.#decoded = decoded;
     this.isTable = chunk !== undefined || before?.isTable === true;
     this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
-    this.byteLength = (before?.byteLength ?? 0) + last.length;
+    this.byteLength = this.#table()?.byteLength ?? (before?.byteLength ?? 0) + last.length;
     this.hash = hashWith(before?.hash, last, chunk);
     const used = chunk?.kind === "merge" ? undefined : chunk?.keyColumn;
     this.keyColumn = used === undefined ? before?.keyColumn : keyNameAfter(before?.keyColumn, used);
     this.definition =
       chunk?.kind === "definition" || chunk?.kind === "table" ? chunk.definition : before?.definition;
-    this.#changesBytes = changesBytesOf(last, chunk);
-    this.#columnsBytes = chunk === undefined ? last.length : chunk.kind === "table" ? chunk.size : 0;
     if (before === undefined) return;
-    this.#changesBytes += before.#changesBytes;
-    this.#columnsBytes += before.#columnsBytes;
     if (chunk?.kind !== "definition") this.#hasDictionaries = before.#hasDictionaries;
     // Otherwise each version that was read would keep its own copy of the table until it is purged.
     before.#rows = undefined;
@@ -248,7 +213,8 @@ export class ShardValue {
     yield;
     const isAppended = rowCount(after) === rowCount(before) + batch.numRows;
     const released = base.#releasedBy(rules)?.put(before, batch, column);
-    assertReleasedAccepts(released, batch, rules, key);
+    if (released !== undefined && rules.isVote === true)
+      aboutRows(() => assertReleasedAccepts(released, batch, key));
     if (column === undefined || (isAppended && origin === undefined))
       return new ShardValue(base, rows, after).#following(released);
     if (rules.version >= WIDENING_VERSION) {
@@ -326,13 +292,11 @@ export class ShardValue {
     for (const change of changes) {
       const before = value?.decode();
       const earlier = value === undefined ? undefined : value.#releasedBy(rules);
-      const { released, rows } = aboutRows(() =>
-        withChange({ rows: before, released: earlier }, change, key),
-      );
+      const rows = aboutRows(() => withChange(before, change, key));
       if (rows === undefined) continue;
-      if (released !== undefined && change.put !== undefined) {
-        assertReleasedAccepts(released, changedRows(change.put), rules, key);
-      }
+      const released = earlier && aboutRows(() => releasedAfterChange(earlier, before!, change));
+      if (released !== undefined && rules.isVote === true && change.put !== undefined)
+        aboutRows(() => assertReleasedAccepts(released, changedRows(change.put!), key));
       const chunk = { kind: "change", ...change } as const;
       value = new ShardValue(value, changeChunk(change), rows, chunk).#following(released);
     }
@@ -354,7 +318,37 @@ export class ShardValue {
 
   /** The chunks in order, at least one. */
   chunks(): readonly Uint8Array[] {
-    return this.#chunksAfter(0);
+    return this.hasHeldRows ? [...this.#chunks] : this.#chunks.after(0);
+  }
+
+  /** Like `chunks`. Those that have to be encoded are encoded as they are consumed. @internal */
+  eachChunk(): Iterable<Uint8Array> {
+    return this.#chunks;
+  }
+
+  /** Whether some of the chunks have to be encoded. @internal */
+  get hasHeldRows(): boolean {
+    return this.isTable && this.#chunks.hasHeldRows;
+  }
+
+  /**
+   * TX-49: frees the chunks of a table whose rows are decoded, if `next` continues them. This value must no
+   * longer be that of a version, because its `changes` are lost.
+   *
+   * @internal
+   */
+  supersededBy(next: ShardValue): void {
+    const rows = this.#table();
+    if (rows === undefined || next === this || next.chunksBehind(this) === undefined) return;
+    const { definition, hash, keyColumn } = this;
+    this.#chunks.replaceBy({ rows, keyColumn, hash, definition });
+    this.#changedFrom = undefined;
+  }
+
+  /** The rows of a table, if they are decoded and have a key. */
+  #table(): Rows | undefined {
+    const rows = this.#decoded;
+    return this.isTable && rows !== undefined && keyColumnOf(rows) !== undefined ? (rows as Rows) : undefined;
   }
 
   /**
@@ -376,8 +370,8 @@ export class ShardValue {
 
   /** The chunks before the last one, if they have all rows and the last one only declares them. */
   #streamsOfDeclared(): readonly Uint8Array[] | undefined {
-    const [last] = this.#chunksAfter(this.chunkCount - 1);
-    if (plainDefinition(last!) === undefined) return undefined;
+    const { last } = this.#chunks;
+    if (last === undefined || plainDefinition(last) === undefined || this.hasHeldRows) return undefined;
     const streams = this.chunks().slice(0, -1);
     const areAsStored = streams.every((chunk) => readTableChunk(chunk) === undefined);
     return areAsStored && (streams.length === 1 || !this.#usesDictionaries()) ? streams : undefined;
@@ -385,9 +379,7 @@ export class ShardValue {
 
   /** The chunks that follow those of `older`, if appends or changes produced this value from it. */
   chunksBehind(older: ShardValue): readonly Uint8Array[] | undefined {
-    let at: Chunks | undefined = this.#chunks;
-    while (at !== undefined && at.count > older.chunkCount) at = at.before;
-    return at === older.#chunks ? this.#chunksAfter(older.chunkCount) : undefined;
+    return this.#chunks.behind(older.#chunks);
   }
 
   /**
@@ -396,7 +388,7 @@ export class ShardValue {
    */
   changes(): readonly RowsChange[] | undefined {
     if (this.#changedFrom === undefined) return undefined;
-    return this.#chunksAfter(this.#changedFrom).map(readChange);
+    return this.#chunks.after(this.#changedFrom).map(readChange);
   }
 
   /** The keys of the rows in `changes`. */
@@ -456,7 +448,7 @@ export class ShardValue {
 
   /** @param base is decoded, or undefined */
   *#decodingOnto(base: ShardValue | undefined, onRows?: OnRows): Steps<StoredValue> {
-    const chunks = this.#chunksAfter(base?.chunkCount ?? 0);
+    const chunks = base === undefined ? this.chunks() : this.chunksBehind(base)!;
     try {
       return yield* withChunks(base === undefined ? undefined : base.#decoded, chunks, onRows);
     } catch (error) {
@@ -475,7 +467,7 @@ export class ShardValue {
   #usesDictionaries(): boolean {
     this.#hasDictionaries ??=
       this.#decoded === undefined
-        ? startsWithDictionaries(this.chunks())
+        ? startsWithDictionaries(this.#chunks)
         : hasDictionaries(this.#decoded.schema);
     return this.#hasDictionaries;
   }
@@ -492,13 +484,12 @@ export class ShardValue {
     return this;
   }
 
-  /** This value, or its compaction into `table` chunks if there are many changes. */
+  /** This value, or before `HELD_ROWS_VERSION` its compaction if there are many changes. */
   #withoutManyChanges(rules: RowRules): ShardValue {
-    const isMany =
-      this.#changesBytes >= CHANGES_BYTES_MIN &&
-      this.#changesBytes >= CHANGES_BYTES_A_ROW * rowCount(this.decode()) &&
-      (rules.version < WIDENING_VERSION || this.#changesBytes >= this.#columnsBytes);
-    return isMany ? this.#asTable(this.decode(), this.hash, rules, this.#releasedBy(rules)) : this;
+    const { version } = rules;
+    const isDue =
+      version < HELD_ROWS_VERSION && isCompactionDue(this.#chunks, () => rowCount(this.decode()), version);
+    return isDue ? this.#asTable(this.decode(), this.hash, rules, this.#releasedBy(rules)) : this;
   }
 
   #asTable(
@@ -508,126 +499,16 @@ export class ShardValue {
     released: ReleasedDictionaries | undefined,
   ): ShardValue {
     const { definition, keyColumn } = this;
-    const table = toBatch(rows);
     const compacted = released?.compacted();
-    const parts = version >= WIDENING_VERSION ? partsBySize(table) : partsByRows(table, compacted?.carrier);
     let value: ShardValue | undefined;
-    for (const part of parts)
-      value = new ShardValue(value, tableChunk({ keyColumn, hash, definition, ...part }), rows);
+    for (const part of compactedParts(toBatch(rows), version, compacted?.carrier))
+      value = new ShardValue(value, tableChunk({ keyColumn, hash, definition, count: 0, ...part }), rows);
     return value!.#following(compacted);
   }
-
-  #chunksAfter(count: number): readonly Uint8Array[] {
-    const chunks: Uint8Array[] = [];
-    let at: Chunks | undefined = this.#chunks;
-    for (; at !== undefined && at.count > count; at = at.before)
-      chunks.push(new Uint8Array(at.buffer, at.offset, at.length));
-    return chunks.reverse();
-  }
-}
-
-/** Decoded rows, and their dictionaries under the earlier feature versions, if those apply. */
-interface Decoded {
-  readonly rows: StoredValue | undefined;
-  readonly released: ReleasedDictionaries | undefined;
-}
-
-/** Gets the rows up to a chunk, and returns the same rows to continue with. */
-type OnRows = (rows: StoredValue, chunksLeft: number) => StoredValue;
-
-/** The leading Arrow streams of a value are combined in one step, which is faster with dictionaries. */
-function* withChunks(
-  base: StoredValue | undefined,
-  chunks: readonly Uint8Array[],
-  onRows: OnRows = (rows) => rows,
-): Steps<StoredValue> {
-  const leading: RecordBatch[] = [];
-  let definition: string | undefined;
-  for (const chunk of base === undefined ? chunks : []) {
-    const read = readTableChunk(chunk);
-    if (read !== undefined && read.kind !== "table") break;
-    leading.push(toBatch(decodeRows(read?.rows ?? chunk)));
-    definition ??= read?.definition;
-    yield;
-  }
-  const following = leading.length > 0 && leading.length < chunks.length ? chunks[leading.length] : undefined;
-  definition ??= following && plainDefinition(following);
-  let rows = base;
-  if (definition !== undefined) rows = tableOfChunks(leading, decodeDefinition(definition), "");
-  else if (leading.length > 0) rows = fromChunks(leading);
-  for (let i = leading.length; i < chunks.length; i++) {
-    const chunk = chunks[i]!;
-    const read = readTableChunk(chunk);
-    // The first change of a declared table would build its indexes in one step.
-    if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
-    rows =
-      rows !== undefined && (read === undefined || (read.kind === "merge" && read.put !== undefined))
-        ? yield* mergeInSteps(rows, changedRows(read?.put ?? chunk), read?.keyColumn, "")
-        : withChunk({ rows, released: undefined }, chunk).rows;
-    rows = rows && onRows(rows, chunks.length - 1 - i);
-    yield;
-  }
-  return rows!;
-}
-
-function releasedAfter(chunks: readonly Uint8Array[]): ReleasedDictionaries {
-  let decoded: Decoded = { rows: undefined, released: undefined };
-  for (const chunk of chunks) {
-    const { released, rows } = withChunk(decoded, chunk);
-    decoded = { rows, released: released ?? ReleasedDictionaries.of(toBatch(rows!)) };
-  }
-  return decoded.released!;
-}
-
-function withChunk(before: Decoded, chunk: Uint8Array): Decoded {
-  const read = readTableChunk(chunk);
-  if (read?.kind === "definition") {
-    const { change, columns, definition } = read;
-    const rows =
-      change === undefined
-        ? withDefinition(before.rows!, decodeDefinition(definition), "")
-        : applyTableChange(before.rows, decodeTableChange({ change, rows: columns }), "");
-    return { rows, released: undefined };
-  }
-  if (read !== undefined && read.kind !== "table") return withChange(before, read, "");
-  const added = toBatch(decodeRows(read?.rows ?? chunk));
-  const rows = appendRows(before.rows, added, undefined, "");
-  return { rows, released: before.released?.put(before.rows!, added, undefined) };
-}
-
-function withChange(before: Decoded, { deleted, keyColumn, put }: RowsChange, key: string): Decoded {
-  let { released, rows } = before;
-  if (put !== undefined) {
-    const batch = changedRows(put);
-    const table = rows;
-    rows = appendRows(table, batch, keyColumn, key);
-    released = released?.put(table!, batch, keyColumn);
-  }
-  if (rows !== undefined && deleted !== undefined) {
-    const keys = changedRows(deleted);
-    const table = rows;
-    rows = deleteRows(table, keys, keyColumn, key);
-    released = released?.deleted(table, keys, keyColumn);
-  }
-  return { rows, released };
-}
-
-/** TX-43. @throws RowError if the shard votes, and the releases of its feature version refuse the rows */
-function assertReleasedAccepts(
-  released: ReleasedDictionaries | undefined,
-  rows: RecordBatch,
-  { isVote }: RowRules,
-  key: string,
-): void {
-  if (released === undefined || isVote !== true) return;
-  aboutRows(() => assertSchemaFits(released.schema, rows.schema, key));
-  if (!released.isOverflowed) return;
-  const message = `Cannot add rows to ${JSON.stringify(key)}: a dictionary has too many values for its indices`;
-  throw new RowError(new KhonsuError("KHONSU_UNSUPPORTED_TYPE", message));
 }
 
 /** False for bytes that are not rows: the client reports these. */
-function startsWithDictionaries([first]: readonly Uint8Array[]): boolean {
+function startsWithDictionaries([first]: Iterable<Uint8Array>): boolean {
   const read = readTableChunk(first!);
   if (read?.kind === "definition") return false;
   const rows = read?.kind === "table" ? read.rows : (read?.put ?? first!);
@@ -637,12 +518,6 @@ function startsWithDictionaries([first]: readonly Uint8Array[]): boolean {
     if (isKhonsuError(error)) return false;
     throw error;
   }
-}
-
-/** The definition of a chunk that declares a table and leaves its columns as they are. */
-function plainDefinition(chunk: Uint8Array): string | undefined {
-  const read = readTableChunk(chunk);
-  return read?.kind === "definition" && read.change === undefined ? read.definition : undefined;
 }
 
 function rowsOfTable(chunk: Uint8Array): Uint8Array {

@@ -41,6 +41,7 @@ import { rebuildingIndexes } from "./tables/index-rebuild.ts";
 import { isExpensive } from "./tables/precomputed.ts";
 import {
   type Commitment,
+  HELD_ROWS_VERSION,
   LATEST_VERSION,
   MERGE_VERSION,
   mergeCommitments,
@@ -171,6 +172,7 @@ export class ShardStateMachine {
     this.uploads = new Uploads(checkpoint?.uploads);
     this.versions = versions ?? new Versions(START);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
+    this.versions.freesChunks = this.#rules >= HELD_ROWS_VERSION;
     this.shifting = new ShardMigration(shard, checkpoint?.shifting);
     this.versions.restored(checkpoint?.gcFloor ?? START, this.#clock, this.shifting.standings());
     this.#table = new OutcomeTable(
@@ -383,6 +385,7 @@ export class ShardStateMachine {
       throw new ClusterError("KHONSU_ENTRY_UNSUPPORTED", message);
     }
     this.#rules = version;
+    this.versions.freesChunks = version >= HELD_ROWS_VERSION;
     for (const prepared of [...this.#prepared.values()]) {
       const certified = resolveWrites(prepared.transaction, prepared, this.versions, { version });
       if (certified.kind !== "certified") throw cannotApply(certified.key, certified.code);

@@ -18,17 +18,13 @@ export class Superseded {
     return this.#next === this.#versions.length;
   }
 
-  /** The size of the values that were replaced as a whole. Other values share their bytes with later ones. */
+  /** The size of the values that were replaced as a whole, and of the changes of tables. */
   get byteLength(): number {
     return this.#byteLength;
   }
 
   add(version: Version<ShardValue>): void {
-    const { value } = version;
-    const next = version.newer?.value;
-    const isReplaced =
-      next === undefined || (next !== value && (next.chunkCount === 1 || hasOtherChunks(value, next)));
-    const size = isReplaced ? (value?.byteLength ?? 0) : 0;
+    const size = bytesUntil(version.value, version.newer?.value);
     this.#versions.push(version);
     this.#sizes.push(size);
     this.#byteLength += size;
@@ -64,9 +60,12 @@ export class Superseded {
   }
 }
 
-/** Whether `next` has none of the chunks of `value`, as after a compaction or an upload. */
-function hasOtherChunks(value: ShardValue | undefined, next: ShardValue): boolean {
-  return value !== undefined && next.chunksBehind(value) === undefined;
+/** What a checkpoint needs for `value` in addition to the size of `next`. */
+function bytesUntil(value: ShardValue | undefined, next: ShardValue | undefined): number {
+  if (value === undefined || value === next) return 0;
+  const added = next?.chunkCount === 1 ? undefined : next?.chunksBehind(value);
+  if (added === undefined) return value.byteLength;
+  return next!.isTable ? added.reduce((sum, { length }) => sum + length, 0) : 0;
 }
 
 /**

@@ -23,6 +23,11 @@ export interface WholeTable {
   readonly size: number;
   /** Set for a declared table. */
   readonly definition?: string | undefined;
+  /**
+   * From `HELD_ROWS_VERSION` on, the number of chunks that all parts together replace. 0: each part counts as
+   * one.
+   */
+  readonly count: number;
 }
 
 /** The definition that the table has from here on. */
@@ -63,6 +68,7 @@ const table: Codec<WholeTable> = record<WholeTable>("a table", {
   rows: bytes(3),
   size: uint(4),
   definition: optional(text(5)),
+  count: uint(6),
 });
 
 const definition: Codec<DefinitionChunk> = record<DefinitionChunk>("a definition", {
@@ -122,10 +128,9 @@ export function hashWith(
   return xxHash32(origin === undefined ? bytes : new TextEncoder().encode(String(origin.hash)), before);
 }
 
-/** How many bytes of changes the chunk adds to a table. */
-export function changesBytesOf(bytes: Uint8Array, chunk: TableChunk | undefined): number {
-  if (chunk === undefined || chunk.kind === "table") return 0;
-  return (chunk.kind === "definition" ? undefined : chunk.origin?.size) ?? bytes.length;
+/** The number of chunks of a value that ends with this one. @param before the number before it */
+export function countWith(before: number, chunk: TableChunk | undefined): number {
+  return (chunk?.kind === "table" && chunk.count) || before + 1;
 }
 
 function hasMark(chunk: Uint8Array, mark: Uint8Array): boolean {

@@ -146,8 +146,11 @@ export const OWN_KEY_VERSION = NULLABILITY_VERSION;
 /** The feature version from which `ignore` keeps the rows that a concurrent append has not added. */
 export const APPENDED_KEYS_VERSION = NULLABILITY_VERSION;
 
+/** The feature version from which a replica keeps the purged versions of a table only as its rows. */
+export const HELD_ROWS_VERSION = 5;
+
 /** The highest feature version that this code knows. @internal */
-export const LATEST_VERSION = NULLABILITY_VERSION;
+export const LATEST_VERSION = HELD_ROWS_VERSION;
 
 /** Whether the shard may have to combine rows of the transaction with committed ones. */
 export function mergesRows({ writes }: ShardTransaction): boolean {

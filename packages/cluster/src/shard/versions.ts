@@ -46,6 +46,8 @@ export class Versions {
   /** Whether there may be keys that the shard does not own. */
   #hasOthers = false;
   #byteLength = 0;
+  /** Whether a purge frees the chunks of a table's version too (TX-49). */
+  freesChunks = false;
   readonly #arrivedTables = new Set<string>();
   /**
    * The background scan that removes keys which were migrated away ("gone"). `hasKept` is set once it meets a
@@ -482,7 +484,11 @@ export class Versions {
       // A deletion that is still the newest version.
       chain.isForgotten = true;
       this.#store.remove(chain);
-    } else if (version.newer !== undefined) chain.unlink(version);
+    } else if (version.newer !== undefined) {
+      const next = version.newer.value;
+      if (this.freesChunks && next !== undefined) version.value?.supersededBy(next);
+      chain.unlink(version);
+    }
     // Otherwise the version is already unlinked: an overwritten deletion is in the list twice.
   }
 }

@@ -34,7 +34,9 @@ export class WatchedTables {
           this.#tables.delete(key);
           return change;
         }
-        const value = change.value ?? ShardValue.change(this.#tables.get(key), rows, key)!;
+        const before = this.#tables.get(key);
+        const value = change.value ?? ShardValue.change(before, rows, key)!;
+        before?.supersededBy(value);
         this.#tables.set(key, value);
         return { key, value, rows };
       }),

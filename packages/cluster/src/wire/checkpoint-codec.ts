@@ -133,18 +133,40 @@ function writeRecord(writer: WireWriter, record: CheckpointRecord): void {
 /** @returns the chunks that follow the record */
 function writeVersion(
   writer: WireWriter,
-  { key, timestamp, value }: CheckpointEntry,
+  entry: CheckpointEntry,
   older: CheckpointEntry | undefined,
-): readonly Uint8Array[] {
+): Iterable<Uint8Array> {
+  const { key, timestamp, value } = entry;
   if (value === undefined) {
     writeRecord(writer, { kind: "version", key, timestamp, value: { kind: "tombstone" } });
     return [];
   }
   const base = older?.key === key ? older.value : undefined;
   const added = base === undefined ? undefined : value.chunksBehind(base);
-  const chunks = added ?? value.chunks();
+  if (added === undefined && value.hasHeldRows) return announceEach(writer, entry, value.eachChunk());
+  return announce(writer, entry, added ?? value.chunks(), added !== undefined);
+}
+
+/** TX-49: a record has the lengths of its chunks, so rows that are encoded on the way take many records. */
+function* announceEach(
+  writer: WireWriter,
+  entry: CheckpointEntry,
+  chunks: Iterable<Uint8Array>,
+): Generator<Uint8Array, undefined> {
+  let isContinued = false;
+  for (const chunk of chunks) {
+    yield* announce(writer, entry, [chunk], isContinued);
+    isContinued = true;
+  }
+}
+
+function announce(
+  writer: WireWriter,
+  { key, timestamp }: CheckpointEntry,
+  chunks: readonly Uint8Array[],
+  isBehindOlder: boolean,
+): readonly Uint8Array[] {
   const lengths = chunks.map(({ length }) => length);
-  const described = { kind: "chunks", isBehindOlder: added !== undefined, lengths } as const;
-  writeRecord(writer, { kind: "version", key, timestamp, value: described });
+  writeRecord(writer, { kind: "version", key, timestamp, value: { kind: "chunks", isBehindOlder, lengths } });
   return chunks;
 }

@@ -2,7 +2,7 @@
 import { compareTransactionIds } from "@khonsu/2pc";
 import { ShardValue } from "../shard/shard-value.ts";
 import type { CheckpointEntry, ResolvedConflicts, ShardCheckpoint } from "../shard/state-machine.ts";
-import { MERGE_VERSION } from "../shard/transaction.ts";
+import { HELD_ROWS_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
 import { corrupt, FrameReader } from "./checkpoint-frames.ts";
 import {
@@ -115,6 +115,7 @@ export class CheckpointReader {
         this.#takeVersion(record);
         break;
       case "end":
+        this.#hand(undefined);
         this.#checkComplete(record);
         break;
     }
@@ -143,7 +144,13 @@ export class CheckpointReader {
   #takeVersion({ key, timestamp, value }: VersionRecord): void {
     const last = this.#last;
     const isRising = last === undefined || last.key < key || (last.key === key && last.timestamp < timestamp);
-    if (!isRising) throw corrupt("versions are not ascending");
+    const isContinued =
+      this.#header!.format >= HELD_ROWS_VERSION &&
+      last?.key === key &&
+      last.timestamp === timestamp &&
+      value.kind === "chunks" &&
+      value.isBehindOlder;
+    if (!isRising && !isContinued) throw corrupt("versions are not ascending");
     if (value.kind === "tombstone") this.#hand({ key, timestamp, value: undefined });
     else this.#waiting = { kind: "version", key, timestamp, value };
   }
@@ -160,14 +167,17 @@ export class CheckpointReader {
       // Copied, so that a value does not retain the whole chunk in which it arrived.
       return new Uint8Array(bytes.subarray(at - length, at));
     });
-    this.#hand({ key, timestamp, value: ShardValue.ofChunks(chunks, base) });
+    if (base !== undefined && this.#last!.timestamp === timestamp)
+      this.#last = { key, timestamp, value: base.continuedBy(chunks) };
+    else this.#hand({ key, timestamp, value: ShardValue.ofChunks(chunks, base) });
     return true;
   }
 
-  #hand(entry: CheckpointEntry): void {
+  /** Passes on the version before this one, which no record can continue any more. */
+  #hand(entry: CheckpointEntry | undefined): void {
+    if (this.#last !== undefined) this.#onVersion(this.#last);
     this.#last = entry;
-    this.#versions++;
-    this.#onVersion(entry);
+    if (entry !== undefined) this.#versions++;
   }
 
   #checkComplete({ outcomes, pieces, versions }: EndRecord): void {

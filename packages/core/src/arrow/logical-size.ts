@@ -45,8 +45,14 @@ export function rangesOfSize(batch: RecordBatch, bytesMax: number): SizedRange[]
   return ranges;
 }
 
+/** The size of the rows if a dictionary value counts in each row that has it. */
+export function plainSize({ data, numRows }: RecordBatch): number {
+  if (numRows === 0) return 0;
+  return data.children.reduce((sum, column) => sum + measureOf(column, undefined)(0, numRows), 0);
+}
+
 /** @param counted gets a set for each dictionary, with the values that have been counted */
-function measureOf(data: Data, counted: Set<Identity>[]): Measure {
+function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
   const { type } = data;
   const layout = layoutOf(type);
   // Readers limit the number of values that occupy no bytes, so each counts as one byte.
@@ -65,7 +71,7 @@ function measureOf(data: Data, counted: Set<Identity>[]): Measure {
   };
 }
 
-function variableSizeOf(data: Data, counted: Set<Identity>[]): (row: number) => number {
+function variableSizeOf(data: Data, counted: Set<Identity>[] | undefined): (row: number) => number {
   const { type, valueOffsets, values } = data;
   const children = data.children.map((child) => measureOf(child, counted));
   const childOf = (row: number): Measure =>
@@ -92,9 +98,12 @@ function variableSizeOf(data: Data, counted: Set<Identity>[]): (row: number) => 
   }
 }
 
-function dictionarySizeOf({ dictionary, values }: Data, counted: Set<Identity>[]): (row: number) => number {
+function dictionarySizeOf(
+  { dictionary, values }: Data,
+  counted: Set<Identity>[] | undefined,
+): (row: number) => number {
   const seen = new Set<Identity>();
-  counted.push(seen);
+  counted?.push(seen);
   const identities: Identity[] = [];
   const identityAt = dictionary && dictionaryIdentities(dictionary);
   return (row) => {
@@ -103,6 +112,7 @@ function dictionarySizeOf({ dictionary, values }: Data, counted: Set<Identity>[]
     identities[index] = identity;
     // A null value costs as much as a null index.
     if (identity === null || seen.has(identity)) return 0;
+    if (counted === undefined) return typeof identity === "string" ? identity.length : 0;
     seen.add(identity);
     return typeof identity === "string" ? REFERENCE_BYTES + identity.length : 8;
   };

@@ -1,6 +1,8 @@
 /** AV-14: the rows of a table always fit into one batch, whose offsets have 32 bits. */
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
+import { layoutOf } from "../arrow/layout.ts";
 import { addLoads, fitsOffsets, loadOf } from "../table/capacity.ts";
+import { sizeOfCell } from "./cells/cell.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
@@ -34,4 +36,26 @@ function checkMeasured(table: MeasuredTable, record: ChangeRecord): void {
   const after = table.rows.copy();
   for (const { rowId, cells } of record.changes) after.restore(rowId < 0 ? after.nextRowId : rowId, cells);
   measureSize(after);
+}
+
+/** About how much `plainSize` of the rows grows by a record that has yet to be applied. */
+export function growthOf(rows: RowStore, { changes, size }: ChangeRecord): number {
+  let growth = size;
+  for (const { rowId, cells } of changes) {
+    const added = Number(cells !== undefined) - Number(rowId >= 0);
+    if (added !== 0) growth += added * fixedBytesOf(rows);
+    for (const position of rowId < 0 ? [] : rows.sizedPositions)
+      if (cells === undefined || cells[position] !== undefined)
+        growth -= sizeOfCell(rows.cell(rowId, position));
+  }
+  return growth;
+}
+
+/** The bytes of a row that are not in the sizes of its cells: its numbers, and an offset for other values. */
+function fixedBytesOf({ types, sizedPositions }: RowStore): number {
+  return types.reduce((sum, { type }, position) => {
+    const layout = layoutOf(type);
+    if (sizedPositions.includes(position)) return layout === "fixed" ? sum : sum + 4;
+    return sum + (layout === "fixed" ? (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT : 1);
+  }, 0);
 }

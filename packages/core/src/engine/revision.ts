@@ -15,6 +15,7 @@ import { type Cells, withMissingCells } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
 import { HiddenRuns } from "./hidden-runs.ts";
 import type { OldRow } from "./history-segment.ts";
+import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import type { TableReader } from "./table-reader.ts";
 import { TableWrite } from "./table-write.ts";
@@ -159,6 +160,8 @@ class Chain {
 export class Revision {
   #chain: Chain;
   #link: Link;
+  /** The last result of `copyRows` that `rows` has returned. */
+  #restored: WeakRef<RowStore> | undefined = undefined;
 
   private constructor(chain: Chain, link: Link) {
     this.#chain = chain;
@@ -194,6 +197,29 @@ export class Revision {
     if (link.reverted !== undefined) chain.moveTo(link);
     else if (link !== chain.head) chain.logAfter(link);
     return { table: chain.table, snapshot: link.stamp, buffer: undefined, hiddenRunsOf };
+  }
+
+  /** The caller must read them at once, and must not change them. */
+  rows(): RowStore {
+    const [chain, link] = [this.#chain, this.#link];
+    if (link === chain.head || link.reverted !== undefined) return this.current().rows;
+    const rows = this.#restored?.deref() ?? this.copyRows();
+    this.#restored = new WeakRef(rows);
+    return rows;
+  }
+
+  /** The rows in a store that never changes. It shares the columns that are unchanged since. */
+  copyRows(): RowStore {
+    const link = this.#link;
+    const rows = (link.reverted === undefined ? this.table : this.current()).rows.copy();
+    const links = linksFrom(link);
+    for (let rowId = link.nextRowId; rowId < rows.nextRowId; rowId++) rows.restore(rowId, undefined);
+    for (let i = links.length - 1; i > 0; i--) {
+      for (const { rowId, cells } of links[i]!.old) if (rowId < link.nextRowId) rows.restore(rowId, cells);
+    }
+    rows.nextRowId = link.nextRowId;
+    rows.ordered = link.ordered;
+    return rows;
   }
 
   /** The table with the rows of this revision, until another one is used. */

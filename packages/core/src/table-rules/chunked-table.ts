@@ -9,7 +9,7 @@ import { fromChunks } from "../table/stored-value.ts";
 import { withDefinition } from "./table-writes.ts";
 
 /** Smaller chunks are combined, because each takes at least one chunk of the table. */
-const SHARED_BYTES_MIN = 2 ** 18;
+const SHARED_BYTES_MIN = 2 ** 14;
 
 /** The definition is not verified. @throws KhonsuError as thrown by `withDefinition` @internal */
 export function tableOfChunks(

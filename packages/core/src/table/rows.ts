@@ -8,10 +8,11 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { isBulk, rowsOfBatch } from "../engine/batch-rows.ts";
-import { measureSize } from "../engine/capacity.ts";
+import { growthOf, measureSize } from "../engine/capacity.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { resolveChanges } from "../engine/resolve-changes.ts";
@@ -58,6 +59,7 @@ export class Rows implements RowTable {
   #batch: RecordBatch | undefined = undefined;
   /** Whether two rows are known to have the same key. Only an append to an undeclared table allows that. */
   #hasDuplicates = false;
+  #byteLength: number | undefined = undefined;
   /** The same table under the other name of its key. */
   #renamed: Rows | undefined = undefined;
 
@@ -156,6 +158,16 @@ export class Rows implements RowTable {
     return this.#revision.table.indexes.every(({ isBuilt, hasTree }) => isBuilt && hasTree);
   }
 
+  /**
+   * The approximate size of the values. It is measured once, and later versions follow their changes.
+   *
+   * @internal
+   */
+  get byteLength(): number {
+    this.#byteLength ??= this.batches().reduce((sum, batch) => sum + plainSize(batch), 0);
+    return this.#byteLength;
+  }
+
   /** An upper bound on the bytes or items in each size-limited part. */
   get load(): Load {
     const table = this.#revision.current();
@@ -173,6 +185,7 @@ export class Rows implements RowTable {
     if (this.#renamed?.keyColumn === keyColumn) return this.#renamed;
     this.#renamed = new Rows(this.#revision, keyColumn, this.#lineage);
     this.#renamed.#batch = this.#batch;
+    this.#renamed.#byteLength = this.#byteLength;
     this.#renamed.#hasDuplicates = this.#hasDuplicates;
     return this.#renamed;
   }
@@ -389,6 +402,18 @@ export class Rows implements RowTable {
     return this.#batch === undefined ? this.store().batches() : [this.#batch];
   }
 
+  /**
+   * All rows in order, in at least one batch. Each is made when it is needed, and the table may change
+   * meanwhile.
+   *
+   * @internal
+   */
+  *eachChunk(): Generator<RecordBatch, void> {
+    const rows = this.#revision.copyRows();
+    if (rows.numRows === 0) yield rows.toBatch();
+    for (const number of rows.chunkNumbers()) yield rows.batchOfChunk(rows.chunks[number]!);
+  }
+
   /** All rows in one batch. */
   toBatch(): RecordBatch {
     return this.#batch ?? this.store().toBatch();
@@ -427,8 +452,7 @@ export class Rows implements RowTable {
    * @internal
    */
   store(): RowStore {
-    const { table, snapshot } = this.#revision.reader();
-    return table.rowsAt(snapshot);
+    return this.#revision.rows();
   }
 
   #reader(name: string): TableReader {
@@ -491,15 +515,19 @@ export class Rows implements RowTable {
   }
 
   #write(rows: readonly PendingRow[], sources: readonly RecordBatch[]): Rows {
+    let bytes = this.#byteLength;
     const revision = this.#revision.change((table) => {
       const buffer = new RowBuffer(table, table.keyColumn);
       if (table.rows.ordered !== undefined) for (const each of sources) buffer.addSource(each, NO_SAVEPOINTS);
       buffer.fill(rows);
-      return resolveChanges(buffer, table);
+      const record = resolveChanges(buffer, table);
+      if (bytes !== undefined) bytes = Math.max(0, bytes + growthOf(table.rows, record));
+      return record;
     });
     if (revision === this.#revision) return this;
     const changed = rows.flatMap(({ rowId }) => (rowId < 0 ? [] : [rowId]));
     const next = new Rows(revision, this.keyColumn, changed.length === 0 ? this.#lineage : undefined);
+    next.#byteLength = bytes;
     continueHistory(this, next, next.places, { changed });
     return next;
   }

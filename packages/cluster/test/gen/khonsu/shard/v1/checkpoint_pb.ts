@@ -317,7 +317,8 @@ export const TombstoneSchema: GenMessage<Tombstone> = /*@__PURE__*/
  */
 export type ValueChunks = Message<"khonsu.shard.v1.ValueChunks"> & {
   /**
-   * Whether these chunks are appended to those of the key's previous version.
+   * Whether these chunks are appended to those of the key's previous record. From format 5 on, that record
+   * may have the same timestamp, and both then count as one version.
    *
    * @generated from field: bool extends_older = 1;
    */

@@ -1,0 +1,185 @@
+/** Tests that a replica holds a table once, and still checkpoints and migrates it (TX-49). */
+
+import { readFileSync } from "node:fs";
+import { brotliDecompressSync } from "node:zlib";
+import { rowType } from "@khonsu/core";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { toBatch } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
+import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
+import { expect, test } from "vitest";
+import { World } from "../../test/migration-world.ts";
+import { change, merge, pictures, put, range, restored, TableLog } from "../../test/table-log.ts";
+import { decodeCheckpoint, encodeCheckpoint } from "../wire/checkpoint-codec.ts";
+import { decodeCommand } from "../wire/command-codec.ts";
+import { ShardValue } from "./shard-value.ts";
+import { stateHash } from "./state-hash.ts";
+import { ShardStateMachine } from "./state-machine.ts";
+import { HELD_ROWS_VERSION, NULLABILITY_VERSION } from "./transaction.ts";
+
+/** Raises the GC threshold to this many commits before the last one. */
+function purge(log: TableLog, kept = 0): void {
+  log.apply({ kind: "floors", gcFloor: (log.machine.clock - kept) as CommitTimestamp, idFloor: 0 });
+  log.machine.versions.purge(Number.POSITIVE_INFINITY);
+}
+
+/** 300 kB of rows, and 40 changes. */
+function changedLog(version = HELD_ROWS_VERSION): TableLog {
+  const log = new TableLog(version);
+  log.commit(put(pictures(range(0, 300), 1000)));
+  for (const id of range(0, 40)) log.commit(change(pictures([id], 1000 + id)));
+  return log;
+}
+
+function sizesAt({ versions, clock }: ShardStateMachine, back = 0): string {
+  const rows = toBatch(versions.at("table", (clock - back) as CommitTimestamp)!.value!.decode());
+  return rows
+    .toArray()
+    .map(({ id, picture }) => `${id}:${picture.length}`)
+    .join();
+}
+
+test("the chunks of purged versions are freed, and their parts keep the hash and the count", () => {
+  const [log, unpurged] = [changedLog(), changedLog()];
+  purge(log, 3);
+  unpurged.apply(decodeCommand(log.entries.at(-1)!));
+  expect([log.value.chunks().length, unpurged.value.chunks().length]).toEqual([3 + 4, 41]);
+  const other = restored(log.machine);
+  const { chunkCount, hash } = unpurged.value;
+  for (const machine of [log.machine, other]) {
+    expect(stateHash(machine)).toBe(stateHash(unpurged.machine));
+    expect(machine.versions.newest("table")!.value).toMatchObject({ chunkCount, hash });
+    expect(machine.versions.retained().map(({ value }) => value!.changes()?.length)).toEqual([1, 1, 1, 1]);
+    for (const back of [3, 0, 1]) expect(sizesAt(machine, back)).toBe(sizesAt(unpurged.machine, back));
+  }
+});
+
+test("a table that is decoded while its parts arrive gets the remaining ones", () => {
+  const log = changedLog();
+  purge(log);
+  const [first, ...others] = log.value.chunks();
+  const part = ShardValue.ofChunks([first!]);
+  expect(part.decode().numRows).toBeLessThan(300);
+  expect(part.continuedBy(others).decode().numRows).toBe(300);
+});
+
+test("a shard that may have nodes of earlier releases frees nothing until it switches", () => {
+  const log = changedLog(NULLABILITY_VERSION);
+  purge(log, 1);
+  expect(log.value.hasHeldRows).toBe(false);
+  log.apply({ kind: "rules", version: HELD_ROWS_VERSION });
+  purge(log);
+  expect(log.value.hasHeldRows).toBe(true);
+  expect(sizesAt(restored(log.machine))).toBe(sizesAt(changedLog().machine));
+});
+
+test("a version that an `ensure` repeats keeps its changes", () => {
+  const log = changedLog();
+  log.commit({ kind: "ensure" });
+  purge(log);
+  expect(log.value.changes()).toHaveLength(1);
+  expect(log.value.changes()![0]!.put).toBeDefined();
+});
+
+test("a checkpoint has the rows of its own time, while commits and a late decision change the table", () => {
+  const log = changedLog();
+  const { id } = log.prepare(change(pictures([299, 500], 1)));
+  log.commit(change(undefined, [200]));
+  purge(log);
+  const [hash, sizes, entries] = [stateHash(log.machine), sizesAt(log.machine), log.entries.length];
+  const frames: Uint8Array[] = [];
+  for (const frame of encodeCheckpoint(log.machine.capture(), 2 ** 15)) {
+    const step = frames.push(frame.slice());
+    if (step === 3) log.decide(id);
+    log.commit(change(pictures([280 - step, 1000 + step], 7), [250 - step]));
+    purge(log);
+  }
+  const other = new ShardStateMachine(0, decodeCheckpoint(frames));
+  expect([frames.length > 5, stateHash(other), sizesAt(other)]).toEqual([true, hash, sizes]);
+  for (const entry of log.entries.slice(entries)) other.apply(decodeCommand(entry));
+  expect([stateHash(other), sizesAt(other)]).toEqual([stateHash(log.machine), sizesAt(log.machine)]);
+});
+
+test("the size of a table follows its rows and not its history, also through a time without rows", () => {
+  const log = changedLog();
+  for (const id of range(1000, 1100)) {
+    log.commit(merge(pictures([id], 500)));
+    log.commit(change(undefined, [id]));
+  }
+  expect(log.machine.versions.byteLength).toBe(300 * 1008 + 780);
+  log.commit(change(undefined, range(0, 300)));
+  expect(log.machine.versions.byteLength).toBe(0);
+  log.commit(change(pictures([5], 2)));
+  purge(log);
+  expect(sizesAt(restored(log.machine))).toBe("5:2");
+});
+
+const sizes = (ids: readonly number[], names: readonly string[]) =>
+  new Table({
+    id: vectorFromArray([...ids], new Int32()),
+    size: vectorFromArray([...names], new Dictionary(new Utf8(), new Int8(), 0, true)),
+  }).batches[0]!;
+
+function expectSizes({ versions }: ShardStateMachine): void {
+  const rows = toBatch(versions.newest("table")!.value!.decode());
+  expect(rows.toArray().map(({ id, size }) => `${id}${size}`)).toEqual(["1L", "3XL", "4S"]);
+  expect([...rows.data.children[1]!.dictionary!]).toEqual(["S", "M", "L", "XL"]);
+}
+
+test("an ordered dictionary keeps the values that no row uses", () => {
+  const log = new TableLog(HELD_ROWS_VERSION);
+  log.commit(put(sizes([1, 2, 3], ["S", "M", "L"])));
+  log.commit(change(sizes([1, 3], ["L", "XL"]), [2]));
+  log.commit(change(sizes([4], ["S"])));
+  purge(log);
+  expectSizes(restored(log.machine));
+});
+
+test("a stored checkpoint of format 5 opens", () => {
+  const stored = brotliDecompressSync(readFileSync(new URL("../../test/checkpoint-5.br", import.meta.url)));
+  const machine = new ShardStateMachine(0, decodeCheckpoint([stored]));
+  expectSizes(machine);
+  expect([machine.rules, machine.versions.newest("table")!.value!.chunkCount]).toEqual([5, 3]);
+});
+
+const Note = rowType(
+  { id: new Int32(), count: new Int32(), text: new Utf8() },
+  { key: "id", indexes: { byCount: { on: ["count"] } } },
+);
+
+test.each(range(1, 1 + howMany(1, 30)))(
+  "a table moves between shards while its rows change, seed %i",
+  async (seed) => {
+    const world = new World(seed);
+    await world.until(async () => {
+      await world.open();
+      const session = world.node.session();
+      const counts = range(0, 60).map(() => 0);
+      await session.transact((tx) => {
+        for (const id of counts.keys())
+          tx.table("notes", Note).upsert({ id, count: 0, text: "x".repeat(10_000) });
+      });
+      let isOver = false;
+      const writing = (async () => {
+        while (!isOver) {
+          const id = Math.floor(counts.length * world.random());
+          await session.transact((tx) => tx.table("notes", Note).update(id, { count: counts[id]! + 1 }));
+          counts[id]!++;
+          await world.pause(100 * world.random());
+        }
+      })();
+      const owner = () => world.placement.keys.shardOf("notes");
+      for (let moves = 0; moves < 3; ) {
+        const source = owner();
+        while (!world.node.replicaOf(source)!.log.machine.versions.newest("notes")!.value!.hasHeldRows)
+          await world.pause(200);
+        await world.shift();
+        if (owner() !== source) moves++;
+      }
+      isOver = true;
+      await writing;
+      const rows = await session.transact(async (tx) => [...(await tx.table("notes", Note).rows())]);
+      expect(rows.map(({ count }) => count)).toEqual(counts);
+    });
+  },
+);

@@ -1,0 +1,89 @@
+/** Computes the rows of a value from its chunks, which `table-chunks.ts` describes. */
+import {
+  applyTableChange,
+  decodeDefinition,
+  decodeTableChange,
+  definitionOf,
+  mergeInSteps,
+  type Steps,
+  tableOfChunks,
+  withDefinition,
+} from "@khonsu/core/tables";
+import {
+  appendRows,
+  deleteRows,
+  fromChunks,
+  type Rows,
+  type StoredValue,
+  toBatch,
+} from "@khonsu/core/values";
+import type { RecordBatch } from "apache-arrow";
+import { changedRows, decodeRows, type RowsChange } from "./rows-change.ts";
+import { readTableChunk } from "./table-chunks.ts";
+
+/** Gets the rows up to a chunk, and returns the same rows to continue with. */
+export type OnRows = (rows: StoredValue, chunksLeft: number) => StoredValue;
+
+/** The leading Arrow streams of a value are combined in one step, which is faster with dictionaries. */
+export function* withChunks(
+  base: StoredValue | undefined,
+  chunks: readonly Uint8Array[],
+  onRows: OnRows = (rows) => rows,
+): Steps<StoredValue> {
+  const leading: RecordBatch[] = [];
+  let definition: string | undefined;
+  for (const chunk of base === undefined ? chunks : []) {
+    const read = readTableChunk(chunk);
+    if (read !== undefined && read.kind !== "table") break;
+    leading.push(toBatch(decodeRows(read?.rows ?? chunk)));
+    definition ??= read?.definition;
+    yield;
+  }
+  const following = leading.length > 0 && leading.length < chunks.length ? chunks[leading.length] : undefined;
+  definition ??= following && plainDefinition(following);
+  let rows = base;
+  if (definition !== undefined) rows = tableOfChunks(leading, decodeDefinition(definition), "");
+  else if (leading.length > 0) rows = fromChunks(leading);
+  for (let i = leading.length; i < chunks.length; i++) {
+    const chunk = chunks[i]!;
+    const read = readTableChunk(chunk);
+    // The first change of a declared table would build its indexes in one step.
+    if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
+    rows =
+      rows !== undefined && (read === undefined || (read.kind === "merge" && read.put !== undefined))
+        ? yield* mergeInSteps(rows, changedRows(read?.put ?? chunk), read?.keyColumn, "")
+        : withChunk(rows, chunk);
+    rows = rows && onRows(rows, chunks.length - 1 - i);
+    yield;
+  }
+  return rows!;
+}
+
+export function withChunk(before: StoredValue | undefined, chunk: Uint8Array): StoredValue | undefined {
+  const read = readTableChunk(chunk);
+  if (read?.kind === "definition") {
+    const { change, columns, definition } = read;
+    return change === undefined
+      ? withDefinition(before!, decodeDefinition(definition), "")
+      : applyTableChange(before, decodeTableChange({ change, rows: columns }), "");
+  }
+  if (read !== undefined && read.kind !== "table") return withChange(before, read, "");
+  return appendRows(before, toBatch(decodeRows(read?.rows ?? chunk)), undefined, "");
+}
+
+/** Undefined if rows are deleted from an absent value. */
+export function withChange(
+  before: StoredValue | undefined,
+  { deleted, keyColumn, put }: RowsChange,
+  key: string,
+): StoredValue | undefined {
+  const rows = put === undefined ? before : appendRows(before, changedRows(put), keyColumn, key);
+  if (rows === undefined || deleted === undefined) return rows;
+  return deleteRows(rows, changedRows(deleted), keyColumn, key);
+}
+
+/** The definition of a chunk that declares a table and leaves its columns as they are. */
+export function plainDefinition(chunk: Uint8Array): string | undefined {
+  const read = readTableChunk(chunk);
+  return read?.kind === "definition" && read.change === undefined ? read.definition : undefined;
+}
