@@ -13,6 +13,8 @@ import { deletionOf, upsertOf } from "../src/row-api/row-changes.ts";
 import { Rows } from "../src/table/rows.ts";
 import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table-index/index-range.ts";
 import { comparePrefixes } from "../src/table-index/sort-value.ts";
+import { mergeInSteps } from "../src/table-rules/merge-in-steps.ts";
+import { finish } from "../src/table-rules/steps.ts";
 
 const Item = rowType({ id: new Int32(), group: new Int32(), code: optional(new Utf8()) }, { key: "id" });
 const DEFINITION = {
@@ -129,6 +131,18 @@ test("rows without a key, or with the same one, are reverted after their tree wa
     expect(idsOf(first.append(rowsOf(7, [code]), "t"))).toEqual([0, 1, 7]);
     expect(idsOf(third)).toHaveLength(104);
   }
+});
+
+test("a change of most rows goes to a copy, so that no old cells are kept for it", () => {
+  const rowsOf = (count: number, group: number) =>
+    Item.toBatch(Array.from({ length: count }, (_, id) => ({ id, group, code: `c${id}` })));
+  const table = Rows.over(rowsOf(9000, 0), 0).declared(DEFINITION).verify("t");
+  const results = [9, 5000, 9100].map(
+    (count) => finish(mergeInSteps(table, rowsOf(count, 1), "id", "t")) as Rows,
+  );
+  expect(results.map((each) => each.changesRange(table, ALL, "t"))).toEqual([true, undefined, undefined]);
+  const group = { ...firstWith("byGroup", [1]), limit: Infinity };
+  expect([...results, table].map((each) => each.count(group, "t"))).toEqual([9, 5000, 9100, 0]);
 });
 
 test("TB-13: an index build starts again if the rows change during a pause", () => {

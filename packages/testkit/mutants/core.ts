@@ -402,8 +402,8 @@ const rowsMutants: readonly Mutant[] = [
     name: "revision-sees-other-branch",
     description: "A new revision has the writes of a transaction that did not commit.",
     file: source("engine/revision.ts"),
-    search: "const table = this.current();",
-    replace: "const { table } = this;",
+    search: "const table = this.current();\n    if (this.#chain",
+    replace: "const { table } = this;\n    if (this.#chain",
   },
   {
     name: "revision-reuses-consecutive-id",

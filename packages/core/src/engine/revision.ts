@@ -244,13 +244,21 @@ export class Revision {
     const table = this.current();
     if (this.#chain.isHeldBack()) {
       // Earlier revisions keep the old table, so each holds at most a few times its size (RW-16).
-      const copy = new Table(table.name, table.rows.copy(), table.keyColumn, table.definition);
-      copy.adopt(table, true);
-      this.#chain = new Chain(copy);
+      this.#chain = new Chain(copyOf(table));
       this.#link = this.#chain.head;
     }
     const record = resolve(this.#chain.table);
     return record.hasEffect ? new Revision(this.#chain, this.#chain.extend(record)) : this;
+  }
+
+  /** Like `change`, but on a copy of the table, which costs less than the old cells of many rows. */
+  changeCopy(resolve: (table: Table) => ChangeRecord): Revision {
+    const table = this.current();
+    const record = resolve(table);
+    if (!record.hasEffect) return this;
+    const copy = copyOf(table);
+    copy.apply(record)!.release(Number.POSITIVE_INFINITY);
+    return Revision.of(copy);
   }
 
   /** Runs steps that build indexes. They start again, without a pause, if the rows change between two. */
@@ -263,6 +271,12 @@ export class Revision {
     }
     if (chain.moves !== moves || chain !== this.#chain) finish(build(this.table));
   }
+}
+
+function copyOf(table: Table): Table {
+  const copy = new Table(table.name, table.rows.copy(), table.keyColumn, table.definition);
+  copy.adopt(table, true);
+  return copy;
 }
 
 /** A reader serves one request, so it has nothing to remember. */

@@ -3,7 +3,9 @@
  * The steps depend only on the numbers of rows, so every replica reports the same duplicate.
  */
 import type { RecordBatch } from "apache-arrow";
+import { isBulk } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
+import { keysIn } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { Rows } from "../table/rows.ts";
 import { appendRows, type StoredValue, tableOver } from "../table/stored-value.ts";
@@ -11,8 +13,6 @@ import type { Steps } from "./steps.ts";
 import { definitionOf } from "./table-writes.ts";
 
 const STEP_ROWS = 8192;
-/** If more than one in this many rows changes, sorting all rows is faster than updating entries. */
-const ROWS_PER_CHANGE_MIN = 8;
 
 /**
  * The result of `appendRows`.
@@ -35,19 +35,33 @@ export function* mergeInSteps(
   if (isUpsert) yield* checkingDistinct(table, rows, key);
   yield* table.indexingKeys(key);
   const definition = table.declaration;
-  if (definition === undefined) return yield* merging(table, rows, isUpsert, key);
   yield* table.verifying(key);
-  if (rows.numRows * ROWS_PER_CHANGE_MIN <= table.numRows) {
+  const parts = Array.from({ length: Math.ceil(rows.numRows / STEP_ROWS) }, (_, i) =>
+    rows.slice(i * STEP_ROWS, Math.min(rows.numRows, (i + 1) * STEP_ROWS)),
+  );
+  if (!isBulk(rows.numRows, table.numRows)) {
     try {
-      return yield* merging(table, rows, isUpsert, key);
+      return yield* merging(table, parts, isUpsert, key);
     } catch (error) {
       // TB-7: a later step may have removed the other row's value.
       if (!isUpsert || !isKhonsuError(error) || error.code !== "KHONSU_CONSTRAINT_VIOLATED") throw error;
     }
   }
-  const result = (yield* merging(table.declared(undefined), rows, isUpsert, key)).declared(definition);
+  const isAppend = !isUpsert || (yield* areAllNew(table, parts, key));
+  if (isAppend) return yield* table.appendingCopy(rows, key);
+  const merged = yield* table.upsertingCopy(parts, key);
+  const result = definition === undefined ? merged : merged.declared(definition);
   yield* result.verifying(key);
   return result;
+}
+
+function* areAllNew(table: Rows, parts: readonly RecordBatch[], key: string): Steps<boolean> {
+  for (const part of parts) {
+    const keys = keysIn(part, table.keyColumn, key);
+    if (keys.some((each) => each !== null && table.find(each, key) >= 0)) return false;
+    yield;
+  }
+  return true;
 }
 
 function* checkingDistinct(table: Rows, rows: RecordBatch, key: string): Steps<void> {
@@ -56,11 +70,9 @@ function* checkingDistinct(table: Rows, rows: RecordBatch, key: string): Steps<v
   yield* (table.declaration === undefined ? own : own.declared(table.declaration)).indexingKeys(key);
 }
 
-function* merging(table: Rows, rows: RecordBatch, isUpsert: boolean, key: string): Steps<Rows> {
-  if (!isUpsert && table.declaration === undefined) return table.append(rows, key);
+function* merging(table: Rows, parts: readonly RecordBatch[], isUpsert: boolean, key: string): Steps<Rows> {
   let result = table;
-  for (let start = 0; start < rows.numRows; start += STEP_ROWS) {
-    const part = rows.slice(start, Math.min(rows.numRows, start + STEP_ROWS));
+  for (const part of parts) {
     result = isUpsert ? result.upsert(part, key) : result.append(part, key);
     yield;
   }

@@ -14,6 +14,7 @@ import { assertRowsFit } from "../arrow/schema.ts";
 import { isBulk, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
+import type { ChangeRecord } from "../engine/change-record.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { resolveChanges } from "../engine/resolve-changes.ts";
 import { Revision } from "../engine/revision.ts";
@@ -347,10 +348,34 @@ export class Rows implements RowTable {
     assertRowsFit(this.schema, batch.schema, name);
     if (batch.numRows === 0) return this;
     checkRows(batch);
-    if (this.#isBulk(batch) && this.#firstTaken(batch, name) < 0) return this.#withColumns(batch, name);
+    if (this.#isBulk(batch) && this.#firstTaken(batch, name) < 0)
+      return finish(this.appendingCopy(batch, name));
     const { table } = this.#revision;
     table.name = name;
     return this.#change(rowsOfBatch(table, batch, false, "fail").rows, [batch], name);
+  }
+
+  /**
+   * Like `upsert` of each batch in a step, on a copy without the definition. No old cells are kept, which
+   * would fill the heap if most rows change.
+   *
+   * @internal
+   * @param batches they fit, and have distinct keys
+   */
+  *upsertingCopy(batches: readonly RecordBatch[], name: string): Steps<Rows> {
+    const base = this.#withRoomFor(
+      batches.reduce((sum, { numRows }) => sum + numRows, 0),
+      name,
+    );
+    const source = base.#revision.current();
+    const table = new Table(name, source.rows.copy(), source.keyColumn, undefined);
+    table.adopt(source, true);
+    for (const batch of batches) {
+      const record = recordOf(table, rowsOfBatch(table, batch, false, "fail", true).rows, [batch]);
+      table.apply(record)?.release(Number.POSITIVE_INFINITY);
+      yield;
+    }
+    return Rows.of(table).keyedAs(this.keyColumn);
   }
 
   /**
@@ -387,14 +412,34 @@ export class Rows implements RowTable {
     assertRowsFit(this.schema, batch.schema, name);
     if (batch.numRows === 0) return this;
     checkRows(batch);
-    if (this.#isBulk(batch)) return this.#withColumns(batch, name);
+    if (this.#isBulk(batch)) return finish(this.appendingCopy(batch, name));
     if (!this.#hasUniqueKeys(name)) return this.#withDuplicates(batch, name);
     const taken = this.#firstTaken(batch, name);
     const { table } = this.#revision;
     if (taken < 0) return this.#change(rowsOfBatch(table, batch, false, "fail", true).rows, [batch], name);
     if (table.definition !== undefined)
       throw table.violation(table.primary, table.rows.cellsOf(batch, taken));
-    return this.#withColumns(batch, name);
+    return finish(this.appendingCopy(batch, name));
+  }
+
+  /**
+   * Like `append`, in steps, on a copy that is indexed again.
+   *
+   * @internal
+   * @param batch its rows fit
+   */
+  *appendingCopy(batch: RecordBatch, name: string): Steps<Rows> {
+    checkRows(batch);
+    const base = this.#withRoomFor(batch.numRows, name);
+    const source = base.#revision.current();
+    const table = new Table(name, source.rows.copy(), source.keyColumn, source.definition);
+    table.adopt(source, false);
+    if (this.#isHeavy(batch)) startChunk(table.rows);
+    table.append(batch);
+    const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage);
+    yield* next.verifying(name);
+    continueHistory(base, next, next.places, { changed: [] });
+    return next;
   }
 
   /** All rows in order, in at least one batch. The caller must not change the array. */
@@ -516,32 +561,19 @@ export class Rows implements RowTable {
 
   #write(rows: readonly PendingRow[], sources: readonly RecordBatch[]): Rows {
     let bytes = this.#byteLength;
-    const revision = this.#revision.change((table) => {
-      const buffer = new RowBuffer(table, table.keyColumn);
-      if (table.rows.ordered !== undefined) for (const each of sources) buffer.addSource(each, NO_SAVEPOINTS);
-      buffer.fill(rows);
-      const record = resolveChanges(buffer, table);
+    const resolve = (table: Table) => {
+      const record = recordOf(table, rows, sources);
       if (bytes !== undefined) bytes = Math.max(0, bytes + growthOf(table.rows, record));
       return record;
-    });
+    };
+    const revision = isBulk(rows.length, this.numRows)
+      ? this.#revision.changeCopy(resolve)
+      : this.#revision.change(resolve);
     if (revision === this.#revision) return this;
     const changed = rows.flatMap(({ rowId }) => (rowId < 0 ? [] : [rowId]));
     const next = new Rows(revision, this.keyColumn, changed.length === 0 ? this.#lineage : undefined);
     next.#byteLength = bytes;
     continueHistory(this, next, next.places, { changed });
-    return next;
-  }
-
-  /** A copy that has the rows of the batch too, and that is indexed again. */
-  #withColumns(batch: RecordBatch, name: string): Rows {
-    const base = this.#withRoomFor(batch.numRows, name);
-    const source = base.#revision.current();
-    const table = new Table(name, source.rows.copy(), source.keyColumn, source.definition);
-    table.adopt(source, false);
-    if (this.#isHeavy(batch)) startChunk(table.rows);
-    table.append(batch);
-    const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage).verify(name);
-    continueHistory(base, next, next.places, { changed: [] });
     return next;
   }
 
@@ -553,6 +585,14 @@ export class Rows implements RowTable {
     if (!this.#hasDuplicates) packed.verify(name).#hasUniqueKeys(name);
     return packed.keyedAs(this.keyColumn);
   }
+}
+
+/** @param sources the batches that the rows came from */
+function recordOf(table: Table, rows: readonly PendingRow[], sources: readonly RecordBatch[]): ChangeRecord {
+  const buffer = new RowBuffer(table, table.keyColumn);
+  if (table.rows.ordered !== undefined) for (const each of sources) buffer.addSource(each, NO_SAVEPOINTS);
+  buffer.fill(rows);
+  return resolveChanges(buffer, table);
 }
 
 /** Skips the remaining ids of the last chunk, because rows that start a chunk are not copied. */
