@@ -62,6 +62,8 @@ const WITHDRAWN_MS = 1000;
 /** The timeout of one request for the target shard's digest, in milliseconds, and the number of attempts. */
 const DIGEST_MS = 10_000;
 const DIGEST_REQUESTS = 6;
+/** The number of attempts to end a pass. Each fails after ten seconds, which is shorter than a lease. */
+const BUILD_REQUESTS = 60;
 
 type MigrationResponse = Extract<ShardResponse, { kind: "shifting" }>;
 
@@ -156,8 +158,9 @@ class Copy {
     }
     const before = isContinued ? known.pieces : 0;
     let pieces = before;
+    const renew = () => giver.leases.renew(after ?? upTo, runtime.now());
     const send = async (piece: Piece, isLast: boolean): Promise<boolean> => {
-      giver.leases.renew(after ?? upTo, runtime.now());
+      renew();
       await this.#target.inherit(giver.log.machine.rules);
       pieces++;
       const command: MigrationCommand = {
@@ -170,7 +173,11 @@ class Copy {
         upTo: isLast ? upTo : undefined,
       };
       const encoded = encodeCommand(command);
-      const { digest } = await this.#tell(command);
+      // SH-22: the target builds its indexes before it applies the last piece.
+      const { digest } = await this.#retrying(isLast ? BUILD_REQUESTS : 1, () => {
+        renew();
+        return this.#tell(command);
+      });
       if (!isGiven) giver.brake.copied(encoded.length, this.#isWanted);
       // SH-7: a former leader may have sent other versions under the same number.
       return digest === xxHash32(encoded, 0);
@@ -277,11 +284,16 @@ class Copy {
 
   async #digestOfTarget(): Promise<number | undefined> {
     const request = { kind: "shift", command: undefined, digest: { shift: this.#migration.number } } as const;
+    return (await this.#retrying(DIGEST_REQUESTS, () => this.#callTarget(request, DIGEST_MS))).digest;
+  }
+
+  /** Repeats a request whose work may take longer than its timeout. */
+  async #retrying(attempts: number, call: () => Promise<MigrationResponse>): Promise<MigrationResponse> {
     for (let asked = 1; ; asked++) {
       try {
-        return (await this.#callTarget(request, DIGEST_MS)).digest;
+        return await call();
       } catch (error) {
-        if (asked === DIGEST_REQUESTS || this.#options.isOver()) throw error;
+        if (asked === attempts || this.#options.isOver()) throw error;
       }
     }
   }

@@ -3,14 +3,17 @@
  */
 import type { Runtime } from "@khonsu/core";
 import { RowStore } from "@khonsu/core/engine";
-import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeTableChange } from "@khonsu/core/tables";
 import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { change, merge, put, TableLog, verdictOf } from "../../test/table-log.ts";
+import { toPieces } from "../migration/pieces.ts";
+import { KeyMap } from "../placement/key-map.ts";
 import { stateHash } from "../shard/state-hash.ts";
 import { LATEST_VERSION, type Operation } from "../shard/transaction.ts";
+import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
 
 const ROWS = 80_000;
@@ -142,4 +145,37 @@ test("the indexes of all retained versions are built before a checkpoint replace
   const { versions, clock } = replicas.sliced.machine;
   const older = versions.at("table", (clock - 1) as CommitTimestamp)!.value!.decode() as Rows;
   expect([older.isIndexed, replicas.table.isIndexed]).toEqual([true, true]);
+});
+
+test("SH-22: the target of a migration builds indexes at the end of a pass, and later only follows changes", async () => {
+  const { direct: source, runtime, sliced: target } = new Replicas();
+  const layout = {
+    shardCount: 2,
+    delimiter: undefined,
+    shifts: [{ number: 1, giver: 1, taker: 0, spans: new KeyMap({ shardCount: 2 }).spansOf(1) }],
+  };
+  let piece = 0;
+  const pausesOfPass = async (after: CommitTimestamp | undefined) => {
+    const { clock, versions } = source.machine;
+    const sent = [...versions.everythingAfter(after ?? BEFORE_ANY, () => true)];
+    runtime.pauses = 0;
+    for (const each of [...toPieces(sent, after, clock, 2 ** 20), []]) {
+      const ids = { shift: 1, attempt: 1, piece: ++piece, layout: piece === 1 ? layout : undefined };
+      const entry = encodeCommand({
+        kind: "receive",
+        ...ids,
+        versions: each,
+        upTo: each.length === 0 ? clock : undefined,
+      });
+      await target.prepare(entry);
+      target.apply(piece, entry);
+    }
+    const value = target.machine.versions.newest("table")!.value!;
+    expect(value.isDecoded && (value.decode() as Rows).isIndexed).toBe(true);
+    return runtime.pauses;
+  };
+  for (const each of [put(seats(0, 20_000)), DEFINE]) source.commit(each);
+  const [first, { clock }] = [await pausesOfPass(undefined), source.machine];
+  source.commit(change(seats(5, 1, () => -1)));
+  expect(3 * (await pausesOfPass(clock))).toBeLessThan(first);
 });

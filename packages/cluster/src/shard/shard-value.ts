@@ -409,6 +409,11 @@ export class ShardValue {
     return isByKey ? keysIn(chunks.map(readChange)) : undefined;
   }
 
+  /** @internal */
+  get isDecoded(): boolean {
+    return this.#decoded !== undefined;
+  }
+
   /** The rows. They are decoded once and cached. */
   decode(): StoredValue {
     return this.#decoded ?? finish(this.decoding());

@@ -280,7 +280,9 @@ export class ShardStateMachine {
    */
   preparing(command: Command): Steps<void> | undefined {
     const { versions } = this;
-    if (command.kind === "take") return rebuildingIndexes(versions);
+    // SH-22: at the end of a pass the tables are complete, and before the last one the source serves them.
+    const isAfterPass = command.kind === "receive" && command.upTo !== undefined && versions.hasArrivedTables;
+    if (isAfterPass || command.kind === "take") return rebuildingIndexes(versions);
     if (command.kind !== "commit" && command.kind !== "prepare") return undefined;
     const { id, request } = command;
     if (!isExpensive(request, versions) || this.statusOf(id).kind !== "unknown") return undefined;

@@ -221,6 +221,10 @@ export class Versions {
     this.#news.take(clock);
   }
 
+  get hasArrivedTables(): boolean {
+    return this.#arrivedTables.size > 0;
+  }
+
   /** The keys of the declared tables that were restored or received since the last call. */
   takeArrivedTables(): string[] {
     const keys = [...this.#arrivedTables];

@@ -33,7 +33,8 @@ export function* rebuildingIndexes(versions: Versions): Steps<void> {
   }
 }
 
-/** The previous version, if this one only adds chunks to it. */
+/** The previous version, if this one only adds chunks to it and an earlier pass has not built it. */
 function previousOf({ older, value }: Version<ShardValue>): Version<ShardValue> | undefined {
-  return older?.value?.definition !== undefined && value!.chunksBehind(older.value) ? older : undefined;
+  const isNeeded = older?.value?.definition !== undefined && !older.value.isDecoded;
+  return isNeeded && value!.chunksBehind(older.value!) ? older : undefined;
 }
