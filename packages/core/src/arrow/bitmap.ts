@@ -44,12 +44,6 @@ export function setBit(bitmap: Uint8Array, bit: number): void {
   bitmap[byte] = (bitmap[byte] ?? 0) | (1 << (bit & 7));
 }
 
-/** Sets one bit to zero. */
-export function clearBit(bitmap: Uint8Array, bit: number): void {
-  const byte = Math.floor(bit / 8);
-  bitmap[byte] = (bitmap[byte] ?? 0) & ~(1 << (bit & 7));
-}
-
 /** A zeroed bitmap for `count` bits, padded to 64 bits as the format recommends. */
 export function newBitmap(count: number): Uint8Array {
   return new Uint8Array(Math.ceil(count / 64) * 8);

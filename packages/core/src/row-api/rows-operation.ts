@@ -1,5 +1,5 @@
 /**
- * The rows of one table that a transaction changes. They are merged into the table at the commit. Each row
+ * The rows of one table that a transaction on a cluster changes, until they are sent to its shard. Each row
  * keeps its conflict policy, and conflicts independently (RW-3 in docs/internals/spec/isolation.md).
  */
 
@@ -35,9 +35,6 @@ export class RowChange implements RowWrite {
   readonly baselines: Baselines | undefined;
   /** Whether the transaction has read the row after it wrote it. */
   isReadBack = false;
-  /** The entries for the name of the row and for `any`. Undefined if no names are needed. */
-  name: { readonly isIgnored?: boolean } | undefined = undefined;
-  guard: { readonly isIgnored?: boolean } | undefined = undefined;
 
   constructor(write: RowWrite, policy: ConflictPolicy, baselines: Baselines | undefined) {
     this.key = write.key;
@@ -52,11 +49,6 @@ export class RowChange implements RowWrite {
   markInsert(): void {
     this.isInsert = true;
     if (this.policy.onConflict !== "fail") this.policy = { ...this.policy, onConflict: "fail" };
-  }
-
-  /** Whether the resolution of a conflict has dropped the change. */
-  get isIgnored(): boolean {
-    return this.name?.isIgnored === true || this.guard?.isIgnored === true;
   }
 }
 
@@ -84,7 +76,7 @@ export class RowsOperation {
    * list, and each has its own length: a savepoint rolls back to a shorter one.
    */
   readonly #changes: RowChange[];
-  #length: number;
+  readonly #length: number;
   #lastByKey: Map<KeyValue, RowChange> | undefined = undefined;
   /** The last result: a transaction that reads its own rows back needs the same one at the commit. */
   #lastBase: StoredValue | undefined | null = null;
@@ -118,18 +110,6 @@ export class RowsOperation {
     next.#lastByKey = this.#lastByKey && withChanges(this.#lastByKey, changes);
     this.#lastByKey = undefined;
     return next;
-  }
-
-  /**
-   * Adds a change to this operation itself. Only allowed if no savepoint can roll back to its current state.
-   *
-   * @internal
-   */
-  add(change: RowChange): void {
-    if (this.#changes.length > this.#length) this.#changes.length = this.#length;
-    this.#length = this.#changes.push(this.#following(change));
-    if (change.key !== null) this.#lastByKey?.set(change.key, change);
-    this.#lastBase = null;
   }
 
   /** The last change of the row with this key. */
@@ -200,26 +180,11 @@ export class RowsOperation {
    * if the rows do not fit the current table.
    */
   merge(base: StoredValue | undefined): StoredValue | undefined {
-    const changes = this.effective();
-    if (changes.some(isIgnored)) {
-      const kept = changes.filter((change) => !isIgnored(change));
-      return this.#apply(base, kept);
-    }
     if (this.#lastBase !== base) {
-      this.#lastResult = this.#apply(base, changes);
+      this.#lastResult = this.#apply(base, this.effective());
       this.#lastBase = base;
     }
     return this.#lastResult;
-  }
-
-  /** Whether it does more than delete rows. */
-  get addsRows(): boolean {
-    return this.effective().some(({ row }) => row !== DELETED);
-  }
-
-  /** Whether the resolution of a conflict has dropped one of the changes. */
-  get hasIgnored(): boolean {
-    return this.effective().some(({ isIgnored }) => isIgnored);
   }
 
   #apply(base: StoredValue | undefined, changes: readonly RowChange[]): StoredValue | undefined {
@@ -266,10 +231,6 @@ export class RowsOperation {
 function lastOfEach(changes: readonly RowChange[]): readonly RowChange[] {
   if (changes.length === 1) return changes;
   return [...withChanges(new Map(), changes).values(), ...changes.filter(({ key }) => key === null)];
-}
-
-function isIgnored(change: RowChange): boolean {
-  return change.isIgnored;
 }
 
 function withChanges(
