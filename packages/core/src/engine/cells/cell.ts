@@ -33,6 +33,18 @@ const NOT_ASCII = /[\u0080-\uffff]/;
 /** Strings have more than four V8 maps, so `text.charCodeAt` would be looked up for each character. */
 const { charCodeAt } = String.prototype;
 
+/** Node converts long binary values twenty times as fast as a loop. Browsers have no such function. */
+const NodeBuffer = (globalThis as { Buffer?: Latin1Buffers }).Buffer;
+const BUFFER_LENGTH_MIN = 1024;
+
+interface Latin1Buffers {
+  from(
+    buffer: ArrayBufferLike,
+    offset: number,
+    length: number,
+  ): { toString(encoding: "latin1"): string; write(text: string, encoding: "latin1"): number };
+}
+
 export function isAscii(text: string): boolean {
   const { length } = text;
   if (length > LOOP_LENGTH_MAX) return !NOT_ASCII.test(text);
@@ -42,6 +54,8 @@ export function isAscii(text: string): boolean {
 
 export function byteString(bytes: Uint8Array, from: number, to: number): string {
   if (to - from > LOOP_LENGTH_MAX) {
+    if (to - from >= BUFFER_LENGTH_MIN && NodeBuffer !== undefined)
+      return bufferOver(bytes, from, to).toString("latin1");
     const text = decoder.decode(bytes.subarray(from, to));
     if (isAscii(text)) return text;
   }
@@ -50,8 +64,23 @@ export function byteString(bytes: Uint8Array, from: number, to: number): string 
 
 export function copyByteString(cell: string, target: Uint8Array, at: number): void {
   const { length } = cell;
-  if (length > LOOP_LENGTH_MAX && isAscii(cell)) encoder.encodeInto(cell, target.subarray(at));
-  else for (let i = 0; i < length; i++) target[at + i] = charCodeAt.call(cell, i);
+  if (length > LOOP_LENGTH_MAX && copyLong(cell, target, at)) return;
+  for (let i = 0; i < length; i++) target[at + i] = charCodeAt.call(cell, i);
+}
+
+/** Returns false if the platform has no function for this cell. */
+function copyLong(cell: string, target: Uint8Array, at: number): boolean {
+  if (cell.length >= BUFFER_LENGTH_MIN && NodeBuffer !== undefined)
+    bufferOver(target, at, at + cell.length).write(cell, "latin1");
+  else if (isAscii(cell)) encoder.encodeInto(cell, target.subarray(at));
+  else return false;
+  return true;
+}
+
+/** It stays within `bytes`, whose buffer may hold other data. */
+function bufferOver(bytes: Uint8Array, from: number, to: number): ReturnType<Latin1Buffers["from"]> {
+  const { buffer, byteOffset, length } = bytes.subarray(from, to);
+  return NodeBuffer!.from(buffer, byteOffset, length);
 }
 
 export function bytesOfCell(cell: string): Uint8Array {
