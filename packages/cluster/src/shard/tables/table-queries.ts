@@ -11,6 +11,7 @@ import {
   tableBy,
 } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
+import type { Schema } from "apache-arrow";
 import { RowError, type ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
@@ -28,7 +29,7 @@ export function runTableQuery(
   const head = { definition: value.definition, keyColumn: value.keyColumn };
   try {
     const rows = value.decode();
-    const none = () => encodeBatches([emptyBatchOf(rows.schema)]);
+    const none = () => encodedColumnsOf(rows.schema);
     if (query === "") return { ...head, found: none(), count: rows.numRows };
     const table = tableBy(rows, value.definition === undefined ? keyColumn : value.keyColumn!, key);
     const range = decodeQuery(query!);
@@ -39,6 +40,14 @@ export function runTableQuery(
     if (error instanceof RowError || isKhonsuError(error)) return { ...head, found: undefined };
     throw error;
   }
+}
+
+/** Most transactions ask for them, and encoding a batch without rows takes longer than finding a row. */
+const encodedColumns = new WeakMap<Schema, Uint8Array>();
+
+function encodedColumnsOf(schema: Schema): Uint8Array {
+  if (!encodedColumns.has(schema)) encodedColumns.set(schema, encodeBatches([emptyBatchOf(schema)]));
+  return encodedColumns.get(schema)!;
 }
 
 /** The difference depends on what this replica has been asked before. It is never part of the state. */
