@@ -118,6 +118,14 @@ test("TB-6: the reported duplicate does not depend on changes that were never co
     expect(() => table.apply(writes("a", "b", "b", "a"), "t")).toThrow('"b"');
 });
 
+test("a row that gets the id of a reverted one is found by its own key", () => {
+  const rowOf = (id: number) => upsertOf(Item, { id, group: 0, code: null });
+  const table = declared().apply([rowOf(0)], "t");
+  table.apply([rowOf(1)], "t");
+  const other = table.apply([rowOf(7)], "t");
+  expect([1, 7].map((id) => other.find(id, "t"))).toEqual([-1, 1]);
+});
+
 test("rows without a key, or with the same one, are reverted after their tree was built", () => {
   const codec = new RowCodec<Row>(Item.schema);
   const rowsOf = (from: number, codes: (string | null)[]) =>

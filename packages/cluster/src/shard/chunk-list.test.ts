@@ -10,6 +10,7 @@ import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-ar
 import { expect, test } from "vitest";
 import { World } from "../../test/migration-world.ts";
 import { change, merge, pictures, put, range, restored, TableLog } from "../../test/table-log.ts";
+import { toPieces } from "../migration/pieces.ts";
 import { decodeCheckpoint, encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { ShardValue } from "./shard-value.ts";
@@ -61,6 +62,19 @@ test("a table that is decoded while its parts arrive gets the remaining ones", (
   const part = ShardValue.ofChunks([first!]);
   expect(part.decode().numRows).toBeLessThan(300);
   expect(part.continuedBy(others).decode().numRows).toBe(300);
+});
+
+test("the target of a migration gets the same versions from pieces of one part", () => {
+  const log = changedLog();
+  purge(log, 2);
+  const { clock, versions } = log.machine;
+  const target = new ShardStateMachine(1);
+  target.apply({ kind: "advance", timestamp: clock });
+  const pieces = [...toPieces(versions.retained(), undefined, clock, 1000)];
+  for (const version of pieces.flat()) target.versions.receive(version);
+  const { chunkCount, hash } = log.value;
+  expect(target.versions.newest("table")!.value).toMatchObject({ chunkCount, hash });
+  expect([pieces.length, sizesAt(target, 2)]).toEqual([3 + 3, sizesAt(log.machine, 2)]);
 });
 
 test("a shard that may have nodes of earlier releases frees nothing until it switches", () => {
