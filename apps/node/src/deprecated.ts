@@ -1,6 +1,8 @@
 /** The earlier names of settings. They work in files, in the environment, in flags and in `startNode`. */
+
+import type { z } from "zod";
 import { NodeError } from "./node/config/errors.ts";
-import type * as current from "./node/config/schema.ts";
+import type { configSchema } from "./node/config/schema.ts";
 
 /** The earlier name of each renamed setting. Both names are in the same group. */
 export const EARLIER_NAMES: ReadonlyMap<string, string> = new Map([
@@ -14,9 +16,12 @@ export const EARLIER_NAMES: ReadonlyMap<string, string> = new Map([
 /** The earlier name of the value `public` of `pages`. */
 export const EARLIER_PUBLIC = "everybody";
 
-interface EarlierSettings {
+/** The settings that have an earlier name or value. */
+export interface DeprecatedSettings {
+  /** `everybody` is the earlier name of `public`. */
+  pages?: "public" | "clients" | "nobody" | "everybody" | undefined;
   /** @deprecated Use `bootstrap`. */
-  found?: current.NodeConfig["bootstrap"];
+  found?: { node: number; address: string }[] | undefined;
   tls?:
     | {
         /** @deprecated Use `peerCa`. */
@@ -43,14 +48,11 @@ interface EarlierSettings {
     | undefined;
 }
 
-type WithEarlierNames<Config> = EarlierSettings & {
-  [Name in keyof Config]: Name extends "pages" ? Config[Name] | typeof EARLIER_PUBLIC : Config[Name];
-};
-
 /** The configuration as a file or a caller of `startNode` provides it. */
-export type NodeConfigInput = WithEarlierNames<current.NodeConfigInput>;
+export type NodeConfigInput = Omit<z.input<typeof configSchema>, "pages"> & DeprecatedSettings;
 /** The configuration with all defaults filled in. */
-export type NodeConfig = WithEarlierNames<current.NodeConfig>;
+export type NodeConfig = Omit<z.output<typeof configSchema>, "pages"> &
+  DeprecatedSettings & { pages: NonNullable<DeprecatedSettings["pages"]> };
 
 /** All names of a setting, in increasing order of precedence. */
 export function namesOf(path: string): string[] {

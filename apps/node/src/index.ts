@@ -1,6 +1,6 @@
 // The package's exports for programs that embed a node.
 
-export type { NodeConfig, NodeConfigInput } from "./deprecated.ts";
+export type { DeprecatedSettings, NodeConfig, NodeConfigInput } from "./deprecated.ts";
 export { NodeError, type NodeErrorCode } from "./node/config/errors.ts";
 export type { HttpRoute } from "./node/http/http-routes.ts";
 export type {

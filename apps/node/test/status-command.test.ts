@@ -23,7 +23,7 @@ describe("of a running cluster", () => {
     expect(all.stdout).toMatch(/^test-[\d-]+ {2}3 of 3 nodes ready, 4 shards, all well\n/);
     for (const { node, address } of [1, 2, 3].map((id) => cluster.node(id)))
       expect(all.stdout).toMatch(new RegExp(`│ +${node} │ ${address} +│ ready`));
-    expect(all.stdout.match(/│ +[0-3] │ +[123] │ [123 ]+│.*healthy/g)).toHaveLength(4);
+    expect(all.stdout.match(/│ +[0-3] │ +[123] │ [123 ]+│.*well/g)).toHaveLength(4);
     expect(all.status).toBe(0);
 
     await cluster.stop(3);
@@ -121,7 +121,7 @@ test("with very many shards only those with problems are listed, unless all are 
   const short = statusText({ ...report, shards });
   expect(short).toContain("199 more shards are healthy");
   expect(short.match(/no leader/g)).toHaveLength(1);
-  expect(statusText({ ...report, shards }, { isAll: true }).match(/healthy/g)!.length).toBeGreaterThanOrEqual(
+  expect(statusText({ ...report, shards }, { isAll: true }).match(/well/g)!.length).toBeGreaterThanOrEqual(
     199,
   );
 });

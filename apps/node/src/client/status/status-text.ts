@@ -1,4 +1,4 @@
-/** Prints the cluster report as text for a terminal. */
+/** Prints the cluster report as text for a terminal. It keeps the word "well", which scripts look for. */
 
 import { printable } from "@khonsu/files/table";
 import Table from "cli-table3";
@@ -28,7 +28,6 @@ export function statusText(report: ClusterReport, { isAll = false } = {}): strin
 function heading({ cluster, nodes, shards, verdict }: ClusterReport, troubled: number): string {
   const ready = nodes.filter(({ standing }) => standing === "ready").length;
   const readiness = `${ready} of ${nodes.length} nodes ready`;
-  // Scripts wait for these words.
   const allWell = verdict.level === "well" ? ", all well" : "";
   const rest = `${counted(shards.length, "shard")}${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : allWell}`;
   return `${colors.bold(printable(cluster))}  ${ready === nodes.length ? colors.green(readiness) : colors.red(readiness)}, ${rest}`;
@@ -87,7 +86,7 @@ function shardsTable(shards: readonly ShardReport[]): string {
     numberText(applied),
     numberText(lag),
     String(inDoubt),
-    troubles.length === 0 ? colors.green("healthy") : colors.red(printable(troubles.join(", "))),
+    troubles.length === 0 ? colors.green("well") : colors.red(printable(troubles.join(", "))),
   ]);
   return tableOf(
     ["Shard", "Leader", "Replicas", "Applied", "Lag", "In doubt", "State"],
