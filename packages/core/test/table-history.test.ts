@@ -1,7 +1,8 @@
 /** RW-16: a watch that starts in the past sees each commit as it was, however the table has kept it. */
 import { Float64, Int32, Utf8 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
+import { HistorySegment } from "../src/engine/history-segment.ts";
 import { type CommitTimestamp, Khonsu, optional, rowType } from "../src/index.ts";
 
 const Note = rowType(
@@ -77,4 +78,21 @@ test.each([1, 5, 40, 1024])("a watch replays the last %i commits", async (watchH
       expect(change.rows!.deletedKeys).toEqual(deletedKeys);
     }
   }
+});
+
+test("a table keeps no large old cells once its views are gone", async () => {
+  const Blob = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
+  await using db = await Khonsu.open({ watchHistoryCommits: 1 });
+  await db.transact((tx) => tx.defineTable("blobs", Blob));
+  await db.transact((tx) => tx.table("blobs", Blob).insert({ id: 1, text: "x".repeat(100_000) }));
+  const watch = db.watch({ key: "blobs" });
+  const added = vi.spyOn(HistorySegment.prototype, "addDeleted");
+  await db.transact((tx) => tx.table("blobs", Blob).delete(1));
+  const segment = added.mock.contexts[0] as HistorySegment;
+  added.mockRestore();
+  // The table holds only the last segment of its chain.
+  expect(segment.next?.commits).toBe(0);
+  await db.transact((tx) => tx.table("blobs", Blob).insert({ id: 1, text: "" }));
+  const { rows, batch } = (await watch.next()).value!.changes[0]!;
+  expect([rows!.deletedKeys, batch!.numRows]).toEqual([[1], 0]);
 });

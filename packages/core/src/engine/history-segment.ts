@@ -7,7 +7,7 @@ import type { Schema } from "apache-arrow";
 import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import { byteString, type Cell, type CellRow, type Cells } from "./cells/cell.ts";
+import { byteString, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
 import { type OldBytes, SAVED_BYTES_MAX } from "./rows/columns.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
@@ -101,6 +101,8 @@ export class HistorySegment implements OldBytes {
   /** The ordered dictionaries after each of the commits. */
   readonly ordered: OrderedValues | undefined;
   commits = 0;
+  /** The size of the old cells that are not numbers or words. */
+  size = 0;
   next: HistorySegment | undefined = undefined;
   /** The rows after the last commit, if the chain ends here. */
   frozen: RowStore | undefined = undefined;
@@ -131,6 +133,11 @@ export class HistorySegment implements OldBytes {
 
   /** The cells of a row must follow each other. */
   addCell(rowId: number, position: number, old: Cell): void {
+    this.#add(rowId, position, old);
+    if (typeof old !== "number") this.size += sizeOfCell(old);
+  }
+
+  #add(rowId: number, position: number, old: Cell): void {
     const cells = this.#cells;
     const at = this.#end;
     cells[at] = rowId;
@@ -141,7 +148,7 @@ export class HistorySegment implements OldBytes {
 
   /** Like `addCell`, for text or bytes. Making a string of them would cost a tenth of a small transaction. */
   addBytes(rowId: number, position: number, bytes: Uint8Array, from: number, to: number): void {
-    this.addCell(~rowId, position, to - from);
+    this.#add(~rowId, position, to - from);
     const cells = this.#cells;
     let at = this.#end;
     let word = 0;
@@ -156,11 +163,13 @@ export class HistorySegment implements OldBytes {
 
   /** Notes an update without its old cells. */
   addRow(rowId: number): void {
-    this.addCell(rowId, UNCHANGED, null);
+    this.#add(rowId, UNCHANGED, null);
   }
 
   addDeleted(rowId: number, cells: CellRow): void {
-    this.addCell(rowId, DELETED, cells);
+    this.#add(rowId, DELETED, cells);
+    const { sizedPositions } = this.table.rows;
+    for (let i = 0; i < sizedPositions.length; i++) this.size += sizeOfCell(cells[sizedPositions[i]!]);
   }
 
   /** Ends a commit that has the cells since the one before, and the table's present state. */
@@ -241,7 +250,7 @@ export class HistorySegment implements OldBytes {
     else for (let at = 0; at < this.#end; at++) this.#cells[at] = null;
     this.#addedFrom = this.#commitSlots[last + 2]!;
     this.#hasNewOrder = false;
-    this.commits = this.#end = 0;
+    this.commits = this.size = this.#end = 0;
   }
 
   #bytesAt(start: number, length: number): string {

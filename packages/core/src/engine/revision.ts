@@ -17,14 +17,11 @@ import { HiddenRuns } from "./hidden-runs.ts";
 import type { OldRow } from "./history-segment.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
+import { BYTES_PER_WEIGHT, CHAIN_WEIGHT_MIN } from "./table-history.ts";
 import type { TableReader } from "./table-reader.ts";
 import { TableWrite } from "./table-write.ts";
 import { CommitStamp, UndoRecord } from "./undo-log.ts";
 
-/** A chain is not cut before it has this many rows and records. */
-const CHAIN_WEIGHT_MIN = 4096;
-/** A change of this many bytes weighs as much as a row. */
-const BYTES_PER_WEIGHT = 256;
 /** A shorter undo log is not worth trimming. */
 const LOGGED_RECORDS_MIN = 1024;
 

@@ -12,7 +12,11 @@ import type { ChangeRecord } from "./change-record.ts";
 import { type CommittedTable, HistorySegment } from "./history-segment.ts";
 
 /** A chain is not cut before it has this many rows and commits. */
-const CHAIN_WEIGHT_MIN = 4096;
+export const CHAIN_WEIGHT_MIN = 4096;
+/** Cells of this size weigh as much as a row. */
+export const BYTES_PER_WEIGHT = 256;
+/** The table keeps its last segment for as long as it is idle, so a larger one gets a successor at once. */
+const KEPT_SIZE_MAX = 65_536;
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
 const FEED_WEIGHT_MAX = 16_384;
 
@@ -66,8 +70,8 @@ export class TableHistory {
   /** Called once the record has been applied. */
   committed(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
     segment.addCommit(timestamp);
-    if (this.#feed !== undefined) this.#extendFeed(this.#feed, segment, timestamp);
-    if (segment.isViewed) this.#weigh(segment, record);
+    if (this.#feed !== undefined || segment.isViewed || segment.size > KEPT_SIZE_MAX)
+      this.#follow(segment, record, timestamp);
   }
 
   /**
@@ -82,6 +86,13 @@ export class TableHistory {
     return feed.slice(feed.findLastIndex(({ timestamp }) => timestamp <= since) + 1);
   }
 
+  /** What most commits do not need. */
+  #follow(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
+    if (this.#feed !== undefined) this.#extendFeed(this.#feed, segment, timestamp);
+    if (segment.isViewed) this.#weigh(segment, record);
+    if (segment.size > KEPT_SIZE_MAX && segment === this.#last) this.#extend(undefined);
+  }
+
   #extend(newOrder: ChangeRecord["ordered"]): HistorySegment {
     const { rows } = this.#table;
     const ordered = newOrder?.values ?? rows.ordered;
@@ -90,6 +101,7 @@ export class TableHistory {
     if (last !== undefined) {
       last.next = segment;
       segment.isViewed = last.isViewed;
+      if (last.isViewed) this.#chainWeight += last.size / BYTES_PER_WEIGHT;
     }
     this.#last = segment;
     return segment;
@@ -97,7 +109,7 @@ export class TableHistory {
 
   #weigh(segment: HistorySegment, record: ChangeRecord): void {
     const { rows } = this.#table;
-    this.#chainWeight += 1 + record.changes.length + record.size / 256;
+    this.#chainWeight += 1 + record.changes.length + record.size / BYTES_PER_WEIGHT;
     if (this.#chainWeight < CHAIN_WEIGHT_MIN + rows.numRows) return;
     segment.frozen = rows.copy();
     this.#last = undefined;

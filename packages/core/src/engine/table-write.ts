@@ -25,19 +25,11 @@ export class TableWrite implements ChangeRecord, RowWrites {
     this.changes = changes;
     this.keyColumn = keyColumn;
     this.ordered = ordered;
-    this.size = 0;
-    this.hasEffect = false;
+    const size = sizeOf(changes, table.rows.sizedPositions);
+    this.size = Math.max(0, size);
+    this.hasEffect = size >= 0;
     this.segment = undefined;
     this.keys = undefined;
-    const { sizedPositions } = table.rows;
-    for (let i = 0; i < changes.length; i++) {
-      const { rowId, cells } = changes[i]!;
-      if (cells !== undefined || rowId >= 0) this.hasEffect = true;
-      for (let j = 0; cells !== undefined && j < sizedPositions.length; j++) {
-        const cell = cells[sizedPositions[j]!];
-        if (cell !== undefined) this.size += sizeOfCell(cell);
-      }
-    }
   }
 
   apply(timestamp: number, earliestOut: number, tracker: RowTracker | undefined): void {
@@ -64,4 +56,18 @@ export class TableWrite implements ChangeRecord, RowWrites {
       });
     });
   }
+}
+
+/** The size of the cells at these positions; -1 if the changes only delete absent rows. */
+function sizeOf(changes: readonly RowChange[], positions: readonly number[]): number {
+  let size = -1;
+  for (let i = 0; i < changes.length; i++) {
+    const { rowId, cells } = changes[i]!;
+    if (size < 0 && (cells !== undefined || rowId >= 0)) size = 0;
+    for (let j = 0; cells !== undefined && j < positions.length; j++) {
+      const cell = cells[positions[j]!];
+      if (cell !== undefined) size += sizeOfCell(cell);
+    }
+  }
+  return size;
 }

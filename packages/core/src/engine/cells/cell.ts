@@ -120,7 +120,9 @@ export function sizeOfCell(cell: Cell | undefined): number {
 
 function sizeOfItems(cell: Uint8Array | readonly Cell[]): number {
   if (cell instanceof Uint8Array) return cell.length;
-  return cell.reduce<number>((sum, item) => sum + sizeOfCell(item), cell.length);
+  let size = cell.length;
+  for (let i = 0; i < cell.length; i++) size += sizeOfCell(cell[i]);
+  return size;
 }
 
 /** `cells`, with those that it lacks taken from `others`. */

@@ -103,11 +103,17 @@ export class Chunk {
   delete(offset: number): void {
     const { columns } = this;
     const slot = this.slotOf(offset);
-    for (let i = 0; i < columns.length; i++) if (!columns[i]!.isShared) columns[i]!.release(slot);
+    let isAnyShared = false;
+    for (let i = 0; i < columns.length; i++) {
+      if (columns[i]!.isShared) isAnyShared = true;
+      else columns[i]!.release(slot);
+    }
     this.#assign(offset, -1);
     this.numRows--;
     this.batch = undefined;
-    if (this.#size >= COMPACTED_SLOTS_MIN && 4 * this.numRows < this.#size) this.compact();
+    // A shared column keeps the bytes of its deleted rows, which may be large.
+    const isWorthIt = this.#size >= COMPACTED_SLOTS_MIN || isAnyShared;
+    if (isWorthIt && 4 * this.numRows < this.#size) this.compact();
   }
 
   /** The offsets of the rows, ascending. */

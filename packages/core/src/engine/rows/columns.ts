@@ -299,9 +299,11 @@ class HeapColumn extends Column {
   override toArrow(size: number): Data {
     const { type } = this.type;
     if (!hasOffsets(type)) return super.toArrow(size);
-    const lengths = Array.from({ length: size }, (_, slot) =>
-      this.#start(slot) === LARGE ? this.#large!.get(slot)!.length : this.#end(slot) - this.#start(slot),
-    );
+    const lengths: number[] = [];
+    for (let slot = 0; slot < size; slot++) {
+      const start = this.#start(slot);
+      lengths.push(start === LARGE ? this.#large!.get(slot)!.length : this.#end(slot) - start);
+    }
     const offsets = offsetsOf(type, lengths) as Int32Array;
     const values = new Uint8Array(offsets[size]!);
     for (let slot = 0; slot < size; slot++) {
@@ -326,8 +328,7 @@ class HeapColumn extends Column {
   /** Copies the buffers whole, with their garbage. */
   #takeHeapOf(source: HeapColumn, size: number): this {
     this.#spans.set(source.#spans.subarray(0, 2 * size));
-    this.#heap = new Uint8Array((this.capacity > source.capacity ? 2 : 1) * source.#heap.length);
-    this.#heap.set(source.#heap.subarray(0, source.#used));
+    this.#heap = source.#heap.slice();
     this.#used = source.#used;
     this.#live = source.#live;
     return this.withValidityOf(source, size);
