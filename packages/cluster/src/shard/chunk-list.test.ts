@@ -11,8 +11,10 @@ import { expect, test } from "vitest";
 import { World } from "../../test/migration-world.ts";
 import { change, merge, pictures, put, range, restored, TableLog } from "../../test/table-log.ts";
 import { toPieces } from "../migration/pieces.ts";
+import { WatchedTables } from "../watch/watched-tables.ts";
 import { decodeCheckpoint, encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
+import { changesAfter } from "./changes.ts";
 import { ShardValue } from "./shard-value.ts";
 import { stateHash } from "./state-hash.ts";
 import { ShardStateMachine } from "./state-machine.ts";
@@ -113,6 +115,37 @@ test("a checkpoint has the rows of its own time, while commits and a late decisi
   for (const entry of log.entries.slice(entries)) other.apply(decodeCommand(entry));
   expect([stateHash(other), sizesAt(other)]).toEqual([stateHash(log.machine), sizesAt(log.machine)]);
 });
+
+test.each([true, false])("a late decision during a checkpoint is replayed; purged: %s", (isPurged) => {
+  for (const step of range(1, 12)) {
+    const log = new TableLog(HELD_ROWS_VERSION);
+    log.commit(put(pictures(range(0, 100), 1000)));
+    log.commit(change(pictures([1], 111)));
+    if (isPurged) purge(log);
+    const { id } = log.prepare(change(pictures([1], 222)));
+    log.commit(change(pictures([2], 40_000)));
+    log.commit(change(pictures([3], 7)));
+    const entries = log.entries.length;
+    const frames: Uint8Array[] = [];
+    for (const frame of encodeCheckpoint(log.machine.capture(), 2 ** 14))
+      if (frames.push(frame.slice()) === step) log.decide(id);
+    const other = new ShardStateMachine(0, decodeCheckpoint(frames));
+    for (const entry of log.entries.slice(entries)) other.apply(decodeCommand(entry));
+    expect(sizesAt(other)).toBe(sizesAt(log.machine));
+  }
+});
+
+test.each([NULLABILITY_VERSION, HELD_ROWS_VERSION])(
+  "a watch frees no chunk of its node; version %i",
+  (version) => {
+    const log = changedLog(version);
+    const from = (log.machine.clock - 3) as CommitTimestamp;
+    const everything = { low: "", high: undefined, isHighIncluded: false };
+    new WatchedTables().follow(changesAfter(log.machine, from, everything, undefined, from, true).commits);
+    expect(log.machine.versions.retained().some(({ value }) => value!.hasHeldRows)).toBe(false);
+    expect(sizesAt(restored(log.machine), 2)).toBe(sizesAt(log.machine, 2));
+  },
+);
 
 test("the size of a table follows its rows and not its history, also through a time without rows", () => {
   const log = changedLog();

@@ -12,6 +12,8 @@ import { ShardValue } from "../shard/shard-value.ts";
 
 export class WatchedTables {
   readonly #tables = new Map<string, ShardValue>();
+  /** The values that were computed here. In a node, the others may be the versions of its replica. */
+  readonly #own = new WeakSet<ShardValue>();
 
   /** Whether all tables with row changes are known. */
   canFollow(commits: readonly ChangeSet[]): boolean {
@@ -36,7 +38,8 @@ export class WatchedTables {
         }
         const before = this.#tables.get(key);
         const value = change.value ?? ShardValue.change(before, rows, key)!;
-        before?.supersededBy(value);
+        if (change.value === undefined) this.#own.add(value);
+        if (before !== undefined && this.#own.has(before)) before.supersededBy(value);
         this.#tables.set(key, value);
         return { key, value, rows };
       }),

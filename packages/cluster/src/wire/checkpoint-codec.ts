@@ -103,7 +103,9 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
 
   let versions = 0;
   let older: CheckpointEntry | undefined;
-  for (const entry of entries) {
+  for (const { key, timestamp, value } of entries) {
+    // TX-39: a late decision may replace the value of the version while its chunks are consumed.
+    const entry = { key, timestamp, value };
     for (const chunk of writeVersion(writer, entry, older)) {
       // A large chunk is emitted directly, without a copy.
       if (writer.length + chunk.length > PIECE_BYTES) yield* piece(writer);
