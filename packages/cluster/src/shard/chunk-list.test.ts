@@ -141,7 +141,8 @@ test.each([NULLABILITY_VERSION, HELD_ROWS_VERSION])(
     const log = changedLog(version);
     const from = (log.machine.clock - 3) as CommitTimestamp;
     const everything = { low: "", high: undefined, isHighIncluded: false };
-    new WatchedTables().follow(changesAfter(log.machine, from, everything, undefined, from, true).commits);
+    const changes = changesAfter(log.machine, from, everything, undefined, from, true);
+    expect(new WatchedTables().follow("commits" in changes ? changes.commits : [])).toHaveLength(3);
     expect(log.machine.versions.retained().some(({ value }) => value!.hasHeldRows)).toBe(false);
     expect(sizesAt(restored(log.machine), 2)).toBe(sizesAt(log.machine, 2));
   },
