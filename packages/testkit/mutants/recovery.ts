@@ -1,5 +1,5 @@
-// Bugs in rescues and in the handling of replicas that replay their log. `pnpm mutants recovery` shows that
-// the tests notice each one.
+// Bugs in rescues, in replicas that replay their log, and in the rules that keep a shard available.
+// `pnpm mutants recovery` shows that the tests notice each one.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
@@ -70,6 +70,41 @@ const mutants: readonly Mutant[] = [
     search: "completed.indexOf(timestamp)",
     replace: "-1",
   },
+  {
+    name: "tx-50-no-hold",
+    description: "Rivals are never held back.",
+    file: cluster("replica/certifications.ts"),
+    search: "const hold = this.#claims.admit(request);",
+    replace: "const hold = undefined as Hold | undefined;",
+  },
+  {
+    name: "tx-50-keeps-locks",
+    description: "A rival that is held back keeps its locks in other shards.",
+    file: cluster("replica/certifications.ts"),
+    search: "hasNoLocks ? [released] :",
+    replace: "released ? [released] :",
+  },
+  {
+    name: "tx-50-claimants-wait",
+    description: "Two claimants hold each other back.",
+    file: cluster("replica/claims.ts"),
+    search: "each other.\n        return undefined;",
+    replace: "each other.",
+  },
+  {
+    name: "tx-51-not-pinned",
+    description: "A read under read committed waits for each new writer.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "wantsNewest = false;",
+    replace: "",
+  },
+  {
+    name: "tx-51-misses-commit",
+    description: "A read under read committed misses a commit that was acknowledged before it began.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "if (earlier.length > 0) {",
+    replace: "if (earlier.length < 0) {",
+  },
 ];
 
 export const recoveryMutants: MutantSuite = {
@@ -77,8 +112,8 @@ export const recoveryMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "paxos", args: "-t PX-23 test/driver" },
-    { root: "cluster", args: "rescue" },
-    { root: "testkit", args: "cluster/rescue" },
+    { root: "cluster", args: "rescue claims" },
+    { root: "testkit", args: "cluster/rescue cluster/starvation" },
   ),
   mutants,
 };

@@ -5,16 +5,19 @@
  * A transaction may need a key that a prepared transaction has locked. It then waits for a short time,
  * because the decision is usually imminent and a refusal would cost a retry. A transaction on several shards
  * waits only for older ones, so that two never wait for each other. After that time it is proposed anyway,
- * and certified as usual (TX-7). It waits in the same way for a migration of its keys to complete.
+ * and certified as usual (TX-7), unless it gets a claim (`claims.ts`). It waits in the same way for a
+ * migration of its keys to complete.
  */
 
 import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
+import type { Refusal } from "../shard/refusal.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
+import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
-import { ReaderPriority } from "./reader-priority.ts";
+import { Claims, type Hold } from "./claims.ts";
 import type { ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
@@ -46,12 +49,12 @@ interface PendingCertification {
 
 export class Certifications {
   readonly #options: CertificationsOptions;
-  readonly #priority: ReaderPriority;
+  readonly #claims: Claims;
   #inProgress = new TransactionMap<PendingCertification>();
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
-    this.#priority = new ReaderPriority(options.runtime);
+    this.#claims = new Claims(options.runtime, options.log);
   }
 
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
@@ -60,8 +63,8 @@ export class Certifications {
     const now = this.#options.runtime.now();
     const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
-    const held = this.#priority.admit(request.request);
-    const proposed = held === undefined ? this.#propose(request) : held.then(() => this.#propose(request));
+    const hold = this.#claims.admit(request);
+    const proposed = hold === undefined ? this.#propose(request) : this.#proposeAfter(hold, request);
     const entry: PendingCertification = { since: now, status: undefined };
     this.#inProgress.set(id, entry);
     const end = () => {
@@ -75,7 +78,7 @@ export class Certifications {
         end();
         // A replica that received the command in another way has its result in the state.
         const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
-        this.#priority.note(request.request, status);
+        this.#claims.note(request, status);
         return status;
       },
       (error) => {
@@ -86,11 +89,29 @@ export class Certifications {
     return entry.status;
   }
 
+  /** TX-50: a transaction that may have locks in another shard gives way, as the claimant may need those. */
+  async #proposeAfter({ released, ...obstacle }: Hold, request: Certification): Promise<unknown> {
+    const { lockMs, log, runtime } = this.#options;
+    const isNew = () => log.machine.statusOf(request.id).kind === "unknown";
+    // The home shard takes no locks.
+    const hasNoLocks = request.participants.length === (request.kind === "prepare" ? 2 : 1);
+    const waits = hasNoLocks ? [released] : [released, pause(runtime, lockMs).then(() => "late")];
+    const isRefused = isNew() && (await Promise.race(waits)) === "late" && isNew();
+    return isRefused ? refused({ kind: "busy", ...obstacle }) : this.#propose(request);
+  }
+
   #propose(request: Certification): Promise<unknown> {
+    return this.#isToWait(request) ? this.#sendWhenFree(request) : this.#send(request);
+  }
+
+  async #sendWhenFree(request: Certification): Promise<unknown> {
     const { log, runtime, lockMs } = this.#options;
-    if (!this.#isToWait(request)) return this.#send(request);
     const isFree = () => !this.#isToWait(request);
-    return log.until(isFree, runtime, lockMs).then(() => this.#send(request));
+    await log.until(isFree, runtime, lockMs);
+    const obstacle = isFree() ? undefined : log.machine.obstacleTo(request.request);
+    const moreMs = obstacle === undefined ? 0 : this.#claims.insist(request, obstacle);
+    if (moreMs > 0) await log.until(isFree, runtime, moreMs);
+    return this.#send(request);
   }
 
   #send(request: Certification): Promise<unknown> {
@@ -114,4 +135,9 @@ export class Certifications {
     if (obstacle === undefined || machine.statusOf(id).kind !== "unknown") return false;
     return participants.length === 1 || compareTransactionIds(obstacle.holder, id) < 0;
   }
+}
+
+/** Nothing is recorded, so the coordinator makes the home shard abort the transaction. */
+function refused(reason: Refusal): Applied {
+  return { status: { kind: "refused", reason }, installed: undefined };
 }

@@ -7,7 +7,7 @@
 import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { type AdvisoryLockRequest, AdvisoryLocks } from "../locks/advisory-locks.ts";
 import { TakenDigest } from "../migration/received-digest.ts";
 import type { Consensus } from "../ports/consensus.ts";
@@ -22,7 +22,7 @@ import {
   readAt,
   readNewest,
 } from "../shard/read.ts";
-import type { Applied, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
+import type { Applied, Prepared, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { ROWS_VERSION, requiredVersion } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
@@ -80,6 +80,9 @@ export const DEFAULT_TIMEOUTS: SessionTimeouts = {
   lockMs: 100,
   changeMs: 10_000,
 };
+
+/** TX-51: what the home shard of a transaction would have reported before it was prepared here. */
+const UNCOMMITTED: ShardStatus = { kind: "unknown" };
 
 /** The responses from the home shards of blocking transactions, for one request. */
 class PendingResponses {
@@ -323,11 +326,13 @@ export class ShardReplica {
     // A client that reads at a snapshot after a read index renews its lease (`session/lease-renewal.ts`).
     if (isFresh && time.kind === "exact" && at >= log.machine.versions.floor)
       this.leases.renew(at, runtime.now());
+    const begunAt = log.machine.clock;
+    let wantsNewest = time.kind === "newest";
     const deadline = runtime.now() + patience.readMs;
     const responses = new PendingResponses();
     for (;;) {
       const { machine } = log;
-      const isAtClock = time.kind === "newest" && machine.clock >= at;
+      const isAtClock = wantsNewest && machine.clock >= at;
       const result = isAtClock
         ? readNewest(machine, request, responses.of, edition)
         : readAt(machine, at, request, responses.of, edition);
@@ -346,12 +351,23 @@ export class ShardReplica {
         await consensus.readBarrier();
         isBehindIndex = true;
       } else if (result.kind === "behind") await this.#advance(at);
-      else
-        for (const id of result.holders) {
-          const prepared = machine.preparedAs(id);
-          const isNewest = time.kind === "newest" && !(prepared !== undefined && mayBeLate(prepared));
-          await this.#clear(id, at, isNewest, responses, deadline);
+      else {
+        const holders = result.holders.map((id) => machine.preparedAs(id)!);
+        const earlier = holders.filter(({ timestamp }) => time.kind === "newest" && timestamp <= begunAt);
+        const clear = (each: Prepared, upTo: CommitTimestamp) =>
+          this.#clear(each.id, upTo, isAtClock && wantsNewest && !mayBeLate(each), responses, deadline);
+        if (earlier.length > 0) {
+          wantsNewest = true;
+          await Promise.all(earlier.map((each) => clear(each, TIMESTAMP_MAX)));
+        } else if (isAtClock && !holders.some(mayBeLate)) {
+          for (const { id } of holders) responses.note(id, UNCOMMITTED);
+        } else {
+          // TX-51: the read stays at one timestamp, so that later transactions cannot block it.
+          if (wantsNewest) at = maximum(at, machine.clock);
+          wantsNewest = false;
+          await Promise.all(holders.map((each) => clear(each, at)));
         }
+      }
     }
   }
 
@@ -422,6 +438,7 @@ export class ShardReplica {
     const { log, consensus, runtime, patience } = this.#options;
     log.demand.note(validation);
     await consensus.readBarrier();
+    const begunAt = maximum(log.machine.clock, validation.snapshot);
     const deadline = runtime.now() + patience.readMs;
     const responses = new PendingResponses();
     for (;;) {
@@ -434,6 +451,10 @@ export class ShardReplica {
       if (runtime.now() > deadline)
         throw new Error("The validation timed out waiting for other transactions");
       for (const id of result.holders) {
+        if ((log.machine.preparedAs(id)?.timestamp ?? 0) > begunAt) {
+          responses.note(id, UNCOMMITTED);
+          continue;
+        }
         // The home shard is queried after the validation began. If it has not committed the transaction by
         // then, the reader can be ordered before it.
         const status = await this.#options.askHome(id, { kind: "inquire", id });

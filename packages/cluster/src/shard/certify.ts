@@ -13,7 +13,7 @@ import type { Steps } from "@khonsu/core/tables";
 import { isSameKeyName, ownKeyOf } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../wire/codec.ts";
 import { footprintOf } from "./footprint.ts";
-import type { LockTable } from "./lock-table.ts";
+import type { LockTable, Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
@@ -97,16 +97,23 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
     if (refusal !== undefined) return refusal;
     conflicts.push(write.key);
   }
-  const rules = voteRules(context);
-  const verdict = resolveWrites(transaction, { conflicts, dropped }, context.versions, rules);
   // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
-  // is missing, and may be acknowledged already. Earlier feature versions refuse immediately.
-  if (verdict.kind !== "certified" && context.rules < TABLES_VERSION) return verdict;
-  const obstacle = context.locks.isEmpty
-    ? undefined
-    : context.locks.obstacleTo(footprintOf(transaction, context.versions));
+  // is missing, and may be acknowledged already. Earlier feature versions refuse the rows first.
+  const resolve = () =>
+    resolveWrites(transaction, { conflicts, dropped }, context.versions, voteRules(context));
+  const early = context.rules < TABLES_VERSION ? resolve() : undefined;
+  if (early !== undefined && early.kind !== "certified") return early;
+  const obstacle = obstacleTo(transaction, context);
   if (obstacle !== undefined) return { kind: "busy", ...obstacle };
+  const verdict = early ?? resolve();
   return verdict.kind === "certified" ? (refuseCrowded(verdict, context) ?? verdict) : verdict;
+}
+
+function obstacleTo(
+  transaction: ShardTransaction,
+  { locks, versions }: CertifyContext,
+): Obstacle | undefined {
+  return locks.isEmpty ? undefined : locks.obstacleTo(footprintOf(transaction, versions));
 }
 
 function voteRules({ rules }: CertifyContext): RowRules {
@@ -119,6 +126,7 @@ function voteRules({ rules }: CertifyContext): RowRules {
 export function* precomputeWrites(transaction: ShardTransaction, context: CertifyContext): Steps<void> {
   const { isolation, knowsTables = false, snapshot, writes } = transaction;
   if (isolation === "serializable" && outdatedRead(transaction, context) !== undefined) return;
+  if (obstacleTo(transaction, context) !== undefined) return;
   const rules = { ...voteRules(context), knowsTables };
   for (const write of writes) {
     if (write.operation.kind === "rows") continue;

@@ -80,6 +80,13 @@ export function footprintOf(
   return { ...readFootprint({ ...read, rows }, versions), writes, rowWrites, indexReads, affects };
 }
 
+/** For a transaction that is not in the log yet. Tables with uploaded rows count as written as a whole. */
+export function estimatedFootprint(transaction: ShardTransaction, versions: Versions): Footprint {
+  if (transaction.uploads === undefined) return footprintOf(transaction, versions);
+  const writes = transaction.writes.map((write) => ({ ...write, operation: { kind: "ensure" } as const }));
+  return footprintOf({ ...transaction, writes }, versions);
+}
+
 /** The conflict keys of the rows and of their unique values. Undefined: the whole table is locked. */
 function namesWritten(versions: Versions, key: string, operation: RowsOperation): string[] | undefined {
   const { keyColumn, steps } = operation;

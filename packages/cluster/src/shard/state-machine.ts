@@ -29,7 +29,7 @@ import {
   resolveWrites,
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
-import { footprintOf } from "./footprint.ts";
+import { estimatedFootprint, footprintOf } from "./footprint.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import type { DroppedRows } from "./row-conflicts.ts";
@@ -253,12 +253,7 @@ export class ShardStateMachine {
   /** The prepared transaction that holds a lock which `transaction` needs. @internal */
   obstacleTo(transaction: ShardTransaction): Obstacle | undefined {
     if (this.locks.isEmpty) return undefined;
-    // Uploaded rows are not decoded for this estimate: their tables count as written as a whole.
-    const writes =
-      transaction.uploads === undefined
-        ? transaction.writes
-        : transaction.writes.map((write) => ({ ...write, operation: { kind: "ensure" } as const }));
-    return this.locks.obstacleTo(footprintOf({ ...transaction, writes }, this.versions));
+    return this.locks.obstacleTo(estimatedFootprint(transaction, this.versions));
   }
 
   /** Whether a prepared transaction refers to the upload. */

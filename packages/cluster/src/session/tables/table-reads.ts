@@ -16,7 +16,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundRows } from "../../shard/tables/table-queries.ts";
-import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
+import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import { versionOfOwner } from "../row-rules.ts";
@@ -173,14 +173,14 @@ export class TableReads {
     const head = await this.head(key);
     if (head?.definition === undefined) return undefined;
     const found = await this.range(key, head.keyColumn!, WHOLE_TABLE, true);
-    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, encodeQuery(WHOLE_TABLE));
+    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, WHOLE_TABLE_QUERY);
     return found?.count;
   }
 
   /** As `BatchTable.changesSince`, for a key that the transaction has not written. */
   async changesSince(key: string, since: number | undefined): Promise<TableVersion | undefined> {
     if (!(await this.keepsDefinitions(key))) return undefined;
-    const query = encodeQuery(WHOLE_TABLE);
+    const query = WHOLE_TABLE_QUERY;
     const { found, positions, version } = await this.#ask({
       key,
       keyColumn: "",

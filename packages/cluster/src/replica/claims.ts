@@ -1,0 +1,220 @@
+/**
+ * Keeps a stream of transactions from starving one that uses more of a key than they do (TX-50): row writers
+ * beside a reader or writer of the whole table, or readers beside a writer. They do not conflict with each
+ * other, so they never request an advisory lock. The leader records a claim for a transaction that is refused
+ * or keeps waiting, and holds back its rivals until it commits, or for a bounded time.
+ *
+ * A retry has a new id. So the claim belongs to its peers: all transactions that use the key as widely.
+ */
+import type { TransactionId } from "@khonsu/2pc";
+import type { Runtime } from "@khonsu/core";
+import { contains, type KeyRange } from "@khonsu/core/isolation";
+import { estimatedFootprint, type Footprint } from "../shard/footprint.ts";
+import { LockTable, type Obstacle } from "../shard/lock-table.ts";
+import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
+import { WHOLE_TABLE_QUERY } from "../shard/tables/whole-table.ts";
+import type { ShardTransaction } from "../shard/transaction.ts";
+import type { Certification } from "./certifications.ts";
+
+/** The maximum length of a hold, in milliseconds. Refusals that are further apart count as unrelated. */
+const HOLD_MAX_MS = 1000;
+/** A hold lasts this long beyond twice the claimant's last attempt, in milliseconds. */
+const SLACK_MS = 50;
+
+/** How much of a key a transaction reads or writes. An append counts as a part, like an index range. */
+const [NOTHING, ROWS, PART, WHOLE] = [0, 1, 2, 3];
+const WRITTEN = { rows: ROWS, merge: PART, put: WHOLE, delete: WHOLE, ensure: WHOLE };
+
+interface Claim extends Obstacle {
+  readonly read: number;
+  readonly written: number;
+  /** The last attempt, and its locks on the key once they were needed. */
+  transaction: ShardTransaction;
+  locks: LockTable | undefined;
+  /** Undefined while the first attempt is waiting. */
+  attemptedAt: number | undefined;
+  /** Whether only locks are in its way, so that commits which take none may pass. */
+  isOnlyLocked: boolean;
+  hasRivals: boolean;
+  /** Undefined until rivals are held back. */
+  heldUntil: number | undefined;
+  readonly waiting: (() => void)[];
+  cancelExpiry: () => void;
+}
+
+/** The claim that holds a transaction back. */
+export interface Hold extends Obstacle {
+  readonly released: Promise<void>;
+}
+
+/** @internal */
+export class Claims {
+  readonly #runtime: Runtime;
+  readonly #log: { readonly machine: ShardStateMachine };
+  /** The oldest first. */
+  readonly #claims = new Set<Claim>();
+
+  constructor(runtime: Runtime, log: { readonly machine: ShardStateMachine }) {
+    this.#runtime = runtime;
+    this.#log = log;
+  }
+
+  /** @returns undefined if the transaction may be proposed immediately */
+  admit({ kind, request }: Certification): Hold | undefined {
+    for (const claim of this.#claims) {
+      const isHeld = claim.heldUntil !== undefined;
+      if (isPeer(request, claim)) {
+        if (!isHeld) continue;
+        this.#expireAfter(claim, HOLD_MAX_MS);
+        // No later claim holds it back, so two claimants cannot wait for each other.
+        return undefined;
+      } else if ((isHeld || !claim.hasRivals) && this.#isRival(request, kind === "prepare", claim)) {
+        claim.hasRivals = true;
+        const { holder, key, waiting } = claim;
+        if (isHeld) return { holder, key, released: new Promise((resolve) => waiting.push(resolve)) };
+      }
+    }
+    return undefined;
+  }
+
+  /**
+   * Holds back the rivals of a transaction that has waited in vain for the lock of one.
+   *
+   * @returns how much longer it may wait, in milliseconds
+   */
+  insist({ id, request }: Certification, { holder, key }: Obstacle): number {
+    const claim = this.#claim(id, request, key);
+    this.#noteHolder(claim, holder);
+    const now = this.#runtime.now();
+    if (claim.hasRivals) claim.heldUntil ??= now + HOLD_MAX_MS;
+    this.#expireAfter(claim, HOLD_MAX_MS);
+    return (claim.heldUntil ?? now) - now;
+  }
+
+  /** Records the result of a certification. */
+  note({ id, request }: Certification, status: ShardStatus): void {
+    if (status.kind === "committed" || status.kind === "prepared") {
+      for (const claim of this.#claims) {
+        if (!isPeer(request, claim)) continue;
+        // Another shard may still refuse a prepared claimant, whose next attempt needs the hold here too.
+        const isRetried = claim.heldUntil !== undefined && claim.attemptedAt !== undefined;
+        if (status.kind === "prepared" && isRetried) this.#noteAttempt(claim);
+        else this.#release(claim);
+      }
+      return;
+    }
+    const refusal = status.kind === "aborted" && "reason" in status.reason ? status.reason.reason : undefined;
+    if (refusal?.kind !== "busy" && (refusal?.kind !== "conflict" || refusal.conflict === "version")) return;
+    const { key } = refusal;
+    const isPhantom = refusal.kind === "conflict" && refusal.conflict === "phantom";
+    const scanned = isPhantom ? request.ranges.find((range) => contains(range, refusal.key)) : undefined;
+    const claim = this.#claim(id, request, scanned ?? key);
+    if (refusal.kind === "conflict") claim.isOnlyLocked = false;
+    const hadRivals = claim.hasRivals;
+    if (refusal.kind === "busy") this.#noteHolder(claim, refusal.holder);
+    // A retry that reads nothing comes soon, so its rivals wait from the first refusal on.
+    if (claim.isOnlyLocked ? claim.hasRivals : hadRivals)
+      claim.heldUntil ??= this.#runtime.now() + HOLD_MAX_MS;
+    this.#noteAttempt(claim);
+  }
+
+  #claim(holder: TransactionId, transaction: ShardTransaction, key: Claim["key"]): Claim {
+    const [read, written] = [readOf(transaction, key), writtenOf(transaction, key)];
+    for (const claim of this.#claims) {
+      const isSame = claim.read === read && claim.written === written && typeof claim.key === typeof key;
+      if (isSame && overlaps(claim.key, key))
+        return Object.assign(claim, { holder, key, transaction, locks: undefined });
+    }
+    const claim: Claim = {
+      holder,
+      key,
+      read,
+      written,
+      transaction,
+      locks: undefined,
+      attemptedAt: undefined,
+      isOnlyLocked: read === NOTHING,
+      hasRivals: false,
+      heldUntil: undefined,
+      waiting: [],
+      cancelExpiry: () => {},
+    };
+    this.#claims.add(claim);
+    return claim;
+  }
+
+  #isRival(transaction: ShardTransaction, takesLocks: boolean, claim: Claim): boolean {
+    if (!takesLocks && claim.isOnlyLocked) return false;
+    const used = partOn(transaction, claim.key, takesLocks);
+    if (used.reads.length + used.ranges.length + used.rows!.length + used.writes.length === 0) return false;
+    if (claim.locks === undefined) {
+      claim.locks = new LockTable();
+      claim.locks.hold(claim.holder, this.#footprintOf(partOn(claim.transaction, claim.key, true)));
+    }
+    return claim.locks.obstacleTo(this.#footprintOf(used)) !== undefined;
+  }
+
+  #footprintOf(transaction: ShardTransaction): Footprint {
+    return estimatedFootprint(transaction, this.#log.machine.versions);
+  }
+
+  #noteHolder(claim: Claim, holder: TransactionId): void {
+    const prepared = this.#log.machine.preparedAs(holder);
+    claim.hasRivals ||= prepared !== undefined && !isPeer(prepared.transaction, claim);
+  }
+
+  #noteAttempt(claim: Claim): void {
+    const now = this.#runtime.now();
+    const lastMs = now - (claim.attemptedAt ?? now - (claim.isOnlyLocked ? SLACK_MS : HOLD_MAX_MS));
+    this.#expireAfter(claim, claim.heldUntil === undefined ? HOLD_MAX_MS : 2 * lastMs + SLACK_MS);
+    claim.attemptedAt = now;
+  }
+
+  #expireAfter(claim: Claim, milliseconds: number): void {
+    const leftMs = (claim.heldUntil ?? Number.POSITIVE_INFINITY) - this.#runtime.now();
+    claim.cancelExpiry();
+    claim.cancelExpiry = this.#runtime.schedule(Math.max(0, Math.min(milliseconds, leftMs)), () =>
+      this.#release(claim),
+    );
+  }
+
+  #release(claim: Claim): void {
+    this.#claims.delete(claim);
+    claim.cancelExpiry();
+    for (const resolve of claim.waiting) resolve();
+  }
+}
+
+function isPeer(transaction: ShardTransaction, { key, read, written }: Claim): boolean {
+  return writtenOf(transaction, key) >= written && readOf(transaction, key) >= read;
+}
+
+function readOf({ ranges, reads, rows = [] }: ShardTransaction, key: Claim["key"]): number {
+  if (ranges.some((range) => overlaps(range, key)) || reads.some((read) => read.key === key)) return WHOLE;
+  let widest = NOTHING;
+  for (const { key: table, query = "" } of rows)
+    if (table === key) widest = Math.max(widest, query === WHOLE_TABLE_QUERY ? WHOLE : query ? PART : ROWS);
+  return widest;
+}
+
+function writtenOf({ writes }: ShardTransaction, key: Claim["key"]): number {
+  const write = writes.find((each) => each.key === key);
+  return write === undefined ? NOTHING : WRITTEN[write.operation.kind];
+}
+
+function partOn(transaction: ShardTransaction, key: Claim["key"], withReads: boolean): ShardTransaction {
+  const { ranges, reads, rows = [], writes } = transaction;
+  const isRead = (each: { readonly key: string }) => withReads && each.key === key;
+  return {
+    ...transaction,
+    reads: reads.filter(isRead),
+    ranges: ranges.filter((range) => withReads && overlaps(range, key)),
+    rows: rows.filter(isRead),
+    writes: writes.filter((write) => overlaps(write.key, key)),
+  };
+}
+
+function overlaps(a: string | KeyRange, b: string | KeyRange): boolean {
+  if (typeof a === "string") return typeof b === "string" ? a === b : contains(b, a);
+  return typeof b === "string" ? contains(a, b) : contains(a, b.low) || contains(b, a.low);
+}

@@ -1,0 +1,129 @@
+// Tests that transactions end beside a stream of others on two shards, of which some are always prepared
+// (TX-50, TX-51).
+
+import type { ClusterTransaction } from "@khonsu/cluster";
+import { type IsolationLevel, rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { batch, EVEN, inCluster, ODD } from "./in-cluster.ts";
+
+const WRITERS = 12;
+const Seat = rowType(
+  { id: new Int32(), seat: new Int32() },
+  { key: "id", indexes: { bySeat: { on: ["seat"] } } },
+);
+
+type Body = (tx: ClusterTransaction) => Promise<unknown>;
+type Stream = (tx: ClusterTransaction, id: number) => Promise<unknown>;
+
+/** The first table is in the home shard, where the transaction takes no locks. */
+const writing =
+  (keysOf: (id: number) => readonly string[]): Stream =>
+  async (tx, id) => {
+    for (const key of keysOf(id)) await tx.table(key, Seat).upsert({ id, seat: id });
+  };
+const oneWay = writing(() => [ODD, EVEN]);
+const bothWays = writing((id) => (id % 2 === 0 ? [ODD, EVEN] : [EVEN, ODD]));
+const reading: Stream = async (tx, id) => {
+  await tx.table(EVEN, Seat).get(100);
+  await tx.table(ODD, Seat).upsert({ id, seat: id });
+};
+
+const index = (key: string): Body => {
+  return (tx) => tx.defineTable(key, { key: "id", indexes: { more: { on: ["seat", "id"] } } });
+};
+const replace: Body = async (tx) => tx.write(EVEN, Seat.toBatch([{ id: 100, seat: 1 }]));
+const both =
+  (...bodies: Body[]): Body =>
+  async (tx) => {
+    for (const body of bodies) await body(tx);
+  };
+const seats = (tx: ClusterTransaction) => tx.table(EVEN, Seat);
+const scan: Body = async (tx) => {
+  for await (const _ of tx.scan({ from: EVEN, to: `${EVEN}0` }));
+};
+
+const CASES: [string, Stream, Body[], IsolationLevel?][] = [
+  ["an index", oneWay, [index(EVEN)]],
+  ["a write of the whole table", oneWay, [replace]],
+  ["a write of the whole table at a snapshot", bothWays, [both((tx) => tx.read("other"), replace)]],
+  ["indexes in both shards", bothWays, [both(index(EVEN), index(ODD))]],
+  ["an index in each shard", bothWays, [index(EVEN), index(ODD)]],
+  ["the deletion of a range", bothWays, [(tx) => seats(tx).deleteRange({ to: [50] })]],
+  ["a scan and a write", oneWay, [both(scan, async (tx) => tx.write("other", batch(1)))]],
+  ["a write of a row that all read", reading, [async (tx) => seats(tx).update(100, { seat: 1 })]],
+  ["a range under read committed", oneWay, [(tx) => seats(tx).by("bySeat").page()], "read-committed"],
+  [
+    "a validation",
+    oneWay,
+    [
+      both(
+        (tx) => tx.read("other"),
+        (tx) => seats(tx).by("bySeat").get(100),
+      ),
+    ],
+  ],
+  ["a table under read committed", oneWay, [(tx) => tx.read(EVEN)], "read-committed"],
+];
+
+test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable") =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = cluster.node(1).session();
+    const seat = { id: 100, seat: 100 };
+    await runtime.settle(
+      session.transact(
+        both(
+          ...[ODD, EVEN].map(
+            (key): Body =>
+              (tx) =>
+                tx.table(key, Seat).insert(seat),
+          ),
+        ),
+      ),
+    );
+    let [isOver, longestMs] = [false, 0];
+    const writers = Array.from({ length: WRITERS }, async (_, id) => {
+      const own = cluster.node(2 + (id % 2)).session();
+      while (!isOver) {
+        await runtime.sleep(runtime.random());
+        const begun = runtime.now();
+        await own.transact((tx) => stream(tx, id));
+        longestMs = Math.max(longestMs, runtime.now() - begun);
+      }
+    });
+    await runtime.elapse(50);
+    const attempts = bodies.map(async (body) => {
+      let count = 0;
+      await session.transact(
+        both(async () => count++, body),
+        { isolation },
+      );
+      return count;
+    });
+    const counts = await runtime.settle(Promise.all(attempts), 1000);
+    isOver = true;
+    await runtime.settle(Promise.all(writers));
+    expect(Math.max(...counts)).toBeLessThanOrEqual(5);
+    expect(longestMs).toBeLessThan(700);
+  }),
+);
+
+test("read committed sees each acknowledged commit, although the shard's clock is below it", () =>
+  inCluster({}, async (cluster) => {
+    const [writer, reader] = [cluster.node(1).session(), cluster.node(2).session()];
+    const steps = async () => {
+      for (let id = 1; id <= 10; id++) {
+        // The home shard's clock is then ahead, so the commit is above its vote in the other shard.
+        const home = cluster.node(1).router.placement.shardOf(ODD);
+        await cluster
+          .node(1)
+          .replicaOf(home)!
+          .comeTo((cluster.node(1).clock.next() + 10 ** 6) as never);
+        await writer.transact((tx) => oneWay(tx, id));
+        const count = await reader.transact((tx) => seats(tx).count(), { isolation: "read-committed" });
+        expect(count).toBe(id);
+      }
+    };
+    await cluster.runtime.settle(steps());
+  }));
