@@ -9,12 +9,14 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
+import type { CommitRequest } from "../ports/messages.ts";
 import { estimatedFootprint, type Footprint } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { WHOLE_TABLE_QUERY } from "../shard/tables/whole-table.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
-import type { Certification } from "./certifications.ts";
+
+type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
 
 /** The maximum length of a hold, in milliseconds. Refusals that are further apart count as unrelated. */
 const HOLD_MAX_MS = 1000;
