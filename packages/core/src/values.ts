@@ -21,7 +21,7 @@ export type { RowRange } from "./arrow/ranges.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
-export { assertRowsFit, assertSchemaFits } from "./arrow/schema.ts";
+export { assertRowsFit, assertSchemaFits, doRowsFit } from "./arrow/schema.ts";
 export {
   canonicalUuid,
   holdsText,
@@ -49,12 +49,14 @@ export {
   type StreamMessage,
 } from "./ipc/stream-message.ts";
 export { addLoads, fits, type Load, loadOf } from "./table/capacity.ts";
+export type { ChangePart } from "./table/change-part.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
 export { keysIn } from "./table/incoming-rows.ts";
 export type { KeyColumns } from "./table/key-column.ts";
+export { RowList } from "./table/row-list.ts";
 export type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
-export type { Rows } from "./table/rows.ts";
-export { deleteRows, findRows, keyColumnOf } from "./table/rows-by-key.ts";
+export type { AddedRows, Rows } from "./table/rows.ts";
+export { changeRows, deleteRows, findRows, keyColumnOf, keyedBy } from "./table/rows-by-key.ts";
 export {
   appendRows,
   chunksAddedTo,

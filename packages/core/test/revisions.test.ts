@@ -1,6 +1,6 @@
 /**
  * Compares many revisions of a table, which branch and are read in any order, with lists of their rows. They
- * share one table, so each read goes through its undo log, or reverts other revisions and applies them again.
+ * share one table, so each read goes through its undo log, or through a copy.
  */
 
 import { howMany } from "@khonsu/properties/how-many";
@@ -10,6 +10,7 @@ import { Random } from "../../testkit/src/values/index.ts";
 import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
 import { firstWith } from "../src/row-api/range-query.ts";
 import { deletionOf, upsertOf } from "../src/row-api/row-changes.ts";
+import { RowList } from "../src/table/row-list.ts";
 import { Rows } from "../src/table/rows.ts";
 import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table-index/index-range.ts";
 import { comparePrefixes } from "../src/table-index/sort-value.ts";
@@ -110,6 +111,56 @@ test.each(Array.from({ length: howMany(4, 200) }, (_, seed) => seed))(
   },
 );
 
+test.each(Array.from({ length: howMany(4, 200) }, (_, seed) => seed))(
+  "TX-39: a change before later ones shows in all of these, and in no revision that existed (seed %i)",
+  (seed) => {
+    const random = new Random(seed);
+    const size = [40, 400][seed % 2]!;
+    const path: (Version & { readonly writes: [number, Row | undefined][] })[] = [
+      { table: declared(), rows: new Map(), writes: [] },
+    ];
+    const replaced: Version[] = [];
+    let [late, fresh] = [0, 0];
+    for (let step = 0; step < 300; step++) {
+      const at = path.length - 1 - (random.chance(2) ? 0 : random.below(Math.min(path.length, 25)));
+      const [base, ...later] = path.splice(at);
+      const locked = new Set(later.flatMap(({ writes }) => writes.map(([id]) => id)));
+      const ids = Array.from({ length: random.pick([1, 2, 12]) }, () => random.below(size));
+      const writes = [...new Set([...ids, size + fresh++])]
+        .filter((id) => !locked.has(id))
+        .map((id): [number, Row | undefined] => [
+          id,
+          random.chance(4) ? undefined : { id, group: random.below(9), code: `c${id}` },
+        ]);
+      const parts = writes.map(([id, row]) => ({
+        list: new RowList(RowList.encode(Item.toBatch([row ?? { id, group: 0, code: null }]))),
+        isDeletion: row === undefined,
+      }));
+      const laterTables = later.map(({ table }) => table);
+      const tables =
+        later.length === 0
+          ? [base!.table.changeAll(parts, "t")!]
+          : base!.table.changeBefore(laterTables, parts, "t");
+      path.push(base!);
+      if (tables === undefined) path.push(...later);
+      else replaced.push(...later);
+      for (const [i, table] of tables?.entries() ?? []) {
+        const own = later[i - 1]?.writes ?? writes;
+        const rows = new Map(path.at(-1)!.rows);
+        for (const [id, row] of own) row === undefined ? rows.delete(id) : rows.set(id, row);
+        table.install();
+        path.push({ table, rows, writes: own });
+        if (i === 1) late++;
+      }
+      if (random.chance(20)) path.at(-60)?.table.expireEarlier();
+      checkOneRead(path.at(-1 - random.below(Math.min(path.length, random.pick([3, 80]))))!, random, size);
+      if (random.chance(30)) checkOneRead(random.pick([...path, ...replaced]), random, size);
+    }
+    expect(late).toBeGreaterThan(50);
+    expect(shown(Item.rows(path.at(-1)!.table.toBatch()))).toBe(shown(path.at(-1)!.rows.values()));
+  },
+);
+
 test("TB-6: the reported duplicate does not depend on changes that were never committed", () => {
   const writes = (...codes: string[]) => codes.map((code, id) => upsertOf(Item, { id, group: id, code }));
   const [fresh, used] = [declared(), declared()];
@@ -118,15 +169,15 @@ test("TB-6: the reported duplicate does not depend on changes that were never co
     expect(() => table.apply(writes("a", "b", "b", "a"), "t")).toThrow('"b"');
 });
 
-test("a row that gets the id of a reverted one is found by its own key", () => {
+test("a row that gets the id of one in another branch is found by its own key", () => {
   const rowOf = (id: number) => upsertOf(Item, { id, group: 0, code: null });
   const table = declared().apply([rowOf(0)], "t");
-  table.apply([rowOf(1)], "t");
+  table.apply([rowOf(1)], "t").install();
   const other = table.apply([rowOf(7)], "t");
   expect([1, 7].map((id) => other.find(id, "t"))).toEqual([-1, 1]);
 });
 
-test("rows without a key, or with the same one, are reverted after their tree was built", () => {
+test("rows without a key, or with the same one, leave the tree of a copy", () => {
   const codec = new RowCodec<Row>(Item.schema);
   const rowsOf = (from: number, codes: (string | null)[]) =>
     codec.toBatch(codes.map((code, i) => ({ id: from + i, group: 0, code })));

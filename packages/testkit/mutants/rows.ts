@@ -24,8 +24,8 @@ const mutants: readonly Mutant[] = [
     name: "rw-4-replaced-table",
     description: "A row does not conflict with a write of the whole table.",
     file: shard("row-conflicts.ts"),
-    search: "    if (keys === undefined) return () => true;",
-    replace: "    if (keys === undefined) break;",
+    search: "if (!isByRow(at)) return () => true;",
+    replace: "if (!isByRow(at)) break;",
   },
   {
     name: "rw-9-unnamed-rows",
@@ -52,9 +52,8 @@ const mutants: readonly Mutant[] = [
     name: "tx-39-later-versions",
     description: "A late commit does not show in later versions.",
     file: shard("versions.ts"),
-    search: "      this.#replace(version, ShardValue.change(base.value, own, key, rules));",
-    replace:
-      "      if (own.length > 99) this.#replace(version, ShardValue.change(base.value, own, key, rules));",
+    search: "this.#replace(version, rebuilt[i]);",
+    replace: "if (i < 0) this.#replace(version, rebuilt[i]);",
   },
   {
     name: "tx-39-below-floor",
@@ -147,13 +146,55 @@ const mutants: readonly Mutant[] = [
     search: "let isFirst = true;",
     replace: "let isFirst = false;",
   },
+  {
+    name: "tx-37-absent-row-not-logged",
+    description: "The undo log lacks the deletion of an absent row, which the chunks have.",
+    file: "packages/core/src/table/rows.ts",
+    search: "!(hasEffect || isLogged)",
+    replace: "!hasEffect",
+  },
+  {
+    name: "tx-52-record-at-any-version",
+    description: "A shard that has nodes of earlier releases applies a change record.",
+    file: shard("state-machine.ts"),
+    search: "this.#rules < RECORDS_VERSION",
+    replace: "this.#rules < 0",
+  },
+  {
+    name: "tx-52-record-to-watch",
+    description: "A watch gets a change record, which an earlier client cannot read.",
+    file: shard("changes.ts"),
+    search: "?.map(inArrow)",
+    replace: "",
+  },
+  {
+    name: "tx-53-later-changes-again",
+    description: "A late decision applies the later commits again.",
+    file: shard("shard-value.ts"),
+    search: "if (later.length === 0 ||",
+    replace: "if (later.length >= 0 ||",
+  },
+  {
+    name: "tx-53-client-takes-table",
+    description: "A client in the process of a replica changes the table of that.",
+    file: "packages/core/src/table/rows.ts",
+    search: "rows.#isBorrowed = true;",
+    replace: "",
+  },
+  {
+    name: "tx-53-log-never-expires",
+    description: "The undo log keeps the records below the GC threshold.",
+    file: shard("versions.ts"),
+    search: "version.value?.expireEarlier();",
+    replace: "",
+  },
 ];
 
 export const rowsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(10, {
     root: "cluster",
-    args: "src/shard/rows.test.ts src/shard/chunk-list.test.ts src/shard/tables test/released-logs",
+    args: "src/shard/rows.test.ts src/shard/records.test.ts src/shard/chunk-list.test.ts src/shard/tables test/released-logs",
   }),
   mutants,
 };

@@ -505,7 +505,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 }
 
 export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
-  return { shard, version, value: value?.decode() };
+  return { shard, version, value: value?.borrow() };
 }
 
 function unexpected(request: string, kind: string): Error {

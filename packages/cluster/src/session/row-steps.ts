@@ -1,7 +1,7 @@
 /** Row-level changes as a shard receives them. Those that conflict in the same way share one step. */
 import { batchOfWrites, columnsOfKey } from "@khonsu/core/tables";
 import { ChangedRow, DELETED, type RowChange, type RowsOperation } from "@khonsu/core/transactions";
-import { encodeBatches } from "@khonsu/core/values";
+import { encodeBatches, RowList } from "@khonsu/core/values";
 import { type RecordBatch, Schema } from "apache-arrow";
 import type { Baseline, Operation, RowsStep } from "../shard/transaction.ts";
 import { isOfRowType, namedResolution } from "./write-buffer.ts";
@@ -13,12 +13,14 @@ const keySchemas = new WeakMap<Schema, Map<string, Schema>>();
  * @param baseline the baseline of rows that have none of their own
  * @param isReadBack whether the transaction has read the whole table after it changed rows
  * @param knowsTables whether the shard matches columns by name
+ * @param takesRecords whether it has `RECORDS_VERSION`
  */
 export function toRowsOperation(
   rows: RowsOperation,
   baseline: Baseline,
   isReadBack: boolean,
   knowsTables = false,
+  takesRecords = false,
 ): Operation {
   const groups = new Map<string, RowChange[]>();
   for (const change of rows.effective()) {
@@ -33,9 +35,8 @@ export function toRowsOperation(
     const first = changes[0]!;
     // A step either puts rows or deletes them.
     const isDeletion = first.row === DELETED;
-    const bytes = encodeBatches([
-      isDeletion ? keysOf(schema, keyColumn, changes) : batchOfWrites(schema, changes),
-    ]);
+    const batch = isDeletion ? keysOf(schema, keyColumn, changes) : batchOfWrites(schema, changes);
+    const bytes = takesRecords ? RowList.encode(batch) : encodeBatches([batch]);
     return {
       put: isDeletion ? undefined : bytes,
       deleted: isDeletion ? bytes : undefined,

@@ -6,6 +6,7 @@ import {
   byCodeUnits,
   type Operation,
   OWN_KEY_VERSION,
+  RECORDS_VERSION,
   type ShardTransaction,
   TABLES_VERSION,
   type Write,
@@ -149,9 +150,10 @@ async function toWriteOfRows(tx: ClusterState, made: WriteIntent, shard: number)
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = intent.kind === "rows" && typeof write.basis === "number";
     const baseline = hasOwnBaselines ? undefined : await baselineOf(tx, write, shard);
+    const takesRecords = reportedVersion(tx.host.shards, shard) >= RECORDS_VERSION;
     const operation =
       intent.kind === "rows"
-        ? toRowsOperation(intent.rows, baseline, isReadBack, tx.knowsTables(key))
+        ? toRowsOperation(intent.rows, baseline, isReadBack, tx.knowsTables(key), takesRecords)
         : upsertedRows(intent, { onConflict: namedResolution(policy.onConflict), baseline, isReadBack });
     return writeOf(write, operation, undefined);
   }

@@ -145,12 +145,12 @@ function refuseCrowded({ installs }: Certified, context: CertifyContext): Refusa
   if (locks.isEmpty || rules < WIDENING_VERSION) return undefined;
   for (const { changes, key } of installs) {
     if (changes === undefined) continue;
-    const holders = [...locks.writersOf(key)].sort(compareTransactionIds);
+    const holders = [...locks.writersOf(key)];
     const prepared = holders.map(
       (id) => installsOf(id).find((install) => install.key === key)?.changes ?? [],
     );
     if (holders.length === 0 || hasRoomForAll(versions.newest(key)!.value!, [changes, ...prepared])) continue;
-    return { kind: "busy", key, holder: holders[0]! };
+    return { kind: "busy", key, holder: holders.sort(compareTransactionIds)[0]! };
   }
   return undefined;
 }

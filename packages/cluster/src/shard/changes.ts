@@ -8,7 +8,7 @@ import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation"
 import { columnsOfKey, plainKeyName } from "@khonsu/core/tables";
 import { hasDictionaries } from "@khonsu/core/values";
 import type { EpochRefusal } from "./read.ts";
-import type { RowsChange } from "./rows-change.ts";
+import { inArrow, type RowsChange } from "./rows-change.ts";
 import type { ShardValue } from "./shard-value.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 import { readTableChunk } from "./table-chunks.ts";
@@ -94,12 +94,12 @@ export function changesAfter(
 
 /** The whole table is reported once, and afterwards only its changed rows. */
 function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTimestamp): ChangedKey {
-  const rows = value?.changes();
+  const rows = value?.changes()?.map(inArrow);
   if (rows === undefined) return { key, value, rows: appendedRows(older?.value, value) };
   // The watch has not seen the version of an `ensure`, but may have seen the one that it repeats.
   let told = older;
   while (told?.older !== undefined && told.older.value === told.value) told = told.older;
-  const isReported = told !== undefined && told.timestamp > toldFrom && told.value?.changes() !== undefined;
+  const isReported = told !== undefined && told.timestamp > toldFrom && told.value?.isByRow === true;
   return { key, value: isReported ? undefined : value, rows };
 }
 

@@ -11,14 +11,14 @@ import {
 } from "@khonsu/core/tables";
 import {
   appendRows,
-  deleteRows,
+  changeRows,
   fromChunks,
   type Rows,
   type StoredValue,
   toBatch,
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import { changedRows, decodeRows, type RowsChange } from "./rows-change.ts";
+import { decodeRows, partsOf, type RowsChange } from "./rows-change.ts";
 import { readTableChunk } from "./table-chunks.ts";
 
 /** Gets the rows up to a chunk, and returns the same rows to continue with. */
@@ -51,7 +51,7 @@ export function* withChunks(
     if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
     rows =
       rows !== undefined && (read === undefined || (read.kind === "merge" && read.put !== undefined))
-        ? yield* mergeInSteps(rows, changedRows(read?.put ?? chunk), read?.keyColumn, "")
+        ? yield* mergeInSteps(rows, toBatch(decodeRows(read?.put ?? chunk)), read?.keyColumn, "")
         : withChunk(rows, chunk);
     rows = rows && onRows(rows, chunks.length - 1 - i);
     yield;
@@ -67,19 +67,17 @@ export function withChunk(before: StoredValue | undefined, chunk: Uint8Array): S
       ? withDefinition(before!, decodeDefinition(definition), "")
       : applyTableChange(before, decodeTableChange({ change, rows: columns }), "");
   }
-  if (read !== undefined && read.kind !== "table") return withChange(before, read, "");
+  if (read !== undefined && read.kind !== "table") return withChanges(before, [read], "");
   return appendRows(before, toBatch(decodeRows(read?.rows ?? chunk)), undefined, "");
 }
 
-/** Undefined if rows are deleted from an absent value. */
-export function withChange(
+/** Undefined if rows are deleted from an absent value. @param changes at least one, all by one column */
+export function withChanges(
   before: StoredValue | undefined,
-  { deleted, keyColumn, put }: RowsChange,
+  changes: readonly RowsChange[],
   key: string,
 ): StoredValue | undefined {
-  const rows = put === undefined ? before : appendRows(before, changedRows(put), keyColumn, key);
-  if (rows === undefined || deleted === undefined) return rows;
-  return deleteRows(rows, changedRows(deleted), keyColumn, key);
+  return changeRows(before, partsOf(changes), changes[0]!.keyColumn, key);
 }
 
 /** The definition of a chunk that declares a table and leaves its columns as they are. */

@@ -1,13 +1,14 @@
 /**
- * Finds the rows of a table that were changed after a timestamp (TX-37). The table's versions record this:
- * each has the keys of the rows that its commit has changed, unless that commit wrote the table as a whole.
+ * Finds the rows of a table that were changed after a timestamp (TX-37). Its versions show whether a commit
+ * wrote it as a whole, and its undo log shows which rows the others have changed.
  */
 
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { isSameKeyName } from "@khonsu/core/tables";
-import { encodeBatches, fromChunks, type KeyValue, keysIn, toBatch } from "@khonsu/core/values";
-import { changedRows, keysOfChange, type RowsChange } from "./rows-change.ts";
+import { encodeBatches, fromChunks, type KeyValue, RowList, toBatch } from "@khonsu/core/values";
+import { firstChangedSince } from "./legacy/first-change.ts";
+import { changedRows, keysOfChange, listOf, type RowsChange } from "./rows-change.ts";
 import { aboutRows, type ShardValue } from "./shard-value.ts";
 import { readTableChunk } from "./table-chunks.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
@@ -45,19 +46,29 @@ export function changedSince(
   key: string,
   keyColumn: string,
   since: CommitTimestamp,
-  changedBy = keysChangedBy,
 ): (row: KeyValue | null) => boolean {
   const newest = versions.newest(key);
   if (newest === undefined || newest.timestamp <= since) return never;
   if (!isSameKeyName(newest.value?.keyColumn, keyColumn)) return () => true;
+  let at: Version<ShardValue> | undefined = newest;
+  for (; at !== undefined && at.timestamp > since; at = at.older) if (!isByRow(at)) return () => true;
+  const isChanged = changedBetween(at, newest);
+  return (row) => row !== null && isChanged(row);
+}
+
+/**
+ * Tests whether a row was changed after one version up to another, all of which are `isByRow`. The undo log
+ * ends where this replica has copied or restored the table. The chunks give the same verdict (TX-41).
+ */
+function changedBetween(
+  older: Version<ShardValue> | undefined,
+  newer: Version<ShardValue>,
+): (row: KeyValue) => boolean {
+  const isLogged = newer.value!.changesSince(older?.value);
+  if (isLogged !== undefined) return isLogged;
   const changed: ReadonlySet<KeyValue>[] = [];
-  for (let at: Version<ShardValue> | undefined = newest; at !== undefined && at.timestamp > since; ) {
-    const keys = changedBy(at);
-    if (keys === undefined) return () => true;
-    changed.push(keys);
-    at = at.older;
-  }
-  return (row) => row !== null && changed.some((keys) => keys.has(row));
+  for (let at: typeof older = newer; at !== older; at = at!.older) changed.push(at!.value!.changedKeys()!);
+  return (row) => changed.some((keys) => keys.has(row));
 }
 
 /** Whether some of the rows were changed after `since`, which is not below the GC threshold. */
@@ -84,28 +95,24 @@ export function unchangedSince(
 ): CommitTimestamp {
   let at = version;
   for (let count = 1; count < LOOKED_AT_MAX && at.older !== undefined; count++) {
-    if (!isSameKeyName(at.older.value?.keyColumn, keyColumn)) break;
-    const changed = keysChangedBy(at);
-    if (changed === undefined || rows.some((row) => changed.has(row))) break;
+    if (!isSameKeyName(at.older.value?.keyColumn, keyColumn) || !isByRow(at)) break;
     at = at.older;
   }
-  return at.timestamp;
+  if (at === version || !rows.some(changedBetween(at, version))) return at.timestamp;
+  let last = version;
+  while (last !== at && !rows.some(changedBetween(last.older, last))) last = last.older!;
+  return last.timestamp;
 }
 
-/** The keys of the rows that the commit has changed; undefined if it wrote the table as a whole. */
-function keysChangedBy({ older, value }: Version<ShardValue>): ReadonlySet<KeyValue> | undefined {
+/** Whether the commit has changed single rows, and not the table as a whole. */
+export function isByRow({ older, value }: Version<ShardValue>): boolean {
   // An `ensure` installs the same value again.
-  return value === older?.value ? undefined : value?.changedKeys();
+  return value !== older?.value && value?.isByRow === true;
 }
 
-/**
- * Like `keysChangedBy`, but also for the first change of a value by key. That counts as a write of the whole
- * table, but `ignore` still decides for each row.
- */
-function keysFirstChangedBy(version: Version<ShardValue>): ReadonlySet<KeyValue> | undefined {
-  const { older, value } = version;
-  if (value === undefined || older?.value?.keyColumn !== undefined) return keysChangedBy(version);
-  return value.keysChangedFrom(older?.value);
+/** The keys of the rows that the commit has changed; undefined unless it `isByRow`. */
+function keysChangedBy(version: Version<ShardValue>): ReadonlySet<KeyValue> | undefined {
+  return isByRow(version) ? version.value!.changedKeys() : undefined;
 }
 
 /**
@@ -139,6 +146,8 @@ function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): 
   const changes: RowsChange[] = [];
   for (const bytes of chunks) {
     const chunk = readTableChunk(bytes);
+    // A put may hold any bytes, but only an Arrow stream is rows there.
+    if (RowList.isRecord(bytes)) return undefined;
     if (chunk === undefined) changes.push({ keyColumn, put: bytes, deleted: undefined });
     else if (chunk.kind === "definition" || chunk.kind === "table") return undefined;
     else if (isSameKeyName(chunk.keyColumn, keyColumn)) changes.push(chunk);
@@ -187,12 +196,12 @@ export function conflictingRows(
   const keys = keysOf(step.put, keyColumn).concat(keysOf(step.deleted, keyColumn));
   const positions = keys.map((_, position) => position);
   if (since === undefined) return positions;
-  const isIgnored = step.onConflict === "ignore";
-  const changedBy = knowsTables === true && isIgnored ? keysFirstChangedBy : keysChangedBy;
-  const isChanged =
-    isIgnored && version >= APPENDED_KEYS_VERSION
-      ? writtenSince(newest, keyColumn, since, new Set(keys))
-      : changedSince(versions, key, keyColumn, since, changedBy);
+  let isChanged: (row: KeyValue | null) => boolean;
+  if (step.onConflict === "ignore" && version >= APPENDED_KEYS_VERSION)
+    isChanged = writtenSince(newest, keyColumn, since, new Set(keys));
+  else if (step.onConflict === "ignore" && knowsTables === true)
+    isChanged = firstChangedSince(newest!, keyColumn, since);
+  else isChanged = changedSince(versions, key, keyColumn, since);
   return positions.filter((position) => isChanged(keys[position]!));
 }
 
@@ -249,5 +258,5 @@ function without(rows: Uint8Array, positions: readonly number[]): Uint8Array | u
 
 function keysOf(rows: Uint8Array | undefined, keyColumn: string): (KeyValue | null)[] {
   if (rows === undefined) return [];
-  return aboutRows(() => keysIn(changedRows(rows), keyColumn, ""));
+  return aboutRows(() => listOf(rows).keys(keyColumn, ""));
 }

@@ -1,21 +1,22 @@
 /** A change to individual rows of a table, which are identified by a key column. */
 
 import {
+  type ChangePart,
   checkRows,
   decodeBatches,
+  encodeBatches,
   fromChunks,
   type KeyValue,
-  keysIn,
+  RowList,
   type StoredValue,
-  toBatch,
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 
 export interface RowsChange {
   readonly keyColumn: string;
-  /** The rows that are added, or that replace those with the same keys. Undefined: none. */
+  /** The rows that are added, or that replace those with the same keys: a `RowList`. Undefined: none. */
   readonly put: Uint8Array | undefined;
-  /** The keys of the deleted rows, in a batch with the key column. Undefined: none. */
+  /** The keys of the deleted rows, in a `RowList` with the key column. Undefined: none. */
   readonly deleted: Uint8Array | undefined;
   /** Only in chunks, if the shard has completed `put` with columns of the table. */
   readonly origin?: Origin | undefined;
@@ -43,14 +44,38 @@ export function decodeRows(bytes: Uint8Array): StoredValue {
 }
 
 const REMEMBERED_BYTES_MAX = 2 ** 16;
-let last: { readonly bytes: Uint8Array; readonly batch: RecordBatch } | undefined;
+/** A transaction may put and delete rows of several tables. */
+const REMEMBERED_LISTS = 4;
+const recent: { readonly bytes: Uint8Array; readonly list: RowList }[] = [];
 
-/** The rows of a change. A replica needs them to certify the change, to apply it and to record its keys. */
+/** The rows of a change. A replica needs them to certify the change, to lock its rows and to apply it. */
+export function listOf(bytes: Uint8Array): RowList {
+  for (const each of recent) if (each.bytes === bytes) return each.list;
+  const list = new RowList(bytes);
+  if (bytes.length <= REMEMBERED_BYTES_MAX && recent.unshift({ bytes, list }) > REMEMBERED_LISTS)
+    recent.pop();
+  return list;
+}
+
 export function changedRows(bytes: Uint8Array): RecordBatch {
-  if (bytes === last?.bytes) return last.batch;
-  const batch = toBatch(decodeRows(bytes));
-  if (bytes.length <= REMEMBERED_BYTES_MAX) last = { bytes, batch };
-  return batch;
+  return listOf(bytes).batch;
+}
+
+/** The changes in the order in which they apply. */
+export function partsOf(changes: readonly RowsChange[]): ChangePart[] {
+  const parts: ChangePart[] = [];
+  for (const { deleted, put } of changes) {
+    if (put !== undefined) parts.push({ list: listOf(put), isDeletion: false });
+    if (deleted !== undefined) parts.push({ list: listOf(deleted), isDeletion: true });
+  }
+  return parts;
+}
+
+/** The change without change records, for a watch. Its client needs batches, and may be of any release. */
+export function inArrow({ deleted, keyColumn, put }: RowsChange): RowsChange {
+  const convert = (bytes: Uint8Array) =>
+    RowList.isRecord(bytes) ? encodeBatches([changedRows(bytes)]) : bytes;
+  return { keyColumn, put: put && convert(put), deleted: deleted && convert(deleted) };
 }
 
 /** The keys of the changed rows. Rows without a key, which are always added, have none. */
@@ -58,7 +83,7 @@ export function keysOfChange({ deleted, keyColumn, put }: RowsChange): KeyValue[
   const keys: KeyValue[] = [];
   for (const part of [put, deleted]) {
     if (part === undefined) continue;
-    for (const key of keysIn(changedRows(part), keyColumn, "")) if (key !== null) keys.push(key);
+    for (const key of listOf(part).keys(keyColumn, "")) if (key !== null) keys.push(key);
   }
   return keys;
 }

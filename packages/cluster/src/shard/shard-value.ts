@@ -25,6 +25,7 @@ import {
   hasDictionaries,
   type KeyValue,
   keyColumnOf,
+  keyedBy,
   mergeToBatch,
   type Rows,
   rowCount,
@@ -34,11 +35,18 @@ import {
 } from "@khonsu/core/values";
 import { violated } from "../errors.ts";
 import { ChunkList } from "./chunk-list.ts";
-import { type OnRows, plainDefinition, withChange, withChunks } from "./decode-chunks.ts";
+import { type OnRows, plainDefinition, withChanges, withChunks } from "./decode-chunks.ts";
 import { compactedParts, isCompactionDue } from "./legacy/compaction.ts";
 import { assertReleasedAccepts, releasedAfter, releasedAfterChange } from "./legacy/released-chunks.ts";
 import type { ReleasedDictionaries } from "./legacy/released-dictionaries.ts";
-import { changedRows, decodeRows, keysOfChange, type Origin, type RowsChange } from "./rows-change.ts";
+import {
+  changedRows,
+  decodeRows,
+  keysOfChange,
+  type Origin,
+  partsOf,
+  type RowsChange,
+} from "./rows-change.ts";
 import {
   changeChunk,
   countWith,
@@ -256,13 +264,57 @@ export class ShardValue {
     key: string,
     rules: RowRules = { version: LATEST_VERSION },
   ): ShardValue | undefined {
-    const isByKey = base !== undefined && isSameKeyName(base.keyColumn, changes[0]?.keyColumn);
-    const start = isByKey ? base.#withoutManyChanges(rules) : base;
-    const value = ShardValue.#changed(start, changes, key, rules);
-    if (isByKey) {
-      value!.#changedFrom = start!.chunkCount;
-      value!.#changedKeys = keysIn(changes);
+    return ShardValue.#version(base, changes, key, rules, undefined);
+  }
+
+  /**
+   * TX-39: changes rows of this value, although later versions have changed others.
+   *
+   * @internal
+   * @param changes by the key column of this value
+   * @param later the values of the later versions in order, each `isByRow`
+   * @param isSameVersion whether the result takes the place of this value, instead of following it
+   * @returns the result, and then the new values of the later versions
+   * @throws RowError, ClusterError as thrown by `merge`
+   */
+  changeBefore(
+    later: readonly ShardValue[],
+    changes: readonly RowsChange[],
+    key: string,
+    rules: RowRules,
+    isSameVersion: boolean,
+  ): ShardValue[] {
+    const tables = this.#tablesAfter(later, changes, key, rules);
+    let value = isSameVersion
+      ? ShardValue.#changed(this, changes, key, rules, tables?.[0])!
+      : ShardValue.#version(this, changes, key, rules, tables?.[0])!;
+    if (isSameVersion) value.#changedFrom = this.#changedFrom;
+    const values = [value];
+    for (const [i, each] of later.entries()) {
+      value = tables
+        ? each.#onto(value, rules, tables[i + 1]!)
+        : ShardValue.change(value, each.changes()!, key, rules)!;
+      values.push(value);
     }
+    return values;
+  }
+
+  /** The rows of the results of `changeBefore`; undefined if the later changes have to be applied again. */
+  #tablesAfter(later: readonly ShardValue[], changes: readonly RowsChange[], key: string, rules: RowRules) {
+    if (later.length === 0 || this.#releasedBy(rules) !== undefined) return undefined;
+    const table = keyedBy(this.decode(), changes[0]!.keyColumn);
+    const tables = later.map((value) => value.decode() as Rows);
+    return aboutRows(() => table?.changeBefore(tables, partsOf(changes), key));
+  }
+
+  /** The changes of this version after another value. @param rows their result */
+  #onto(base: ShardValue, rules: RowRules, rows: Rows): ShardValue {
+    const start = base.#withoutManyChanges(rules);
+    const chunks = this.#chunks.after(this.#changedFrom!);
+    let value = start;
+    for (const chunk of chunks)
+      value = new ShardValue(value, chunk, chunk === chunks.at(-1) ? rows : undefined);
+    value.#changedFrom = start.chunkCount;
     return value;
   }
 
@@ -277,8 +329,21 @@ export class ShardValue {
     key: string,
     rules: RowRules = { version: LATEST_VERSION },
   ): ShardValue {
-    const value = ShardValue.#changed(this, changes, key, rules)!;
-    value.#changedFrom = this.#changedFrom;
+    return this.changeBefore([], changes, key, rules, true)[0]!;
+  }
+
+  /** @param known the resulting rows, if they are computed already */
+  static #version(
+    base: ShardValue | undefined,
+    changes: readonly RowsChange[],
+    key: string,
+    rules: RowRules,
+    known: Rows | undefined,
+  ): ShardValue | undefined {
+    const isByKey = base !== undefined && isSameKeyName(base.keyColumn, changes[0]?.keyColumn);
+    const start = isByKey ? base.#withoutManyChanges(rules) : base;
+    const value = ShardValue.#changed(start, changes, key, rules, known);
+    if (isByKey) value!.#changedFrom = start!.chunkCount;
     return value;
   }
 
@@ -287,20 +352,24 @@ export class ShardValue {
     changes: readonly RowsChange[],
     key: string,
     rules: RowRules,
+    known?: Rows,
   ): ShardValue | undefined {
+    const before = base?.decode();
+    const earlier = base === undefined ? undefined : base.#releasedBy(rules);
+    if (changes.length !== 1 && (changes.length === 0 || base === undefined || earlier !== undefined))
+      return changes.reduce((value, change) => ShardValue.#changed(value, [change], key, rules), base);
+    const rows = known ?? aboutRows(() => withChanges(before, changes, key));
+    if (rows === undefined) return undefined;
+    const { put } = changes[0]!;
+    const released = earlier && aboutRows(() => releasedAfterChange(earlier, before!, changes[0]!));
+    if (released !== undefined && rules.isVote === true && put !== undefined)
+      aboutRows(() => assertReleasedAccepts(released, changedRows(put), key));
     let value = base;
-    for (const change of changes) {
-      const before = value?.decode();
-      const earlier = value === undefined ? undefined : value.#releasedBy(rules);
-      const rows = aboutRows(() => withChange(before, change, key));
-      if (rows === undefined) continue;
-      const released = earlier && aboutRows(() => releasedAfterChange(earlier, before!, change));
-      if (released !== undefined && rules.isVote === true && change.put !== undefined)
-        aboutRows(() => assertReleasedAccepts(released, changedRows(change.put!), key));
-      const chunk = { kind: "change", ...change } as const;
-      value = new ShardValue(value, changeChunk(change), rows, chunk).#following(released);
+    for (const [i, change] of changes.entries()) {
+      const decoded = i === changes.length - 1 ? rows : undefined;
+      value = new ShardValue(value, changeChunk(change), decoded, { kind: "change", ...change });
     }
-    return value;
+    return value!.#following(released);
   }
 
   /**
@@ -329,6 +398,26 @@ export class ShardValue {
   /** Whether some of the chunks have to be encoded. @internal */
   get hasHeldRows(): boolean {
     return this.isTable && this.#chunks.hasHeldRows;
+  }
+
+  /** Called when this becomes the value of a version. A vote has only checked its changes. @internal */
+  install(): void {
+    this.#table()?.install();
+  }
+
+  /** Called when no earlier version will be read any more. @internal */
+  expireEarlier(): void {
+    this.#table()?.expireEarlier();
+  }
+
+  /**
+   * Like `decode`, for a client, which may change the rows and may be in the process of the replica.
+   *
+   * @internal
+   */
+  borrow(): StoredValue {
+    const rows = this.decode();
+    return keyColumnOf(rows) === undefined ? rows : (rows as Rows).borrowed();
   }
 
   /**
@@ -389,6 +478,23 @@ export class ShardValue {
   changes(): readonly RowsChange[] | undefined {
     if (this.#changedFrom === undefined) return undefined;
     return this.#chunks.after(this.#changedFrom).map(readChange);
+  }
+
+  /** Whether there are `changes`. @internal */
+  get isByRow(): boolean {
+    return this.#changedFrom !== undefined;
+  }
+
+  /**
+   * Tests whether a row was changed after an earlier version, by the undo log of the table. Undefined if the
+   * log does not reach back to it, which differs between replicas.
+   *
+   * @internal
+   * @param older all versions after it up to this one are `isByRow`
+   */
+  changesSince(older: ShardValue | undefined): ((row: KeyValue) => boolean) | undefined {
+    const earlier = older === undefined ? undefined : older.#table();
+    return earlier && this.#table()?.changesSince(earlier);
   }
 
   /** The keys of the rows in `changes`. */

@@ -30,6 +30,7 @@ import {
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
 import { estimatedFootprint, footprintOf } from "./footprint.ts";
+import { withoutRecords } from "./legacy/without-records.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import type { DroppedRows } from "./row-conflicts.ts";
@@ -45,6 +46,7 @@ import {
   LATEST_VERSION,
   MERGE_VERSION,
   mergeCommitments,
+  RECORDS_VERSION,
   type ShardTransaction,
 } from "./transaction.ts";
 import { type UploadPiece, Uploads } from "./uploads/uploads.ts";
@@ -545,7 +547,10 @@ export class ShardStateMachine {
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
     const resolved = this.uploads.resolve(transaction);
     if ("kind" in resolved) return { kind: "no", reason: resolved };
-    const verdict = certify(resolved, this.#context());
+    const verdict = certify(
+      this.#rules < RECORDS_VERSION ? withoutRecords(resolved) : resolved,
+      this.#context(),
+    );
     if (verdict.kind !== "certified") return { kind: "no", reason: verdict };
     this.#certified = verdict;
     const own = { timestamp, ignored: verdict.ignored };

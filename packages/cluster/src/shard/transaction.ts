@@ -1,12 +1,12 @@
 /**
  * The part of a transaction that a shard certifies. It is self-contained, so that certification and recovery
  * need only the log (docs/internals/spec/transactions.md, TX-2). Values are Arrow IPC bytes, which are
- * decoded only to merge rows.
+ * decoded only to merge rows. Single rows may be change records.
  */
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { isStrictChange } from "@khonsu/core/tables";
-import type { KeyValue } from "@khonsu/core/values";
+import { type KeyValue, RowList } from "@khonsu/core/values";
 import type { RowsChange } from "./rows-change.ts";
 
 /** The version of a key: its commit timestamp, or 0 if there is none. A deletion is a version too. */
@@ -149,6 +149,9 @@ export const APPENDED_KEYS_VERSION = NULLABILITY_VERSION;
 /** The feature version from which a replica keeps the purged versions of a table only as its rows. */
 export const HELD_ROWS_VERSION = 5;
 
+/** The feature version from which the rows of a `RowsStep` may be change records. */
+export const RECORDS_VERSION = HELD_ROWS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = HELD_ROWS_VERSION;
 
@@ -177,8 +180,17 @@ export function changesDefinition({ operation }: Write): boolean {
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
   const { writes } = transaction;
+  if (writes.some(hasRecords)) return RECORDS_VERSION;
   if (writes.some(hasStrictChange)) return NULLABILITY_VERSION;
   return writes.some(hasDefaultKey) ? OWN_KEY_VERSION : versionOf(transaction);
+}
+
+export function hasRecords({ operation }: Write): boolean {
+  const isRecord = (bytes: Uint8Array | undefined) => bytes !== undefined && RowList.isRecord(bytes);
+  return (
+    operation.kind === "rows" &&
+    operation.steps.some(({ deleted, put }) => isRecord(put) || isRecord(deleted))
+  );
 }
 
 function hasDefaultKey({ mergeBy, operation }: Write): boolean {

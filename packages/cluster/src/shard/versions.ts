@@ -319,7 +319,7 @@ export class Versions {
   /**
    * Changes individual rows of a table as of `timestamp` (TX-39). A two-phase commit may be decided after
    * later commits to other rows were installed. Its version is then inserted into the chain, and each later
-   * version is rebuilt on top of it.
+   * version gets a value that follows it.
    *
    * @returns the value of the version at `timestamp`
    */
@@ -340,54 +340,41 @@ export class Versions {
     for (; below !== undefined && below.timestamp > timestamp; below = below.older) above.push(below);
     // No read sees a version that was overwritten below the GC threshold, and replicas may have purged it.
     const oldest = above.findIndex(({ timestamp: at }) => at <= this.#floor);
-    let base: Version<ShardValue>;
-    if (oldest >= 0 || below?.timestamp === timestamp) {
-      base = oldest >= 0 ? above[oldest]! : below!;
-      this.#replace(base, base.value!.with(changes, key, rules));
-    } else {
-      base = this.#insert(below, above.at(-1)!, timestamp, changes, rules);
-    }
-    const { value } = base;
-    for (const version of above.slice(0, oldest < 0 ? undefined : oldest).reverse()) {
-      const own = version.value?.changes();
-      if (own === undefined) throw violated("TX-39", `${key} was written while rows of it were prepared`);
-      this.#replace(version, ShardValue.change(base.value, own, key, rules));
-      base = version;
-    }
+    const base = oldest >= 0 ? above[oldest]! : below;
+    const isSameVersion = oldest >= 0 || below?.timestamp === timestamp;
+    const later = above.slice(0, oldest < 0 ? undefined : oldest).reverse();
+    if (base?.value === undefined || later.some(({ value }) => value?.isByRow !== true))
+      throw violated("TX-39", `${key} was written while rows of it were prepared`);
+    const laterValues = later.map(({ value }) => value!);
+    const [value, ...rebuilt] = base.value.changeBefore(laterValues, changes, key, rules, isSameVersion);
+    if (isSameVersion) this.#replace(base, value);
+    else this.#insert(base, later[0]!, timestamp, value);
+    for (const [i, version] of later.entries()) this.#replace(version, rebuilt[i]);
     return value;
   }
 
   #insert(
-    older: Version<ShardValue> | undefined,
+    older: Version<ShardValue>,
     newer: Version<ShardValue>,
     timestamp: CommitTimestamp,
-    changes: readonly RowsChange[],
-    rules: RowRules,
-  ): Version<ShardValue> {
-    const { chain, key } = newer;
-    const version = new Version(
-      chain,
-      timestamp,
-      ShardValue.change(older?.value, changes, key, rules),
-      older,
-    );
+    value: ShardValue | undefined,
+  ): void {
+    const version = new Version(newer.chain, timestamp, value, older);
     version.newer = newer;
     version.overwrittenAt = newer.timestamp;
     newer.older = version;
-    if (older !== undefined) {
-      older.newer = version;
-      older.overwrittenAt = timestamp;
-    }
+    older.newer = version;
+    older.overwrittenAt = timestamp;
     this.#superseded.add(version);
     this.#news.add(version);
     for (const capture of this.#captures) capture.installed(version);
-    return version;
   }
 
   #replace(version: Version<ShardValue>, value: ShardValue | undefined): void {
     for (const capture of this.#captures) capture.changes(version);
     if (version.newer === undefined) this.#byteLength += (value?.byteLength ?? 0) - sizeOf(version);
     version.value = value;
+    value?.install();
   }
 
   #install(key: string, timestamp: CommitTimestamp, value: ShardValue | undefined): Version<ShardValue> {
@@ -404,6 +391,7 @@ export class Versions {
     old.newer = version;
     old.overwrittenAt = timestamp;
     this.#store.install(version);
+    value?.install();
     if (old.timestamp === BEFORE_ANY) chain.unlink(old);
     if (version.older !== undefined) this.#superseded.add(old);
     if (value === undefined) this.#superseded.add(version);
@@ -490,6 +478,7 @@ export class Versions {
       this.#store.remove(chain);
     } else if (version.newer !== undefined) {
       const next = version.newer.value;
+      version.value?.expireEarlier();
       if (this.freesChunks && next !== undefined) version.value?.supersededBy(next);
       chain.unlink(version);
     }

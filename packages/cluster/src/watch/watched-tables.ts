@@ -39,7 +39,10 @@ export class WatchedTables {
         const before = this.#tables.get(key);
         const value = change.value ?? ShardValue.change(before, rows, key)!;
         if (change.value === undefined) this.#own.add(value);
-        if (before !== undefined && this.#own.has(before)) before.supersededBy(value);
+        if (before !== undefined && this.#own.has(before)) {
+          before.expireEarlier();
+          before.supersededBy(value);
+        }
         this.#tables.set(key, value);
         return { key, value, rows };
       }),

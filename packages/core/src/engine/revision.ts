@@ -2,173 +2,108 @@
  * An immutable state of a table that changes in place, for those who hold a table as a value: the versions of
  * a shard, and the clients of a cluster.
  *
- * Revisions that derive from each other share one `Table`, which has the rows of the last one. Each points to
- * the next, which has the old cells of its rows, so the garbage collector frees what no revision needs. An
- * earlier revision is read through the table's undo log, which is filled from that chain on demand.
+ * Revisions that derive from each other share one `Table`, which has the rows of the last one. Earlier ones
+ * are read through its undo log. A new revision is only checked. Its record is applied when it is first used,
+ * so a vote that ends in an abort leaves no trace. Nothing is ever reverted: a second successor of a revision
+ * gets a copy of the table.
  *
- * Changing an earlier revision first reverts the later ones. These keep their changes, and apply them again
- * if they are used (Baker, "Shallow Binding Makes Functional Arrays Fast", 1991).
+ * Each revision also leads to the later ones and their undo records, so it stays readable after the log has
+ * expired, and the garbage collector frees what no revision needs.
  */
+import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { finish, type Steps } from "../table-rules/steps.ts";
-import { type Cells, withMissingCells } from "./cells/cell.ts";
-import type { ChangeRecord, RowChange } from "./change-record.ts";
+import type { ChangeRecord } from "./change-record.ts";
 import { HiddenRuns } from "./hidden-runs.ts";
-import type { OldRow } from "./history-segment.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import { BYTES_PER_WEIGHT, CHAIN_WEIGHT_MIN } from "./table-history.ts";
 import type { TableReader } from "./table-reader.ts";
 import { TableWrite } from "./table-write.ts";
-import { CommitStamp, UndoRecord } from "./undo-log.ts";
+import type { LogOwner, UndoRecord } from "./undo-log.ts";
 
-/** A shorter undo log is not worth trimming. */
-const LOGGED_RECORDS_MIN = 1024;
+/** Any revision may be read, so no records are merged. */
+const OWNER: LogOwner = { expireLater: () => {}, openSnapshots: () => undefined };
+const NO_RECORDS: readonly UndoRecord[] = [];
 
-/** A state of a table. Unless it is reverted, it is the table's state or leads to that. */
-class Link {
-  /** The weight of the changes since the first link. It is the timestamp in the table's undo log. */
-  readonly stamp: number;
-  readonly nextRowId: number;
-  readonly numRows: number;
-  readonly ordered: OrderedValues | undefined;
-  /** The rows that the change to this state has updated or deleted. */
-  old: readonly OldRow[];
-  next: Link | undefined = undefined;
-  reverted: { readonly parent: Link; readonly changes: readonly RowChange[] } | undefined = undefined;
-
-  constructor({ rows }: Table, stamp: number, old: readonly OldRow[]) {
-    this.stamp = stamp;
-    this.nextRowId = rows.nextRowId;
-    this.numRows = rows.numRows;
-    this.ordered = rows.ordered;
-    this.old = old;
-  }
-}
-
-/** A table and the states that it has had. */
+/** A table, and what its revisions share. */
 class Chain {
   readonly table: Table;
-  head: Link;
-  /** Increases whenever the rows of the table change. */
-  moves = 0;
-  /** The undo log has the records after `#logStart`, up to this link. Undefined: it is empty. */
-  #logged: Link | undefined = undefined;
-  #logStart = 0;
-  /** The oldest stamp that was read since the log was last trimmed. */
-  #oldestRead = Number.POSITIVE_INFINITY;
-  #trimmedAt = LOGGED_RECORDS_MIN;
-  /** The link at which `isHeldBack` last checked, and its stamp. */
-  #marker: WeakRef<Link> | undefined = undefined;
+  /** The stamp of the revision whose rows the table has. */
+  head = 0;
+  /** The undo log has all records after this stamp. */
+  start = 0;
+  /** The records of one commit. Only the revisions before that commit lead to the array. */
+  #marker: WeakRef<readonly UndoRecord[]> | undefined = undefined;
   #markedAt = 0;
+  /** The weight of the changes since the marker. */
+  #weight = 0;
 
   constructor(table: Table) {
     this.table = table;
-    this.head = new Link(table, 0, []);
   }
 
-  extend(record: ChangeRecord): Link {
-    const { head, table } = this;
-    const stamp = head.stamp + record.changes.length + Math.floor(record.size / BYTES_PER_WEIGHT);
-    this.head = head.next = new Link(table, stamp, table.apply(record, stamp)!.takeOldRows());
-    this.moves++;
-    // The last logged link leads to all later ones, so a log that is no longer read has to let go of it.
-    const unlogged = stamp - (this.#logged?.stamp ?? stamp);
-    if (unlogged > LOGGED_RECORDS_MIN + table.log.size) this.#clearLog();
-    return this.head;
-  }
-
-  /** Gives the table the rows of a link. */
-  moveTo(link: Link): void {
-    if (link === this.head) return;
+  apply(record: ChangeRecord): readonly UndoRecord[] {
     const { table } = this;
-    const path: Link[] = [];
-    let common = link;
-    for (; common.reverted !== undefined; common = common.reverted.parent) path.push(common);
-    this.#revertTo(common);
-    for (const each of path.reverse()) {
-      const record = new TableWrite(table, each.reverted!.changes, table.keyColumn, undefined);
-      each.old = table.apply(record)!.takeOldRows();
-      each.reverted = undefined;
-      this.head = this.head.next = each;
-    }
-    table.rows.ordered = link.ordered;
-    table.timestamp = link.stamp;
-    this.moves++;
+    table.apply(record, ++this.head, 0, OWNER)?.release(Number.POSITIVE_INFINITY);
+    const records = table.log.recordsAfter(this.head - 1);
+    if (this.#marker === undefined) [this.#marker, this.#markedAt] = [new WeakRef(records), this.head];
+    this.#weight += records.length + record.size / BYTES_PER_WEIGHT;
+    return records;
   }
 
-  /** Makes the undo log reach from a link that is not reverted to the head. */
-  logAfter(link: Link): void {
-    const { log } = this.table;
-    if (this.#logged === undefined || link.stamp < this.#logStart) {
-      this.#clearLog();
-      this.#logged = link;
-      this.#logStart = link.stamp;
-    }
-    this.#oldestRead = Math.min(this.#oldestRead, link.stamp);
-    if (this.#logged === this.head) return;
-    for (const record of undoRecordsAfter(this.#logged, this.table)) log.add(record);
-    this.#logged = this.head;
-    if (log.size < this.#trimmedAt) return;
-    this.#logStart = this.#oldestRead;
-    log.expire(this.#logStart);
-    this.#oldestRead = Number.POSITIVE_INFINITY;
-    this.#trimmedAt = Math.max(LOGGED_RECORDS_MIN, 2 * log.size);
+  expire(stamp: number): void {
+    if (stamp <= this.start) return;
+    this.start = stamp;
+    this.table.log.expire(stamp);
   }
 
   /**
-   * Whether an old revision may be keeping more changes in memory than the table has rows. The answer depends
-   * on the garbage collector, and decides only whether the table is copied.
+   * Whether an old revision may be keeping more changes in memory than the table has rows (RW-16). The answer
+   * depends on the garbage collector, and decides only whether the table is copied.
    */
   isHeldBack(): boolean {
-    const { head } = this;
-    if (head.stamp - this.#markedAt < CHAIN_WEIGHT_MIN + head.numRows) return false;
-    const isHeld = this.#marker?.deref() !== undefined;
-    this.#marker = new WeakRef(head);
-    this.#markedAt = head.stamp;
-    return isHeld;
-  }
-
-  #revertTo(link: Link): void {
-    if (link.stamp < this.#logStart) this.#clearLog();
-    if (this.#logged !== undefined && link.stamp < this.#logged.stamp) {
-      this.table.log.truncate(link.stamp);
-      this.#logged = link;
-    }
-    const links = linksFrom(link);
-    for (let i = links.length - 1; i > 0; i--) {
-      const [parent, each] = [links[i - 1]!, links[i]!];
-      each.reverted = { parent, changes: this.table.revert(each.old, parent.nextRowId) };
-      each.old = [];
-      parent.next = undefined;
-    }
-    this.head = link;
-  }
-
-  #clearLog(): void {
-    this.table.log.expire(Number.POSITIVE_INFINITY);
-    this.#logged = undefined;
-    this.#logStart = 0;
-    this.#oldestRead = Number.POSITIVE_INFINITY;
-    this.#trimmedAt = LOGGED_RECORDS_MIN;
+    if (this.#weight < CHAIN_WEIGHT_MIN + this.table.numRows) return false;
+    if (this.#marker!.deref() !== undefined) return true;
+    this.expire(this.#markedAt);
+    this.#marker = undefined;
+    this.#weight = 0;
+    return false;
   }
 }
 
+type State = Pick<RowStore, "numRows" | "nextRowId" | "ordered">;
+
 export class Revision {
+  readonly numRows: number;
+  readonly nextRowId: number;
+  readonly ordered: OrderedValues | undefined;
   #chain: Chain;
-  #link: Link;
+  /** The timestamp in the table's undo log. */
+  #stamp: number;
+  /** Set until the change from this revision has been applied. */
+  #parent: Revision | undefined = undefined;
+  /** That change, or its undo records if its row ids are no longer known. */
+  #change: ChangeRecord | readonly UndoRecord[] = NO_RECORDS;
+  #next: Revision | undefined = undefined;
+  /** The records of the change to `#next`. */
+  #undo: readonly UndoRecord[] = NO_RECORDS;
+  /** The same rows in a copy of the table. */
+  #copy: WeakRef<Revision> | undefined = undefined;
   /** The last result of `copyRows` that `rows` has returned. */
   #restored: WeakRef<RowStore> | undefined = undefined;
 
-  private constructor(chain: Chain, link: Link) {
+  private constructor(chain: Chain, stamp: number, { numRows, nextRowId, ordered }: State) {
+    this.numRows = numRows;
+    this.nextRowId = nextRowId;
+    this.ordered = ordered;
     this.#chain = chain;
-    this.#link = link;
+    this.#stamp = stamp;
   }
 
   /** The present rows of a private table, which changes only through revisions from now on. */
   static of(table: Table): Revision {
-    const chain = new Chain(table);
-    return new Revision(chain, chain.head);
+    return new Revision(new Chain(table), 0, table.rows);
   }
 
   /** Only its columns and definition are those of this revision. Its rows may be those of another. */
@@ -176,30 +111,17 @@ export class Revision {
     return this.#chain.table;
   }
 
-  get numRows(): number {
-    return this.#link.numRows;
-  }
-
-  get nextRowId(): number {
-    return this.#link.nextRowId;
-  }
-
-  get ordered(): OrderedValues | undefined {
-    return this.#link.ordered;
-  }
-
-  /** It is valid until another revision is used. */
-  reader(): TableReader {
-    const [chain, link] = [this.#chain, this.#link];
-    if (link.reverted !== undefined) chain.moveTo(link);
-    else if (link !== chain.head) chain.logAfter(link);
-    return { table: chain.table, snapshot: link.stamp, buffer: undefined, hiddenRunsOf };
+  /** It is valid until another revision is used. @param isCurrent whether to do without the undo log */
+  reader(isCurrent = false): TableReader {
+    this.apply();
+    const read = isCurrent || this.#stamp < this.#chain.start ? this.#asHead() : this;
+    return { table: read.table, snapshot: read.#stamp, buffer: undefined, hiddenRunsOf };
   }
 
   /** The caller must read them at once, and must not change them. */
   rows(): RowStore {
-    const [chain, link] = [this.#chain, this.#link];
-    if (link === chain.head || link.reverted !== undefined) return this.current().rows;
+    this.apply();
+    if (this.#next === undefined) return this.table.rows;
     const rows = this.#restored?.deref() ?? this.copyRows();
     this.#restored = new WeakRef(rows);
     return rows;
@@ -207,107 +129,197 @@ export class Revision {
 
   /** The rows in a store that never changes. It shares the columns that are unchanged since. */
   copyRows(): RowStore {
-    const link = this.#link;
-    const rows = (link.reverted === undefined ? this.table : this.current()).rows.copy();
-    const links = linksFrom(link);
-    for (let rowId = link.nextRowId; rowId < rows.nextRowId; rowId++) rows.restore(rowId, undefined);
-    for (let i = links.length - 1; i > 0; i--) {
-      for (const { rowId, cells } of links[i]!.old) if (rowId < link.nextRowId) rows.restore(rowId, cells);
-    }
-    rows.nextRowId = link.nextRowId;
-    rows.ordered = link.ordered;
+    this.apply();
+    const rows = this.table.rows.copy();
+    for (const { rowId, before } of this.#laterRecords()) rows.restore(rowId, before);
+    rows.nextRowId = this.nextRowId;
+    rows.ordered = this.ordered;
     return rows;
   }
 
-  /** The table with the rows of this revision, until another one is used. */
+  /** A table with the rows of this revision, until another one is used. */
   current(): Table {
-    this.#chain.moveTo(this.#link);
-    return this.#chain.table;
+    return this.#asHead().table;
   }
 
-  /** The undo records from an earlier revision to this one; undefined if it has another table. */
+  /** The undo records from an earlier revision to this one; undefined if the log lacks them. */
   recordsSince(earlier: Revision): readonly UndoRecord[] | undefined {
-    const [chain, link, first] = [this.#chain, this.#link, earlier.#link];
-    if (earlier.#chain !== chain) return undefined;
-    if (link.reverted !== undefined) chain.moveTo(link);
-    if (first.reverted !== undefined || first.stamp > link.stamp) return undefined;
-    if (first === link) return [];
-    chain.logAfter(first);
-    return chain.table.log.recordsAfter(first.stamp).filter(({ stamp }) => stamp.timestamp <= link.stamp);
+    if (!this.#follows(earlier)) return undefined;
+    return this.table.log.recordsAfter(earlier.#stamp).filter(({ stamp }) => stamp.timestamp <= this.#stamp);
   }
 
-  /** @param resolve checks the changes against the table. If they have no effect, the result is `this`. */
+  /** Tests whether a row was written since an earlier revision. Undefined as for `recordsSince`. */
+  changesSince(earlier: Revision): ((key: KeyValue) => boolean) | undefined {
+    if (!this.#follows(earlier)) return undefined;
+    const { log } = this.table;
+    return (key) => (log.firstAfter(key, earlier.#stamp)?.stamp.timestamp ?? this.#stamp + 1) <= this.#stamp;
+  }
+
+  /** @param resolve checks the changes against the table. If there are none, the result is `this`. */
   change(resolve: (table: Table) => ChangeRecord): Revision {
-    const table = this.current();
-    if (this.#chain.isHeldBack()) {
-      // Earlier revisions keep the old table, so each holds at most a few times its size (RW-16).
-      this.#chain = new Chain(copyOf(table));
-      this.#link = this.#chain.head;
+    const parent = this.#asHead();
+    const record = resolve(parent.table);
+    if (record.changes.length === 0) return this;
+    let { numRows, nextRowId } = this;
+    for (const { rowId, cells } of record.changes) {
+      numRows += Number(cells !== undefined) - Number(rowId >= 0);
+      if (rowId < 0 && cells !== undefined) nextRowId++;
     }
-    const record = resolve(this.#chain.table);
-    return record.hasEffect ? new Revision(this.#chain, this.#chain.extend(record)) : this;
+    const ordered = record.ordered?.values ?? this.ordered;
+    const next = new Revision(parent.#chain, -1, { numRows, nextRowId, ordered });
+    next.#parent = parent;
+    next.#change = record;
+    return next;
   }
 
-  /** Like `change`, but on a copy of the table, which costs less than the old cells of many rows. */
+  /** Like `change`, but at once and on a copy of the table, which keeps no old cells. */
   changeCopy(resolve: (table: Table) => ChangeRecord): Revision {
-    const table = this.current();
-    const record = resolve(table);
-    if (!record.hasEffect) return this;
-    const copy = copyOf(table);
-    copy.apply(record)!.release(Number.POSITIVE_INFINITY);
+    const copy = this.#copyTable();
+    copy.apply(resolve(copy))?.release(Number.POSITIVE_INFINITY);
     return Revision.of(copy);
+  }
+
+  /** Applies the change that leads to this revision, unless that has happened. */
+  apply(): void {
+    if (this.#parent === undefined) return;
+    const path: Revision[] = [];
+    for (let each: Revision = this; each.#parent !== undefined; each = each.#parent) path.push(each);
+    for (const each of path.reverse()) {
+      let parent = each.#parent!.#asHead();
+      if (parent.#chain.isHeldBack()) parent = Revision.of(parent.#copyTable());
+      const change = each.#change;
+      parent.#undo = parent.#chain.apply("changes" in change ? change : recordOf(parent.table, change));
+      parent.#next = each;
+      each.#chain = parent.#chain;
+      each.#stamp = parent.#stamp + 1;
+      each.#parent = undefined;
+      each.#change = NO_RECORDS;
+    }
+  }
+
+  /**
+   * TX-39: applies a result of `change` as if it had come right after `earlier`. The rows that were changed
+   * since stay as they are, and only their undo records move. No revision changes its rows: those after
+   * `earlier` are replaced with new ones, and would get a copy of the table if they were used again.
+   *
+   * @param onReplaced gets the new revisions in order, each with the records that lead to it
+   * @returns false if the changes do not commute, or the table was copied in between
+   */
+  applyAfter(
+    earlier: Revision,
+    onReplaced: (old: Revision, revision: Revision, records: readonly UndoRecord[]) => void,
+  ): boolean {
+    const [head, record] = [this.#parent, this.#change as ChangeRecord];
+    if (head === undefined || head.#next !== undefined || !head.#follows(earlier)) return false;
+    if (!this.#commutesWithAllAfter(earlier)) return false;
+    const chain = head.#chain;
+    const [added, growth] = [this.nextRowId - head.nextRowId, this.numRows - head.numRows];
+    let records = chain.table.insertingAt(earlier.nextRowId, added, () => chain.apply(record));
+    chain.table.log.backdate(earlier.#stamp, added, growth);
+    this.#undo = earlier.#undo;
+    this.#next = earlier.#next;
+    let [last, state] = [earlier, earlier];
+    for (let old: Revision | undefined = this; old !== undefined; ) {
+      const { numRows, nextRowId, ordered } = state;
+      const next = new Revision(chain, last.#stamp + 1, {
+        numRows: numRows + growth,
+        nextRowId: nextRowId + added,
+        ordered,
+      });
+      last.#next = next;
+      last.#undo = records;
+      last = next;
+      onReplaced(old, next, records);
+      const later: Revision | undefined = old.#next;
+      records = old.#undo;
+      old.#next = undefined;
+      old.#undo = NO_RECORDS;
+      if (later !== undefined) [later.#parent, later.#change, state] = [state, records, later];
+      old = later;
+    }
+    return true;
+  }
+
+  /** Drops the undo records up to this revision. Earlier ones are then read from a copy of the table. */
+  expireEarlier(): void {
+    if (this.#parent === undefined) this.#chain.expire(this.#stamp);
   }
 
   /** Runs steps that build indexes. They start again, without a pause, if the rows change between two. */
   *building(build: (table: Table) => Steps<void>): Steps<void> {
     const chain = this.#chain;
-    const { moves } = chain;
+    const { head } = chain;
     for (const _ of build(chain.table)) {
       yield;
-      if (chain.moves !== moves) break;
+      if (chain.head !== head) break;
     }
-    if (chain.moves !== moves || chain !== this.#chain) finish(build(this.table));
+    if (chain.head !== head || chain !== this.#chain) finish(build(this.table));
+  }
+
+  #follows(earlier: Revision): boolean {
+    this.apply();
+    const chain = this.#chain;
+    const isLogged =
+      earlier.#parent === undefined && earlier.#chain === chain && earlier.#stamp >= chain.start;
+    return isLogged && earlier.#stamp <= this.#stamp;
+  }
+
+  /** The order of ordered dictionaries is that of arrival, and starts again in an empty table (AV-24). */
+  #commutesWithAllAfter(earlier: Revision): boolean {
+    const { changes } = this.#change as ChangeRecord;
+    const { log } = earlier.table;
+    if (changes.some(({ key }) => key !== null && log.newestAfter(key!, earlier.#stamp))) return false;
+    for (let each: Revision | undefined = earlier; this.ordered && each !== undefined; each = each.#next)
+      if (each.ordered !== this.ordered || each.numRows <= changes.length) return false;
+    return true;
+  }
+
+  /** This revision or an equal one, whose rows are those of its table. */
+  #asHead(): Revision {
+    this.apply();
+    if (this.#next === undefined) return this;
+    let copy = this.#copy?.deref();
+    if (copy === undefined || copy.#next !== undefined) copy = Revision.of(this.#copyTable());
+    this.#copy = new WeakRef(copy);
+    return copy;
+  }
+
+  #copyTable(): Table {
+    const rows = this.copyRows();
+    const { name, keyColumn, definition, indexes, sizeBound, storedChunkRows } = this.table;
+    const copy = new Table(name, rows, keyColumn, definition);
+    const changed = new Set(this.#laterRecords().map(({ rowId }) => rowId));
+    for (const [i, index] of copy.indexes.entries()) index.copyFrom(indexes[i]!, changed);
+    copy.primary.truncate(rows.nextRowId);
+    // The table may have been measured without the cells that are restored here.
+    if (changed.size === 0) copy.sizeBound = sizeBound;
+    copy.storedChunkRows = storedChunkRows;
+    return copy;
+  }
+
+  /**
+   * The records from the rows of the table back to here, without those of absent rows. Of equal index entries
+   * only the last can be removed.
+   */
+  #laterRecords(): UndoRecord[] {
+    const records: UndoRecord[] = [];
+    for (let each: Revision | undefined = this; each !== undefined; each = each.#next)
+      for (const record of each.#undo) if (record.rowId >= 0) records.push(record);
+    return records.reverse();
   }
 }
 
-function copyOf(table: Table): Table {
-  const copy = new Table(table.name, table.rows.copy(), table.keyColumn, table.definition);
-  copy.adopt(table, true);
-  return copy;
+/** The changes that undo records describe, for a table with the rows before them. */
+function recordOf(table: Table, records: readonly UndoRecord[]): ChangeRecord {
+  const changes = records.map(({ key, after }) => ({
+    key,
+    cells: after,
+    rowId: key === null ? -1 : table.primary.find(key),
+  }));
+  return new TableWrite(table, changes, table.keyColumn, undefined);
 }
 
 /** A reader serves one request, so it has nothing to remember. */
 function hiddenRunsOf(): HiddenRuns {
   return new HiddenRuns();
-}
-
-function linksFrom(first: Link): Link[] {
-  const links: Link[] = [];
-  for (let link: Link | undefined = first; link !== undefined; link = link.next) links.push(link);
-  return links;
-}
-
-/** The records from a link to the head, in order. They are found backwards from the rows of the table. */
-function undoRecordsAfter(first: Link, table: Table): UndoRecord[] {
-  const links = linksFrom(first);
-  const records: UndoRecord[] = [];
-  /** For each row that a later link has changed, at least the cells of its index entries before that. */
-  const earlier = new Map<number, Cells>();
-  const cellsOf = (rowId: number) => earlier.get(rowId) ?? table.entryCellsOf(rowId);
-  const { layout } = table.primary;
-  for (let i = links.length - 1; i > 0; i--) {
-    const [parent, link] = [links[i - 1]!, links[i]!];
-    const stamp = new CommitStamp(link.stamp, 0, parent.stamp, parent);
-    for (let rowId = link.nextRowId - 1; rowId >= parent.nextRowId; rowId--) {
-      const after = cellsOf(rowId);
-      records.push(new UndoRecord(layout.keyOf(after), rowId, undefined, after, stamp));
-    }
-    for (const { rowId, isDeleted, cells } of link.old) {
-      const after = isDeleted ? undefined : cellsOf(rowId);
-      const before = after === undefined ? cells : withMissingCells(cells, after);
-      earlier.set(rowId, before);
-      records.push(new UndoRecord(layout.keyOf(before), rowId, before, after, stamp));
-    }
-  }
-  return records.reverse();
 }

@@ -5,7 +5,6 @@
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { RowTracker } from "../isolation/row-tracker.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "../table/definition.ts";
 import {
@@ -19,15 +18,15 @@ import { duplicateIn, unknownIndex } from "../table-index/index-errors.ts";
 import { finish, type Steps } from "../table-rules/steps.ts";
 import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
-import { type Cell, type Cells, sizeOfCell } from "./cells/cell.ts";
+import type { Cell, Cells } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
-import type { Derivation, HistorySegment, OldRow } from "./history-segment.ts";
+import type { Derivation, HistorySegment } from "./history-segment.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { TableHistory } from "./table-history.ts";
-import { CommitStamp, UndoLog, UndoRecord } from "./undo-log.ts";
+import { CommitStamp, type LogOwner, UndoLog, UndoRecord } from "./undo-log.ts";
 import type { TableWaiters } from "./waiters.ts";
 
 export class Table {
@@ -225,13 +224,6 @@ export class Table {
     }
   }
 
-  /** The cells that the index entries of a row consist of. */
-  entryCellsOf(rowId: number): Cells {
-    const cells = this.noCells();
-    this.#addCells(cells, rowId, this.#entryPositions);
-    return cells;
-  }
-
   /** Adds many rows to a private table without copying them. The indexes have to be built again. */
   append(batch: RecordBatch): void {
     this.rows.ordered = this.rows.orderedWith([batch]);
@@ -252,7 +244,7 @@ export class Table {
     record: ChangeRecord,
     timestamp = 0,
     earliestOut = 0,
-    tracker?: RowTracker,
+    tracker?: LogOwner,
   ): HistorySegment | undefined {
     const { rows } = this;
     const { changes } = record;
@@ -269,7 +261,7 @@ export class Table {
       if (rowId < 0) {
         if (cells !== undefined) rowId = this.#insert(cells, rows.nextRowId);
       } else if (cells !== undefined) {
-        before = this.#update(rowId, cells, segment, isObserved);
+        before = this.#update(rowId, cells, segment!, isObserved);
       } else {
         before = this.#delete(rowId, segment);
         hasDeleted = true;
@@ -289,30 +281,24 @@ export class Table {
   }
 
   /**
-   * Takes back the last record that was applied. Its row ids are used again, which only a `Revision` allows.
+   * Calls `apply`, whose inserts get the ids from `rowId` on. The rows with such ids get higher ones, which
+   * only a `Revision` allows.
    *
-   * @param oldRows those of the record
-   * @param addedFrom the next row id before the record
-   * @returns changes that apply the record again
+   * @param count the number of the inserts
    */
-  revert(oldRows: readonly OldRow[], addedFrom: number): RowChange[] {
+  insertingAt<T>(rowId: number, count: number, apply: () => T): T {
     const { rows } = this;
-    const changes: RowChange[] = [];
-    for (let rowId = rows.nextRowId - 1; rowId >= addedFrom; rowId--)
-      changes.push({ rowId: -1, cells: this.#delete(rowId), key: undefined });
-    rows.nextRowId = addedFrom;
-    this.primary.truncate(addedFrom);
-    for (const { rowId, isDeleted, cells: before } of oldRows.toReversed()) {
-      const cells = isDeleted
-        ? undefined
-        : before.map((cell, i) => (cell === undefined ? cell : rows.cell(rowId, i)));
-      changes.push({ rowId, cells, key: undefined });
-      if (isDeleted) this.#insert(before, rowId);
-      else this.#update(rowId, before, undefined, true);
-      // The table may have been measured without these cells.
-      if (this.sizeBound !== undefined) for (const cell of before) this.sizeBound += sizeOfCell(cell);
-    }
-    return changes.reverse();
+    const end = rows.nextRowId;
+    if (count === 0 || rowId === end) return apply();
+    const moved: [number, Cells][] = [];
+    for (let each = end - 1; each >= rowId; each--)
+      if (rows.has(each)) moved.push([each, this.#delete(each)]);
+    rows.nextRowId = rowId;
+    this.primary.truncate(rowId);
+    const result = apply();
+    for (const [each, cells] of moved.reverse()) this.#insert(cells, each + count);
+    rows.nextRowId = end + count;
+    return result;
   }
 
   /** Tells the undo log and the waiters of a change that has just been applied. */
@@ -348,13 +334,8 @@ export class Table {
     return before;
   }
 
-  /** Returns the old cells that have changed, if `needsOld` is set, as it is without a segment. */
-  #update(
-    rowId: number,
-    cells: Cells,
-    segment: HistorySegment | undefined,
-    needsOld: boolean,
-  ): Cells | undefined {
+  /** Returns the old cells that have changed, if `needsOld` is set. */
+  #update(rowId: number, cells: Cells, segment: HistorySegment, needsOld: boolean): Cells | undefined {
     const { rows } = this;
     const chunk = rows.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
@@ -365,11 +346,11 @@ export class Table {
       const cell = cells[i]!;
       const column = chunk.columns[i]!;
       const isIndexed = this.#isIndexed[i] === true;
-      if (needsOld || isIndexed || !column.saveBytes(slot, segment!, rowId, i)) {
+      if (needsOld || isIndexed || !column.saveBytes(slot, segment, rowId, i)) {
         const old = column.get(slot);
         // Zero may change its sign.
         if (old === cell && (old !== 0 || Object.is(old, cell))) continue;
-        segment?.addCell(rowId, i, old);
+        segment.addCell(rowId, i, old);
         if (isIndexed) {
           movesEntries = true;
           before ??= this.noCells();
@@ -379,7 +360,7 @@ export class Table {
       rows.set(chunk, slot, i, cell);
       hasChanged = true;
     }
-    if (!hasChanged) segment?.addRow(rowId);
+    if (!hasChanged) segment.addRow(rowId);
     if (movesEntries) this.#moveEntries(rowId, cells, before!);
     return before;
   }

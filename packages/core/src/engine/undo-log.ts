@@ -15,14 +15,20 @@ import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
+/** Decides how long the records of a log are kept. */
+export interface LogOwner extends Pick<RowTracker, "expireLater"> {
+  /** Undefined if any commit may be a snapshot. */
+  openSnapshots(): OpenSnapshots | undefined;
+}
+
 /** A commit, and the state of the table before it. */
 export class CommitStamp {
-  declare readonly timestamp: number;
+  declare timestamp: number;
   /** See `CommitMark.earliestOut`. */
   declare readonly earliestOut: number;
-  declare readonly timestampBefore: number;
-  declare readonly nextRowIdBefore: number;
-  declare readonly numRowsBefore: number;
+  declare timestampBefore: number;
+  declare nextRowIdBefore: number;
+  declare numRowsBefore: number;
   declare readonly orderedBefore: OrderedValues | undefined;
 
   constructor(
@@ -47,7 +53,7 @@ export class CommitStamp {
 /** One change of one row. Deleting an absent row has a record without a row id, because it can conflict. */
 export class UndoRecord {
   declare readonly key: KeyValue | null;
-  declare readonly rowId: number;
+  declare rowId: number;
   /** The old cells that have changed, and those of all index entries. Undefined if the row was absent. */
   declare before: Cells | undefined;
   /** The new cells that differ from `before`. Undefined if the row is absent now. */
@@ -88,7 +94,8 @@ export class UndoRecord {
 /** The entries that the records have in one index, before or after their changes. */
 interface RecordEntries {
   readonly list: EntryList<UndoRecord>;
-  /** The records up to this position are in the list. */
+  /** The records from this position up to `end` are in the list. */
+  start: number;
   end: number;
 }
 
@@ -128,7 +135,7 @@ export class UndoLog implements ExpiringLog {
   }
 
   /** Called after the records of a commit were added. */
-  committed(tracker: RowTracker): void {
+  committed(tracker: LogOwner): void {
     tracker.expireLater(this);
     if (this.size >= this.#prunedAt) this.#prune(tracker.openSnapshots());
   }
@@ -177,8 +184,8 @@ export class UndoLog implements ExpiringLog {
     if (records.length > SCANNED_RECORDS_MAX && distant.stamp.timestamp > snapshot) {
       const visitNewer = (record: UndoRecord) => record.stamp.timestamp <= snapshot || visit(record, true);
       return (
-        (side === "after" || this.#listOf(index, "before").scan(range, isReverse, visitNewer)) &&
-        (side === "before" || this.#listOf(index, "after").scan(range, isReverse, visitNewer))
+        (side === "after" || this.#listOf(index, "before", snapshot).scan(range, isReverse, visitNewer)) &&
+        (side === "before" || this.#listOf(index, "after", snapshot).scan(range, isReverse, visitNewer))
       );
     }
     const layout = this.#indexes[index]!;
@@ -216,27 +223,36 @@ export class UndoLog implements ExpiringLog {
     if (2 * first >= records.length) this.#keep(records.slice(first));
   }
 
-  /** Removes the records after a timestamp that has not expired, because their changes were reverted. */
-  truncate(timestamp: number): void {
+  /**
+   * Makes the last commit the first one after a snapshot, in a log whose timestamps count the commits. The
+   * commits in between have changed other rows. `Table.insertingAt` has moved those that they inserted.
+   *
+   * @param added the number of rows that the last commit has inserted
+   * @param growth that number without the rows that it has deleted
+   */
+  backdate(snapshot: number, added: number, growth: number): void {
     const records = this.#records;
-    const oldest = records[this.#first]?.stamp.timestamp ?? 0;
-    for (const end = this.#positionAfter(timestamp); records.length > end; ) {
-      const record = records.pop()!;
-      for (const [at, entries] of this.#entries?.entries() ?? []) {
-        if (entries === undefined || entries.end <= records.length) continue;
-        entries.end = records.length;
-        const cells = at % 2 === 0 ? record.before : record.after;
-        if (cells !== undefined) entries.list.remove(this.#indexes[at >> 1]!.entryOf(cells, record.before));
-      }
-      if (record.key === null) continue;
-      this.#newestByKey.delete(record);
-      const { older } = record;
-      if (older === undefined || older.stamp.timestamp < oldest) continue;
-      older.isNewest = true;
-      this.#newestByKey.set(older);
+    const [at, end] = [this.#positionAfter(snapshot), this.#positionAfter(this.lastChange - 1)];
+    const { timestamp, timestampBefore, nextRowIdBefore, numRowsBefore } = records[at]!.stamp;
+    const moved = records.slice(end);
+    for (let i = end - 1; i >= at; i--) {
+      const record = records[i]!;
+      const { stamp } = record;
+      records[i + moved.length] = record;
+      if (record.rowId >= nextRowIdBefore) record.rowId += added;
+      if (i > at && records[i - 1]!.stamp === stamp) continue;
+      stamp.timestampBefore = stamp.timestamp++;
+      stamp.nextRowIdBefore += added;
+      stamp.numRowsBefore += growth;
     }
-    this.restored = undefined;
-    this.lastChange = records.at(-1)?.stamp.timestamp ?? 0;
+    for (const [i, record] of moved.entries()) records[at + i] = record;
+    Object.assign(moved[0]!.stamp, { timestamp, timestampBefore, nextRowIdBefore, numRowsBefore });
+    for (const [number, entries] of this.#entries?.entries() ?? []) {
+      if (entries === undefined || entries.end <= at) continue;
+      entries.end += moved.length;
+      if (entries.start >= at) entries.start += moved.length;
+      else for (const record of moved) this.#addEntry(number, record);
+    }
   }
 
   #keep(records: UndoRecord[]): void {
@@ -258,17 +274,24 @@ export class UndoLog implements ExpiringLog {
     return low;
   }
 
-  #listOf(index: number, side: "before" | "after"): EntryList<UndoRecord> {
+  /** It has at least the records after the snapshot. The log of a shard reaches much further back. */
+  #listOf(index: number, side: "before" | "after", snapshot: number): EntryList<UndoRecord> {
     this.#entries ??= [];
-    const at = 2 * index + (side === "before" ? 0 : 1);
-    const entries = this.#entries[at] ?? { list: new EntryList<UndoRecord>(), end: this.#first };
-    this.#entries[at] = entries;
-    for (; entries.end < this.#records.length; entries.end++) {
-      const record = this.#records[entries.end]!;
-      const cells = record[side];
-      if (cells !== undefined) entries.list.add(this.#indexes[index]!.entryOf(cells, record.before), record);
-    }
+    const number = 2 * index + (side === "before" ? 0 : 1);
+    const start = this.#positionAfter(snapshot);
+    let entries = this.#entries[number];
+    if (entries === undefined || entries.end < start) entries = { list: new EntryList(), start, end: start };
+    this.#entries[number] = entries;
+    while (entries.start > start) this.#addEntry(number, this.#records[--entries.start]!);
+    while (entries.end < this.#records.length) this.#addEntry(number, this.#records[entries.end++]!);
     return entries.list;
+  }
+
+  /** @param number a position in `#entries` */
+  #addEntry(number: number, record: UndoRecord): void {
+    const cells = number % 2 === 0 ? record.before : record.after;
+    if (cells === undefined) return;
+    this.#entries![number]!.list.add(this.#indexes[number >> 1]!.entryOf(cells, record.before), record);
   }
 
   /**
@@ -276,7 +299,9 @@ export class UndoLog implements ExpiringLog {
    * range that a row has passed through, and each key that was inserted and deleted again. Under read
    * committed it must also find the last change of each row.
    */
-  #prune({ timestamps, oldestCertified, hasReadCommitted }: OpenSnapshots): void {
+  #prune(open: OpenSnapshots | undefined): void {
+    if (open === undefined) return;
+    const { timestamps, oldestCertified, hasReadCommitted } = open;
     const kept: UndoRecord[] = [];
     /** The first record after each snapshot has the state of the table that it sees. */
     const firsts = new Set<UndoRecord>();

@@ -92,7 +92,7 @@ export function readFlatStream(stream: Uint8Array): RecordBatch[] | undefined {
   return isEnd && batches.length > 0 ? batches : undefined;
 }
 
-function beginsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
+export function beginsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
   if (bytes.length < prefix.length) return false;
   for (let i = prefix.length - 1; i >= 0; i--) if (bytes[i] !== prefix[i]) return false;
   return true;

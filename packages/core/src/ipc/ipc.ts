@@ -9,12 +9,13 @@
  *     stream | "KHSTREAM" | length of the stream, its low 32 bits | xxHash32 of the stream
  *     (little-endian)
  */
-import { type RecordBatch, RecordBatchStreamWriter } from "apache-arrow";
+import { type RecordBatch, RecordBatchStreamWriter, type Schema } from "apache-arrow";
 import { checkBatch } from "../arrow/check-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { xxHash32 } from "./checksum.ts";
 import { readFlatStream, rememberSchema, writeFlatStream } from "./flat-stream.ts";
 import { batchesForIpc } from "./ipc-input.ts";
+import { PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 import { readBatchesOf } from "./read-stream.ts";
 import { ROWS_MAX, verifyStream } from "./verify-stream.ts";
 
@@ -89,6 +90,14 @@ export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
       cause,
     });
   }
+}
+
+/** The schema in the first message of a stream. @throws KhonsuError as `decodeBatches` */
+export function decodeSchema(message: Uint8Array): Schema {
+  const bytes = new Uint8Array(message.length + PREFIX_BYTES + TRAILER_BYTES);
+  bytes.set(message);
+  writePrefix(bytes, message.length);
+  return decodeBatches(sealInPlace(bytes))[0]!.schema;
 }
 
 /**

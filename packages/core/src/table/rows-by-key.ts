@@ -4,13 +4,15 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
+import type { ChangePart } from "./change-part.ts";
 import { DELETED } from "./changed-row.ts";
 import { keysIn } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import type { RowWrite } from "./row-write.ts";
 import { Rows } from "./rows.ts";
-import { type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
+import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
 
 /**
  * The column by which rows of the value were changed last; undefined if the value was written whole.
@@ -40,6 +42,7 @@ export function findRows(
 /**
  * The value without the rows that have one of the keys.
  *
+ * @param isLogged as for `Rows.apply`
  * @throws KhonsuError as `findRows`
  * @internal
  */
@@ -48,10 +51,39 @@ export function deleteRows(
   keys: RecordBatch,
   keyColumn: string,
   key: string,
+  isLogged = false,
 ): StoredValue {
   const table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
   const writes = new Map(deletionsOf(keys, keyColumn, key).map((write) => [write.key, write]));
-  return table.apply([...writes.values()], key);
+  return table.apply([...writes.values()], key, isLogged);
+}
+
+/**
+ * The value after each of the parts; undefined if they only delete from an absent one.
+ *
+ * @throws KhonsuError as `appendRows` and `deleteRows`
+ * @internal
+ */
+export function changeRows(
+  value: StoredValue | undefined,
+  parts: readonly ChangePart[],
+  keyColumn: string,
+  key: string,
+): StoredValue | undefined {
+  let rows: StoredValue | undefined = keyedBy(value, keyColumn)?.changeAll(parts, key);
+  if (rows !== undefined) return rows;
+  rows = value;
+  for (const { isDeletion, list } of parts) {
+    if (!isDeletion) rows = appendRows(rows, list.batch, keyColumn, key);
+    else if (rows !== undefined) rows = deleteRows(rows, list.batch, keyColumn, key, true);
+  }
+  return rows;
+}
+
+/** The value under the name that its key has after a change, if it is a table with that key. @internal */
+export function keyedBy(value: StoredValue | undefined, keyColumn: string): Rows | undefined {
+  const hasKey = value instanceof Rows && isSameKeyName(value.keyColumn, keyColumn);
+  return hasKey ? tableToChange(value, value.column, keyColumn) : undefined;
 }
 
 /** The deletions of the rows with the keys in a batch. */

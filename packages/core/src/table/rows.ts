@@ -7,13 +7,14 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
+import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { assertRowsFit } from "../arrow/schema.ts";
+import { assertRowsFit, doRowsFit } from "../arrow/schema.ts";
 import { isBulk, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
-import type { CellRow, Cells } from "../engine/cells/cell.ts";
+import { type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { resolveChanges } from "../engine/resolve-changes.ts";
@@ -24,7 +25,7 @@ import { ROW_IDS_MAX, RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { cellsOf, entryOf, type TableReader } from "../engine/table-reader.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
-import { keyNameOf } from "../row-codec/composite-key.ts";
+import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
@@ -34,6 +35,7 @@ import { continueHistory } from "../table-rules/change-history.ts";
 import type { Replaced } from "../table-rules/conform.ts";
 import { finish, type Steps } from "../table-rules/steps.ts";
 import { type Load, loadOf, uniformLoad } from "./capacity.ts";
+import type { ChangePart } from "./change-part.ts";
 import { DELETED } from "./changed-row.ts";
 import { encodeDefinition, type TableDefinition } from "./definition.ts";
 import { firstDuplicate, keysIn } from "./incoming-rows.ts";
@@ -49,6 +51,9 @@ const BYTES_PER_INDEXED_ROW = 256;
 /** The tables over single batches: a batch becomes the same table each time, so that it is indexed once. */
 const tablesOfBatch = new WeakMap<RecordBatch, Rows>();
 
+/** @internal */
+export type AddedRows = RecordBatch | readonly CellRow[];
+
 /** In each method, `name` is the key of the table, for messages. */
 export class Rows implements RowTable {
   /** The name of the key, which is plain or inferred. */
@@ -61,6 +66,8 @@ export class Rows implements RowTable {
   /** Whether two rows are known to have the same key. Only an append to an undeclared table allows that. */
   #hasDuplicates = false;
   #byteLength: number | undefined = undefined;
+  /** Whether changes go to a copy, so that they leave the table to its owner. */
+  #isBorrowed = false;
   /** The same table under the other name of its key. */
   #renamed: Rows | undefined = undefined;
 
@@ -184,11 +191,47 @@ export class Rows implements RowTable {
   keyedAs(keyColumn: string): Rows {
     if (keyColumn === this.keyColumn || this.declaration !== undefined) return this;
     if (this.#renamed?.keyColumn === keyColumn) return this.#renamed;
-    this.#renamed = new Rows(this.#revision, keyColumn, this.#lineage);
-    this.#renamed.#batch = this.#batch;
-    this.#renamed.#byteLength = this.#byteLength;
-    this.#renamed.#hasDuplicates = this.#hasDuplicates;
+    this.#renamed = this.#another(keyColumn);
     return this.#renamed;
+  }
+
+  /**
+   * The same version, for a client in the process of its replica. If the client changed the replica's table,
+   * the replica would have to copy that at its next commit.
+   *
+   * @internal
+   */
+  borrowed(): Rows {
+    const rows = this.#another(this.keyColumn);
+    rows.#isBorrowed = true;
+    return rows;
+  }
+
+  #another(keyColumn: string): Rows {
+    const rows = new Rows(this.#revision, keyColumn, this.#lineage);
+    rows.#batch = this.#batch;
+    rows.#byteLength = this.#byteLength;
+    rows.#hasDuplicates = this.#hasDuplicates;
+    rows.#isBorrowed = this.#isBorrowed;
+    return rows;
+  }
+
+  /**
+   * Applies the change that has made this version now, instead of at its first use.
+   *
+   * @internal
+   */
+  install(): void {
+    this.#revision.apply();
+  }
+
+  /**
+   * Frees the undo records that only earlier versions need. These stay readable, at the cost of a copy.
+   *
+   * @internal
+   */
+  expireEarlier(): void {
+    this.#revision.expireEarlier();
   }
 
   /**
@@ -294,6 +337,25 @@ export class Rows implements RowTable {
   }
 
   /**
+   * The entries that rows with the columns of this table would have in an index.
+   *
+   * @internal
+   * @throws KhonsuError as `entriesOf`
+   */
+  entriesFor(index: string, added: AddedRows, name: string): SortValue[][] {
+    const { table } = this.#revision;
+    table.name = name;
+    const { layout } = table.indexes[table.indexNumber(index)]!;
+    if (!("schema" in added)) return added.map((cells) => layout.entryOf(cells));
+    const cells = table.noCells();
+    return Array.from({ length: added.numRows }, (_, row) => {
+      for (const at of layout.positions)
+        cells[at] = table.rows.types[at]!.read(added.data.children[at]!, row);
+      return layout.entryOf(cells);
+    });
+  }
+
+  /**
    * Whether a change since an earlier version had a row in the range before or after it (TB-8). Undefined if
    * the undo log does not reach that version, because the table was copied in between.
    *
@@ -309,6 +371,16 @@ export class Rows implements RowTable {
     return this.#revision
       .recordsSince(earlier.#revision)
       ?.some(({ before, after }) => isIn(before) || isIn(after));
+  }
+
+  /**
+   * Tests whether a row was put or deleted by `changeAll` since an earlier version, even if it was absent.
+   * Undefined as for `changesRange`.
+   *
+   * @internal
+   */
+  changesSince(earlier: Rows): ((key: KeyValue) => boolean) | undefined {
+    return this.#revision.changesSince(earlier.#revision);
   }
 
   /**
@@ -382,10 +454,11 @@ export class Rows implements RowTable {
    * The table with some rows changed.
    *
    * @param writes at most one for each key, of rows that fit
+   * @param isLogged whether to make a new version even if only absent rows are deleted
    * @throws KhonsuError as `upsert`
    * @internal
    */
-  apply(writes: readonly RowWrite[], name: string): Rows {
+  apply(writes: readonly RowWrite[], name: string, isLogged = false): Rows {
     const { rows: store, schema } = this.#revision.table;
     const puts = writes.flatMap(({ row }) => (row === DELETED ? [] : [row]));
     const sources = new Set(puts.flatMap(({ row, source }) => (row < 0 ? [] : [source as RecordBatch])));
@@ -399,7 +472,86 @@ export class Rows implements RowTable {
         row.row < 0 ? store.cellsOf(plain!, next++) : store.cellsOf(row.source as RecordBatch, row.row);
       return new PendingRow(key, cells, -1, "fail");
     });
-    return this.#change(rows, [...sources], name);
+    return this.#change(rows, [...sources], name, isLogged);
+  }
+
+  /**
+   * The table after the parts, as one change record. Undefined if that might differ from `upsert` and `apply`
+   * of each part in turn, in its result or in its error.
+   *
+   * @internal
+   * @throws KhonsuError as `upsert`
+   */
+  changeAll(parts: readonly ChangePart[], name: string): Rows | undefined {
+    const rows = this.#rowsOf(parts, name);
+    if (rows === undefined || firstDuplicate(rows.map(({ key }) => key)) >= 0) return undefined;
+    const { ordered } = this.#revision;
+    if (parts.length > 1) {
+      // An empty table starts its ordered dictionaries again, and a part may overflow before the next one.
+      const size = rows.reduce((sum, { cells }) => sum + sizeOfCell(cells as CellRow | undefined), 0);
+      const mayEmpty = ordered !== undefined && this.numRows <= rows.length;
+      if (mayEmpty || Math.max(0, ...this.load) + size > OFFSET_MAX) return undefined;
+    }
+    // Measuring the result instead would apply the record.
+    this.#byteLength = this.byteLength;
+    const sources = ordered && parts.flatMap(({ isDeletion, list }) => (isDeletion ? [] : [list.batch]));
+    return this.#change(rows, sources ?? [], name, true);
+  }
+
+  /**
+   * TX-39: like `changeAll`, although there are later versions, which have changed other rows. The table
+   * takes the changes once, and keeps the later ones.
+   *
+   * @internal
+   * @param later at least one, in order, each made from the one before by `changeAll`
+   * @returns the result, and then the later versions with its changes; undefined if they must be made again
+   */
+  changeBefore(later: readonly Rows[], parts: readonly ChangePart[], name: string): Rows[] | undefined {
+    const head = later.at(-1)!;
+    if (later.some((each) => each.#revision.table !== this.#revision.table)) return undefined;
+    const changed = head.changeAll(parts, name);
+    if (changed === undefined || changed === head) return undefined;
+    const growth = changed.byteLength - head.byteLength;
+    const olds: Rows[] = [this, ...later];
+    const results: Rows[] = [];
+    let rowIds: number[] = [];
+    const isApplied = changed.#revision.applyAfter(this.#revision, (replaced, revision, records) => {
+      for (const { before, rowId } of records) if (before !== undefined) rowIds.push(rowId);
+      const wanted = replaced === changed.#revision ? this.#revision : replaced;
+      while (results.length < olds.length && olds[results.length]!.#revision === wanted) {
+        const [old, last] = [olds[results.length]!, results.at(-1) ?? this];
+        const next = new Rows(revision, keyNameAfter(last.keyColumn, old.keyColumn));
+        if (old.#byteLength !== undefined) next.#byteLength = Math.max(0, old.#byteLength + growth);
+        continueHistory(last, next, next.places, { changed: rowIds });
+        results.push(next);
+        rowIds = [];
+      }
+    });
+    return isApplied && results.length === olds.length ? results : undefined;
+  }
+
+  /** Undefined if some rows are faulty, need a conversion, or are too many for cells. */
+  #rowsOf(parts: readonly ChangePart[], name: string): PendingRow[] | undefined {
+    const { primary, rows: store, schema } = this.#revision.table;
+    const rows: PendingRow[] = [];
+    try {
+      for (const { isDeletion, list } of parts) {
+        if (isDeletion) {
+          for (const key of new Set(list.keys(this.keyColumn, name)))
+            if (key !== null) rows.push(new PendingRow(key, undefined, -1, "fail"));
+          continue;
+        }
+        if (!doRowsFit(schema, list.schema) || (!list.rows && this.#isBulk(list.batch))) return undefined;
+        for (let row = 0; row < (list.rows?.length ?? list.batch.numRows); row++) {
+          const cells = list.rows?.[row] ?? store.cellsOf(list.batch, row);
+          rows.push(new PendingRow(primary.layout.keyOf(cells), cells, -1, "fail"));
+        }
+      }
+    } catch (error) {
+      if (isKhonsuError(error)) return undefined;
+      throw error;
+    }
+    return rows;
   }
 
   /**
@@ -502,8 +654,7 @@ export class Rows implements RowTable {
 
   #reader(name: string): TableReader {
     // The undo log finds a row by its key.
-    if (this.#hasDuplicates) this.#revision.current();
-    const reader = this.#revision.reader();
+    const reader = this.#revision.reader(this.#hasDuplicates);
     reader.table.name = name;
     return reader;
   }
@@ -541,11 +692,16 @@ export class Rows implements RowTable {
   }
 
   /** @param sources the batches that the rows came from */
-  #change(rows: readonly PendingRow[], sources: readonly RecordBatch[], name: string): Rows {
+  #change(
+    rows: readonly PendingRow[],
+    sources: readonly RecordBatch[],
+    name: string,
+    isLogged = false,
+  ): Rows {
     // Indexes are built before the first change, so that they hold for every revision of the table.
     if (this.declaration === undefined) this.assertUniqueKeys(name);
     else this.verify(name);
-    return this.#withRoomFor(rows.length, name).#write(rows, sources);
+    return this.#withRoomFor(rows.length, name).#write(rows, sources, isLogged);
   }
 
   #withDuplicates(batch: RecordBatch, name: string): Rows {
@@ -559,17 +715,20 @@ export class Rows implements RowTable {
     return next;
   }
 
-  #write(rows: readonly PendingRow[], sources: readonly RecordBatch[]): Rows {
+  #write(rows: readonly PendingRow[], sources: readonly RecordBatch[], isLogged = false): Rows {
     let bytes = this.#byteLength;
+    let hasEffect = false;
     const resolve = (table: Table) => {
       const record = recordOf(table, rows, sources);
+      hasEffect = record.hasEffect;
       if (bytes !== undefined) bytes = Math.max(0, bytes + growthOf(table.rows, record));
       return record;
     };
-    const revision = isBulk(rows.length, this.numRows)
-      ? this.#revision.changeCopy(resolve)
-      : this.#revision.change(resolve);
-    if (revision === this.#revision) return this;
+    const revision =
+      this.#isBorrowed || isBulk(rows.length, this.numRows)
+        ? this.#revision.changeCopy(resolve)
+        : this.#revision.change(resolve);
+    if (revision === this.#revision || !(hasEffect || isLogged)) return this;
     const changed = rows.flatMap(({ rowId }) => (rowId < 0 ? [] : [rowId]));
     const next = new Rows(revision, this.keyColumn, changed.length === 0 ? this.#lineage : undefined);
     next.#byteLength = bytes;

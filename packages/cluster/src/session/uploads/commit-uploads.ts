@@ -3,9 +3,8 @@
  * the commit for which the rows are unchanged.
  */
 import { codeOf } from "@khonsu/core/errors";
-import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../../errors.ts";
-import { decodeRows } from "../../shard/rows-change.ts";
+import { changedRows } from "../../shard/rows-change.ts";
 import type { ShardTransaction, UploadReference } from "../../shard/transaction.ts";
 import { mapPayloads } from "../../shard/uploads/payloads.ts";
 import type { ClusterState } from "../cluster-state.ts";
@@ -140,7 +139,7 @@ export class CommitUploads {
     for (const { key, bytes } of payloads) {
       const isSmall = bytes.length <= uploader.pieceBytes;
       if (isSmall) await uploader.add(bytes);
-      uploaded.parts.push(isSmall ? 1 : await uploader.addRows(key, toBatch(decodeRows(bytes)), 0));
+      uploaded.parts.push(isSmall ? 1 : await uploader.addRows(key, changedRows(bytes), 0));
     }
     await uploader.finish();
     return uploaded;

@@ -2,7 +2,7 @@
 import { KhonsuError } from "@khonsu/core";
 import { assertSchemaFits, type StoredValue, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import { withChange, withChunk } from "../decode-chunks.ts";
+import { withChanges, withChunk } from "../decode-chunks.ts";
 import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";
 import { readTableChunk } from "../table-chunks.ts";
 import { ReleasedDictionaries } from "./released-dictionaries.ts";
@@ -32,7 +32,7 @@ export function releasedAfterChange(
   const { deleted, keyColumn, put } = change;
   const released = put === undefined ? earlier : earlier.put(before, changedRows(put), keyColumn);
   if (deleted === undefined) return released;
-  const rows = withChange(before, { ...change, deleted: undefined }, "")!;
+  const rows = withChanges(before, [{ ...change, deleted: undefined }], "")!;
   return released.deleted(rows, changedRows(deleted), keyColumn);
 }
 

@@ -83,8 +83,13 @@ export function isRangeOutdated(
   let at = versions.newest(key);
   for (; at !== undefined && at.timestamp > since; at = at.older) {
     const { older, value } = at;
-    const keys = value === older?.value ? undefined : value?.changedKeys();
-    if (keys === undefined || value!.definition === undefined || older?.value === undefined) return true;
+    if (
+      value === older?.value ||
+      value?.isByRow !== true ||
+      value.definition === undefined ||
+      older?.value === undefined
+    )
+      return true;
     values.push(value!);
   }
   if (values.length === 0) return false;

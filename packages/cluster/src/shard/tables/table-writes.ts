@@ -21,7 +21,9 @@ import {
 } from "@khonsu/core/tables";
 import {
   concatWidening,
+  doRowsFit,
   encodeBatches,
+  RowList,
   rangesOfSize,
   toBatch,
   withUsedValues,
@@ -29,7 +31,7 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
-import { changedRows, decodeRows, type Origin, type RowsChange } from "../rows-change.ts";
+import { changedRows, decodeRows, listOf, type Origin, type RowsChange } from "../rows-change.ts";
 import { aboutRows, type RowRules, ShardValue, stepsAboutRows } from "../shard-value.ts";
 import {
   type MergeBy,
@@ -129,7 +131,8 @@ export function* withRows(
     isOnlyStep = true,
   }: { readonly isPartial?: boolean | undefined; readonly isOnlyStep?: boolean } = {},
 ): Steps<ShardValue> {
-  if (base === undefined || rules.version < TABLES_VERSION)
+  // Only a row-level write may be a change record.
+  if (base === undefined || rules.version < TABLES_VERSION || RowList.isRecord(bytes))
     return yield* ShardValue.merging(base, bytes, by, key, rules);
   if (rules.knowsTables) yield* base.decoding();
   const isDeclared = base.definition !== undefined;
@@ -229,6 +232,10 @@ function fitting(
   if (!knowsTables && !isDeclared) return bytes;
   const table = base.decode();
   return aboutRows(() => {
+    if (keyColumn !== undefined && RowList.isRecord(bytes) && doRowsFit(table.schema, listOf(bytes).schema)) {
+      checkKeyColumn(table, keyColumn, key);
+      return bytes;
+    }
     const rows = changedRows(bytes);
     const conformed = conformRows(
       table,

@@ -3,11 +3,10 @@
  * such value in common, so they can be applied in any order without a violation (TX-40).
  */
 import { indexNamesOf } from "@khonsu/core/isolation";
-import { conformRows, uniqueValuesOf } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
+import { checkKeyColumn, conformRows, uniqueValuesOf } from "@khonsu/core/tables";
+import { type AddedRows, doRowsFit, type Rows } from "@khonsu/core/values";
 import type { RowsOperation } from "../row-conflicts.ts";
-import { changedRows, keysOfChange } from "../rows-change.ts";
+import { keysOfChange, listOf } from "../rows-change.ts";
 import type { ShardValue } from "../shard-value.ts";
 import type { RowsStep } from "../transaction.ts";
 
@@ -34,6 +33,10 @@ export function completedRows(
   key: string,
   keyColumn: string,
   { isNew, put }: RowsStep,
-): RecordBatch | undefined {
-  return put && conformRows(table, changedRows(put), keyColumn, key, true, () => isNew === true);
+): AddedRows | undefined {
+  if (put === undefined) return undefined;
+  const list = listOf(put);
+  checkKeyColumn(table, keyColumn, key);
+  if (list.rows !== undefined && doRowsFit(table.schema, list.schema)) return list.rows;
+  return conformRows(table, list.batch, keyColumn, key, true, () => isNew === true);
 }

@@ -531,14 +531,15 @@ export const ChangeRowsSchema: GenMessage<ChangeRows> = /*@__PURE__*/
  */
 export type RowsStep = Message<"khonsu.shard.v1.RowsStep"> & {
   /**
-   * Arrow IPC: rows that are added, or that replace those with the same keys. Absent: none.
+   * Rows that are added, or that replace those with the same keys. Absent: none. They are Arrow IPC, or from
+   * feature version 5 a change record (docs/internals/spec/change-record.md).
    *
    * @generated from field: optional bytes put = 1;
    */
   put?: Uint8Array | undefined;
 
   /**
-   * Arrow IPC: the key column of the deleted rows. Absent: none.
+   * The key column of the deleted rows, encoded like `put`. Absent: none.
    *
    * @generated from field: optional bytes deleted = 2;
    */
@@ -603,7 +604,7 @@ export type RowsChange = Message<"khonsu.shard.v1.RowsChange"> & {
   keyColumn?: Uint8Array | undefined;
 
   /**
-   * Arrow IPC, as in `RowsStep`.
+   * As in `RowsStep`. A watch gets only Arrow IPC.
    *
    * @generated from field: optional bytes put = 2;
    */

@@ -1,0 +1,130 @@
+/** Tests change records in entries (TX-52), and that a replica applies each one once (TX-53). */
+import { rowType } from "@khonsu/core";
+import { Table as EngineTable } from "@khonsu/core/engine";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { encodeTableChange } from "@khonsu/core/tables";
+import { appendRows, decodeBatches, RowList, toBatch } from "@khonsu/core/values";
+import { Int32 } from "apache-arrow";
+import { afterEach, expect, test, vi } from "vitest";
+import { change, put, range, restored, TableLog } from "../../test/table-log.ts";
+import { toSeen } from "../session/cluster-state.ts";
+import { changesAfter } from "./changes.ts";
+import { readAt } from "./read.ts";
+import { stateHash } from "./state-hash.ts";
+import type { ShardStateMachine } from "./state-machine.ts";
+import { NULLABILITY_VERSION, type Operation, RECORDS_VERSION, requiredVersion } from "./transaction.ts";
+
+const Item = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
+const items = (ids: readonly number[], count: number) => Item.toBatch(ids.map((id) => ({ id, count })));
+
+function record(ids: readonly number[], count: number, deleted: readonly number[] = []): Operation {
+  const step = { onConflict: "fail", baseline: "snapshot", isReadBack: false } as const;
+  const steps = [
+    { ...step, put: RowList.encode(items(ids, count)), deleted: undefined },
+    ...deleted.map((id) => ({ ...step, put: undefined, deleted: RowList.encode(items([id], 0)) })),
+  ];
+  return { kind: "rows", keyColumn: "id", steps };
+}
+
+function logOf(version = RECORDS_VERSION): TableLog {
+  const log = new TableLog(version, { knowsTables: true });
+  log.commit(put(items(range(0, 3), 0)));
+  log.commit(change(items([0], 0)));
+  return log;
+}
+
+function shown({ versions, clock }: ShardStateMachine, back = 0): string {
+  const rows = Item.rows(toBatch(versions.at("table", (clock - back) as CommitTimestamp)!.value!.decode()));
+  return rows.map(({ id, count }) => `${id}:${count}`).join(" ");
+}
+
+/** The number of records that each table has applied from now on. */
+function countApplied(): () => number[] {
+  const { mock } = vi.spyOn(EngineTable.prototype, "apply");
+  return () => [...Map.groupBy(mock.contexts, (table) => table).values()].map(({ length }) => length);
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test("TX-52: a shard below the feature version refuses a record, as the releases do", () => {
+  const log = logOf(NULLABILITY_VERSION);
+  expect(log.commit(record([1], 1))).toBe("KHONSU_STORAGE_CORRUPT");
+  log.apply({ kind: "rules", version: RECORDS_VERSION });
+  const { id } = log.prepare(record([1], 1));
+  expect(requiredVersion(log.machine.preparedAs(id)!.transaction)).toBe(RECORDS_VERSION);
+});
+
+test("TX-52: only a row-level write may be a record", () => {
+  const log = logOf();
+  const rows = RowList.encode(items([1], 1));
+  const steps = [{ rows, keyColumn: "id" }];
+  expect(log.commit({ kind: "merge", steps })).toBe("KHONSU_STORAGE_CORRUPT");
+  const define = encodeTableChange({ kind: "define", schema: Item.schema, key: ["id"], indexes: [] });
+  expect(log.commit({ kind: "merge", steps: [{ ...define, keyColumn: undefined }] })).toBe("committed");
+  expect(log.commit({ kind: "merge", steps })).toBe("KHONSU_STORAGE_CORRUPT");
+});
+
+test("TX-52: a watch gets the rows of a record as an Arrow stream", () => {
+  const log = logOf();
+  const from = log.machine.clock;
+  log.commit(record([1], 7, [2]));
+  const everything = { low: "", high: undefined, isHighIncluded: false };
+  const result = changesAfter(log.machine, from, everything, undefined, from, true);
+  const rows = "commits" in result ? result.commits[0]!.changes[0]!.rows! : [];
+  const ids = rows.map(({ deleted, put }) => Item.rows(decodeBatches((put ?? deleted)!)[0]!)[0]!.id);
+  expect(ids).toEqual([1, 2]);
+});
+
+test("TX-53: a vote applies nothing, and a late decision only its own record", () => {
+  const log = logOf();
+  const applied = countApplied();
+  const [late, aborted] = [log.prepare(record([1, 10], 1, [0])), log.prepare(record([2], 9))];
+  log.apply({ kind: "decide", id: aborted.id, outcome: { kind: "aborted", reason: { kind: "cancelled" } } });
+  expect(applied()).toEqual([]);
+  log.commit(record([2, 11], 2));
+  log.commit(record([12], 3, [11]));
+  const before = log.value;
+  log.decide(late.id);
+  const expected = ["1:1 2:2 10:1 12:3", "1:1 2:2 10:1 11:2", "1:1 2:0 10:1", "1:1 2:0 10:1", "0:0 1:0 2:0"];
+  expect(range(0, 5).map((back) => shown(log.machine, back))).toEqual(expected);
+  expect(applied()).toEqual([3]);
+  const other = restored(log.machine);
+  expect([stateHash(other), shown(other)]).toEqual([stateHash(log.machine), expected[0]]);
+  expect(Item.rows(toBatch(before.decode())).map(({ id }) => id)).toEqual([0, 1, 2, 12]);
+});
+
+test("TX-37: the deletion of an absent row conflicts, whether or not the undo log has it", () => {
+  const log = logOf();
+  const snapshot = log.machine.clock;
+  log.commit(change(undefined, [50]));
+  log.commit(change(items([2], 1), [51, 2]));
+  for (const machine of [log.machine, restored(log.machine)]) {
+    log.machine = machine;
+    const verdicts = [50, 51, 2, 1].map((id) => log.commit(record([id], 1), { snapshot }));
+    expect(verdicts).toEqual(["conflict", "conflict", "conflict", "committed"]);
+  }
+});
+
+test("TX-53: a client in the process of a replica does not change its table", () => {
+  const log = logOf();
+  const applied = countApplied();
+  log.commit(record([1], 1));
+  const read = readAt(log.machine, log.machine.clock, { keys: ["table"], ranges: [] });
+  const { value } = toSeen(0, "entries" in read ? read.entries[0]! : expect.fail());
+  expect(toBatch(appendRows(value, items([5], 5), "id", "table")).numRows).toBe(4);
+  log.commit(record([2], 2));
+  expect(applied()).toEqual([2, 1]);
+});
+
+test("TX-53: the undo log ends at the GC threshold", () => {
+  const log = logOf();
+  const values = range(0, 5).map((count) => {
+    log.commit(record([1], count));
+    return log.value;
+  });
+  log.apply({ kind: "floors", gcFloor: (log.machine.clock - 1) as CommitTimestamp, idFloor: 0 });
+  log.machine.versions.purge(Number.POSITIVE_INFINITY);
+  const areLogged = values.map((value) => log.value.changesSince(value) !== undefined);
+  expect(areLogged).toEqual([false, false, true, true, true]);
+  expect(Item.rows(decodeBatches(values[0]!.find([1], "id", ""))[0]!)).toEqual([{ id: 1, count: 0 }]);
+});

@@ -1,0 +1,193 @@
+/**
+ * The rows that a transaction of a cluster puts, or the keys that it deletes, as bytes. A few rows with flat
+ * columns are a change record, which a table applies without building a batch. Any others are a result of
+ * `encodeBatches`. docs/internals/spec/change-record.md has the format.
+ */
+import { Data, type DataType, type RecordBatch, type Schema } from "apache-arrow";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import { checkRows } from "../arrow/check-rows.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { Cell, CellRow } from "../engine/cells/cell.ts";
+import { ByteReader, ByteWriter } from "../engine/cells/cell-codec.ts";
+import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import { type CellType, readNaN, writeNaN } from "../engine/cells/flat-cells.ts";
+import { decodeChanges, encodeChanges } from "../engine/change-record.ts";
+import { IndexLayout } from "../engine/indexes/index-layout.ts";
+import { KhonsuError } from "../errors.ts";
+import { flatSchemaOf } from "../ipc/flat-schema.ts";
+import { beginsWith } from "../ipc/flat-stream.ts";
+import { decodeBatches, decodeSchema, encodeBatches } from "../ipc/ipc.ts";
+import { keysIn } from "./incoming-rows.ts";
+import { keyColumnIndex, positionsOf } from "./key-column.ts";
+import { fromChunks, toBatch } from "./stored-value.ts";
+
+/** "KREC". No Arrow stream begins like that. */
+const MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x43);
+/** Larger rows are faster as Arrow buffers. */
+const RECORD_BYTES_MAX = 2 ** 16;
+const RECORD_ROWS_MAX = 256;
+/** A null takes two bytes in a record, and the width of its column in a table. */
+const COLUMN_WIDTH_MAX = 256;
+const KNOWN_COLUMNS_MAX = 16;
+
+/** The columns of a record. */
+interface Columns {
+  readonly message: Uint8Array;
+  readonly schema: Schema;
+  readonly types: readonly CellType[];
+  /** By the name of the key. */
+  readonly layouts: Map<string, IndexLayout>;
+}
+
+/** The most recently used come first. */
+const known: Columns[] = [];
+const writer = new ByteWriter();
+
+/**
+ * It decodes the bytes at their first use. The members throw `KHONSU_STORAGE_CORRUPT` if that fails.
+ *
+ * @internal
+ */
+export class RowList {
+  readonly #bytes: Uint8Array;
+  #record: { readonly columns: Columns; readonly rows: readonly CellRow[] } | undefined = undefined;
+  #batch: RecordBatch | undefined = undefined;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+  }
+
+  /** The rows as a change record if they suit one, or else as `encodeBatches` encodes them. */
+  static encode(batch: RecordBatch): Uint8Array {
+    const { data, numRows, schema } = batch;
+    const isSmall = numRows > 0 && numRows <= RECORD_ROWS_MAX && data.byteLength <= RECORD_BYTES_MAX;
+    if (!isSmall || !suitsRecord(schema)) return encodeBatches([batch]);
+    const types = schema.fields.map(({ type }) => cellTypeOf(type));
+    const changes = Array.from({ length: numRows }, (_, row) => ({
+      rowId: -1,
+      key: undefined,
+      cells: types.map((type, i) => type.read(data.children[i]!, row)),
+    }));
+    writer.clear();
+    for (const byte of MARK) writer.byte(byte);
+    writer.blob(flatSchemaOf(schema)!.message);
+    encodeChanges(writer, changes);
+    const isValid =
+      writer.length <= RECORD_BYTES_MAX && changes.every(({ cells }) => fits(cells, types, schema));
+    return isValid ? writer.bytes.slice(0, writer.length) : encodeBatches([batch]);
+  }
+
+  static isRecord(bytes: Uint8Array): boolean {
+    return beginsWith(bytes, MARK);
+  }
+
+  /** The cells of the rows; undefined unless the bytes are a change record. */
+  get rows(): readonly CellRow[] | undefined {
+    return this.#decoded()?.rows;
+  }
+
+  get schema(): Schema {
+    return (this.#decoded()?.columns ?? this.batch).schema;
+  }
+
+  /** @throws KhonsuError `KHONSU_INVALID_BATCH` */
+  get batch(): RecordBatch {
+    if (this.#batch !== undefined) return this.#batch;
+    const record = this.#decoded();
+    if (record === undefined) {
+      const batches = decodeBatches(this.#bytes);
+      for (const batch of batches) checkRows(batch);
+      this.#batch = toBatch(fromChunks(batches));
+    } else {
+      const { schema, types } = record.columns;
+      const columns = types.map((type, i) => type.build(record.rows.map((cells) => cells[i]!)));
+      this.#batch = batchOfColumns(schema, columns);
+    }
+    return this.#batch;
+  }
+
+  /** @throws KhonsuError as `keysIn` */
+  keys(keyColumn: string, name: string): (KeyValue | null)[] {
+    const record = this.#decoded();
+    if (record === undefined) return keysIn(this.batch, keyColumn, name);
+    const { layouts, schema } = record.columns;
+    if (!layouts.has(keyColumn)) {
+      const on = positionsOf(keyColumnIndex(schema, keyColumn, name)).map((at) => schema.fields[at]!.name);
+      if (layouts.size >= KNOWN_COLUMNS_MAX) layouts.clear();
+      layouts.set(keyColumn, new IndexLayout(schema, on, { name: "", on, unique: true }));
+    }
+    const layout = layouts.get(keyColumn)!;
+    return record.rows.map((cells) => layout.keyOf(cells));
+  }
+
+  #decoded() {
+    if (this.#record !== undefined || !RowList.isRecord(this.#bytes)) return this.#record;
+    try {
+      if (this.#bytes.length > RECORD_BYTES_MAX) throw new RangeError("it is too long");
+      const reader = new ByteReader(this.#bytes, MARK.length);
+      const columns = columnsAt(reader);
+      const rows = decodeChanges(reader, columns.types.length).map(({ rowId, cells }) => {
+        if (rowId < 0 && cells !== undefined && fits(cells as CellRow, columns.types, columns.schema))
+          return cells as CellRow;
+        throw new RangeError("a change is not a row with a fitting value for each column");
+      });
+      if (rows.length === 0 || rows.length > RECORD_ROWS_MAX)
+        throw new RangeError(`it has ${rows.length} rows`);
+      if (!reader.isAtEnd) throw new RangeError("bytes follow its end");
+      this.#record = { columns, rows };
+      return this.#record;
+    } catch (cause) {
+      throw new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot decode rows: not a change record", { cause });
+    }
+  }
+}
+
+function columnsAt(reader: ByteReader): Columns {
+  const length = reader.count();
+  const message = reader.bytes.subarray(reader.position, reader.position + length);
+  reader.position += length;
+  const at = known.findIndex((each) => each.message.length === length && beginsWith(message, each.message));
+  if (at === 0) return known[0]!;
+  known.unshift(at < 0 ? columnsOf(message) : known.splice(at, 1)[0]!);
+  known.length = Math.min(known.length, KNOWN_COLUMNS_MAX);
+  return known[0]!;
+}
+
+function columnsOf(message: Uint8Array): Columns {
+  const schema = decodeSchema(message);
+  if (!suitsRecord(schema)) throw new RangeError("its columns are not flat and narrow");
+  const types = schema.fields.map(({ type }) => cellTypeOf(type));
+  return { message: new Uint8Array(message), schema, types, layouts: new Map() };
+}
+
+const suitable = new WeakMap<Schema, boolean>();
+
+/** A key is found by the names of its columns, so these must differ. */
+function suitsRecord(schema: Schema): boolean {
+  if (!suitable.has(schema)) {
+    const isNarrow = schema.fields.every(({ type }) => new Data(type, 0, 0, 0).stride <= COLUMN_WIDTH_MAX);
+    const hasNames = new Set(schema.names).size === schema.fields.length;
+    suitable.set(schema, isNarrow && hasNames && flatSchemaOf(schema) !== undefined);
+  }
+  return suitable.get(schema)!;
+}
+
+/** Whether a table that stores the cells would read the same ones. Its indexes rely on that. */
+function fits(cells: CellRow, types: readonly CellType[], { fields }: Schema): boolean {
+  for (let i = 0; i < types.length; i++) {
+    const [cell, type] = [cells[i]!, types[i]!];
+    if (cell === null ? !fields[i]!.nullable : !type.accepts(cell)) return false;
+    if (type.storage === "float" ? cell !== null && !isExact(cell, type.type) : Object.is(cell, -0))
+      return false;
+  }
+  return true;
+}
+
+const [float32, float64] = [new Float32Array(1), new Float64Array(1)];
+
+function isExact(cell: Cell, { ArrayType }: DataType): boolean {
+  const probe = ArrayType === Float32Array ? float32 : float64;
+  if (typeof cell === "bigint") writeNaN(probe, 0, cell);
+  else probe[0] = cell as number;
+  return (Number.isNaN(probe[0]) ? readNaN(probe, 0) : probe[0]) === cell;
+}
