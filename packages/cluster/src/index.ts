@@ -79,6 +79,7 @@ export {
   /** @deprecated Use `SessionTimeouts`. */
   type SessionTimeouts as Patience,
 } from "./replica/index.ts";
+export { IndexBuilds } from "./replica/index-builds.ts";
 export type {
   LoadSampler,
   /** @deprecated Use `LoadSampler`. */
@@ -88,6 +89,7 @@ export type {
   SampledRequest as Asked,
   Touching,
 } from "./replica/load-sampler.ts";
+export type { MemoryEstimate } from "./replica/memory-estimate.ts";
 export type { ShardLog } from "./replica/shard-log.ts";
 export type { ShardReplica } from "./replica/shard-replica.ts";
 export type { SharedCommits } from "./replica/shared-commits.ts";

@@ -290,5 +290,6 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     parts: fc.array(fc.uint8Array()),
   }),
   fc.record({ kind: fc.constant("dropUpload" as const), upload: integer }),
+  fc.record({ kind: fc.constant("build" as const), write }),
   migrationCommand,
 );

@@ -32,7 +32,7 @@ function filesUnder(directory: string): string[] {
 
 test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = rules.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
-  expect(numbered).toEqual(Array.from({ length: 53 }, (_, i) => `TX-${i + 1}`));
+  expect(numbered).toEqual(Array.from({ length: 54 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
   for (const [id, { code, outside }] of rows)
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);
@@ -84,8 +84,9 @@ test("every invariant has a scenario", () => {
   const files = [
     ...readdirSync(`${PACKAGE}scenarios`).map((name) => `${PACKAGE}scenarios/${name}`),
     ...filesUnder(`${PACKAGE}src`).filter((name) => name.endsWith(".test.ts")),
-    `${ROOT}packages/testkit/src/simulator/cluster/rules.test.ts`,
-    `${ROOT}packages/testkit/src/simulator/cluster/starvation.test.ts`,
+    ...["rules", "starvation", "large-entries"].map(
+      (name) => `${ROOT}packages/testkit/src/simulator/cluster/${name}.test.ts`,
+    ),
   ];
   const covered = new Set(files.flatMap((name) => [...idsIn(readFileSync(name, "utf8"))]));
   const without = [...rows].filter(([id, { outside }]) => !covered.has(id) && !/2pc `[\w-]+`/.test(outside));

@@ -105,6 +105,41 @@ const mutants: readonly Mutant[] = [
     search: "if (earlier.length > 0) {",
     replace: "if (earlier.length < 0) {",
   },
+  {
+    name: "tx-54-not-estimated",
+    description: "Deleted rows are estimated to need no heap.",
+    file: cluster("replica/memory-estimate.ts"),
+    search: "bytes + rows * rowBytes + ",
+    replace: "bytes + ",
+  },
+  {
+    name: "tb-15-stale-entries",
+    description: "An index keeps the entries of rows that were updated during its build.",
+    file: "packages/core/src/engine/prebuilt-indexes.ts",
+    search: "(slot < 0 || column === oldColumn)",
+    replace: "(slot < 0 || column !== undefined)",
+  },
+  {
+    name: "tb-15-renumbered",
+    description: "A primary index is taken over although row ids have other keys.",
+    file: "packages/core/src/engine/prebuilt-indexes.ts",
+    search: "index.layout.isPrimary && [...changed]",
+    replace: "index.layout.isPrimary && [...changed].slice(0, 0)",
+  },
+  {
+    name: "tb-15-duplicate-kept",
+    description: "A duplicate that was written during a build is accepted.",
+    file: "packages/core/src/engine/prebuilt-indexes.ts",
+    search: "index.clear();",
+    replace: "",
+  },
+  {
+    name: "tb-15-early-version",
+    description: "A build entry reaches nodes that do not know it.",
+    file: cluster("replica/index-builds.ts"),
+    search: "machine.rules < BUILDS_VERSION",
+    replace: "machine.rules < 0",
+  },
 ];
 
 export const recoveryMutants: MutantSuite = {
@@ -112,8 +147,8 @@ export const recoveryMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "paxos", args: "-t PX-23 test/driver" },
-    { root: "cluster", args: "rescue claims" },
-    { root: "testkit", args: "cluster/rescue cluster/starvation" },
+    { root: "cluster", args: "rescue claims sliced-apply" },
+    { root: "testkit", args: "cluster/rescue cluster/starvation cluster/large-entries" },
   ),
   mutants,
 };

@@ -157,7 +157,7 @@ const mutants: readonly Mutant[] = [
     name: "tb-13-timeout-during-build",
     description: "A coordinator gives up while a participant builds an index.",
     file: cluster("coordination/coordinator-driver.ts"),
-    search: "!participants.some(isPreparing)",
+    search: "!participants.some((shard) => isPreparing(shard, requests.get(shard)))",
     replace: "isPreparing !== undefined",
   },
 ];

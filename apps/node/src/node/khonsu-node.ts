@@ -399,6 +399,7 @@ export class KhonsuNode implements RunningNode {
         pieceBytesMax: this.#config.limits.messageBytes - 65 * 1024,
         refusal: (addedBytes, totalBytes) => this.#room.uploadRefusal(addedBytes, totalBytes),
       },
+      hasMemoryFor: (estimate) => this.#room.hasMemoryFor(estimate),
     });
     await member.record.countStart(Math.floor(systemRuntime.random() * 2 ** 32), Date.now());
     // Set before this node listens, so that no link is made without the check of its disk.

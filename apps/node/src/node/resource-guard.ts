@@ -5,7 +5,12 @@
  */
 
 import { totalmem } from "node:os";
-import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";
+import {
+  ClusterError,
+  type CommitCoordinator,
+  type MemoryEstimate,
+  type ShardTransaction,
+} from "@khonsu/cluster";
 import { decodeBatches } from "@khonsu/core/values";
 import type { FreeSpace } from "@khonsu/storage-level/internal";
 import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";
@@ -109,6 +114,16 @@ export class ResourceGuard {
     const use = measure();
     if (fits(use)) return undefined;
     return `Cannot add data: committing ${mebibytes(totalBytes)} of rows needs ${mebibytes(neededBytes)} more memory, the node uses ${mebibytes(use.usedBytes)} of ${mebibytes(use.limitBytes)}, and limits.memoryPercent is ${memoryPercent}. Nothing was changed. Append the rows in several transactions, or give the node more memory`;
+  }
+
+  /** TX-54: whether applying an entry leaves both the heap and the whole memory below their limits. */
+  hasMemoryFor({ bufferBytes, heapBytes }: MemoryEstimate): boolean {
+    const fits = (): boolean => {
+      const { limitBytes, usedBytes } = (this.#options.memory ?? wholeMemory)();
+      const isHeapEnough = heapBytes === 0 || usedHeapBytes() + heapBytes <= usableHeapBytes();
+      return isHeapEnough && usedBytes + heapBytes + bufferBytes <= limitBytes;
+    };
+    return fits() || (collectGarbage() && fits());
   }
 }
 

@@ -27,8 +27,8 @@ type Effects = readonly CoordinatorEffect<ShardTransaction, Commitment, Refusal>
 
 export interface CoordinatorDriverOptions extends ParticipantsOptions {
   readonly ledHere: LedHere & ParticipantsOptions["ledHere"];
-  /** Whether this node's replica of a shard is building an index, which delays the shard's responses. */
-  readonly isPreparing?: (shard: number) => boolean;
+  /** Whether this node's replica of a shard is building an index, which delays its response. */
+  readonly isPreparing?: (shard: number, request: ShardTransaction | undefined) => boolean;
   readonly runtime: Runtime;
   /** The length of a tick, in milliseconds. Default 10. */
   readonly tickMs?: number;
@@ -112,7 +112,8 @@ export class CoordinatorDriver implements CommitCoordinator {
       const tick = (): void => {
         if (coordinator.state.phase === "done") this.#ticks.delete(tick);
         // TB-13: the time for which a participant builds an index counts towards no timeout.
-        else if (!participants.some(isPreparing)) carryOut(coordinator.tick(), true);
+        else if (!participants.some((shard) => isPreparing(shard, requests.get(shard))))
+          carryOut(coordinator.tick(), true);
       };
       carryOut(coordinator.begin(beginning), false);
       this.#ticks.add(tick);

@@ -15,6 +15,7 @@ import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Transport } from "../ports/transport.ts";
 import { ClockHistory } from "../replica/clock-history.ts";
+import type { MemoryEstimate } from "../replica/memory-estimate.ts";
 import { ShardLog } from "../replica/shard-log.ts";
 import { DEFAULT_TIMEOUTS, type SessionTimeouts, ShardReplica } from "../replica/shard-replica.ts";
 import {
@@ -27,7 +28,7 @@ import {
 } from "../replica/threshold-keeper.ts";
 import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
+import { changesDefinition, LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat } from "../time/pause.ts";
 import { responseOfRemovedShard } from "./removed-shard.ts";
@@ -45,6 +46,8 @@ export interface ClusterNodeOptions {
   readonly retention?: Partial<Retention>;
   /** The default of `timeoutMs` is `retention.snapshotMs`. */
   readonly uploads?: Partial<UploadLimits>;
+  /** Whether the node can apply a large entry. If not, the transaction is refused. Default: it always can. */
+  readonly hasMemoryFor?: (estimate: MemoryEstimate) => boolean;
   /**
    * The highest feature version that the node knows. Default: the highest of this code. Upgrade tests set a
    * lower one.
@@ -114,7 +117,12 @@ export class ClusterNode {
       transport: local,
       leaderOf,
       ledHere: (shard) => this.#ledHere(shard),
-      isPreparing: (shard) => this.#hosted.get(shard)?.replica.log.isPreparing === true,
+      isPreparing: (shard, request) => {
+        const { builds, isPreparing = false } = this.#hosted.get(shard)?.replica.log ?? {};
+        return (
+          isPreparing || (builds?.isBuilding === true && request?.writes.some(changesDefinition) === true)
+        );
+      },
       ...(tickMs === undefined ? {} : { tickMs }),
     });
   }
@@ -224,6 +232,7 @@ export class ClusterNode {
       patience: { ...DEFAULT_TIMEOUTS, ...patience },
       positionMs: Math.max(POSITION_MIN_MS, this.#retention.snapshotMs / 4),
       uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
+      hasMemoryFor: this.#options.hasMemoryFor,
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
     const history = new ClockHistory(Math.max(snapshotMs, snapshotMaxMs, outcomeMs));
@@ -297,6 +306,7 @@ export class ClusterNode {
         advanceThresholds(replica, history, retention, ledMs, now);
         keepClock(replica, latest, ledMs);
         replica.uploads.dropAbandoned();
+        replica.log.builds?.dropAbandoned();
       }
       this.#scheduleThresholds();
     });

@@ -18,6 +18,8 @@ import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
+import { writesToBuild } from "./index-builds.ts";
+import { estimateMemory, type MemoryEstimate } from "./memory-estimate.ts";
 import type { ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
@@ -31,6 +33,7 @@ export interface CertificationsOptions {
   /** How long a transaction waits for the holders of its keys, in milliseconds. */
   readonly lockMs: number;
   readonly brake?: WriteThrottle;
+  readonly hasMemoryFor?: ((estimate: MemoryEstimate) => boolean) | undefined;
 }
 
 /**
@@ -63,8 +66,10 @@ export class Certifications {
     const now = this.#options.runtime.now();
     const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
-    const hold = this.#claims.admit(request);
-    const proposed = hold === undefined ? this.#propose(request) : this.#proposeAfter(hold, request);
+    const proposed =
+      this.#refuseTooLarge(request) ??
+      this.#build(request)?.then(() => this.#admit(request)) ??
+      this.#admit(request);
     const entry: PendingCertification = { since: now, status: undefined };
     this.#inProgress.set(id, entry);
     const end = () => {
@@ -87,6 +92,29 @@ export class Certifications {
       },
     );
     return entry.status;
+  }
+
+  /** TX-54. Undefined: the transaction fits into the memory. */
+  #refuseTooLarge({ id, kind, request }: Certification): Promise<Applied> | undefined {
+    const { hasMemoryFor, log } = this.#options;
+    const estimate = hasMemoryFor && estimateMemory(request, kind === "prepare", log.machine);
+    if (estimate === undefined || log.machine.statusOf(id).kind !== "unknown" || hasMemoryFor!(estimate))
+      return undefined;
+    return Promise.resolve(refused({ kind: "unmergeable", key: estimate.key, code: "KHONSU_STORAGE_FULL" }));
+  }
+
+  /** TB-15: resolves once this replica has built the indexes of the transaction. Undefined: it has none. */
+  #build({ id, request }: Certification): Promise<unknown> | undefined {
+    const { consensus, log } = this.#options;
+    const writes = writesToBuild(request, log.machine);
+    if (writes.length === 0 || log.machine.statusOf(id).kind !== "unknown") return undefined;
+    const announced = writes.map((write) => consensus.propose(encodeCommand({ kind: "build", write })));
+    return Promise.all(announced).then(() => log.builds?.offerTo(writes));
+  }
+
+  #admit(request: Certification): Promise<unknown> {
+    const hold = this.#claims.admit(request);
+    return hold === undefined ? this.#propose(request) : this.#proposeAfter(hold, request);
   }
 
   /** TX-50: a transaction that may have locks in another shard gives way, as the claimant may need those. */

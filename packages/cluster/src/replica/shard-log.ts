@@ -13,6 +13,7 @@ import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
+import { IndexBuilds } from "./index-builds.ts";
 import { LoadSampler } from "./load-sampler.ts";
 import { PreviousEpoch } from "./previous-epoch.ts";
 import { Restoring } from "./restoring.ts";
@@ -27,6 +28,8 @@ const RECORD_BYTES = 32;
 export class ShardLog implements LogApplication {
   readonly shard: number;
   readonly demand = new LoadSampler();
+  /** Undefined if nothing is done in slices. */
+  readonly builds: IndexBuilds | undefined;
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   readonly #runtime: Runtime | undefined;
@@ -55,6 +58,7 @@ export class ShardLog implements LogApplication {
     runtime?: Runtime,
   ) {
     this.#runtime = runtime;
+    this.builds = runtime && new IndexBuilds(runtime);
     this.shard = shard;
     this.#onLayout = onLayout;
     this.#onTimestamp = onTimestamp;
@@ -95,7 +99,10 @@ export class ShardLog implements LogApplication {
     const steps = this.#machine.preparing(this.#next);
     if (steps === undefined) return undefined;
     this.#isPreparing = true;
-    return inSlices(this.#runtime, steps).finally(() => {
+    const runtime = this.#runtime;
+    const built = "request" in this.#next ? this.builds!.offerTo(this.#next.request.writes) : undefined;
+    const sliced = () => inSlices(runtime, steps);
+    return (built?.then(sliced) ?? sliced()).finally(() => {
       this.#isPreparing = false;
     });
   }
@@ -117,6 +124,8 @@ export class ShardLog implements LogApplication {
       const commits = ownCommits ?? versions.recentCommits();
       this.#previousEpoch = new PreviousEpoch(edition, commits, this.#machine.watermark);
     }
+    if (decoded.kind === "build") this.builds?.start(decoded.write, versions);
+    if ("request" in decoded && applied.status?.kind !== "aborted") this.builds?.drop(decoded.request.writes);
     if (decoded.kind === "receive" && shifting.state !== before) this.#lastPiece = xxHash32(command, 0);
     this.demand.note(decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined);
     const { participants = [], timestamp = BEFORE_ANY } = applied.installed ?? {};

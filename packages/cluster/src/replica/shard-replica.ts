@@ -31,6 +31,7 @@ import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-c
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
+import type { MemoryEstimate } from "./memory-estimate.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
 import { StaleReads } from "./stale-reads.ts";
@@ -52,6 +53,7 @@ export interface ShardReplicaOptions {
   /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
   readonly positionMs?: number;
   readonly uploads?: Partial<UploadLimits> | undefined;
+  readonly hasMemoryFor?: ((estimate: MemoryEstimate) => boolean) | undefined;
 }
 
 /** How long a replica waits, in milliseconds. */

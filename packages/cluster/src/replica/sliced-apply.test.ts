@@ -4,11 +4,11 @@
 import type { Runtime } from "@khonsu/core";
 import { RowStore } from "@khonsu/core/engine";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import { encodeTableChange } from "@khonsu/core/tables";
+import { encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
 import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { change, merge, put, TableLog, verdictOf } from "../../test/table-log.ts";
+import { change, merge, put, TableLog, verdictOf, writeOf } from "../../test/table-log.ts";
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { stateHash } from "../shard/state-hash.ts";
@@ -178,4 +178,47 @@ test("SH-22: the target of a migration builds indexes at the end of a pass, and 
   const [first, { clock }] = [await pausesOfPass(undefined), source.machine];
   source.commit(change(seats(5, 1, () => -1)));
   expect(3 * (await pausesOfPass(clock))).toBeLessThan(first);
+});
+
+function idsBySeat(rows: Rows): string {
+  const all = { index: "bySeat", low: FIRST, high: LAST, isReverse: false, limit: rows.numRows };
+  return rows.select(all, "").getChild("id")!.toArray().join();
+}
+
+test.each([
+  [
+    "updates, a swap and a deletion",
+    change(
+      seats(4, 2, (id) => 9 - id),
+      [7],
+    ),
+    "committed",
+  ],
+  ["an append", merge(seats(20_000, 5, (id) => -id)), "committed"],
+  ["a duplicate", change(seats(4, 2, (id) => 19_000 - id)), "KHONSU_CONSTRAINT_VIOLATED"],
+  ["a write of other rows", put(seats(3, 20_000, (id) => -id)), "committed"],
+])("TB-15: a commit takes over the index that was built before %s", async (_, during, verdict) => {
+  const replicas = new Replicas();
+  const { direct, runtime, sliced } = replicas;
+  await replicas.commit(put(seats(0, 20_000)));
+  sliced.apply(0, encodeCommand({ kind: "build", write: writeOf(DEFINE) }));
+  expect([sliced.builds!.isBuilding, sliced.isPreparing]).toEqual([true, false]);
+  await sliced.builds!.offerTo([writeOf(DEFINE)]);
+  await replicas.commit(during);
+  const cell = vi.spyOn(RowStore.prototype, "cell");
+  const counted = vi.spyOn(sliced, "prepare").mockImplementationOnce(async (entry) => {
+    cell.mockClear();
+    await ShardLog.prototype.prepare.call(sliced, entry);
+    const isBuiltAgain = during.kind === "put" || verdict !== "committed";
+    expect(cell.mock.calls.length > 1000).toBe(isBuiltAgain);
+    cell.mockRestore();
+  });
+  expect((await replicas.commit(DEFINE))[0]).toBe(verdict);
+  expect([counted.mock.calls.length, runtime.pauses > 0]).toEqual([1, true]);
+  // The index is kept only for a retry.
+  expect(sliced.builds!.offerTo([writeOf(DEFINE)]) === undefined).toBe(verdict === "committed");
+  if (verdict !== "committed") return;
+  const expected = direct.value.decode() as Rows;
+  expect(idsBySeat(replicas.table) === idsBySeat(expected)).toBe(true);
+  for (const id of [0, 4, 7, 20_001]) expect(replicas.table.find(id, "")).toBe(expected.find(id, ""));
 });

@@ -326,7 +326,10 @@ function describe(refusal: Refusal): { code: ClusterErrorCode; message: string; 
     case "unmergeable":
       return {
         code: refusal.code,
-        message: `Cannot commit: the rows for ${JSON.stringify(refusal.key)} do not fit the committed ones`,
+        message:
+          refusal.code === "KHONSU_STORAGE_FULL"
+            ? `Cannot commit: the change of ${JSON.stringify(refusal.key)} needs more memory than its shard has free. Nothing was changed. Change fewer rows in a transaction, or give the nodes more memory`
+            : `Cannot commit: the rows for ${JSON.stringify(refusal.key)} do not fit the committed ones`,
         isRetryable: false,
       };
   }

@@ -6,7 +6,7 @@ import type { LogRecord, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { Refusal } from "./refusal.ts";
-import type { Commitment, ShardTransaction } from "./transaction.ts";
+import type { Commitment, ShardTransaction, Write } from "./transaction.ts";
 import type { UploadPiece } from "./uploads/uploads.ts";
 
 export type ShardRecord = Exclude<LogRecord<ShardTransaction, Commitment, Refusal>, { kind: "floor" }>;
@@ -34,6 +34,8 @@ export type Command =
   | ({ readonly kind: "piece"; readonly padding?: Uint8Array | undefined } & UploadPiece)
   /** Drops an upload, unless a prepared transaction refers to it. */
   | { readonly kind: "dropUpload"; readonly upload: number }
+  /** Announces changes of a definition, whose indexes replicas build in advance. It changes no state. */
+  | { readonly kind: "build"; readonly write: Write }
   | MigrationCommand;
 
 /** A version of a key that is migrating to another shard. */

@@ -31,8 +31,8 @@ export type Refusal =
   /** The commit timestamp would be above the maximum. */
   | { readonly kind: "timestamp-limit" }
   /**
-   * The rows to merge do not match the committed ones, or cannot be read. Only the code is recorded, because
-   * messages may change.
+   * The rows to merge do not match the committed ones, cannot be read, or need too much memory. Only the
+   * code is recorded, because messages may change.
    */
   | {
       readonly kind: "unmergeable";

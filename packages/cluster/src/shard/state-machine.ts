@@ -322,6 +322,8 @@ export class ShardStateMachine {
       case "dropUpload":
         this.#dropUpload(command.upload);
         return NOTHING;
+      case "build":
+        return NOTHING;
       case "give":
       case "withdraw":
       case "receive":

@@ -152,6 +152,9 @@ export const HELD_ROWS_VERSION = 5;
 /** The feature version from which the rows of a `RowsStep` may be change records. */
 export const RECORDS_VERSION = HELD_ROWS_VERSION;
 
+/** The feature version from which a `build` entry announces the indexes of a large table. */
+export const BUILDS_VERSION = HELD_ROWS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = HELD_ROWS_VERSION;
 

@@ -24,6 +24,7 @@ import { forget, give, receive, take, withdraw } from "./migration-codec.ts";
 import { outcome } from "./outcome-codec.ts";
 import { commitment, transaction, transactionId } from "./transaction-codec.ts";
 import { dropUpload, uploadPiece } from "./upload-codec.ts";
+import { write } from "./write-codec.ts";
 
 type Kind<K extends Command["kind"]> = Extract<Command, { kind: K }>;
 type Acknowledgement = Kind<"acknowledgements">["items"][number];
@@ -171,6 +172,8 @@ const rules: Codec<Kind<"rules">> = mapped(
   ({ version }) => ({ kind: "rules", version }),
 );
 
+const build: Codec<Kind<"build">> = record("a build", { kind: constant("build"), write: nested(1, write) });
+
 export const commandCodec: Codec<Command> = oneOf<Command>("an entry", {
   prepare: nested(1, prepare),
   commit: nested(2, commit),
@@ -187,4 +190,5 @@ export const commandCodec: Codec<Command> = oneOf<Command>("an entry", {
   rules: nested(13, rules),
   piece: nested(14, uploadPiece),
   dropUpload: nested(15, dropUpload),
+  build: nested(16, build),
 });

@@ -114,6 +114,7 @@ const commit: Field<CommitRequest> = {
       case "rules":
       case "piece":
       case "dropUpload":
+      case "build":
         throw malformed(`a request for ${command.kind}`);
       default:
         return command;

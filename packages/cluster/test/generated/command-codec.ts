@@ -7,7 +7,7 @@ import type { Command } from "../../src/shard/command.ts";
 import * as pb from "../gen/khonsu/shard/v1/entry_pb.ts";
 import { fromMigrationCommand } from "./migration-codec.ts";
 import { fromOutcome } from "./outcome-codec.ts";
-import { fromCommitment, fromId, fromTransaction } from "./transaction-codec.ts";
+import { fromCommitment, fromId, fromTransaction, fromWrite } from "./transaction-codec.ts";
 import { fromDrop, fromPiece } from "./upload-codec.ts";
 
 type Acknowledgement = Extract<Command, { kind: "acknowledgements" }>["items"][number];
@@ -51,6 +51,8 @@ export function fromCommand(command: Command): pb.Entry["command"] {
       return { case: "piece", value: fromPiece(command) };
     case "dropUpload":
       return { case: "dropUpload", value: fromDrop(command.upload) };
+    case "build":
+      return { case: "build", value: create(pb.BuildSchema, { write: fromWrite(command.write) }) };
     case "rules":
       return {
         case: "rules",

@@ -91,7 +91,7 @@ export function fromRead({ key, version }: PointRead): pb.PointRead {
   return create(pb.PointReadSchema, { key: fromText(key), version: BigInt(version) });
 }
 
-function fromWrite({ key, operation, onConflict, baseline, mergeBy, isConditional }: Write): pb.Write {
+export function fromWrite({ key, operation, onConflict, baseline, mergeBy, isConditional }: Write): pb.Write {
   const message = create(pb.WriteSchema, {
     key: fromText(key),
     operation: fromOperation(operation),

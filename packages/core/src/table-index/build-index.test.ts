@@ -1,3 +1,5 @@
+import { spawnSync } from "node:child_process";
+import process from "node:process";
 import { expect, test } from "vitest";
 import { finish } from "../table-rules/steps.ts";
 import { sortedPlaces } from "./build-index.ts";
@@ -5,6 +7,7 @@ import { comparePrefixes, type SortValue } from "./sort-value.ts";
 
 const KINDS: Record<string, SortValue[]> = {
   text: ["", "\0", "a", "abcdef", "abcdef\0", "abcdefg", "abcdefghijklm", "abcdefghijkln", "\xff", null],
+  "long text": ["", "a", "a\0", "b", "bb"].map((end) => "x".repeat(59) + end),
   floats: [-Infinity, -1.5, -0, 0, 1e300, Infinity, Number.NaN, null],
   integers: [
     -(2n ** 120n) - 1n,
@@ -34,3 +37,12 @@ test.each(Object.entries(KINDS))(
     expect([...finish(sortedPlaces(entriesOf(rows), 3))]).toEqual(expected);
   },
 );
+
+test("a column that is larger than the heap is sorted", () => {
+  const program = `
+    import { sortedPlaces } from ${JSON.stringify(new URL("./build-index.ts", import.meta.url))};
+    const valueAt = (row) => Buffer.alloc(2000, row + " ").toString("latin1");
+    for (const _ of sortedPlaces({ places: 50_000, numRows: 50_000, has: () => true, valueAt }, 1));`;
+  const args = ["--max-old-space-size=48", "--input-type=module", "--eval", program];
+  expect(spawnSync(process.execPath, args).status).toBe(0);
+});

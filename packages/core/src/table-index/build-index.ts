@@ -14,6 +14,15 @@ interface IndexEntries {
   valueAt(rowId: number, part: number): SortValue;
 }
 
+/** Rows that are equal up to a depth in a part. If they are sorted, this holds for those with equal keys. */
+interface Run {
+  from: number;
+  readonly to: number;
+  part: number;
+  depth: number;
+  isSorted: boolean;
+}
+
 const SLICE_ROWS = 1 << 14;
 const RUN_ROWS = 8;
 /** This many base-257 digits fit in the 53 bits of a number. The digit 0 means that the text has ended. */
@@ -31,46 +40,48 @@ export function* sortedPlaces(entries: IndexEntries, parts: number): Generator<v
     if (entries.has(place)) places[row++] = place;
     if (place % SLICE_ROWS === 0) yield;
   }
-  // Reading a column in row id order is much faster than reading it in sorted order.
-  const columns: SortValue[][] = [];
-  const pending = places.length > 1 ? [{ from: 0, to: places.length, part: 0, depth: 0 }] : [];
+  // No values are kept, and at most one run for each depth, so that a large table cannot fill the heap.
+  const pending: Run[] = [{ from: 0, to: places.length, part: 0, depth: 0, isSorted: false }];
   let work = 0;
   for (let run = pending.pop(); run !== undefined; run = pending.pop()) {
     const { from, to, part, depth } = run;
-    if (part === parts) continue;
-    columns[part] ??= yield* columnOf(entries, part);
-    const values = columns[part]!;
+    if (part === parts || to - from < 2) continue;
+    if (++work % SLICE_ROWS === 0) yield;
+    if (run.isSorted) {
+      let [start, end] = [from, from + 1];
+      while (end < to && keys[end] !== keys[start]) start = end++;
+      while (end < to && keys[end] === keys[start]) end++;
+      run.from = end;
+      pending.push(run, { from: start, to: end, part, depth, isSorted: false });
+      continue;
+    }
+    const first = entries.valueAt(places[from]!, part);
+    let shared = typeof first === "string" ? first.length : 0;
     let hasMore = false;
     for (let row = from; row < to; row++) {
-      const value = values[places[row]!] as SortValue;
+      const value = row === from ? first : entries.valueAt(places[row]!, part);
       keys[row] = abbreviatedKey(value, depth);
       hasMore ||= continuesAfter(value, depth);
+      if (shared > 0) shared = sharedLength(first as string, value, depth * BYTES_PER_KEY, shared);
       if (++work % SLICE_ROWS === 0) yield;
     }
     if (to - from <= RUN_ROWS) sorter.sortRuns(from, to);
     else yield* sorter.sort(from, to);
-    for (let start = from, end = from + 1; start < to; start = end++) {
-      while (end < to && keys[end] === keys[start]) end++;
-      if (++work % SLICE_ROWS === 0) yield;
-      if (end - start > 1)
-        pending.push({
-          from: start,
-          to: end,
-          part: hasMore ? part : part + 1,
-          depth: hasMore ? depth + 1 : 0,
-        });
-    }
+    // Each depth reads the values again, so a prefix that all of them have is skipped.
+    run.depth = hasMore ? Math.max(depth + 1, Math.floor(shared / BYTES_PER_KEY)) : 0;
+    run.part = hasMore ? part : part + 1;
+    run.isSorted = true;
+    pending.push(run);
   }
   return places;
 }
 
-function* columnOf(entries: IndexEntries, part: number): Generator<void, SortValue[], void> {
-  const values = new Array<SortValue>(entries.places);
-  for (let place = 0; place < entries.places; place++) {
-    values[place] = entries.has(place) ? entries.valueAt(place, part) : 0;
-    if (place % SLICE_ROWS === 0) yield;
-  }
-  return values;
+/** The length of the common prefix of two values that are equal before `start`, but at most `end`. */
+function sharedLength(text: string, other: SortValue, start: number, end: number): number {
+  if (typeof other !== "string") return 0;
+  let at = start;
+  while (at < end && text.charCodeAt(at) === other.charCodeAt(at)) at++;
+  return at;
 }
 
 /** Values whose keys are equal at all smaller depths are ordered as their keys at this depth, or tie. */

@@ -7,6 +7,7 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
+import { concatWidening } from "../arrow/concat.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
@@ -16,6 +17,7 @@ import { isBulk, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
+import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { resolveChanges } from "../engine/resolve-changes.ts";
 import { Revision } from "../engine/revision.ts";
@@ -280,6 +282,15 @@ export class Rows implements RowTable {
     });
   }
 
+  /**
+   * Takes over indexes from an earlier result of `declared`, which leaves less to `verify`.
+   *
+   * @internal
+   */
+  adoptingIndexesOf(earlier: Rows): Steps<void> {
+    return adoptingIndexes(this.#revision.current(), earlier.#revision.current());
+  }
+
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key */
   assertUniqueKeys(name: string): void {
     if (!this.#revision.table.primary.isBuilt) finish(this.indexingKeys(name));
@@ -394,7 +405,11 @@ export class Rows implements RowTable {
     const { table } = reader;
     const [number, query] = checkedRange(table, given);
     const found = selectRows(reader, number, query, table.indexes[number]!.exactKeyOf(query));
-    return this.#batchOf(found.map((row) => cellsOf(table, row)));
+    // The cells of all rows at once could fill the heap.
+    const parts = Array.from({ length: Math.ceil(found.length / CHUNK_ROWS) || 1 }, (_, i) =>
+      this.#batchOf(found.slice(i * CHUNK_ROWS, (i + 1) * CHUNK_ROWS).map((row) => cellsOf(table, row))),
+    );
+    return parts.length === 1 ? parts[0]! : concatWidening(parts);
   }
 
   /**

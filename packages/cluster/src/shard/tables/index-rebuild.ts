@@ -7,9 +7,7 @@ import type { Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { ShardValue } from "../shard-value.ts";
 import type { Versions } from "../versions.ts";
-
-/** A smaller table is indexed at its first use, in a few milliseconds. */
-const LARGE_BYTES = 2 ** 17;
+import { LARGE_BYTES } from "./precomputed.ts";
 
 function isLargeTable(value: ShardValue | undefined): boolean {
   return value?.definition !== undefined && value.byteLength >= LARGE_BYTES;

@@ -3,14 +3,15 @@
  * the same steps at once if it finds no result, so a result changes no outcome (TX-41).
  */
 import { finish, type Steps } from "@khonsu/core/tables";
+import type { Rows } from "@khonsu/core/values";
 import { RowError, type ShardValue } from "../shard-value.ts";
-import type { ShardTransaction, Write } from "../transaction.ts";
+import type { MergeStep, ShardTransaction, Write } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 
 type Result = ShardValue | undefined;
 
 /** Smaller rows are checked and indexed in a few milliseconds. */
-const LARGE_BYTES = 2 ** 17;
+export const LARGE_BYTES: number = 2 ** 17;
 
 const results = new WeakMap<Write, { readonly base: Result; readonly result: Result | RowError }>();
 
@@ -48,4 +49,19 @@ export function resultOf(write: Write, base: Result, steps: Steps<Result>): Resu
   if (known.base !== base) return finish(steps);
   if (known.result instanceof RowError) throw known.result;
   return known.result;
+}
+
+/** By the bytes of the step, which stay the same object when uploads are resolved. */
+const offered = new WeakMap<Uint8Array, Rows>();
+
+/** TB-15: `table` is the result of these changes of the definition on an earlier version. */
+export function offerIndexes(steps: readonly MergeStep[], table: Rows): void {
+  for (const { rows } of steps) offered.set(rows, table);
+}
+
+/** Gives the result of a change of the definition the indexes that were built for it. */
+export function* takingIndexes(step: Pick<MergeStep, "rows">, table: Rows): Steps<void> {
+  const earlier = offered.get(step.rows);
+  offered.delete(step.rows);
+  if (earlier !== undefined) yield* table.adoptingIndexesOf(earlier);
 }

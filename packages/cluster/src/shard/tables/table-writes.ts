@@ -41,6 +41,7 @@ import {
   TABLES_VERSION,
   type Write,
 } from "../transaction.ts";
+import { takingIndexes } from "./precomputed.ts";
 
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
@@ -257,6 +258,7 @@ function* redefined(
   const before = base && (yield* base.decoding());
   const table = aboutRows(() => applyTableChange(before, decodeTableChange(encoded), key));
   if (table === before) return base!;
+  yield* takingIndexes(encoded, table);
   yield* stepsAboutRows(table.verifying(key));
   if (base !== undefined) return ShardValue.declared(base, table, encoded);
   // A value starts with rows, which define its columns.

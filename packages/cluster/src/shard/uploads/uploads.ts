@@ -118,20 +118,27 @@ export class Uploads {
     if (uploads === undefined) return transaction;
     const known = this.#resolved.get(transaction);
     if (known !== undefined) return known;
+    const partsAt = this.partsByPosition(uploads);
+    if (partsAt === undefined) return { kind: "upload-missing" };
+    const resolved = yield* withParts(transaction, partsAt);
+    this.#resolved.set(transaction, resolved);
+    return resolved;
+  }
+
+  /** The parts of each uploaded payload. Undefined if a piece is missing. */
+  partsByPosition(uploads: readonly UploadReference[]): Map<number, readonly Uint8Array[]> | undefined {
     const partsAt = new Map<number, readonly Uint8Array[]>();
     for (const reference of uploads) {
       const parts = this.#completeParts(reference);
-      if (parts === undefined) return { kind: "upload-missing" };
+      if (parts === undefined) return undefined;
       let at = 0;
       for (const { position, parts: count } of reference.payloads) {
         partsAt.set(position, parts.slice(at, at + count));
         at += count;
       }
-      if (at !== parts.length) return { kind: "upload-missing" };
+      if (at !== parts.length) return undefined;
     }
-    const resolved = yield* withParts(transaction, partsAt);
-    this.#resolved.set(transaction, resolved);
-    return resolved;
+    return partsAt;
   }
 
   #completeParts({ id, pieces: count, hash }: UploadReference): Uint8Array[] | undefined {

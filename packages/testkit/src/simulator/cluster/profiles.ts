@@ -11,6 +11,10 @@ export interface Profile {
   readonly kind: "list" | "register" | "bank";
   /** Whether the registers are rows of tables. Default: each is a key. */
   readonly isInTables?: boolean;
+  /** Whether further clients change a large table and its indexes, which take a while to build. */
+  readonly hasIndexes?: boolean;
+  /** The probability that a replica pauses before it applies an entry. Default 0. */
+  readonly slowApplies?: number;
   readonly isolation: "serializable" | "repeatable-read" | "read-committed";
   /** The relative frequency of each kind of fault. Each run uses a random selection of them. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
@@ -435,6 +439,23 @@ const TABLE = {
     about: "read committed, read-modify-write transactions on rows, and no update is lost (TX-25, TX-39)",
     isolation: "read-committed",
     shapes: [[1, "skew"]],
+  },
+  indexes: {
+    ...ROWS,
+    about: "indexes of a large table are built, with slow replicas and partitions (TB-15, TX-50, TX-51)",
+    hasIndexes: true,
+    slowApplies: 0.003,
+    faults: { ...DELAYS, partition: 6 },
+    transactions: [40, 80],
+    thinkMs: undefined,
+    faultsMs: [2000, 4000],
+    checkpointEntries: [200, 1_000],
+    restores: 0.002,
+  },
+  slow: {
+    ...BROAD,
+    about: "serializable, lists are appended to, while replicas pause before entries (TB-13)",
+    slowApplies: 0.01,
   },
   limit: {
     ...RACES,

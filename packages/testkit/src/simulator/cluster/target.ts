@@ -21,6 +21,7 @@ import { type ClusterPart, type ClusterPlan, DURING_MIGRATIONS, planCluster } fr
 import { PROFILES } from "./profiles.ts";
 import { faultSurface } from "./surface.ts";
 import { TestCluster } from "./test-cluster.ts";
+import { IndexClients } from "./values/index-clients.ts";
 import { TableClients } from "./values/table-clients.ts";
 
 /** How long an operator takes to notice a fenced node and restart it, in milliseconds. */
@@ -62,7 +63,7 @@ function describePart(part: ClusterPart): string {
 
 async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promise<RunResult> {
   const { setup } = plan;
-  const { inDoubtMs, manner, restores, retention, tickMs } = PROFILES[setup.profile];
+  const { inDoubtMs, manner, restores, retention, slowApplies, tickMs } = PROFILES[setup.profile];
   const cluster = await TestCluster.open({
     ...setup,
     seed: plan.seed,
@@ -70,6 +71,7 @@ async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promis
     tickMs,
     inDoubtMs,
     restores,
+    slowApplies,
     // If a commit is already in the log but still hidden, the age of data is computed from wall clocks.
     isOnTime: manner.available !== undefined,
     traceLinesMax,
@@ -103,6 +105,7 @@ class ClusterSimulation {
   readonly #prng: Prng;
   readonly #clients: Clients;
   readonly #tables: TableClients;
+  readonly #indexes: IndexClients | undefined;
   readonly #injector: FaultInjector;
   readonly #starting = new Set<number>();
   /** The node that stays down at the end. */
@@ -116,6 +119,10 @@ class ClusterSimulation {
     this.#prng = new Prng(`cluster/${plan.seed}/simulation`);
     this.#clients = new Clients(cluster, plan.setup);
     this.#tables = new TableClients(cluster, plan.setup);
+    if (PROFILES[plan.setup.profile].hasIndexes) {
+      this.#indexes = new IndexClients(cluster, plan.setup.valueSeed);
+      cluster.buildStepMs = this.#prng.split("builds").pick([1, 10, 50]);
+    }
     const ids = Array.from({ length: nodes }, (_, index) => index + 1);
     const atlas = new FaultAtlas(this.#prng.split("atlas"), { nodes: ids, damagedMax: 1, wipes });
     const surface = faultSurface(cluster, atlas, (node) => this.#restart(node));
@@ -129,12 +136,14 @@ class ClusterSimulation {
     await runtime.settle(this.#switchShards());
     const { values } = this.#clients;
     if (setup.profile === "bank") await runtime.settle(openAccounts(this.#cluster.node(1).session(), values));
+    if (this.#indexes !== undefined) await runtime.settle(this.#indexes.load());
     const startUs = runtime.scheduler.nowUs;
     const events = parts.flatMap((part) => (part.kind === "fault" ? [part.event] : []));
     this.#injector.schedule(events.map((event) => ({ ...event, atUs: startUs + event.atUs })));
     const working = Promise.all([
       this.#clients.run(parts.filter((part) => part.kind !== "fault" && part.kind !== "tables")),
       this.#tables.run(parts.filter((part) => part.kind === "tables")),
+      this.#indexes?.run(setup.faultsUntilUs / 1_000),
     ]);
     working.catch(() => {}); // a rejection is handled where it is awaited below
     await this.#during(runtime.elapse(setup.faultsUntilUs / 1_000));
@@ -194,6 +203,7 @@ class ClusterSimulation {
     return {
       ...counts,
       ...this.#tables.counts,
+      ...this.#indexes?.counts,
       ...migrations,
       ok: outcomes("ok"),
       fail: outcomes("fail"),
@@ -282,6 +292,7 @@ class ClusterSimulation {
     const { parts, setup } = this.#plan;
     const through = this.#cluster.ids.find((id) => this.#cluster.isServing(id)) ?? 1;
     await this.#tables.check(through);
+    this.#indexes?.check();
     if (setup.profile === "bank") {
       const isRead = await this.#cluster.runtime.settle(
         audit(this.#cluster.node(through).session(), 20, this.#clients.values),

@@ -12,7 +12,9 @@ import {
   decodeShardResponse,
   encodeShardRequest,
   encodeShardResponse,
+  IndexBuilds,
   type LogApplication,
+  type MemoryEstimate,
   type Placement,
   type ReplicaStart,
   type Retention,
@@ -71,9 +73,15 @@ export interface TestClusterOptions {
   /** The largest entry of a log, in bytes. The run fails if a node proposes a larger one. Default 1 MiB. */
   readonly messageBytes?: number;
   readonly uploads?: ClusterNodeOptions["uploads"];
+  readonly hasMemoryFor?: (estimate: MemoryEstimate) => boolean;
+  /** The probability that a replica pauses before an entry, until `settleDown`. Default 0. */
+  readonly slowApplies?: number | undefined;
   /** How many of the last lines of the trace are kept. Default 0. */
   readonly traceLinesMax?: number;
 }
+
+/** The longest pause before an entry. It exceeds the timeout of a prepare. */
+const SLOW_APPLY_MS = 1200;
 
 type Packet =
   | { readonly kind: "envelope"; readonly group: number; readonly envelope: Envelope }
@@ -119,6 +127,8 @@ export class TestCluster {
   failure: SimulationFailure | undefined;
   /** How much longer a replica takes for each expensive entry, in milliseconds. */
   prepareMs = 0;
+  /** How long each step of an index build takes in the background, in milliseconds. */
+  buildStepMs = 0;
   /** Called when a replica is fenced, after the problem is recorded. */
   onFenced: (node: number, code: string) => void = () => {};
 
@@ -287,6 +297,7 @@ export class TestCluster {
       runtime: process,
       pieceBytes: this.#messageBytes / 4,
       uploads: { pieceBytesMax: this.#messageBytes - 1024, ...this.#options.uploads },
+      hasMemoryFor: this.#options.hasMemoryFor ?? (() => true),
       ...(retention === undefined ? {} : { retention }),
       ...(rulesOf === undefined ? {} : { rules: rulesOf(id) }),
       ...(tickMs === undefined ? {} : { tickMs }),
@@ -294,6 +305,7 @@ export class TestCluster {
       ...(inDoubtMs === undefined ? {} : { patience: { inDoubtMs } }),
       wallClock: () => epochMs + machine.wall.nowUs / 1000,
       openConsensus: async (group, application, how) => {
+        if (group !== DIRECTORY_GROUP) Object.assign(application, { builds: this.#slowBuilds(process) });
         const log = await this.#openLog(process, id, group, application, how);
         this.#checkProposals(log, group);
         groups.set(group, log);
@@ -320,6 +332,16 @@ export class TestCluster {
       }
       throw error;
     }
+  }
+
+  /** Work takes no virtual time, so this clock ends a slice after each step. */
+  #slowBuilds(process: NodeProcess): IndexBuilds {
+    let steps = 0;
+    return new IndexBuilds({
+      now: () => process.now() + 10 * ++steps,
+      random: () => process.random(),
+      schedule: (_, run) => process.schedule(this.buildStepMs, run),
+    });
   }
 
   async #openLog(
@@ -378,8 +400,13 @@ export class TestCluster {
           }),
         prepare: (command) => {
           const preparing = application.prepare?.(command);
-          if (this.prepareMs === 0) return preparing;
-          return preparing?.then(() => new Promise((resolve) => process.schedule(this.prepareMs, resolve)));
+          const { slowApplies = 0 } = this.#options;
+          const isSlow = slowApplies > 0 && !this.#isSettled && process.random() < slowApplies;
+          const ms = (preparing ? this.prepareMs : 0) + (isSlow ? SLOW_APPLY_MS * process.random() ** 3 : 0);
+          if (ms === 0) return preparing;
+          return Promise.resolve(preparing).then(
+            () => new Promise((resolve) => process.schedule(ms, resolve)),
+          );
         },
         save: () => watch.save(),
         restore: (checkpointData) => this.observe(() => watch.restore(checkpointData)),

@@ -9,7 +9,7 @@ import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
 import type { Forget, Give, Receive, Take, Withdraw } from "./shift_pb.ts";
 import { file_khonsu_shard_v1_shift } from "./shift_pb.ts";
-import type { Commitment, Outcome, Transaction, TransactionId } from "./transaction_pb.ts";
+import type { Commitment, Outcome, Transaction, TransactionId, Write } from "./transaction_pb.ts";
 import { file_khonsu_shard_v1_transaction } from "./transaction_pb.ts";
 import type { DropUpload, UploadPiece } from "./upload_pb.ts";
 import { file_khonsu_shard_v1_upload } from "./upload_pb.ts";
@@ -19,7 +19,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file khonsu/shard/v1/entry.proto.
  */
 export const file_khonsu_shard_v1_entry: GenFile = /*@__PURE__*/
-  fileDesc("ChtraG9uc3Uvc2hhcmQvdjEvZW50cnkucHJvdG8SD2tob25zdS5zaGFyZC52MSLCBQoFRW50cnkSKwoHcHJlcGFyZRgBIAEoCzIYLmtob25zdS5zaGFyZC52MS5QcmVwYXJlSAASKQoGY29tbWl0GAIgASgLMhcua2hvbnN1LnNoYXJkLnYxLkNvbW1pdEgAEikKBmRlY2lkZRgDIAEoCzIXLmtob25zdS5zaGFyZC52MS5EZWNpZGVIABIzCgthY2tub3dsZWRnZRgEIAEoCzIcLmtob25zdS5zaGFyZC52MS5BY2tub3dsZWRnZUgAEisKB2FkdmFuY2UYBSABKAsyGC5raG9uc3Uuc2hhcmQudjEuQWR2YW5jZUgAEikKBmZsb29ycxgGIAEoCzIXLmtob25zdS5zaGFyZC52MS5GbG9vcnNIABI9ChBhY2tub3dsZWRnZW1lbnRzGAcgASgLMiEua2hvbnN1LnNoYXJkLnYxLkFja25vd2xlZGdlbWVudHNIABIlCgRnaXZlGAggASgLMhUua2hvbnN1LnNoYXJkLnYxLkdpdmVIABItCgh3aXRoZHJhdxgJIAEoCzIZLmtob25zdS5zaGFyZC52MS5XaXRoZHJhd0gAEisKB3JlY2VpdmUYCiABKAsyGC5raG9uc3Uuc2hhcmQudjEuUmVjZWl2ZUgAEiUKBHRha2UYCyABKAsyFS5raG9uc3Uuc2hhcmQudjEuVGFrZUgAEikKBmZvcmdldBgMIAEoCzIXLmtob25zdS5zaGFyZC52MS5Gb3JnZXRIABInCgVydWxlcxgNIAEoCzIWLmtob25zdS5zaGFyZC52MS5SdWxlc0gAEi0KBXBpZWNlGA4gASgLMhwua2hvbnN1LnNoYXJkLnYxLlVwbG9hZFBpZWNlSAASMgoLZHJvcF91cGxvYWQYDyABKAsyGy5raG9uc3Uuc2hhcmQudjEuRHJvcFVwbG9hZEgAQgkKB2NvbW1hbmQiKwoFUnVsZXMSDwoHdmVyc2lvbhgBIAEoBBIRCgltYW5kYXRvcnkYAiABKAgiegoHUHJlcGFyZRIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEhQKDHBhcnRpY2lwYW50cxgCIAMoDRItCgdyZXF1ZXN0GAMgASgLMhwua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uIqUBCgZDb21taXQSKgoCaWQYASABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZBItCgdyZXF1ZXN0GAIgASgLMhwua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uEhQKDHBhcnRpY2lwYW50cxgDIAMoDRIqCgV2b3RlcxgEIAEoCzIbLmtob25zdS5zaGFyZC52MS5Db21taXRtZW50Il8KBkRlY2lkZRIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEikKB291dGNvbWUYAiABKAsyGC5raG9uc3Uuc2hhcmQudjEuT3V0Y29tZSJPCgtBY2tub3dsZWRnZRIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEhQKDHBhcnRpY2lwYW50cxgCIAMoDSI/ChBBY2tub3dsZWRnZW1lbnRzEisKBWl0ZW1zGAEgAygLMhwua2hvbnN1LnNoYXJkLnYxLkFja25vd2xlZGdlIhwKB0FkdmFuY2USEQoJdGltZXN0YW1wGAEgASgEIiwKBkZsb29ycxIQCghnY19mbG9vchgBIAEoBBIQCghpZF9mbG9vchgCIAEoBGIGcHJvdG8z", [file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
+  fileDesc("ChtraG9uc3Uvc2hhcmQvdjEvZW50cnkucHJvdG8SD2tob25zdS5zaGFyZC52MSLrBQoFRW50cnkSKwoHcHJlcGFyZRgBIAEoCzIYLmtob25zdS5zaGFyZC52MS5QcmVwYXJlSAASKQoGY29tbWl0GAIgASgLMhcua2hvbnN1LnNoYXJkLnYxLkNvbW1pdEgAEikKBmRlY2lkZRgDIAEoCzIXLmtob25zdS5zaGFyZC52MS5EZWNpZGVIABIzCgthY2tub3dsZWRnZRgEIAEoCzIcLmtob25zdS5zaGFyZC52MS5BY2tub3dsZWRnZUgAEisKB2FkdmFuY2UYBSABKAsyGC5raG9uc3Uuc2hhcmQudjEuQWR2YW5jZUgAEikKBmZsb29ycxgGIAEoCzIXLmtob25zdS5zaGFyZC52MS5GbG9vcnNIABI9ChBhY2tub3dsZWRnZW1lbnRzGAcgASgLMiEua2hvbnN1LnNoYXJkLnYxLkFja25vd2xlZGdlbWVudHNIABIlCgRnaXZlGAggASgLMhUua2hvbnN1LnNoYXJkLnYxLkdpdmVIABItCgh3aXRoZHJhdxgJIAEoCzIZLmtob25zdS5zaGFyZC52MS5XaXRoZHJhd0gAEisKB3JlY2VpdmUYCiABKAsyGC5raG9uc3Uuc2hhcmQudjEuUmVjZWl2ZUgAEiUKBHRha2UYCyABKAsyFS5raG9uc3Uuc2hhcmQudjEuVGFrZUgAEikKBmZvcmdldBgMIAEoCzIXLmtob25zdS5zaGFyZC52MS5Gb3JnZXRIABInCgVydWxlcxgNIAEoCzIWLmtob25zdS5zaGFyZC52MS5SdWxlc0gAEi0KBXBpZWNlGA4gASgLMhwua2hvbnN1LnNoYXJkLnYxLlVwbG9hZFBpZWNlSAASMgoLZHJvcF91cGxvYWQYDyABKAsyGy5raG9uc3Uuc2hhcmQudjEuRHJvcFVwbG9hZEgAEicKBWJ1aWxkGBAgASgLMhYua2hvbnN1LnNoYXJkLnYxLkJ1aWxkSABCCQoHY29tbWFuZCIuCgVCdWlsZBIlCgV3cml0ZRgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5Xcml0ZSIrCgVSdWxlcxIPCgd2ZXJzaW9uGAEgASgEEhEKCW1hbmRhdG9yeRgCIAEoCCJ6CgdQcmVwYXJlEioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSFAoMcGFydGljaXBhbnRzGAIgAygNEi0KB3JlcXVlc3QYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb24ipQEKBkNvbW1pdBIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEi0KB3JlcXVlc3QYAiABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb24SFAoMcGFydGljaXBhbnRzGAMgAygNEioKBXZvdGVzGAQgASgLMhsua2hvbnN1LnNoYXJkLnYxLkNvbW1pdG1lbnQiXwoGRGVjaWRlEioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSKQoHb3V0Y29tZRgCIAEoCzIYLmtob25zdS5zaGFyZC52MS5PdXRjb21lIk8KC0Fja25vd2xlZGdlEioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSFAoMcGFydGljaXBhbnRzGAIgAygNIj8KEEFja25vd2xlZGdlbWVudHMSKwoFaXRlbXMYASADKAsyHC5raG9uc3Uuc2hhcmQudjEuQWNrbm93bGVkZ2UiHAoHQWR2YW5jZRIRCgl0aW1lc3RhbXAYASABKAQiLAoGRmxvb3JzEhAKCGdjX2Zsb29yGAEgASgEEhAKCGlkX2Zsb29yGAIgASgEYgZwcm90bzM", [file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
 
 /**
  * @generated from message khonsu.shard.v1.Entry
@@ -118,6 +118,12 @@ export type Entry = Message<"khonsu.shard.v1.Entry"> & {
      */
     value: DropUpload;
     case: "dropUpload";
+  } | {
+    /**
+     * @generated from field: khonsu.shard.v1.Build build = 16;
+     */
+    value: Build;
+    case: "build";
   } | { case: undefined; value?: undefined };
 };
 
@@ -127,6 +133,27 @@ export type Entry = Message<"khonsu.shard.v1.Entry"> & {
  */
 export const EntrySchema: GenMessage<Entry> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_entry, 0);
+
+/**
+ * From feature version 5. Replicas begin to build the indexes that a later commit defines. It changes no state.
+ *
+ * @generated from message khonsu.shard.v1.Build
+ */
+export type Build = Message<"khonsu.shard.v1.Build"> & {
+  /**
+   * A merge whose steps all change the definition.
+   *
+   * @generated from field: khonsu.shard.v1.Write write = 1;
+   */
+  write?: Write | undefined;
+};
+
+/**
+ * Describes the message khonsu.shard.v1.Build.
+ * Use `create(BuildSchema)` to create a new message.
+ */
+export const BuildSchema: GenMessage<Build> = /*@__PURE__*/
+  messageDesc(file_khonsu_shard_v1_entry, 1);
 
 /**
  * From now on the log may hold transactions of this version.
@@ -152,7 +179,7 @@ export type Rules = Message<"khonsu.shard.v1.Rules"> & {
  * Use `create(RulesSchema)` to create a new message.
  */
 export const RulesSchema: GenMessage<Rules> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 1);
+  messageDesc(file_khonsu_shard_v1_entry, 2);
 
 /**
  * @generated from message khonsu.shard.v1.Prepare
@@ -181,7 +208,7 @@ export type Prepare = Message<"khonsu.shard.v1.Prepare"> & {
  * Use `create(PrepareSchema)` to create a new message.
  */
 export const PrepareSchema: GenMessage<Prepare> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 2);
+  messageDesc(file_khonsu_shard_v1_entry, 3);
 
 /**
  * @generated from message khonsu.shard.v1.Commit
@@ -217,7 +244,7 @@ export type Commit = Message<"khonsu.shard.v1.Commit"> & {
  * Use `create(CommitSchema)` to create a new message.
  */
 export const CommitSchema: GenMessage<Commit> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 3);
+  messageDesc(file_khonsu_shard_v1_entry, 4);
 
 /**
  * @generated from message khonsu.shard.v1.Decide
@@ -239,7 +266,7 @@ export type Decide = Message<"khonsu.shard.v1.Decide"> & {
  * Use `create(DecideSchema)` to create a new message.
  */
 export const DecideSchema: GenMessage<Decide> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 4);
+  messageDesc(file_khonsu_shard_v1_entry, 5);
 
 /**
  * @generated from message khonsu.shard.v1.Acknowledge
@@ -263,7 +290,7 @@ export type Acknowledge = Message<"khonsu.shard.v1.Acknowledge"> & {
  * Use `create(AcknowledgeSchema)` to create a new message.
  */
 export const AcknowledgeSchema: GenMessage<Acknowledge> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 5);
+  messageDesc(file_khonsu_shard_v1_entry, 6);
 
 /**
  * @generated from message khonsu.shard.v1.Acknowledgements
@@ -280,7 +307,7 @@ export type Acknowledgements = Message<"khonsu.shard.v1.Acknowledgements"> & {
  * Use `create(AcknowledgementsSchema)` to create a new message.
  */
 export const AcknowledgementsSchema: GenMessage<Acknowledgements> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 6);
+  messageDesc(file_khonsu_shard_v1_entry, 7);
 
 /**
  * @generated from message khonsu.shard.v1.Advance
@@ -297,7 +324,7 @@ export type Advance = Message<"khonsu.shard.v1.Advance"> & {
  * Use `create(AdvanceSchema)` to create a new message.
  */
 export const AdvanceSchema: GenMessage<Advance> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 7);
+  messageDesc(file_khonsu_shard_v1_entry, 8);
 
 /**
  * @generated from message khonsu.shard.v1.Floors
@@ -319,5 +346,5 @@ export type Floors = Message<"khonsu.shard.v1.Floors"> & {
  * Use `create(FloorsSchema)` to create a new message.
  */
 export const FloorsSchema: GenMessage<Floors> = /*@__PURE__*/
-  messageDesc(file_khonsu_shard_v1_entry, 8);
+  messageDesc(file_khonsu_shard_v1_entry, 9);
 

@@ -1,0 +1,107 @@
+/**
+ * Estimates the memory that applying a transaction takes (TX-54). An entry that does not fit would stop every
+ * replica, and again at each restart. The constants are rounded up from measurements.
+ */
+import { isKhonsuError } from "@khonsu/core";
+import { decodeDefinition, decodeTableChange, isBulk } from "@khonsu/core/tables";
+import { decodeBatches, RowList, rowCount } from "@khonsu/core/values";
+import { RowError } from "../shard/shard-value.ts";
+import type { ShardStateMachine } from "../shard/state-machine.ts";
+import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
+import { mapPayloads } from "../shard/uploads/payloads.ts";
+
+/** The additional memory that a replica needs while it applies an entry, in bytes. */
+export interface MemoryEstimate {
+  /** In the JavaScript heap. */
+  readonly heapBytes: number;
+  /** In typed arrays, without the entry itself. */
+  readonly bufferBytes: number;
+}
+
+/** The objects that describe a changed row, each of its cells, and each of its locks. */
+const [ROW_BYTES, CELL_BYTES, LOCK_BYTES] = [400, 40, 500];
+/** An entry of an index, or a row while it is sorted. */
+const ENTRY_BYTES = 40;
+/** Less is never refused, so that a full node can still delete rows. */
+const ESTIMATED_BYTES_MIN = 2 ** 22;
+
+/**
+ * @param takesLocks whether the transaction is going to be prepared here
+ * @returns undefined if it needs little; `key` is the write that needs the most
+ */
+export function estimateMemory(
+  transaction: ShardTransaction,
+  takesLocks: boolean,
+  machine: ShardStateMachine,
+): (MemoryEstimate & { readonly key: string }) | undefined {
+  let [key, most, heapBytes, bufferBytes] = ["", 0, 0, 0];
+  for (const write of transaction.writes) {
+    try {
+      const own = estimateWrite(write, transaction, takesLocks, machine);
+      if (own === undefined) continue;
+      heapBytes += own.heapBytes;
+      bufferBytes += own.bufferBytes;
+      if (own.heapBytes + own.bufferBytes > most) [key, most] = [write.key, own.heapBytes + own.bufferBytes];
+    } catch (error) {
+      // Certification refuses the write for the same reason.
+      if (!isKhonsuError(error) && !(error instanceof RowError)) throw error;
+    }
+  }
+  return heapBytes + bufferBytes < ESTIMATED_BYTES_MIN ? undefined : { key, heapBytes, bufferBytes };
+}
+
+function estimateWrite(
+  write: Write,
+  transaction: ShardTransaction,
+  takesLocks: boolean,
+  machine: ShardStateMachine,
+): MemoryEstimate | undefined {
+  const { key, operation } = write;
+  const base = machine.versions.newest(key)?.value;
+  const definition = write.definition ?? base?.definition ?? "";
+  const isByKey =
+    operation.kind === "rows" ||
+    (operation.kind === "merge" && operation.steps.some(({ keyColumn }) => keyColumn !== undefined));
+  const isRedefined = changesDefinition(write);
+  if (!isByKey && !isRedefined && (definition === "" || operation.kind === "delete")) return undefined;
+  const table = operation.kind === "put" ? undefined : base?.decode();
+  const tableRows = table === undefined ? 0 : rowCount(table);
+  const oldRowBytes = tableRows === 0 ? 0 : base!.byteLength / tableRows;
+  const payloads = payloadsOf(write, transaction, machine);
+  const bytes = payloads.reduce((sum, { length }) => sum + length, 0);
+  // Most writes are not worth decoding: a row has at least one byte.
+  if (!isRedefined && bytes * (ROW_BYTES + oldRowBytes) < ESTIMATED_BYTES_MIN) return undefined;
+  const batches = payloads
+    .filter(({ length }) => length > 0)
+    .flatMap((payload) => (RowList.isRecord(payload) ? new RowList(payload).batch : decodeBatches(payload)));
+  const rows = batches.reduce((sum, { numRows }) => sum + numRows, 0);
+  const indexes = definition === "" ? [] : [...decodeDefinition(definition).indexes];
+  for (const { change, rows: columns } of operation.kind === "merge" ? operation.steps : []) {
+    const decoded = change === undefined ? undefined : decodeTableChange({ change, rows: columns });
+    if (decoded?.kind !== "define") continue;
+    indexes.push(...decoded.indexes.filter(({ name }) => indexes.every((index) => index.name !== name)));
+  }
+  // TB-15: a new definition copies the indexes for the build, and again for the commit.
+  const isCopied = isRedefined || isBulk(rows, tableRows);
+  const entries = (isCopied ? tableRows + rows : rows) * ((isRedefined ? 2 : 1) * (indexes.length + 1) + 1);
+  const bufferBytes = entries * ENTRY_BYTES + (isByKey ? Math.min(rows, tableRows) * oldRowBytes : 0);
+  // A bulk merge passes its rows through the heap in small steps. Other changes keep all old and new cells.
+  if (!isByKey || (operation.kind === "merge" && isBulk(rows, tableRows)))
+    return { heapBytes: 0, bufferBytes };
+  const locks = takesLocks ? 1 + 2 * indexes.filter(({ unique }) => unique).length : 0;
+  const columns = Math.max(table?.schema.fields.length ?? 0, batches[0]?.numCols ?? 0);
+  const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES;
+  return { heapBytes: bytes + rows * rowBytes + Math.min(rows, tableRows) * oldRowBytes, bufferBytes };
+}
+
+/** The encoded rows of a write, including those that were uploaded. */
+function payloadsOf(write: Write, transaction: ShardTransaction, machine: ShardStateMachine): Uint8Array[] {
+  const { uploads, writes } = transaction;
+  const uploaded = uploads && machine.uploads.partsByPosition(uploads);
+  const payloads: Uint8Array[] = [];
+  mapPayloads(uploaded === undefined ? [write] : writes, (payload, position, owner) => {
+    if (owner === write) payloads.push(...(uploaded?.get(position) ?? [payload]));
+    return payload;
+  });
+  return payloads;
+}

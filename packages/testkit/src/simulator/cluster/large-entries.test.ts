@@ -1,0 +1,88 @@
+// Tests that a shard serves while it builds an index (TB-15), and refuses what does not fit into its memory
+// (TX-54).
+
+import type { ClusterTransaction, MemoryEstimate } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { batch, EVEN, inCluster, ODD } from "./in-cluster.ts";
+import type { TestCluster } from "./test-cluster.ts";
+
+const Seat = rowType({ id: new Int32(), seat: new Int32() }, { key: "id" });
+const ROWS = 30_000;
+const seats = Seat.toBatch(Array.from({ length: ROWS }, (_, id) => ({ id, seat: id })));
+
+const index = (tx: ClusterTransaction) =>
+  tx.defineTable(EVEN, { key: "id", indexes: { bySeat: { on: ["seat"], unique: true } } });
+
+async function loaded(cluster: TestCluster) {
+  const session = cluster.node(1).session();
+  await cluster.runtime.settle(session.transact((tx) => tx.defineTable(EVEN, Seat)));
+  await cluster.runtime.settle(session.transact(async (tx) => tx.append(EVEN, seats)));
+  return session;
+}
+
+test("writers continue during a build that outlasts every timeout, and the index has their rows", () =>
+  inCluster({}, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await loaded(cluster);
+    cluster.buildStepMs = 250;
+    let [attempts, id, isDone] = [0, 0, false];
+    const begun = runtime.now();
+    const built = session
+      .transact((tx) => index(tx).then(() => attempts++))
+      .finally(() => {
+        isDone = true;
+      });
+    for (; !isDone; await runtime.elapse(300)) {
+      const row = { id: ++id, seat: -id };
+      await runtime.settle(
+        session.transact((tx) => tx.table(EVEN, Seat).upsert(row)),
+        300,
+      );
+    }
+    await built;
+    expect([attempts, runtime.now() - begun > 6000]).toEqual([1, true]);
+    const negative = session.transact((tx) =>
+      tx
+        .table(EVEN)
+        .by("bySeat")
+        .count({ to: [0] }),
+    );
+    expect(await runtime.settle(negative)).toBe(id);
+  }));
+
+test("a shard below feature version 5 gets no build entry", () =>
+  inCluster({ rulesOf: () => 4 }, async (cluster) => {
+    const session = await loaded(cluster);
+    cluster.buildStepMs = 250;
+    await cluster.runtime.settle(session.transact(index), 500);
+  }));
+
+const deleteAll = (tx: ClusterTransaction) => tx.table(EVEN, Seat).deleteRange({});
+
+test.each<[string, keyof MemoryEstimate, (tx: ClusterTransaction) => Promise<unknown>]>([
+  ["an index", "bufferBytes", index],
+  ["the deletion of a range", "heapBytes", deleteAll],
+  [
+    "a deletion beside a write in another shard",
+    "heapBytes",
+    async (tx) => [tx.write(ODD, batch(1)), await deleteAll(tx)],
+  ],
+])("%s that does not fit is refused, and small deletions continue", (_, part, body) => {
+  const hasMemoryFor = (estimate: MemoryEstimate) => !isFull || estimate[part] < 2 ** 22;
+  let isFull = false;
+  return inCluster({ hasMemoryFor }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await loaded(cluster);
+    isFull = true;
+    await expect(runtime.settle(session.transact(body))).rejects.toMatchObject({
+      code: "KHONSU_STORAGE_FULL",
+      message: expect.stringContaining(`the change of "${EVEN}" needs more memory`),
+    });
+    const deleteSome = session.transact((tx) => tx.table(EVEN, Seat).deleteRange({ to: [1000] }));
+    expect(await runtime.settle(deleteSome)).toBe(1000);
+    isFull = false;
+    await runtime.settle(session.transact(body));
+  });
+});
