@@ -6,6 +6,7 @@ settings:
 
 overrides:
   khonsu>@khonsu/2pc: '-'
+  khonsu>@khonsu/app: '-'
   khonsu>@khonsu/cluster: '-'
   khonsu>@khonsu/consensus-etcd: '-'
   khonsu>@khonsu/core: '-'
@@ -47,6 +48,9 @@ importers:
       '@peculiar/x509':
         specifier: ^3.1.0
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+      '@standard-schema/spec':
+        specifier: ^1.1.0
+        version: 1.1.0
       apache-arrow:
         specifier: ^21.2.0
         version: 21.2.0
@@ -80,6 +84,9 @@ importers:
       fzstd:
         specifier: ^0.1.1
         version: 0.1.1
+      jose:
+        specifier: ^6.3.1
+        version: 6.3.1
       js-xxhash:
         specifier: ^5.0.1
         version: 5.0.1
@@ -195,6 +202,9 @@ importers:
       '@khonsu/2pc':
         specifier: workspace:^
         version: link:../../packages/2pc
+      '@khonsu/app':
+        specifier: workspace:^
+        version: link:../../packages/app
       '@khonsu/cluster':
         specifier: workspace:^
         version: link:../../packages/cluster
@@ -249,6 +259,9 @@ importers:
       commander:
         specifier: ^15.1.0
         version: 15.1.0
+      jose:
+        specifier: ^6.3.1
+        version: 6.3.1
       lit-html:
         specifier: ^3.3.3
         version: 3.3.3
@@ -524,6 +537,25 @@ importers:
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../../tools/properties
+
+  packages/app:
+    dependencies:
+      '@khonsu/core':
+        specifier: workspace:^
+        version: link:../core
+      '@standard-schema/spec':
+        specifier: ^1.1.0
+        version: 1.1.0
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
 
   packages/cluster:
     dependencies:
@@ -1912,6 +1944,9 @@ packages:
     resolution: {integrity: sha512-jiGWqSvPMdu4+P9TilYqAR7yEGPEHINx+lCvE/NqNO/EHYzF/x1hUiI5T6ioVIt7dEy7n88byyT0vk+dnsgQwA==}
     engines: {node: ^22.17.0 || >=24.0.0}
 
+  '@standard-schema/spec@1.1.0':
+    resolution: {integrity: sha512-l2aFy5jALhniG5HgqrD6jXLi/rUWrKvqN/qJx6yoJsgKhblVd+iqqU4RCXavm/jPityDo5TCvKMnpjKnOriy0w==}
+
   '@turbo/linux-64@2.11.11':
     resolution: {integrity: sha512-uImTKFYCFKsoFxjaXeJXlMPv4uU3OIIDjyzoIwYVqOtu9LnCZ/5/fzu/WP6+G9YfwGAPRplTHkKFfcI5t97RGw==}
     cpu: [x64]
@@ -2621,6 +2656,9 @@ packages:
 
   jju@1.4.0:
     resolution: {integrity: sha512-8wb9Yw966OSxApiCt0K3yNJL8pnNeIv+OEq2YMidz4FKP6nonSRoOXc80iXY4JaN2FC11B9qsNmDsm+ZOfMROA==}
+
+  jose@6.3.1:
+    resolution: {integrity: sha512-mk93iX+xGxYGLrE4ClUZQ7ejfBIr6BO8ZZJ0/sFHlMAA1lJJRkVTN1eOOf+OWHvX6d0yEAixxyPOE7P6oZhOEg==}
 
   js-xxhash@5.0.1:
     resolution: {integrity: sha512-OGuTCR9wqYqF2FrhjtGb6fx8Rm1jzhdpUEsY2sLkXbNYLzOS+XWcYT4KTUL7vnaRTmBuGuVpW1AK2zzxjgZXGg==}
@@ -4187,6 +4225,8 @@ snapshots:
       - bare-buffer
       - react-native-b4a
 
+  '@standard-schema/spec@1.1.0': {}
+
   '@turbo/linux-64@2.11.11':
     optional: true
 
@@ -4824,6 +4864,8 @@ snapshots:
       which-typed-array: 1.1.24
 
   jju@1.4.0: {}
+
+  jose@6.3.1: {}
 
   js-xxhash@5.0.1: {}
 

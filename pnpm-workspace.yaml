@@ -22,6 +22,7 @@ allowBuilds:
 # there is no `dist`, and "-" leaves these dependencies out.
 overrides:
   "khonsu>@khonsu/2pc": "-"
+  "khonsu>@khonsu/app": "-"
   "khonsu>@khonsu/cluster": "-"
   "khonsu>@khonsu/consensus-etcd": "-"
   "khonsu>@khonsu/core": "-"

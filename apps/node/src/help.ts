@@ -13,7 +13,7 @@ interface CommandHelp {
 export const HELP: Readonly<Record<string, CommandHelp>> = {
   start: {
     summary: "runs a node on this machine, without a configuration",
-    examples: ["khonsu start", "khonsu start --join"],
+    examples: ["khonsu start", "khonsu start --join --app app.ts"],
   },
   serve: {
     summary: "runs a node from a configuration file",
@@ -53,6 +53,10 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
   txn: {
     summary: "runs a script of operations as one transaction",
     examples: [`echo 'append ledger {"amount": 5}' | khonsu txn -`],
+  },
+  call: {
+    summary: "calls a function of the app that the nodes run",
+    examples: [`khonsu call greet '{"name": "Ada"}'`],
   },
   import: {
     summary: "loads files as one table, or split into many keys",

@@ -4,6 +4,7 @@
  */
 import { Command } from "commander";
 import { backupCommand } from "./commands/backup.ts";
+import { callCommand } from "./commands/call.ts";
 import { certificatesCommand } from "./commands/certificates.ts";
 import { complete, completionCommand } from "./commands/completion.ts";
 import { deleteCommand } from "./commands/delete.ts";
@@ -45,6 +46,7 @@ const GROUPS: Readonly<Record<string, readonly (() => Command)[]>> = {
     sqlCommand,
     txnCommand,
     watchCommand,
+    callCommand,
   ],
   "Files:": [importCommand, exportCommand, backupCommand, restoreCommand],
   "More:": [demoCommand, completionCommand, helpCommand],

@@ -34,6 +34,7 @@ beforeAll(async () => {
   const bootstrap = [{ node: 1, address: `127.0.0.1:${port}` }];
   const files = {
     "accounts.csv": "id,name\n1,Ada\n",
+    "app.ts": `export { default } from ${JSON.stringify(testPath("app/greeter.ts"))};`,
     "flights.csv": "city,delay\nBasel,3\nOslo,-2\n",
     "khonsu.config.yaml": JSON.stringify({ node: 1, cluster: "served", data: "served", bootstrap }),
   };

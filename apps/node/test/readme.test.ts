@@ -19,6 +19,7 @@ const READMES = [
   "docs/transactions.md",
   "docs/tables.md",
   "docs/live.md",
+  "docs/functions.md",
   "docs/threads.md",
   "docs/backup.md",
 ];

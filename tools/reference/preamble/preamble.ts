@@ -9,6 +9,8 @@ import { Bool, Float64, Int32, type RecordBatch, Utf8 } from "apache-arrow";
 
 export { createServer } from "node:http2";
 export { Worker, workerData } from "node:worker_threads";
+export { AppError, app, startApp } from "@khonsu/app";
+export { connectApp } from "@khonsu/app/client";
 export { check, date, Khonsu, MemoryStorage, optional, orElse, RowCodec, rowType } from "@khonsu/core";
 export { createFlightServer } from "@khonsu/flight";
 export { startNode } from "@khonsu/node";

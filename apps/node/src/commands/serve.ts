@@ -14,6 +14,7 @@ const SHORTHANDS: Readonly<Record<string, readonly [setting: string, description
   host: ["listen.host", "the interface to listen on"],
   port: ["listen.port", "the port to listen on (default: 50051 + node)"],
   join: ["join", "members of the cluster to join, as node@host:port, separated by commas"],
+  app: ["app.module", "JavaScript or TypeScript module with the functions that the node runs"],
 };
 
 export function serveCommand(): Command {

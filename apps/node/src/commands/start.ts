@@ -12,6 +12,7 @@ interface StartFlags {
   readonly key?: string;
   readonly ca?: string;
   readonly tokens?: string;
+  readonly app?: string;
 }
 
 /** The settings that have their own flag. */
@@ -20,6 +21,7 @@ const SETTING_FLAGS = {
   key: "tls.key",
   ca: "tls.peerCa",
   tokens: "tokens",
+  app: "app.module",
 } as const;
 
 /** After this many milliseconds the command prints what the node is waiting for. */
@@ -57,6 +59,7 @@ export function startCommand(): Command {
     .option("--key <file>", "private key (PEM) of --certificate")
     .option("--ca <file>", "CA certificate (PEM) used to verify other nodes")
     .option("--tokens <file>", "JSON file with the bearer tokens that clients need")
+    .option("--app <file>", "JavaScript or TypeScript module with the functions that the node runs")
     .option(
       "--set <path=value>",
       "a setting of khonsu serve, such as placement.shards=4; may be repeated",

@@ -31,6 +31,8 @@ import {
   startServer,
   type TlsIdentity,
 } from "@khonsu/transport-connect/internal";
+import type { AppHost } from "../app/app-host.ts";
+import { APP_CHANNEL } from "../app/forwarding.ts";
 import { flightAccess } from "../flight/flight-access.ts";
 import { ClusterReporter, REPORT_CHANNEL } from "../report/cluster-reporter.ts";
 import { authenticatorOf, clientAccess, requestBytesMax } from "./client-access.ts";
@@ -44,7 +46,7 @@ import { hostGroups } from "./consensus/host-groups.ts";
 import type { HostedGroups } from "./consensus/hosted-groups.ts";
 import { describeNode } from "./describe-node.ts";
 import { ADMIN_PATH, adminRoute } from "./http/admin-route.ts";
-import { type HttpRoute, httpRoutes, REPORT_PATHS } from "./http/http-routes.ts";
+import { APP_PATH, type HttpRoute, httpRoutes, REPORT_PATHS } from "./http/http-routes.ts";
 import { introductionTo } from "./introduction.ts";
 import { createLogger } from "./logger.ts";
 import { Telemetry } from "./metrics/telemetry.ts";
@@ -77,6 +79,7 @@ export interface KhonsuNodeOptions {
 
 export class KhonsuNode implements RunningNode {
   readonly #config: NodeConfig;
+  readonly #isProcess: boolean;
   readonly #onOwned: (() => Promise<void>) | undefined;
   readonly #pages: readonly HttpRoute[];
   readonly #peerProtocol: ProtocolRange | undefined;
@@ -91,6 +94,7 @@ export class KhonsuNode implements RunningNode {
   #server: RunningServer | undefined;
   #member: ClusterMember | undefined;
   #comparison: ReplicaComparison | undefined;
+  #app: AppHost | undefined;
   /** The last reason why a replica could not be opened, by group. */
   readonly #openFailures = new Map<number, unknown>();
   #session: ClusterSession | undefined;
@@ -104,6 +108,7 @@ export class KhonsuNode implements RunningNode {
   constructor(config: NodeConfig, { isProcess, onOwned, pages, peerProtocol }: KhonsuNodeOptions) {
     this.#config = config;
     this.#address = ownAddress(config).address;
+    this.#isProcess = isProcess;
     this.#onOwned = onOwned;
     this.#pages = pages;
     this.#peerProtocol = peerProtocol;
@@ -148,7 +153,7 @@ export class KhonsuNode implements RunningNode {
 
   /** The paths that the node serves, excluding additional pages. A test checks the access rules of each. */
   get paths(): readonly string[] {
-    return [...(this.#server?.paths ?? []), ...REPORT_PATHS, ADMIN_PATH];
+    return [...(this.#server?.paths ?? []), ...REPORT_PATHS, ADMIN_PATH, ...(this.#app ? [APP_PATH] : [])];
   }
 
   /** Opens the parts and starts to take part in the cluster. */
@@ -160,6 +165,7 @@ export class KhonsuNode implements RunningNode {
     await this.#onOwned?.();
     const tls = await readIdentity(this.#config.tls);
     const secret = await readSecret(this.#config);
+    this.#app = await this.#openApp(secret);
     const peers = this.#openPeers(tls, secret);
     const member = await this.#openMember(peers);
     await this.#listen(tls, peers, member);
@@ -170,6 +176,7 @@ export class KhonsuNode implements RunningNode {
     this.#peerAddresses = new PeerAddresses(seedsOf(this.#config), member.record.current.addresses);
     peers.setPeers(this.#peerAddresses.atStart());
     this.#join(member);
+    void this.#app?.start();
     this.#telemetry.log.info({ address: this.address, version: VERSION }, "started");
   }
 
@@ -226,6 +233,7 @@ export class KhonsuNode implements RunningNode {
       openFailures: this.#openFailures,
       links: this.#peers?.status() ?? [],
       problems: [
+        ...(this.#app?.problems ?? []),
         ...(this.#stopping === undefined ? [] : ["the node is stopping"]),
         ...(this.#joinFailure === undefined
           ? []
@@ -240,12 +248,14 @@ export class KhonsuNode implements RunningNode {
 
   /**
    * Waits until `holds` returns true.
-   * @throws the reason why this node cannot become a member; NodeError `KHONSU_NODE_STOPPED`
+   * @throws the reason why this node cannot become a member; NodeError `KHONSU_NODE_STOPPED`,
+   *   `KHONSU_APP_FAILED`
    */
   async #until(holds: () => boolean): Promise<void> {
     while (!holds()) {
       this.#running();
       if (this.#joinFailure !== undefined) throw this.#joinFailure;
+      if (this.#app?.failure !== undefined) throw this.#app.failure;
       await new Promise<void>((resolve) => systemRuntime.schedule(READY_POLL_MS, resolve));
     }
   }
@@ -262,6 +272,8 @@ export class KhonsuNode implements RunningNode {
   async #shutDown(force: boolean): Promise<void> {
     const { log } = this.#telemetry;
     const halfMs = this.#config.timing.shutdownMs / 2;
+    // The batches in progress commit while this node still leads.
+    if (this.#app !== undefined) await atMost(force ? 0 : halfMs, this.#app.close());
     if (!force && this.#member !== undefined) {
       log.info("stopping: leadership is handed over");
       await atMost(halfMs, this.#member.handOver());
@@ -310,6 +322,33 @@ export class KhonsuNode implements RunningNode {
     return this.#session;
   }
 
+  async #openApp(secret: ClusterSecret | undefined): Promise<AppHost | undefined> {
+    const config = this.#config;
+    const { app: settings } = config;
+    if (settings === undefined) return undefined;
+    // A node without an app starts faster without these modules.
+    const { AppHost } = await import("../app/app-host.ts");
+    const nodeOf = (key: string): number | undefined => {
+      const { node } = this.#member!;
+      const shard = node.router.placement.shardOf(key);
+      const replica = node.replicaOf(shard);
+      return replica ? replica.consensus.status().leader : node.router.placement.replicasOf(shard)[0];
+    };
+    // A call may wait for its batch, run in it, run alone, and store its error.
+    const send = (to: number, body: Uint8Array) =>
+      this.#peers!.call(to, APP_CHANNEL, body, 4 * settings.timeoutMs);
+    const forwarding = { self: this.node, runtime: systemRuntime, nodeOf, send };
+    return AppHost.open({
+      config,
+      settings,
+      secret,
+      store: this,
+      telemetry: this.#telemetry,
+      forwarding,
+      isProcess: this.#isProcess,
+    });
+  }
+
   #openPeers(tls: TlsIdentity | undefined, secret: ClusterSecret | undefined): PeerNetwork {
     const { limits, node } = this.#config;
     const peers = new PeerNetwork({
@@ -354,6 +393,8 @@ export class KhonsuNode implements RunningNode {
           held: this.#held,
           messageBytesMax: messageBytesMax(this.#config),
         });
+      case APP_CHANNEL:
+        return this.#app?.respondToPeer(body) ?? new Uint8Array();
       case DIGEST_CHANNEL:
         return this.#comparison!.answer(body);
       case DIRECTORY_CHANNEL:
@@ -450,6 +491,7 @@ export class KhonsuNode implements RunningNode {
       metrics,
       pages: this.#pages,
       admin: adminRoute(member, access),
+      app: this.#app?.route(access),
       audience: this.#config.pages,
       access,
     });

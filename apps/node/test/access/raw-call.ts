@@ -31,6 +31,7 @@ const HTTP_CODES: Readonly<Record<number, string>> = {
   400: "InvalidArgument",
   401: "Unauthenticated",
   403: "PermissionDenied",
+  413: "ResourceExhausted",
 };
 
 export function openCall(options: CallOptions): RawCall {

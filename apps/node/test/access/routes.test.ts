@@ -1,6 +1,6 @@
 /**
- * CL-6, CL-11, CL-12: the access rules and limits of every route of a node, in every protocol that it speaks.
- * A route that is missing from the table fails the test.
+ * CL-6, CL-11, CL-12, AP-12: the access rules and limits of every route of a node, in every protocol that it
+ * speaks. A route that is missing from the table fails the test.
  */
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -33,7 +33,9 @@ import type { KhonsuNode } from "../../src/node/khonsu-node.ts";
 import { startNode } from "../../src/node/start-node.ts";
 import { statusPage } from "../../src/page/serve-page.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
+import { USERS, userToken, writeUserKey } from "../app/users.ts";
 import { CALM } from "../node/calm.ts";
+import { testPath } from "../run-khonsu.ts";
 import { openCall, type Protocol, type RawCall } from "./raw-call.ts";
 
 interface Route {
@@ -142,6 +144,13 @@ const ROUTES: readonly Route[] = [
     isStream: false,
     body: () => Buffer.from(JSON.stringify({ kind: "update", node: 1, weight: 1 })),
   },
+  ...(["read", "write"] as const).map((needs) => ({
+    path: `/app/${needs}`,
+    needs,
+    protocols: ["http"] as const,
+    isStream: false,
+    body: () => Buffer.of(),
+  })),
 ];
 
 const TOKENS = { writer: "w".repeat(20), reader: "r".repeat(20), leaver: "l".repeat(20) };
@@ -167,6 +176,7 @@ async function start(cluster: string, port: number, settings: Partial<NodeConfig
     data: join(directory.path, cluster),
     bootstrap,
     limits,
+    app: { module: testPath("app/greeter.ts") },
     ...settings,
   };
   const node = await startNode({ ...config, log: { level: "silent" } }, { pages: [statusPage()] });
@@ -177,9 +187,10 @@ async function start(cluster: string, port: number, settings: Partial<NodeConfig
 
 beforeAll(async () => {
   writeTokens("writer", "reader", "leaver");
+  const users = { ...USERS, keyFile: writeUserKey(directory.path) };
   const [first, second] = await freePorts(2);
   [guarded, open] = await Promise.all([
-    start("guarded", first!, { tokens, pages: "clients" }),
+    start("guarded", first!, { tokens, pages: "clients", secret: "s".repeat(20), users }),
     start("open", second!, { allowedHosts: ["db.example"], browserOrigins: ["https://app.example"] }),
   ]);
 });
@@ -234,7 +245,9 @@ const readsBody = ({ method, path }: Route) => method !== "GET" && !path.endsWit
 
 test("the table has every route of a node", () => {
   const pages = ["/", "/page/main.js"];
-  expect(new Set(ROUTES.map(({ path }) => path))).toEqual(new Set([...guarded.paths, ...pages]));
+  expect(new Set(ROUTES.map(({ path }) => path.replace(/^\/app\/.*/, "/app/")))).toEqual(
+    new Set([...guarded.paths, ...pages]),
+  );
 });
 
 test("a valid token is served", () =>
@@ -245,6 +258,26 @@ test("a call without a token is rejected", () =>
 
 test("a wrong token is rejected", () =>
   tryAll({ node: guarded, headers: () => as("x".repeat(20)), expected: unauthenticated }));
+
+test("a user's token opens the app's functions for users, and nothing else", async () => {
+  const headers = as(await userToken("ann"));
+  await tryAll({
+    node: guarded,
+    headers: () => headers,
+    expected: (route) => (route.path.startsWith("/app/") ? "PermissionDenied" : unauthenticated(route)),
+  });
+  const request = { method: "POST", headers: { ...headers, "content-type": "application/json" } };
+  expect(await (await fetch(`http://${guarded.address}/app/whoami`, request)).json()).toEqual({
+    result: "ann",
+  });
+});
+
+test("a public function is not served under the name of another site", async () => {
+  const route = { address: guarded.address, path: "/app/greet", protocol: "http", isStream: false } as const;
+  const call = openCall({ ...route, headers: { host: "page.example" } });
+  call.send(Buffer.from('{"name":"Ada"}'));
+  expect(await call.outcome()).toBe("PermissionDenied");
+});
 
 test("a read-only token reads and does not write", () =>
   tryAll({
@@ -312,7 +345,7 @@ test("an oversized request is rejected", () => {
     headers: () => ({}),
     expected: (route) =>
       readsBody(route)
-        ? route.protocols[0] === "http"
+        ? route.path === "/admin/directory"
           ? "InvalidArgument"
           : "ResourceExhausted"
         : undefined,

@@ -17,17 +17,19 @@ export interface NodeRequestParts {
   readonly path: string;
   /** The request's body, as JSON. */
   readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** @throws Error if no response arrives in time */
 export function send(
   address: string,
-  { method, path, body }: NodeRequestParts,
+  { method, path, body, headers }: NodeRequestParts,
   { token, tls, responseTimeoutMs = 2000 }: NodeConnection,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const options = {
     method,
     headers: {
+      ...headers,
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
       ...(body !== undefined && { "content-type": "application/json" }),
     },

@@ -14,6 +14,8 @@ export type NodeErrorCode =
    * resolves once it serves.
    */
   | "KHONSU_NODE_NOT_READY"
+  /** The app's module cannot be loaded, a table cannot be declared, or a migration has failed. */
+  | "KHONSU_APP_FAILED"
   /** The node was stopped or is stopping. */
   | "KHONSU_NODE_STOPPED";
 

@@ -6,6 +6,7 @@ import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { parse } from "yaml";
 import { type NodeConfigInput, withCurrentNames } from "../../deprecated.ts";
+import { problemsOfUsers } from "./app-settings.ts";
 import { NodeError } from "./errors.ts";
 import { fromFlags, settingsIn } from "./overrides.ts";
 import { inPlainWords } from "./plain-words.ts";
@@ -66,7 +67,7 @@ function checkConfig(given: unknown, base: string, file: string | undefined): No
       error.issues.flatMap((issue) => inPlainWords(issue, given)),
     );
   }
-  const problems = contradictions(data);
+  const problems = [...contradictions(data), ...problemsOfUsers(data)];
   if (problems.length > 0) throw invalid(file, problems);
   return withAbsolutePaths(data, base);
 }
@@ -119,7 +120,7 @@ function contradictions({ consensus, bootstrap, join, node, timing, tls }: NodeC
 
 function withAbsolutePaths(config: NodeConfig, base: string): NodeConfig {
   const absolute = (path: string): string => resolve(base, path);
-  const { consensus, tls } = config;
+  const { app, consensus, tls, users } = config;
   return {
     ...config,
     data: absolute(config.data),
@@ -134,6 +135,8 @@ function withAbsolutePaths(config: NodeConfig, base: string): NodeConfig {
             ),
           }),
     },
+    ...(app === undefined ? {} : { app: { ...app, module: absolute(app.module) } }),
+    ...(users?.keyFile === undefined ? {} : { users: { ...users, keyFile: absolute(users.keyFile) } }),
     ...(config.tokens === undefined ? {} : { tokens: absolute(config.tokens) }),
     ...(config.secretFile === undefined ? {} : { secretFile: absolute(config.secretFile) }),
     ...(tls === undefined

@@ -11,6 +11,7 @@ import {
   SHARDS_MAX,
 } from "@khonsu/cluster";
 import { z } from "zod";
+import { appSettings, userSettings } from "./app-settings.ts";
 import { isSecret, SECRET_FORM } from "./cluster-secret.ts";
 
 const NODE_MAX = 2 ** 20 - 1;
@@ -218,6 +219,8 @@ export const configSchema = z
       .describe(
         "Access to `/`, `/status.json`, `/cluster.json` and `/metrics`: public, only for authenticated clients, or disabled.",
       ),
+    app: appSettings.optional(),
+    users: userSettings.optional(),
     browserOrigins: z
       .array(z.string().min(1))
       .max(256)

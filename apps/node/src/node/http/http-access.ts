@@ -35,7 +35,11 @@ export function unauthenticated(
 
 /** Whether the request has a bearer token that may only read. */
 export function isReadOnly(request: NodeRequest, { authenticator }: HttpAccess): boolean {
-  return authenticator?.authenticate(tokenOf(request.headers.authorization, false))?.isReadOnly === true;
+  return authenticator?.authenticate(bearerTokenOf(request))?.isReadOnly === true;
+}
+
+export function bearerTokenOf(request: NodeRequest): string | undefined {
+  return tokenOf(request.headers.authorization, false);
 }
 
 /** The scheme is case-insensitive (RFC 9110, section 11.1). */

@@ -1,7 +1,7 @@
 /**
  * Serves HTTP requests from browsers, metric scrapers and curl, alongside the node's services. The routes are
- * `/status.json`, `/cluster.json`, `/metrics`, the node's pages, and changes of members. The setting `pages`
- * controls access to all but the last.
+ * `/status.json`, `/cluster.json`, `/metrics`, the node's pages, changes of members, and the app's functions.
+ * The setting `pages` controls access to all but the last two.
  */
 import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
 import type { ClusterReport } from "../../report/cluster-report.ts";
@@ -16,6 +16,8 @@ import { type HttpAccess, PAGE_CHALLENGES, unauthenticated } from "./http-access
  */
 export type HttpRoute = (path: string, request: NodeRequest, response: NodeResponse) => boolean;
 
+/** Followed by the name of a function. */
+export const APP_PATH = "/app/";
 export const REPORT_PATHS = ["/status.json", "/cluster.json", "/metrics"] as const;
 type ReportPath = (typeof REPORT_PATHS)[number];
 
@@ -25,6 +27,8 @@ export interface HttpRoutesOptions {
   readonly metrics: NodeMetrics;
   readonly pages: readonly HttpRoute[];
   readonly admin: HttpRoute;
+  /** Default: the node has no app. */
+  readonly app?: HttpRoute | undefined;
   readonly audience: NodeConfig["pages"];
   readonly access: HttpAccess;
 }
@@ -32,11 +36,11 @@ export interface HttpRoutesOptions {
 export function httpRoutes(
   options: HttpRoutesOptions,
 ): (request: NodeRequest, response: NodeResponse) => boolean {
-  const { access, admin, audience, pages } = options;
+  const { access, admin, app, audience, pages } = options;
   const routes = [ownRoute(options), ...pages];
   return (request, response) => {
     const path = (request.url ?? "/").split("?", 1)[0]!;
-    if (admin(path, request, response)) return true;
+    if (admin(path, request, response) || app?.(path, request, response)) return true;
     if (audience === "nobody" || (request.method !== "GET" && request.method !== "HEAD")) return false;
     const refusal =
       audience === "public" ? undefined : unauthenticated(request, access, { takesPassword: true });

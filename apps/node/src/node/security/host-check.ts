@@ -10,6 +10,7 @@ import { connectionOf, type NodeRequest } from "@khonsu/transport-connect/intern
 import type { NodeConfig } from "../config/schema.ts";
 import { seedsOf } from "../config/seeds.ts";
 import { type HttpAccess, unauthenticated } from "../http/http-access.ts";
+import { APP_PATH } from "../http/http-routes.ts";
 import type { Telemetry } from "../metrics/telemetry.ts";
 
 export interface HostCheckOptions {
@@ -80,6 +81,8 @@ export class HostCheck {
     const { access, config } = this.#options;
     if (connectionOf(request).isEncrypted) return true;
     if (access.authenticator === undefined) return false;
+    // Public functions need no token, but a call that has one is refused unless it is valid.
+    if (request.url?.startsWith(APP_PATH)) return request.headers.authorization !== undefined;
     if (config.pages !== "public" || GUARDED_PATHS.test(request.url ?? "")) return true;
     return unauthenticated(request, access, { takesPassword: true }) === undefined;
   }

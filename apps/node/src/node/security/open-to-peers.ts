@@ -10,7 +10,10 @@ export const OPEN_TO_PEERS =
   "ANYBODY WHO REACHES THIS PORT CAN JOIN AS A NODE and read everything: set `secretFile` or `tls.peerCa` on all nodes, or let only the nodes reach the port";
 
 /** @param host the IP address that the node listens on */
-export function isOpenToPeers({ tls }: NodeConfig, secret: ClusterSecret | undefined, host: string): boolean {
-  const needsSecret = secret !== undefined && secret.isOptional !== true;
-  return !needsSecret && tls?.peerCa === undefined && !isLoopback(host);
+export function isOpenToPeers(config: NodeConfig, secret: ClusterSecret | undefined, host: string): boolean {
+  return !authenticatesPeers(config, secret) && !isLoopback(host);
+}
+
+export function authenticatesPeers({ tls }: NodeConfig, secret: ClusterSecret | undefined): boolean {
+  return (secret !== undefined && secret.isOptional !== true) || tls?.peerCa !== undefined;
 }

@@ -1,0 +1,161 @@
+/**
+ * `POST /app/NAME` calls a function of the app, with its arguments as JSON. The route establishes who calls,
+ * and applies the limits, before it reads the body. It accepts only the type `application/json`, which a page
+ * of another origin cannot send without permission.
+ */
+import { CallError, type CallErrorCode, type Caller, type CallRequest } from "@khonsu/app";
+import { CALL_ID_HEADER, errorCodeOf, errorReply } from "@khonsu/app/internal";
+import { systemRuntime } from "@khonsu/core";
+import { connectionOf, type NodeRequest, type NodeResponse } from "@khonsu/transport-connect/internal";
+import type { AppSettings } from "../node/config/app-settings.ts";
+import { BEARER_CHALLENGE, bearerTokenOf, type HttpAccess } from "../node/http/http-access.ts";
+import { APP_PATH, type HttpRoute } from "../node/http/http-routes.ts";
+import { CallerLimits } from "./caller-limits.ts";
+import type { Users } from "./users.ts";
+
+export interface AppRouteOptions {
+  readonly settings: AppSettings;
+  readonly access: HttpAccess;
+  /** Undefined if the node has no users. */
+  readonly users: Users | undefined;
+  readonly origins: readonly string[];
+  /** Resolves with the reply. */
+  readonly call: (request: CallRequest) => Promise<string>;
+  /** @param code undefined for a result */
+  readonly onReply: (name: string, code: string | undefined, milliseconds: number) => void;
+}
+
+const STATUS: Readonly<Record<CallErrorCode, number>> = {
+  KHONSU_INVALID_ARGUMENTS: 400,
+  KHONSU_INVALID_OPTION: 400,
+  KHONSU_UNAUTHENTICATED: 401,
+  KHONSU_PERMISSION_DENIED: 403,
+  KHONSU_FUNCTION_UNKNOWN: 404,
+  KHONSU_OUTCOME_EXPIRED: 410,
+  KHONSU_FRAME_TOO_LARGE: 413,
+  KHONSU_OVERLOADED: 429,
+  KHONSU_FUNCTION_FAILED: 500,
+  KHONSU_IN_DOUBT: 502,
+  KHONSU_UNAVAILABLE: 503,
+  KHONSU_TIMEOUT: 504,
+};
+const APP_ERROR_STATUS = 422;
+const PREFLIGHT_SECONDS = 7200;
+
+export function appRoute(options: AppRouteOptions): HttpRoute {
+  const limits = new CallerLimits(options.settings, systemRuntime.now);
+  return (path, request, response) => {
+    if (!path.startsWith(APP_PATH)) return false;
+    allowOrigin(request, response, options.origins);
+    if (request.method === "OPTIONS") respondToPreflight(response);
+    else
+      serve(path.slice(APP_PATH.length), request, response, options, limits).catch(() => response.destroy());
+    return true;
+  };
+}
+
+async function serve(
+  name: string,
+  request: NodeRequest,
+  response: NodeResponse,
+  options: AppRouteOptions,
+  limits: CallerLimits,
+): Promise<void> {
+  const startedAt = systemRuntime.now();
+  const reply = await replyTo(name, request, options, limits).catch((error) => {
+    if (!(error instanceof CallError)) throw error;
+    request.resume();
+    return errorReply(error);
+  });
+  const code = errorCodeOf(reply);
+  options.onReply(name, code, systemRuntime.now() - startedAt);
+  const status = code?.startsWith("KHONSU_") ? (STATUS[code as CallErrorCode] ?? 500) : APP_ERROR_STATUS;
+  response.statusCode = code === undefined ? 200 : status;
+  if (response.statusCode === 401) response.setHeader("www-authenticate", BEARER_CHALLENGE);
+  response.setHeader("content-type", "application/json");
+  response.setHeader("cache-control", "no-store");
+  response.end(`${reply}\n`);
+}
+
+async function replyTo(
+  name: string,
+  request: NodeRequest,
+  options: AppRouteOptions,
+  limits: CallerLimits,
+): Promise<string> {
+  const { headers, method } = request;
+  if (method !== "POST" || headers["content-type"]?.split(";", 1)[0] !== "application/json")
+    throw new CallError("KHONSU_INVALID_OPTION", "A call is a POST with the content type application/json");
+  const address = connectionOf(request).remote.replace(/:\d+$/, "");
+  const admitted = await callerOf(request, options);
+  // A client may use the whole cluster anyway.
+  using _ =
+    admitted.kind === "client"
+      ? undefined
+      : limits.admit(admitted.kind === "user" ? `user ${admitted.user.id}` : address);
+  const args = await bodyOf(request, options.settings);
+  // The token may have expired or been revoked while the body arrived.
+  const caller = await callerOf(request, options);
+  const id = headers[CALL_ID_HEADER]?.toString();
+  return await options.call({ name, args: args.trim() === "" ? undefined : args, caller, id });
+}
+
+/** A token that is not valid is refused even for a public function, so that its owner finds out. */
+async function callerOf(request: NodeRequest, { access, users }: AppRouteOptions): Promise<Caller> {
+  const token = bearerTokenOf(request);
+  if (!access.needsCertificate || connectionOf(request).isClient) {
+    const principal = access.authenticator?.authenticate(token);
+    if (principal !== undefined)
+      return { kind: "client", name: principal.name, isReadOnly: principal.isReadOnly === true };
+    const isUser = token !== undefined && users !== undefined;
+    if (access.authenticator === undefined && !isUser) return { kind: "client", name: "", isReadOnly: false };
+  }
+  if (request.headers.authorization === undefined) return { kind: "anonymous" };
+  if (token !== undefined && users !== undefined)
+    return { kind: "user", user: await users.authenticate(token) };
+  throw new CallError("KHONSU_UNAUTHENTICATED", "Cannot accept the token: it is unknown or has expired");
+}
+
+function bodyOf(request: NodeRequest, { argumentBytes, timeoutMs }: AppSettings): Promise<string> {
+  const { promise, reject, resolve } = Promise.withResolvers<string>();
+  const tooLarge = () =>
+    new CallError("KHONSU_FRAME_TOO_LARGE", `The arguments of a call are limited to ${argumentBytes} bytes`);
+  const incomplete = () =>
+    reject(new CallError("KHONSU_INVALID_OPTION", "The arguments did not arrive in time"));
+  if (Number(request.headers["content-length"]) > argumentBytes) throw tooLarge();
+  const pieces: Buffer[] = [];
+  let length = 0;
+  const onData = (piece: Buffer): void => {
+    length += piece.length;
+    if (length > argumentBytes) reject(tooLarge());
+    else pieces.push(piece);
+  };
+  // An HTTP/2 request also ends if its stream is reset.
+  const onEnd = () => (request.aborted ? incomplete() : resolve(Buffer.concat(pieces).toString()));
+  const stream: NodeJS.EventEmitter = request;
+  stream.on("data", onData).on("end", onEnd).on("error", incomplete);
+  const cancel = systemRuntime.schedule(timeoutMs, incomplete);
+  return promise.finally(() => {
+    cancel();
+    stream.off("data", onData);
+  });
+}
+
+/** The listener has already refused the pages of other origins. */
+function allowOrigin(
+  { headers: { origin } }: NodeRequest,
+  response: NodeResponse,
+  origins: readonly string[],
+): void {
+  if (origin === undefined || !(origins.includes(origin) || origins.includes("*"))) return;
+  response.setHeader("access-control-allow-origin", origin);
+  response.setHeader("vary", "origin");
+}
+
+function respondToPreflight(response: NodeResponse): void {
+  response.statusCode = 204;
+  response.setHeader("access-control-allow-methods", "POST");
+  response.setHeader("access-control-allow-headers", `authorization, content-type, ${CALL_ID_HEADER}`);
+  response.setHeader("access-control-max-age", PREFLIGHT_SECONDS);
+  response.end();
+}

@@ -1,0 +1,25 @@
+/** `khonsu call`: calls a function of the app that the nodes run. */
+import { Command } from "commander";
+import { type ConnectionFlags, withNodes } from "./options.ts";
+
+export function callCommand(): Command {
+  const command = new Command("call")
+    .description(
+      "Calls a function of the app that the nodes run, and prints its result as JSON. After a failure the call is sent again, and is still applied at most once. With a user's token it calls as that user.",
+    )
+    .argument("<name>", "name of the function")
+    .argument("[arguments]", "arguments as JSON; - reads them from standard input")
+    .action(call);
+  return withNodes(command);
+}
+
+async function call(name: string, args: string | undefined, flags: ConnectionFlags): Promise<void> {
+  const [{ callFunction }, { connectionOf }, { text }] = await Promise.all([
+    import("../client/call-function.ts"),
+    import("../client/connection.ts"),
+    import("node:stream/consumers"),
+  ]);
+  const json = args === "-" ? await text(process.stdin) : args;
+  const result = await callFunction(await connectionOf(flags), name, json);
+  if (result !== undefined) process.stdout.write(`${result}\n`);
+}

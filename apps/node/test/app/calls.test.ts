@@ -1,0 +1,138 @@
+/** AP-13: an app on three nodes, called over HTTP. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { connectApp } from "@khonsu/app/client";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
+import { LONG_TIMEOUTS } from "../node/calm.ts";
+import { LocalCluster } from "../node/local-cluster.ts";
+import { testPath } from "../run-khonsu.ts";
+import type tickets from "./tickets.ts";
+import { USERS, userToken, writeUserKey } from "./users.ts";
+
+const ADMIN = "a".repeat(20);
+const ORIGIN = "https://app.example";
+const directory = new TemporaryDirectory("khonsu-calls-");
+let cluster: LocalCluster;
+
+beforeAll(async () => {
+  const tokens = join(directory.path, "tokens.json");
+  writeFileSync(tokens, JSON.stringify({ tokens: [{ name: "admin", token: ADMIN }] }));
+  cluster = await LocalCluster.open(3, {
+    ...LONG_TIMEOUTS,
+    ...{ tokens, pages: "clients", secret: "s".repeat(20), browserOrigins: [ORIGIN] },
+    app: { module: testPath("app/tickets.ts"), argumentBytes: 2000, openCalls: 30, timeoutMs: 5000 },
+    users: { ...USERS, keyFile: writeUserKey(directory.path) },
+    placement: { shards: 1 },
+    log: { level: "silent" },
+  });
+});
+afterAll(async () => {
+  await cluster.close();
+  directory[Symbol.dispose]();
+});
+
+const connect = (token?: string, addresses = cluster.addresses) =>
+  connectApp<typeof tickets>({ addresses, token });
+const leader = () => cluster.nodes.find((node) => node.status().shards[0]!.here?.role === "leader")!;
+
+function post(name: string, body: string | ReadableStream, headers: Record<string, string> = {}) {
+  const init = { method: "POST", body, headers: { "content-type": "application/json", ...headers } };
+  return fetch(`http://${cluster.addresses[0]}/app/${name}`, { ...init, duplex: "half" } as RequestInit);
+}
+
+async function metric(address: string, name: string): Promise<number> {
+  const response = await fetch(`http://${address}/metrics`, {
+    headers: { authorization: `Bearer ${ADMIN}` },
+  });
+  const line = (await response.text()).split("\n").find((each) => each.startsWith(name));
+  return Number(line?.split(" ").at(-1) ?? 0);
+}
+
+test("each user gets their own rows, with dates and bigints, and an AppError whole", async () => {
+  const [ann, bob] = [connect(await userToken("ann")), connect(await userToken("bob"))];
+  await connect(ADMIN).addShow({ name: "solo", left: 1 });
+  expect(await ann.book({ show: "solo" })).toBe(1);
+  await expect(bob.book({ show: "solo" })).rejects.toMatchObject({
+    name: "AppError",
+    code: "SOLD_OUT",
+    data: { show: "solo" },
+  });
+  expect(await ann.myTickets()).toEqual([{ show: "solo", seat: 1n, owner: "ann", at: new Date(0) }]);
+  expect(await bob.myTickets()).toEqual([]);
+  expect((await connect().allShows())?.numRows).toBe(2);
+});
+
+test("calls through all nodes run on the leader and share commits; each node counts its own", async () => {
+  const token = await userToken("cy");
+  const commits = () =>
+    Promise.all(cluster.addresses.map((each) => metric(each, 'khonsu_commits_total{result="committed"')));
+  const before = await commits();
+  const calls = cluster.addresses.flatMap((address) =>
+    Array.from({ length: 20 }, () => connect(token, [address]).book({ show: "gala" })),
+  );
+  expect(new Set(await Promise.all(calls)).size).toBe(60);
+  const added = (await commits()).map((count, i) => count - before[i]!);
+  expect(added.map((count) => count > 0)).toEqual(cluster.nodes.map((node) => node === leader()));
+  expect(Math.max(...added)).toBeLessThan(60);
+  const address = cluster.addresses[2]!;
+  expect(await metric(address, 'khonsu_function_calls_total{function="book",result="ok"')).toBe(20);
+});
+
+test.each<[number, string, string, string, Record<string, string>?]>([
+  [404, "KHONSU_FUNCTION_UNKNOWN", "missing", ""],
+  [400, "KHONSU_INVALID_ARGUMENTS", "echo", "{"],
+  [400, "KHONSU_INVALID_OPTION", "echo", "1", { "content-type": "text/plain" }],
+  [400, "KHONSU_INVALID_OPTION", "echo", "1", { "khonsu-call-id": "7" }],
+  [401, "KHONSU_UNAUTHENTICATED", "myTickets", ""],
+  [401, "KHONSU_UNAUTHENTICATED", "echo", "1", { authorization: "Bearer wrong" }],
+  [401, "KHONSU_UNAUTHENTICATED", "echo", "1", { authorization: "Basic d3Jvbmc=" }],
+  [403, "KHONSU_PERMISSION_DENIED", "myTickets", "", { authorization: `Bearer ${ADMIN}` }],
+  [413, "KHONSU_FRAME_TOO_LARGE", "echo", " ".repeat(2001)],
+])("a bad request gets %i %s", async (status, code, name, body, headers) => {
+  const response = await post(name, body, headers);
+  expect([response.status, await response.json()]).toMatchObject([status, { error: { code } }]);
+});
+
+test("arguments of unannounced length are limited too", async () => {
+  expect((await post("echo", new Blob([" ".repeat(2001)]).stream())).status).toBe(413);
+});
+
+test("a page of an allowed origin may call, and read the reply", async () => {
+  const headers = { origin: ORIGIN, "access-control-request-method": "POST" };
+  const preflight = await fetch(`http://${cluster.addresses[0]}/app/echo`, { method: "OPTIONS", headers });
+  expect(preflight.headers.get("access-control-allow-headers")).toContain("khonsu-call-id");
+  for (const response of [preflight, await post("echo", "1", headers), await post("missing", "", headers)])
+    expect(response.headers.get("access-control-allow-origin")).toBe(ORIGIN);
+});
+
+test("a user with too many open calls is refused, and other users are served", async () => {
+  const abort = new AbortController();
+  const headers = { "content-type": "application/json", authorization: `Bearer ${await userToken("dee")}` };
+  const init = { method: "POST", headers, signal: abort.signal };
+  const calls = Array.from({ length: 31 }, () => fetch(`http://${cluster.addresses[0]}/app/hang`, init));
+  expect((await Promise.race(calls)).status).toBe(429);
+  expect(await connect(await userToken("eve")).echo(1n)).toBe(1n);
+  abort.abort();
+  await Promise.allSettled(calls);
+});
+
+test("every call is applied once while replies are lost and the leader stops", async () => {
+  const token = await userToken("fay");
+  let attempts = 0;
+  const lossy: typeof fetch = async (...request) => {
+    const response = await fetch(...request);
+    if (++attempts % 3 === 0) throw new Error("The reply is lost");
+    return response;
+  };
+  const api = connectApp<typeof tickets>({ addresses: cluster.addresses, token, fetch: lossy });
+  const seats: number[] = [];
+  const caller = async () => {
+    for (let i = 0; i < 8; i++)
+      if (seats.push(await api.book({ show: "gala" })) === 10) await cluster.stop(leader().node);
+  };
+  await Promise.all(Array.from({ length: 5 }, caller));
+  const booked = (await api.myTickets()).map(({ seat }) => Number(seat));
+  expect(booked).toEqual(seats.sort((a, b) => a - b));
+  expect(booked).toHaveLength(40);
+});

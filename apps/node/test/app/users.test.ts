@@ -1,0 +1,115 @@
+/** AP-12: which tokens are accepted, and which configurations may have users. */
+import { generateKeyPairSync } from "node:crypto";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { UnsecuredJWT } from "jose";
+import { afterAll, expect, test } from "vitest";
+import { CallerLimits } from "../../src/app/caller-limits.ts";
+import { Users } from "../../src/app/users.ts";
+import { type NodeConfigInput, startNode } from "../../src/index.ts";
+import { TemporaryDirectory } from "../../src/temporary-directory.ts";
+import { testPath } from "../run-khonsu.ts";
+import { KEYS, USERS, userToken, writeUserKey } from "./users.ts";
+
+const directory = new TemporaryDirectory("khonsu-users-");
+afterAll(() => directory[Symbol.dispose]());
+const keyFile = writeUserKey(directory.path);
+const settings = { ...USERS, algorithms: ["RS256", "ES256"], keyFile };
+const otherKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
+const ignore = () => {};
+
+test("a valid token yields its subject and claims, until it expires", async () => {
+  let now = Date.now();
+  const users = await Users.open(settings, ignore, () => now);
+  const token = await userToken("ann", { role: "usher", exp: Math.floor(now / 1000) + 5 });
+  expect(await users.authenticate(token)).toMatchObject({ id: "ann", claims: { role: "usher" } });
+  now += 5000;
+  await expect(users.authenticate(token)).rejects.toThrow("it has expired");
+});
+
+test.each<[string, () => string | Promise<string>]>([
+  ["has expired", () => userToken("ann", { exp: 1 })],
+  ['"exp" is missing', () => userToken("ann", { exp: undefined })],
+  ['"nbf" is missing or not accepted', () => userToken("ann", { nbf: 2 ** 33 })],
+  ['"iss" is missing or not accepted', () => userToken("ann", { iss: "https://other.example" })],
+  ['"aud" is missing or not accepted', () => userToken("ann", { aud: "other" })],
+  ['"sub" is missing', () => userToken("ann", { sub: undefined })],
+  ['"sub" is not a string', () => userToken("")],
+  ["not signed with a key of the issuer", () => userToken("ann", {}, otherKey)],
+  ["not signed with an accepted algorithm", () => new UnsecuredJWT({ sub: "ann" }).encode()],
+  ["not signed with an accepted algorithm", () => userToken("ann", {}, readFileSync(keyFile))],
+  ["not a JSON Web Token", () => "text"],
+])("a token is refused: %s", async (reason, tokenOf) => {
+  const users = await Users.open(settings, ignore);
+  await expect(users.authenticate(await tokenOf())).rejects.toMatchObject({
+    code: "KHONSU_UNAUTHENTICATED",
+    message: expect.stringContaining(reason),
+  });
+});
+
+test("a shared secret verifies tokens, unless it is short or a public key", async () => {
+  const path = join(directory.path, "secret");
+  const open = (file: string) => Users.open({ ...USERS, algorithms: ["HS256"], keyFile: file }, ignore);
+  writeFileSync(path, `${"s".repeat(32)}\n`);
+  const token = await userToken("ann", {}, Buffer.from("s".repeat(32)));
+  expect((await (await open(path)).authenticate(token)).id).toBe("ann");
+  writeFileSync(path, "short");
+  await expect(open(path)).rejects.toThrow("32 characters");
+  await expect(open(keyFile)).rejects.toThrow("not a PEM file");
+});
+
+test("keys are fetched from the issuer, whose outage is not the token's fault", async () => {
+  let status = 500;
+  const keys = [KEYS.publicKey.export({ format: "jwk" })];
+  await using server = createServer((_, response) =>
+    response.writeHead(status).end(JSON.stringify({ keys })),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const jwks = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`;
+  const users = await Users.open({ ...USERS, algorithms: ["ES256"], jwks }, ignore);
+  const [token, forged] = [await userToken("ann"), await userToken("ann", {}, otherKey)];
+  await expect(users.authenticate(token)).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+  status = 200;
+  expect((await users.authenticate(token)).id).toBe("ann");
+  await expect(users.authenticate(forged)).rejects.toMatchObject({ code: "KHONSU_UNAUTHENTICATED" });
+});
+
+test.each<[string, Partial<NodeConfigInput>]>([
+  ["without tokens", { tokens: undefined }],
+  ["set pages to", { pages: "public" }],
+  ["without a cluster secret", { secret: undefined }],
+  ["without a cluster secret", { secret: `${"s".repeat(20)},none` }],
+  ["there is no app", { app: undefined }],
+  ["exactly one of them", { users: USERS }],
+  ["excludes public keys", { users: { ...settings, algorithms: ["HS256", "ES256"] } }],
+])("a node with users refuses to start: %s", async (reason, changes) => {
+  const config: NodeConfigInput = {
+    ...{ node: 1, cluster: "users", data: join(directory.path, "data"), log: { level: "silent" } },
+    ...{ bootstrap: [{ node: 1, address: "127.0.0.1:0" }], app: { module: testPath("app/greeter.ts") } },
+    ...{ users: settings, tokens: "tokens.json", pages: "clients", secret: "s".repeat(20), ...changes },
+  };
+  await expect(startNode(config)).rejects.toMatchObject({
+    code: "KHONSU_CONFIG_INVALID",
+    message: expect.stringContaining(reason),
+  });
+});
+
+test("each caller has its own limits on open calls and rate, and idle callers are forgotten", () => {
+  let now = 0;
+  const limits = new CallerLimits({ openCalls: 2, callsPerSecond: 4 }, () => now);
+  const call = (caller: string) => limits.admit(caller)[Symbol.dispose]();
+  const open = [limits.admit("ann"), limits.admit("ann")];
+  expect(() => call("ann")).toThrow("2 open calls");
+  open[0]![Symbol.dispose]();
+  for (const caller of ["ann", "ann", "bob"]) call(caller);
+  expect(() => call("ann")).toThrow("4 calls per second");
+  now += 250;
+  call("ann");
+  expect(() => call("ann")).toThrow("4 calls per second");
+  now += 2000;
+  call("cy");
+  expect(limits.size).toBe(2);
+});

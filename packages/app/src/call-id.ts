@@ -1,0 +1,22 @@
+/**
+ * The id that makes a call safe to repeat: the time of its first attempt in milliseconds since 1970, a dash,
+ * and random characters. The time has a fixed width, so ids sort by age.
+ */
+
+const TIME_DIGITS = 13;
+const CALL_ID = /^\d{13}-[\w-]{16,64}$/;
+
+/** `crypto.randomUUID` would exclude pages that are not served over HTTPS. */
+export function newCallId(wallClockMs: number): string {
+  const random = crypto.getRandomValues(new Uint32Array(4));
+  return `${idPrefixAt(wallClockMs)}-${Array.from(random, (word) => word.toString(36).padStart(7, "0")).join("")}`;
+}
+
+/** Sorts after the ids of all earlier times, and before the others. */
+export function idPrefixAt(wallClockMs: number): string {
+  return String(Math.max(0, Math.floor(wallClockMs))).padStart(TIME_DIGITS, "0");
+}
+
+export function isCallId(text: string): boolean {
+  return CALL_ID.test(text);
+}

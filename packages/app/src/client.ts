@@ -1,0 +1,5 @@
+/** `@khonsu/app/client`: what a page or a program needs to call an app that runs in a cluster. */
+
+export type { Api, AppType } from "./api.ts";
+export { type ConnectAppOptions, connectApp } from "./connect-app.ts";
+export { AppError, CallError, type CallErrorCode, isAppError } from "./errors.ts";

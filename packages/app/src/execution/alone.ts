@@ -1,0 +1,87 @@
+/** Runs a call as a transaction of its own. Queries always do, and mutations that cannot share one. */
+import { isKhonsuError, type TransactionContext } from "@khonsu/core";
+import type { Environment } from "../options.ts";
+import { refusal } from "../reply.ts";
+import {
+  type AppStore,
+  type Call,
+  failureReply,
+  IN_DOUBT,
+  isInDoubt,
+  isOutage,
+  runBody,
+  SERIALIZABLE,
+  UNAVAILABLE,
+} from "./call.ts";
+import { storedReplies, storeReply } from "./outcomes.ts";
+
+export class AloneRunner {
+  readonly #store: AppStore;
+  readonly #environment: Environment;
+  readonly #running = new Set<AbortController>();
+  #isClosed = false;
+
+  constructor(store: AppStore, environment: Environment) {
+    this.#store = store;
+    this.#environment = environment;
+  }
+
+  /** Resolves with the reply, and never rejects. */
+  async run(call: Call): Promise<string> {
+    if (this.#isClosed) return UNAVAILABLE;
+    try {
+      return await this.#transact(call, (tx) => runBody(call, tx, this.#environment));
+    } catch (error) {
+      if (isInDoubt(error) || isOutage(error)) return this.#storeFailed(error);
+      const reply = isKhonsuError(error, "KHONSU_TIMEOUT")
+        ? refusal(
+            "KHONSU_TIMEOUT",
+            `${call.name} did not finish within ${this.#environment.limits.timeoutMs} ms`,
+          )
+        : failureReply(call.name, error, this.#environment);
+      if (call.outcomeKey === undefined) return reply;
+      // AP-7: another attempt with this id may have succeeded, or may still try to.
+      return this.#transact(call, () => reply).catch((cause) => this.#storeFailed(cause));
+    }
+  }
+
+  /** Ends the calls that are running, since they may wait for a long time. */
+  close(): void {
+    this.#isClosed = true;
+    for (const controller of this.#running) controller.abort();
+  }
+
+  /** Commits the reply of `body` together with its writes, unless the call has an outcome already. */
+  async #transact(call: Call, body: (tx: TransactionContext) => string | Promise<string>): Promise<string> {
+    const { limits, onEvent, wallClock } = this.#environment;
+    const controller = new AbortController();
+    const readOnly = call.definition.kind === "query";
+    const options = { ...SERIALIZABLE, readOnly, timeout: limits.timeoutMs, signal: controller.signal };
+    let committed: string | undefined;
+    this.#running.add(controller);
+    try {
+      return await this.#store.transact(async (tx) => {
+        const [stored] = await storedReplies(tx, [call], wallClock);
+        if (stored !== undefined) return stored;
+        const reply = await body(tx);
+        storeReply(tx, call, reply);
+        tx.onCommit(() => {
+          committed = reply;
+        });
+        return reply;
+      }, options);
+    } catch (error) {
+      if (committed === undefined) throw error;
+      // AP-6: only a hook can fail after the commit.
+      onEvent({ kind: "hookFailed", name: call.name, error });
+      return committed;
+    } finally {
+      this.#running.delete(controller);
+    }
+  }
+
+  #storeFailed(error: unknown): string {
+    if (!this.#isClosed) this.#environment.onEvent({ kind: "storeFailed", error });
+    return isInDoubt(error) ? IN_DOUBT : UNAVAILABLE;
+  }
+}

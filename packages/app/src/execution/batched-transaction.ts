@@ -1,0 +1,203 @@
+/**
+ * The handles that a call gets in a batch (AP-2, AP-3). They pass on the operations whose effect is the same
+ * as in a transaction of its own. Every other operation evicts the call, so an operation that is added to the
+ * transaction API does not compile here until it has been classified.
+ */
+import type {
+  CommitTimestamp,
+  IndexContext,
+  MaybePromise,
+  MergeOptions,
+  PageOptions,
+  RangeOptions,
+  Row,
+  RowTableContext,
+  RowType,
+  TransactionContext,
+} from "@khonsu/core";
+import type { CallScope } from "./call-scope.ts";
+
+type AnyRowType = RowType<Row, string, unknown>;
+type AnyTable = RowTableContext<Row, never, unknown>;
+
+/** @param onHookError receives the errors of commit hooks, which must not fail the other calls */
+export function batchedTransaction(
+  tx: TransactionContext,
+  scope: CallScope,
+  onHookError: (error: unknown) => void,
+): TransactionContext {
+  return new BatchedTransaction(tx, scope, onHookError) as TransactionContext;
+}
+
+class BatchedTransaction implements Record<keyof TransactionContext, unknown> {
+  readonly #tx: TransactionContext;
+  readonly #scope: CallScope;
+  readonly #onHookError: (error: unknown) => void;
+
+  constructor(tx: TransactionContext, scope: CallScope, onHookError: (error: unknown) => void) {
+    this.#tx = tx;
+    this.#scope = scope;
+    this.#onHookError = onHookError;
+  }
+
+  table(key: string, type?: AnyRowType, options?: Pick<MergeOptions, "onConflict">): AnyTable {
+    if (options?.onConflict !== undefined) this.#scope.evict();
+    return new BatchedTable(this.#open().table(key, type), type, this.#scope);
+  }
+
+  read(key: string): unknown {
+    return this.#scope.read(this.#open().read(key));
+  }
+
+  readTable(key: string): unknown {
+    return this.#scope.read(this.#open().readTable(key));
+  }
+
+  has(key: string): unknown {
+    return this.#scope.read(this.#open().has(key));
+  }
+
+  check(condition: boolean): void {
+    if (!condition) this.#scope.evict();
+  }
+
+  onCommit(hook: (timestamp: CommitTimestamp) => unknown): void {
+    this.#open().onCommit((timestamp) => {
+      new Promise((resolve) => resolve(hook(timestamp))).catch(this.#onHookError);
+    });
+  }
+
+  readonly #evict = (): never => this.#scope.evict();
+
+  // These wait, or concern the transaction as a whole.
+  readonly retry = this.#evict;
+  readonly orElse = this.#evict;
+  readonly nested = this.#evict;
+  readonly savepoint = this.#evict;
+  readonly rollbackTo = this.#evict;
+  readonly release = this.#evict;
+  readonly onRollback = this.#evict;
+
+  get id(): never {
+    return this.#evict();
+  }
+
+  // These would see the versions from before the batch, or outlive the operation that starts them.
+  readonly version = this.#evict;
+  readonly ensure = this.#evict;
+  readonly scan = this.#evict;
+
+  // Only the commit checks these, and by then a later call may have hidden a violation.
+  readonly write = this.#evict;
+  readonly delete = this.#evict;
+  readonly append = this.#evict;
+  readonly upsert = this.#evict;
+  readonly update = this.#evict;
+  readonly defineTable = this.#evict;
+  readonly alterTable = this.#evict;
+  readonly describeTable = this.#evict;
+
+  #open(): TransactionContext {
+    this.#scope.checkOpen();
+    return this.#tx;
+  }
+}
+
+class BatchedTable implements AnyTable {
+  readonly #table: AnyTable;
+  readonly #type: AnyRowType | undefined;
+  readonly #scope: CallScope;
+
+  constructor(table: AnyTable, type: AnyRowType | undefined, scope: CallScope) {
+    this.#table = table;
+    this.#type = type;
+    this.#scope = scope;
+  }
+
+  get(key: unknown): MaybePromise<Row | undefined> {
+    return this.#scope.read(this.#open().get(key));
+  }
+
+  rows(): MaybePromise<Iterable<Row>> {
+    return this.#scope.read(this.#open().rows());
+  }
+
+  page(options?: PageOptions): ReturnType<AnyTable["page"]> {
+    return this.#scope.read(this.#open().page(options));
+  }
+
+  count(range?: RangeOptions): MaybePromise<number> {
+    return this.#scope.read(this.#open().count(range));
+  }
+
+  insert(row: Row): MaybePromise<void> {
+    return this.#scope.write(this.#openFor(row).insert(row));
+  }
+
+  update(key: unknown, changes: Row): MaybePromise<boolean> {
+    return this.#scope.write(this.#openFor(changes).update(key, changes));
+  }
+
+  delete(key: unknown): MaybePromise<void> {
+    return this.#scope.write(this.#open().delete(key));
+  }
+
+  deleteRange(range: RangeOptions): MaybePromise<number> {
+    return this.#scope.write(this.#open().deleteRange(range));
+  }
+
+  /**
+   * The store checks the unique values of an upsert only at the commit, but those of an update and an insert
+   * at once. So this updates the row, or else inserts it. If that fails, the call's own commit has to decide,
+   * because the call may still remove the duplicate.
+   */
+  upsert(row: Row): void {
+    const table = this.#openFor(row);
+    const scope = this.#scope;
+    const type = this.#type ?? scope.evict();
+    try {
+      const parts = type.keyColumns.map((name) => row[name]);
+      const changes = { ...row };
+      for (const { name } of type.schema.fields) changes[name] ??= null;
+      const updating = table.update(type.isKeyArray ? parts : parts[0], changes);
+      if (updating === false) table.insert(row);
+      if (typeof updating === "boolean") return;
+      // The insert keeps its position among the call's operations only if it is queued now.
+      const both = Promise.allSettled([updating, table.insert(row)]).then(([updated, inserted]) => {
+        const isWritten =
+          updated.status === "fulfilled" && (updated.value || inserted.status === "fulfilled");
+        if (!isWritten) scope.evictLater();
+      });
+      scope.write(both);
+    } catch {
+      scope.evict();
+    }
+  }
+
+  by(name: string): IndexContext<Row> {
+    const scope = this.#scope;
+    const index = () => this.#open().by(name);
+    return {
+      get: (value) => scope.read(index().get(value)),
+      page: (options) => scope.read(index().page(options)),
+      count: (range) => scope.read(index().count(range)),
+      delete: (range) => scope.write(index().delete(range)),
+    };
+  }
+
+  #open(): AnyTable {
+    this.#scope.checkOpen();
+    return this.#table;
+  }
+
+  #openFor(row: Row): AnyTable {
+    for (const name in row) this.#scope.writtenBytes += sizeOf(row[name]);
+    return this.#open();
+  }
+}
+
+function sizeOf(value: unknown): number {
+  if (typeof value === "string") return value.length;
+  if (ArrayBuffer.isView(value)) return value.byteLength;
+  return Array.isArray(value) ? 8 * value.length : 8;
+}

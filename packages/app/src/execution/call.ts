@@ -1,0 +1,85 @@
+/** A call that has been admitted: how its body runs, and which reply each way of ending gets. */
+import { isKhonsuError, type Store, type TransactionContext } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
+import { type AppFunction, type TableTypes, tablesIn, type User } from "../definition.ts";
+import { isAppError } from "../errors.ts";
+import type { Environment } from "../options.ts";
+import { errorReply, refusal, resultReply } from "../reply.ts";
+
+/** An embedded store, a session or client of a cluster, or a node. */
+export type AppStore = Pick<Store, "transact">;
+
+/** The defaults of a store may be weaker. */
+export const SERIALIZABLE = { isolation: "serializable", onConflict: "fail" } as const;
+
+export interface Call {
+  readonly name: string;
+  readonly definition: AppFunction;
+  readonly tables: TableTypes;
+  readonly user: User | undefined;
+  readonly args: unknown;
+  /** The key of the call's stored outcome; undefined for a query, and for a call without an id. */
+  readonly outcomeKey: string | undefined;
+}
+
+/** Encodes the result inside the transaction, so that a result which cannot be sent rolls the call back. */
+export async function runBody(call: Call, tx: TransactionContext, environment: Environment): Promise<string> {
+  const { definition, name, user } = call;
+  const { limits, onEvent, runtime } = environment;
+  const startedAt = runtime.now();
+  try {
+    const result = await definition.run({ tables: tablesIn(tx, call.tables), tx, user }, call.args);
+    return withinLimit(resultReply(result), environment);
+  } finally {
+    const milliseconds = runtime.now() - startedAt;
+    if (milliseconds >= limits.slowMs) onEvent({ kind: "slow", name, milliseconds });
+  }
+}
+
+/** AP-9: the reply to a call that has failed. Only an `AppError` says why. */
+export function failureReply(name: string, thrown: unknown, environment: Environment): string {
+  let error = thrown;
+  try {
+    if (isAppError(error)) return withinLimit(errorReply(error), environment);
+  } catch (unsendable) {
+    error = unsendable;
+  }
+  const id = Math.floor(environment.runtime.random() * 2 ** 48).toString(16);
+  environment.onEvent({ kind: "failed", name, id, error });
+  return refusal("KHONSU_FUNCTION_FAILED", `${name} has failed; the log has the details under ${id}`, { id });
+}
+
+function withinLimit(reply: string, { limits: { resultBytesMax } }: Environment): string {
+  if (reply.length <= resultBytesMax) return reply;
+  throw new RangeError(`The reply has ${reply.length} characters, and the limit is ${resultBytesMax}`);
+}
+
+export const IN_DOUBT = refusal("KHONSU_IN_DOUBT", "The call may have been applied, or may still be");
+export const UNAVAILABLE = refusal("KHONSU_UNAVAILABLE", "The call cannot be served at present");
+
+const IN_DOUBT_CODES: readonly unknown[] = [
+  "KHONSU_IN_DOUBT",
+  "KHONSU_OUTCOME_EXPIRED",
+  "KHONSU_STORAGE_FAILED",
+  "KHONSU_REPLICA_FAILED",
+];
+const OUTAGE_CODES: readonly unknown[] = [
+  "KHONSU_UNAVAILABLE",
+  "KHONSU_STORE_CLOSED",
+  "KHONSU_TRANSPORT_CLOSED",
+  "KHONSU_NODE_STOPPED",
+  "KHONSU_NODE_NOT_READY",
+  "KHONSU_ABORTED",
+];
+
+/** Whether a transaction that has ended with this error may have committed. */
+export function isInDoubt(error: unknown): boolean {
+  return IN_DOUBT_CODES.includes(codeOf(error));
+}
+
+/** Whether the store has failed to serve a transaction, whatever its body was. */
+export function isOutage(error: unknown): boolean {
+  return OUTAGE_CODES.includes(
+    codeOf(isKhonsuError(error, "KHONSU_RETRIES_EXHAUSTED") ? error.cause : error),
+  );
+}

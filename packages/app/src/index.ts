@@ -1,0 +1,27 @@
+/**
+ * `@khonsu/app`: queries and mutations that run beside the data. `definition.ts` defines an app, and
+ * `running-app.ts` serves it. docs/internals/spec/functions.md has the invariants.
+ */
+
+export type { Caller } from "./admission.ts";
+export type { Api, AppType } from "./api.ts";
+export {
+  type Access,
+  type App,
+  type AppBuilder,
+  type AppFunction,
+  type AppOptions,
+  app,
+  type FunctionBuilder,
+  type FunctionContext,
+  type FunctionOptions,
+  type Migration,
+  type MigrationContext,
+  type Tables,
+  type TableTypes,
+  type User,
+} from "./definition.ts";
+export { AppError, CallError, type CallErrorCode, isAppError } from "./errors.ts";
+export type { AppStore } from "./execution/call.ts";
+export type { AppEvent, AppLimits, StartAppOptions } from "./options.ts";
+export { type CallRequest, type RunningApp, startApp } from "./running-app.ts";

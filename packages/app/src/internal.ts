@@ -1,0 +1,7 @@
+/** `@khonsu/app/internal`: what the node and its commands use. It may change in any release. */
+
+export { isFunctionName } from "./api.ts";
+export { isApp } from "./definition.ts";
+export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts";
+export { errorCodeOf, errorReply, refusal } from "./reply.ts";
+export { CALL_ID_HEADER, Resender } from "./resend.ts";

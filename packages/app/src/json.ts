@@ -1,0 +1,122 @@
+/**
+ * Arguments and results as JSON. A value that JSON lacks is an object with one property whose name begins
+ * with `$`, such as `{"$bigint":"7"}`. Ordinary JSON therefore means what it says, and curl can send it.
+ * Stored outcomes have this format too, so a tag never changes its meaning.
+ */
+import { decodeForeign, encodeBatches, toRecordBatch } from "@khonsu/core/values";
+import { RecordBatch, Table } from "apache-arrow";
+
+/** Ends cycles, and keeps deep input from exhausting the stack. */
+const DEPTH_MAX = 64;
+
+/** @throws TypeError for a function, a symbol, a promise, a map, a set or a cycle */
+export function toJson(value: unknown): string {
+  return JSON.stringify(encode(value, 0));
+}
+
+/** @throws SyntaxError, TypeError; KhonsuError for invalid Arrow data */
+export function fromJson(text: string): unknown {
+  return decode(JSON.parse(text), 0);
+}
+
+function encode(value: unknown, depth: number): unknown {
+  switch (typeof value) {
+    case "string":
+    case "boolean":
+      return value;
+    case "number":
+      if (Object.is(value, -0)) return { $number: "-0" };
+      return Number.isFinite(value) ? value : { $number: String(value) };
+    case "bigint":
+      return { $bigint: String(value) };
+    case "undefined":
+      return { $undefined: true };
+    case "object":
+      return value === null ? null : encodeObject(value, deeper(depth));
+    default:
+      throw new TypeError(`Cannot encode a ${typeof value}`);
+  }
+}
+
+function encodeObject(value: object, depth: number): unknown {
+  if (Array.isArray(value)) return Array.from(value, (item) => encode(item, depth));
+  if (value instanceof Date) return { $date: value.toISOString() };
+  if (value instanceof Uint8Array) return { $bytes: toBase64(value) };
+  if (value instanceof Float32Array) return { $vector: encode([...value], depth) };
+  if (RecordBatch.isRecordBatch(value)) return { $batch: toBase64(encodeBatches([toRecordBatch(value)])) };
+  if (Table.isTable(value)) return { $table: toBase64(encodeBatches([toRecordBatch(value)])) };
+  if ("toJSON" in value && typeof value.toJSON === "function") return encode(value.toJSON(), depth);
+  // The contents of maps, promises, errors and the like are not properties, and would be lost silently.
+  const kind = Object.prototype.toString.call(value);
+  if (kind !== "[object Object]") throw new TypeError(`Cannot encode ${kind}`);
+  const entries = Object.entries(value).filter(([, item]) => item !== undefined);
+  const plain = Object.fromEntries(entries.map(([name, item]) => [name, encode(item, depth)]));
+  return tagOf(plain) === undefined ? plain : { $object: plain };
+}
+
+function decode(value: unknown, depth: number): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  const inner = deeper(depth);
+  if (Array.isArray(value)) return value.map((item) => decode(item, inner));
+  const tag = tagOf(value);
+  if (tag === undefined) return decodeProperties(value, inner);
+  const decoded = decodeTagged(tag, (value as Record<string, unknown>)[tag], inner);
+  if (decoded === undefined && tag !== "$undefined") throw new TypeError(`Cannot decode the value of ${tag}`);
+  return decoded;
+}
+
+function decodeProperties(value: object, depth: number): object {
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, decode(item, depth)]));
+}
+
+/** Undefined if the tag is unknown, or its content does not fit it. */
+function decodeTagged(tag: string, content: unknown, depth: number): unknown {
+  if (tag === "$object" && typeof content === "object" && content !== null)
+    return decodeProperties(content, depth);
+  if (tag === "$vector" && Array.isArray(content)) {
+    const items = decode(content, depth) as unknown[];
+    return items.every((item) => typeof item === "number") ? Float32Array.from(items) : undefined;
+  }
+  if (typeof content !== "string") return undefined;
+  switch (tag) {
+    case "$number":
+      return /^(NaN|-?Infinity|-0)$/.test(content) ? Number(content) : undefined;
+    case "$bigint":
+      // Parsing takes more than linear time.
+      return /^-?\d{1,1000}$/.test(content) ? BigInt(content) : undefined;
+    case "$date":
+      return Number.isNaN(Date.parse(content)) ? undefined : new Date(content);
+    case "$bytes":
+      return fromBase64(content);
+    case "$batch":
+      return decodeForeign(fromBase64(content));
+    case "$table":
+      return new Table(decodeForeign(fromBase64(content)));
+    default:
+      return undefined;
+  }
+}
+
+function tagOf(value: object): string | undefined {
+  const names = Object.keys(value);
+  return names.length === 1 && names[0]!.startsWith("$") ? names[0] : undefined;
+}
+
+function deeper(depth: number): number {
+  if (depth >= DEPTH_MAX) throw new TypeError(`The value has a cycle, or more than ${DEPTH_MAX} levels`);
+  return depth + 1;
+}
+
+/** Browsers have no `Buffer`. */
+function toBase64(bytes: Uint8Array): string {
+  let text = "";
+  for (let i = 0; i < bytes.length; i += 8192) text += String.fromCharCode(...bytes.subarray(i, i + 8192));
+  return btoa(text);
+}
+
+function fromBase64(base64: string): Uint8Array {
+  const text = atob(base64);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
+}

@@ -1,0 +1,94 @@
+/** The limits of a running app, and its view of the platform. */
+import { type Runtime, systemRuntime } from "@khonsu/core";
+import { CallError } from "./errors.ts";
+
+export interface AppLimits {
+  /** How long a call may wait for its batch, and then how long it may run, in ms. Default: 10,000. */
+  readonly timeoutMs: number;
+  /** The calls that may be open at a time. Default: 10,000. */
+  readonly openCallsMax: number;
+  /** The total length of their arguments as JSON. Default: 64 Mi. */
+  readonly openBytesMax: number;
+  /** The length of a result as JSON. Default: 1 Mi. */
+  readonly resultBytesMax: number;
+  /** The calls in one batch. Default: 256. */
+  readonly batchCallsMax: number;
+  /** A batch takes no further call once its rows and replies have about this size. Default: 1 MiB. */
+  readonly batchBytesMax: number;
+  /** A batch takes no further call after this many milliseconds. Default: 20. */
+  readonly batchMs: number;
+  /** A call whose reads delay its batch for this many milliseconds runs alone. Default: 250. */
+  readonly stallMs: number;
+  /** A body that runs for this many milliseconds is reported as slow. Default: 100. */
+  readonly slowMs: number;
+  /** How long after the time in its id the outcome of a call is kept, in milliseconds. Default: 120,000. */
+  readonly retentionMs: number;
+}
+
+/** What an operator should know, and a caller must not. */
+export type AppEvent =
+  /** The caller has got `KHONSU_FUNCTION_FAILED` with this id, unless the body has run again. */
+  | { readonly kind: "failed"; readonly name: string; readonly id: string; readonly error: unknown }
+  | { readonly kind: "hookFailed"; readonly name: string; readonly error: unknown }
+  | { readonly kind: "storeFailed"; readonly error: unknown }
+  | { readonly kind: "slow"; readonly name: string; readonly milliseconds: number }
+  | { readonly kind: "migrated"; readonly name: string };
+
+export interface StartAppOptions {
+  readonly limits?: Partial<AppLimits> | undefined;
+  /** Must not throw. Default: errors are printed with `console.error`. */
+  readonly onEvent?: ((event: AppEvent) => void) | undefined;
+  /** Default: the platform's clock, timers and random numbers. */
+  readonly runtime?: Runtime | undefined;
+  /** Milliseconds since 1970. Default: `Date.now`. */
+  readonly wallClock?: (() => number) | undefined;
+}
+
+export interface Environment {
+  readonly limits: AppLimits;
+  readonly runtime: Runtime;
+  readonly wallClock: () => number;
+  readonly onEvent: (event: AppEvent) => void;
+  /** Calls `run` once all pending promise jobs have run. The returned function cancels that. */
+  readonly nextTurn: (run: () => void) => () => void;
+}
+
+const MIB = 2 ** 20;
+const DEFAULT_LIMITS: AppLimits = {
+  timeoutMs: 10_000,
+  openCallsMax: 10_000,
+  openBytesMax: 64 * MIB,
+  resultBytesMax: MIB,
+  batchCallsMax: 256,
+  batchBytesMax: MIB,
+  batchMs: 20,
+  stallMs: 250,
+  slowMs: 100,
+  retentionMs: 120_000,
+};
+
+/** @throws CallError `KHONSU_INVALID_OPTION` */
+export function environmentOf(options: StartAppOptions): Environment {
+  const { runtime = systemRuntime, wallClock = Date.now, onEvent = printError } = options;
+  const limits = { ...DEFAULT_LIMITS, ...options.limits };
+  for (const [name, value] of Object.entries(limits)) {
+    if (name in DEFAULT_LIMITS && Number.isSafeInteger(value) && value > 0) continue;
+    throw new CallError(
+      "KHONSU_INVALID_OPTION",
+      `${name} is not a limit with a positive whole number: ${value}`,
+    );
+  }
+  // A timer would add a millisecond to every batch.
+  const hasImmediates = runtime === systemRuntime && typeof setImmediate === "function";
+  const nextTurn = hasImmediates ? immediately : (run: () => void) => runtime.schedule(0, run);
+  return { limits, runtime, wallClock, onEvent, nextTurn };
+}
+
+function immediately(run: () => void): () => void {
+  const immediate = setImmediate(run);
+  return () => clearImmediate(immediate);
+}
+
+function printError(event: AppEvent): void {
+  if ("error" in event) console.error(event);
+}

@@ -1,0 +1,47 @@
+/**
+ * The reply to a call, as JSON: `{"result": …}` or `{"error": {"code", "message", "data"}}`. The same text is
+ * stored as the call's outcome, passed between nodes and sent to the caller.
+ */
+import { AppError, CallError, type CallErrorCode } from "./errors.ts";
+import { fromJson, toJson } from "./json.ts";
+
+interface Decoded {
+  readonly error?: { readonly code: string; readonly message: string; readonly data?: unknown };
+}
+
+/** @throws TypeError if the result cannot be encoded */
+export function resultReply(result: unknown): string {
+  return `{"result":${toJson(result)}}`;
+}
+
+/** @throws TypeError if the data cannot be encoded */
+export function errorReply({ code, message, data }: Pick<AppError, "code" | "message" | "data">): string {
+  return `{"error":${toJson({ code, message, data })}}`;
+}
+
+export function refusal(code: CallErrorCode, message: string, data?: unknown): string {
+  return errorReply({ code, message, data });
+}
+
+/** The code of an error reply; undefined for a result. */
+export function errorCodeOf(reply: string): string | undefined {
+  return reply.startsWith('{"error":') ? (JSON.parse(reply) as Decoded).error!.code : undefined;
+}
+
+/** Whether a response body is a reply, rather than the page of a proxy. */
+export function isReply(text: string): boolean {
+  return text.startsWith('{"result":') || text.startsWith('{"error":{"code":"');
+}
+
+/** @throws AppError, CallError */
+export function resultOf(reply: string): unknown {
+  // The envelope is decoded apart, so that it does not count as a level of the result.
+  if (reply.startsWith('{"result":'))
+    return fromJson(reply.slice('{"result":'.length, reply.lastIndexOf("}")));
+  const { code, message, data } = fromJson(
+    reply.slice('{"error":'.length, reply.lastIndexOf("}")),
+  ) as NonNullable<Decoded["error"]>;
+  throw code.startsWith("KHONSU_")
+    ? new CallError(code as CallErrorCode, message, data)
+    : new AppError(code, message, data);
+}

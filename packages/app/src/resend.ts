@@ -1,0 +1,126 @@
+/**
+ * AP-10: sends a call until it has a final reply. All attempts have the same id, so the call is applied at
+ * most once, whichever nodes they reach.
+ */
+import type { Runtime } from "@khonsu/core";
+import { newCallId } from "./call-id.ts";
+import { CallError } from "./errors.ts";
+import { errorCodeOf, isReply, refusal } from "./reply.ts";
+
+/** The request header that carries a call's id. */
+export const CALL_ID_HEADER = "khonsu-call-id";
+
+export interface Attempt {
+  readonly address: string;
+  readonly name: string;
+  readonly args: string | undefined;
+  readonly id: string;
+  readonly timeoutMs: number;
+}
+
+/** Sends one attempt over HTTP. */
+export type Send = (attempt: Attempt) => Promise<{ readonly status: number; readonly text: string }>;
+
+export interface ResenderOptions {
+  readonly addresses: readonly string[];
+  readonly timeoutMs: number;
+  readonly runtime: Runtime;
+  readonly wallClock: () => number;
+}
+
+/** Longer than a node's default timeout, so that an attempt is abandoned only if its node is silent. */
+const ATTEMPT_MS = 12_000;
+const PAUSE_MIN_MS = 20;
+const PAUSE_MAX_MS = 1000;
+/** These replies are not stored, so they say nothing about the earlier attempts. */
+const REFUSALS: readonly unknown[] = [
+  "KHONSU_FUNCTION_UNKNOWN",
+  "KHONSU_INVALID_ARGUMENTS",
+  "KHONSU_INVALID_OPTION",
+  "KHONSU_FRAME_TOO_LARGE",
+  "KHONSU_UNAUTHENTICATED",
+  "KHONSU_PERMISSION_DENIED",
+  "KHONSU_OVERLOADED",
+  "KHONSU_UNAVAILABLE",
+  "KHONSU_OUTCOME_EXPIRED",
+];
+
+export class Resender {
+  readonly #options: ResenderOptions;
+  /** The position of the address that has responded last. */
+  #preferred = 0;
+  /** The nodes' time minus this machine's, in milliseconds, once a node has refused an id. */
+  #clockOffsetMs = 0;
+
+  constructor(options: ResenderOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * @returns the final reply
+   * @throws CallError `KHONSU_IN_DOUBT`, whose cause is the last failure
+   */
+  async call(name: string, args: string | undefined, send: Send): Promise<string> {
+    const { addresses, runtime, timeoutMs, wallClock } = this.#options;
+    const deadline = runtime.now() + timeoutMs;
+    const first = this.#preferred;
+    let id = newCallId(wallClock() + this.#clockOffsetMs);
+    let doubt: { readonly cause: unknown } | undefined;
+    for (let count = 0; ; count++) {
+      const position = (first + count) % addresses.length;
+      const attemptMs = Math.ceil(Math.max(1, Math.min(ATTEMPT_MS, deadline - runtime.now())));
+      const attempt = { address: addresses[position]!, name, args, id, timeoutMs: attemptMs };
+      const reply = await replyTo(attempt, send).catch((cause) => {
+        if (isRefused(cause)) return refusal("KHONSU_UNAVAILABLE", `Cannot connect to ${attempt.address}`);
+        doubt = { cause };
+        return refusal("KHONSU_UNAVAILABLE", `No reply from ${attempt.address}`);
+      });
+      const code = errorCodeOf(reply);
+      if (code === "KHONSU_IN_DOUBT") doubt ??= { cause: undefined };
+      else if (!REFUSALS.includes(code)) {
+        this.#preferred = position;
+        return reply;
+      } else if (code === "KHONSU_OUTCOME_EXPIRED" && doubt === undefined) {
+        // No attempt has been applied, so the call may take a new id by the node's clock.
+        this.#clockOffsetMs = JSON.parse(reply).error.data.now - wallClock();
+        id = newCallId(wallClock() + this.#clockOffsetMs);
+      } else {
+        const mayChange =
+          code === "KHONSU_UNAVAILABLE" ||
+          (code === "KHONSU_OVERLOADED" && doubt !== undefined) ||
+          // During a rollout only some nodes have a new function.
+          (code === "KHONSU_FUNCTION_UNKNOWN" && count + 1 < addresses.length);
+        if (!mayChange) return unlessInDoubt(name, reply, doubt);
+      }
+      const rounds = Math.floor(count / addresses.length);
+      const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** rounds) * (0.5 + runtime.random() / 2);
+      if (runtime.now() + pauseMs >= deadline) return unlessInDoubt(name, reply, doubt);
+      await new Promise<void>((resolve) => runtime.schedule(pauseMs, resolve));
+    }
+  }
+}
+
+async function replyTo(attempt: Attempt, send: Send): Promise<string> {
+  const { status, text } = await send(attempt);
+  // A node without an app has no such route, and its listener refuses unknown hosts and origins.
+  if (!isReply(text) && status === 404)
+    return refusal("KHONSU_FUNCTION_UNKNOWN", `${attempt.address} runs no app`);
+  if (!isReply(text) && status === 403) return refusal("KHONSU_PERMISSION_DENIED", text.slice(0, 500));
+  if (!isReply(text))
+    throw new Error(`${attempt.address} has not sent a reply of Khonsu: ${text.slice(0, 200)}`);
+  // This throws if the reply is truncated.
+  JSON.parse(text);
+  return text;
+}
+
+/** Whether the request cannot have reached a node. A browser does not tell. */
+function isRefused(error: unknown): boolean {
+  const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
+  return code === "ECONNREFUSED" || code === "ENOTFOUND" || (cause !== undefined && isRefused(cause));
+}
+
+function unlessInDoubt(name: string, reply: string, doubt: { readonly cause: unknown } | undefined): string {
+  if (doubt === undefined) return reply;
+  const message = `The call of ${name} may have been applied. The last attempt ended with ${errorCodeOf(reply)}`;
+  throw new CallError("KHONSU_IN_DOUBT", message, undefined, doubt.cause);
+}

@@ -1,0 +1,212 @@
+/** AP-7, AP-8, AP-10: a call with an id is applied at most once, wherever and however often it is sent. */
+import { rowType } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
+import { Utf8 } from "apache-arrow";
+import { describe, expect, test } from "vitest";
+import { migration } from "../../testkit/src/simulator/cluster/in-cluster.ts";
+import { Prng } from "../../testkit/src/simulator/prng.ts";
+import { newCallId } from "../src/call-id.ts";
+import type { Caller, RunningApp } from "../src/index.ts";
+import { errorCodeOf, refusal, resultOf } from "../src/reply.ts";
+import { type Attempt, Resender } from "../src/resend.ts";
+import { add, type Body, bank } from "./bank.ts";
+import { cluster, embedded, STORES, start, wallClockOf } from "./stores.ts";
+
+const OUTCOMES = "accounts/khonsu.calls.v1";
+const userOf = (id: string, issuer = ""): Caller => ({ kind: "user", user: { id, issuer, claims: {} } });
+
+function sendTo(running: RunningApp, id: string, args: number, caller = userOf("ann"), name = "add") {
+  return running.respond({ name, args: `${args}`, caller, id });
+}
+
+describe.each(STORES)("on %s", (_, open) => {
+  test("a result and an error are returned again, also by another instance of the app", async () => {
+    await using subject = await open();
+    const { runtime } = subject;
+    const [first, second] = [(await start(bank(), subject)).running, (await start(bank(), subject)).running];
+    const [refused, added] = [newCallId(wallClockOf(subject)), newCallId(wallClockOf(subject))];
+    const error = await runtime.settle(sendTo(first, refused, -1));
+    expect(errorCodeOf(error)).toBe("OVERDRAWN");
+    const attempts = [first, first, second].map((running) => sendTo(running, added, 5));
+    expect(await runtime.settle(Promise.all(attempts))).toEqual(Array(3).fill('{"result":5}'));
+    expect(await runtime.settle(sendTo(second, refused, -1))).toBe(error);
+    expect(await runtime.settle(first.as({ id: "ann" }).balance())).toBe(5);
+  });
+
+  test("the outcomes of calls that run alone are stored too, even a timeout", async () => {
+    await using subject = await open();
+    const withdraw: Body = async (context) => {
+      context.tx.check((await context.tables.accounts.get("ann")) !== undefined);
+      context.tx.savepoint("alone");
+      return add(context, "ann", -1);
+    };
+    const { running } = await start(bank(withdraw), subject, { timeoutMs: 500 });
+    const send = (id: string) => subject.runtime.settle(sendTo(running, id, 0, undefined, "perform"));
+    const [early, late] = [newCallId(wallClockOf(subject)), newCallId(wallClockOf(subject))];
+    expect(errorCodeOf(await send(early))).toBe("KHONSU_TIMEOUT");
+    await subject.runtime.settle(running.as({ id: "ann" }).add(5));
+    expect(errorCodeOf(await send(early))).toBe("KHONSU_TIMEOUT");
+    expect([await send(late), await send(late)]).toEqual(Array(2).fill('{"result":4}'));
+  });
+
+  test("expired outcomes are removed, and their ids are refused, as are those from the future", async () => {
+    await using subject = await open();
+    const { runtime, store } = subject;
+    const { running } = await start(bank(), subject, { retentionMs: 600, batchCallsMax: 1 });
+    const send = (id: string) => runtime.settle(sendTo(running, id, 1));
+    const old = Array.from({ length: 6 }, () => newCallId(wallClockOf(subject)));
+    for (const id of old) await send(id);
+    await runtime.elapse(700);
+    for (const _ of [1, 2]) await send(newCallId(wallClockOf(subject)));
+    await runtime.elapse(100);
+    // The two new outcomes and the threshold remain.
+    expect(await runtime.settle(store.transact(async (tx) => tx.table(OUTCOMES).count()))).toBe(3);
+    for (const id of [...old, newCallId(wallClockOf(subject) + 120_000)])
+      expect(errorCodeOf(await send(id))).toBe("KHONSU_OUTCOME_EXPIRED");
+    expect(await runtime.settle(running.as({ id: "ann" }).balance())).toBe(8);
+  });
+});
+
+test("an id does not yield the outcome of another user, issuer or function", async () => {
+  await using subject = await embedded();
+  const { running } = await start(
+    bank(() => "other"),
+    subject,
+  );
+  const id = newCallId(wallClockOf(subject));
+  const send = (...rest: [number, Caller, string?]) =>
+    subject.runtime.settle(sendTo(running, id, ...rest).then(resultOf));
+  expect(await send(1, userOf("ann"))).toBe(1);
+  expect(await send(2, userOf("bob"))).toBe(2);
+  expect(await send(3, userOf("ann", "elsewhere"))).toBe(4);
+  expect(await send(0, userOf("ann"), "perform")).toBe("other");
+});
+
+test("an outcome that was stored in format 1 is returned", async () => {
+  await using subject = await embedded();
+  const { running } = await start(bank(), subject);
+  const id = "1700000000000-0123456789abcdef";
+  const Stored = rowType({ key: new Utf8(), value: new Utf8() }, { key: "key" });
+  const row = { key: `${id} add ["issuer","zo\\u00eb"]`, value: '{"result":{"$bigint":"7"}}' };
+  await subject.store.transact((tx) => tx.table(OUTCOMES, Stored).insert(row));
+  const reply = await subject.runtime.settle(sendTo(running, id, 1, userOf("zoë", "issuer")));
+  expect(resultOf(reply)).toBe(7n);
+});
+
+describe("a client", () => {
+  async function callWith(replies: (string | Error)[]) {
+    await using subject = await embedded();
+    const { runtime } = subject;
+    const attempts: Attempt[] = [];
+    const wallClock = () => wallClockOf(subject);
+    const resender = new Resender({ addresses: ["a", "b"], timeoutMs: 2000, runtime, wallClock });
+    const call = resender.call("add", "1", async (attempt) => {
+      const reply = replies[Math.min(attempts.push(attempt), replies.length) - 1]!;
+      if (reply instanceof Error) throw reply;
+      return { status: 200, text: reply };
+    });
+    const result = await runtime.settle(call.then(resultOf).catch((error) => error.code));
+    return { result, attempts, idCount: new Set(attempts.map(({ id }) => id)).size };
+  }
+  const [lost, done] = [new Error("lost"), '{"result":1}'];
+  const refused = new Error("fetch failed", { cause: { code: "ECONNREFUSED" } });
+  const expired = refusal("KHONSU_OUTCOME_EXPIRED", "", { now: 1_800_000_000_000 });
+  const unknown = refusal("KHONSU_FUNCTION_UNKNOWN", "");
+  const denied = refusal("KHONSU_UNAUTHENTICATED", "");
+
+  test("repeats a call with its id at the next address", async () => {
+    const replies = [lost, "<html>", '{"result":"trunc', refusal("KHONSU_IN_DOUBT", ""), done];
+    const { result, attempts, idCount } = await callWith(replies);
+    expect([result, attempts.map(({ address }) => address).join(""), idCount]).toEqual([1, "ababa", 1]);
+  });
+
+  test.each([
+    ["KHONSU_UNAVAILABLE", [refused]],
+    ["KHONSU_UNAUTHENTICATED", [refused, denied]],
+    ["KHONSU_OVERLOADED", [refusal("KHONSU_OVERLOADED", ""), done]],
+    ["KHONSU_FUNCTION_UNKNOWN", [unknown, unknown, done]],
+    [1, [unknown, done]],
+    ["KHONSU_IN_DOUBT", [lost, refused]],
+    ["KHONSU_IN_DOUBT", [lost, denied]],
+    ["KHONSU_IN_DOUBT", [lost, expired, done]],
+  ])("reports a refusal only if no attempt may have been applied: %s", async (code, replies) => {
+    expect(await callWith(replies)).toMatchObject({ result: code, idCount: 1 });
+  });
+
+  test("corrects its clock if its first id is refused", async () => {
+    const { result, attempts } = await callWith([expired, done]);
+    expect([result, attempts[1]!.id.slice(0, 5)]).toEqual([1, "18000"]);
+  });
+});
+
+/** All calls increment one balance, so their results are their positions in the serial order. */
+async function runUnderFaults(seed: number): Promise<void> {
+  await using subject = await cluster(seed);
+  const { nodes, runtime } = subject;
+  const prng = new Prng(seed);
+  const apps = new Map<number, RunningApp<ReturnType<typeof bank>>>();
+  const startOn = async (id: number) =>
+    apps.set(
+      id,
+      (await start(bank(), { runtime, store: nodes.node(id).session() }, { timeoutMs: 800 })).running,
+    );
+  for (const id of [1, 2, 3]) await startOn(id);
+
+  const send = async ({ address, id }: Attempt) => {
+    const running = apps.get(Number(address));
+    if (running === undefined) throw new Error("The node is down");
+    const silence = runtime.sleep(1000).then(() => Promise.reject(new Error("The node is silent")));
+    const reply = await Promise.race([sendTo(running, id, 1), silence]);
+    if (prng.chance(0.2)) throw new Error("The reply is lost");
+    return { status: 200, text: reply };
+  };
+  const history: { from: number; to: number; position: number }[] = [];
+  let isRunning = true;
+  const clients = [
+    ["1", "2", "3"],
+    ["2", "3", "1"],
+    ["3", "1", "2"],
+    ["1", "3", "2"],
+  ].map(async (addresses) => {
+    const wallClock = () => wallClockOf(subject);
+    const resender = new Resender({ addresses, timeoutMs: 50_000, runtime, wallClock });
+    for (; isRunning; await runtime.sleep(prng.integer(0, 20))) {
+      const from = runtime.now();
+      const position = resultOf(await resender.call("add", "1", send)) as number;
+      history.push({ from, to: runtime.now(), position });
+    }
+  });
+
+  const shard = () => nodes.placement.shardOf("accounts");
+  await runtime.elapse(prng.integer(50, 150));
+  const victim = nodes.leaderOf(shard())!;
+  apps.delete(victim);
+  nodes.crash(victim);
+  await runtime.elapse(prng.integer(100, 600));
+  await runtime.settle(nodes.start(victim));
+  await nodes.until(() => nodes.isServing(victim) && nodes.leaderOf(shard()) !== undefined);
+  await startOn(victim);
+  await migration(nodes, { kind: "split", shard: shard() });
+  await nodes.until(() => nodes.leaderOf(shard()) !== undefined);
+  nodes.isolate(nodes.leaderOf(shard())!);
+  await runtime.elapse(prng.integer(300, 1200));
+  nodes.heal();
+  isRunning = false;
+  await runtime.settle(Promise.all(clients));
+
+  history.sort((a, b) => a.position - b.position);
+  expect(
+    history.map(({ position }) => position),
+    `seed ${seed}`,
+  ).toEqual(history.map((_, i) => i + 1));
+  expect(await runtime.settle(apps.get(1)!.as({ id: "ann" }).balance())).toBe(history.length);
+  let latestStart = 0;
+  for (const { from, to } of history) {
+    latestStart = Math.max(latestStart, from);
+    expect(to, `seed ${seed}: the order contradicts real time`).toBeGreaterThanOrEqual(latestStart);
+  }
+}
+
+test("each call is applied once and in real-time order, across a crash, a split and a partition", async () => {
+  for (let seed = 1; seed <= howMany(1, 60); seed++) await runUnderFaults(seed);
+}, 600_000);

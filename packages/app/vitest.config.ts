@@ -1,0 +1,3 @@
+import { testConfig } from "@khonsu/properties/vitest-config";
+
+export default testConfig;
