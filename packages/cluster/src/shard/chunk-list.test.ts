@@ -162,6 +162,12 @@ test("the size of a table follows its rows and not its history, also through a t
   expect(sizesAt(restored(log.machine))).toBe("5:2");
 });
 
+test.each([0, 5])("a restored table has the size that it had; %i versions are not purged", (kept) => {
+  const log = changedLog();
+  purge(log, kept);
+  expect(restored(log.machine).versions.byteLength).toBe(log.machine.versions.byteLength);
+});
+
 const sizes = (ids: readonly number[], names: readonly string[]) =>
   new Table({
     id: vectorFromArray([...ids], new Int32()),

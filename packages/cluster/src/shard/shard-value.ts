@@ -93,8 +93,7 @@ export class ShardValue {
   #decoded: StoredValue | undefined;
   /** The hash of the chunks in order. It is the same on every replica. */
   readonly hash: number;
-  /** The size of the chunks, or of the rows of a table that was decoded when this value was made. */
-  readonly byteLength: number;
+  #byteLength: number;
   /** The column by which rows were last changed. Undefined: the value was written as a whole. */
   readonly keyColumn: string | undefined;
   /** A result of `encodeDefinition`. Undefined unless the table is declared. */
@@ -126,7 +125,7 @@ export class ShardValue {
     this.#decoded = decoded;
     this.isTable = chunk !== undefined || before?.isTable === true;
     this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
-    this.byteLength = this.#table()?.byteLength ?? (before?.byteLength ?? 0) + last.length;
+    this.#byteLength = this.#table()?.byteLength ?? (before?.byteLength ?? 0) + last.length;
     this.hash = hashWith(before?.hash, last, chunk);
     const used = chunk?.kind === "merge" ? undefined : chunk?.keyColumn;
     this.keyColumn = used === undefined ? before?.keyColumn : keyNameAfter(before?.keyColumn, used);
@@ -379,6 +378,16 @@ export class ShardValue {
    */
   find(keys: readonly KeyValue[], keyColumn: string, key: string): Uint8Array {
     return aboutRows(() => encodeBatches([findRows(this.decode(), keys, keyColumn, key)]));
+  }
+
+  /** The size of the chunks, or of the rows of a table that was decoded when this value was made. */
+  get byteLength(): number {
+    return this.#byteLength;
+  }
+
+  /** Sets `byteLength` to what it was before a checkpoint, before this becomes a version. @internal */
+  restoreSize(bytes: number): void {
+    this.#byteLength = bytes;
   }
 
   get chunkCount(): number {

@@ -11,7 +11,7 @@ import type {
   ShardCapture,
   ShardCheckpoint,
 } from "../shard/state-machine.ts";
-import { LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
+import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
 import { toFrames } from "./checkpoint-frames.ts";
 import { CheckpointReader } from "./checkpoint-reader.ts";
 import {
@@ -101,11 +101,13 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
     if (writer.length >= PIECE_BYTES) yield* piece(writer);
   }
 
+  const hasSizes = (rules ?? MERGE_VERSION) >= HELD_ROWS_VERSION;
   let versions = 0;
   let older: CheckpointEntry | undefined;
   for (const { key, timestamp, value } of entries) {
     // TX-39: a late decision may replace the value of the version while its chunks are consumed.
-    const entry = { key, timestamp, value };
+    const size = hasSizes && value?.isTable === true ? value.byteLength : undefined;
+    const entry = { key, timestamp, value, size };
     for (const chunk of writeVersion(writer, entry, older)) {
       // A large chunk is emitted directly, without a copy.
       if (writer.length + chunk.length > PIECE_BYTES) yield* piece(writer);
@@ -132,10 +134,12 @@ function writeRecord(writer: WireWriter, record: CheckpointRecord): void {
   writer.endPrefixed(start);
 }
 
+type SizedEntry = CheckpointEntry & { readonly size: number | undefined };
+
 /** @returns the chunks that follow the record */
 function writeVersion(
   writer: WireWriter,
-  entry: CheckpointEntry,
+  entry: SizedEntry,
   older: CheckpointEntry | undefined,
 ): Iterable<Uint8Array> {
   const { key, timestamp, value } = entry;
@@ -152,7 +156,7 @@ function writeVersion(
 /** TX-49: a record has the lengths of its chunks, so rows that are encoded on the way take many records. */
 function* announceEach(
   writer: WireWriter,
-  entry: CheckpointEntry,
+  entry: SizedEntry,
   chunks: Iterable<Uint8Array>,
 ): Generator<Uint8Array, undefined> {
   let isContinued = false;
@@ -164,11 +168,16 @@ function* announceEach(
 
 function announce(
   writer: WireWriter,
-  { key, timestamp }: CheckpointEntry,
+  { key, size, timestamp }: SizedEntry,
   chunks: readonly Uint8Array[],
   isBehindOlder: boolean,
 ): readonly Uint8Array[] {
   const lengths = chunks.map(({ length }) => length);
-  writeRecord(writer, { kind: "version", key, timestamp, value: { kind: "chunks", isBehindOlder, lengths } });
+  writeRecord(writer, {
+    kind: "version",
+    key,
+    timestamp,
+    value: { kind: "chunks", isBehindOlder, lengths, size },
+  });
   return chunks;
 }

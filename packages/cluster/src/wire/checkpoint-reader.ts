@@ -170,6 +170,7 @@ export class CheckpointReader {
     if (base !== undefined && this.#last!.timestamp === timestamp)
       this.#last = { key, timestamp, value: base.continuedBy(chunks) };
     else this.#hand({ key, timestamp, value: ShardValue.ofChunks(chunks, base) });
+    if (value.size !== undefined) this.#last!.value!.restoreSize(value.size);
     return true;
   }
 

@@ -80,7 +80,13 @@ export interface VersionRecord {
   readonly value:
     | { readonly kind: "tombstone" }
     /** The value is that of the previous version with these chunks added, or these chunks alone. */
-    | { readonly kind: "chunks"; readonly isBehindOlder: boolean; readonly lengths: readonly number[] };
+    | {
+        readonly kind: "chunks";
+        readonly isBehindOlder: boolean;
+        readonly lengths: readonly number[];
+        /** From format 5 on, the `byteLength` of a table. */
+        readonly size?: number | undefined;
+      };
 }
 
 /** How many records of each kind came before. */
@@ -157,6 +163,7 @@ const chunks: Codec<Chunks> = record("a value", {
   kind: constant("chunks"),
   isBehindOlder: bool(1),
   lengths: uint32s(2),
+  size: optional(presentUint(3)),
 });
 
 const version: Codec<VersionRecord> = record("a version", {

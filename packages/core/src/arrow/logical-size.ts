@@ -18,6 +18,7 @@ type Measure = (from: number, to: number) => number;
 
 /** The size charged for an offset, an index or a type id. */
 const REFERENCE_BYTES = 4;
+const BLOCK_ROWS = 64;
 
 /**
  * Splits the rows into one or more ranges of at most `bytesMax`. Only a single row may be larger. A
@@ -28,18 +29,23 @@ export function rangesOfSize(batch: RecordBatch, bytesMax: number): SizedRange[]
   if (batch.numRows === 0) return [{ start: 0, length: 0, bytes: 0 }];
   const counted: Set<Identity>[] = [];
   const columns = batch.data.children.map((column) => measureOf(column, counted));
-  const bytesOf = (row: number): number => columns.reduce((sum, measure) => sum + measure(row, row + 1), 0);
+  const bytesOf = (from: number, to: number) => columns.reduce((sum, measure) => sum + measure(from, to), 0);
   const ranges: SizedRange[] = [];
-  let [start, bytes] = [0, 0];
-  for (let row = 0; row < batch.numRows; row++) {
-    const added = bytesOf(row);
-    if (row === start || bytes + added <= bytesMax) {
-      bytes += added;
-      continue;
+  // Measuring a dictionary marks its values as counted, so its rows cannot be tried in blocks.
+  const block = counted.length === 0 ? BLOCK_ROWS : 1;
+  let [start, bytes, step] = [0, 0, block];
+  for (let row = 0; row < batch.numRows; ) {
+    const end = Math.min(batch.numRows, row + step);
+    const added = bytesOf(row, end);
+    if (bytes + added <= bytesMax || (row === start && step === 1)) {
+      [row, bytes] = [end, bytes + added];
+    } else if (step > 1) {
+      step = 1;
+    } else {
+      ranges.push({ start, length: row - start, bytes });
+      for (const values of counted) values.clear();
+      [start, bytes, step] = [row, 0, block];
     }
-    ranges.push({ start, length: row - start, bytes });
-    for (const values of counted) values.clear();
-    [start, bytes] = [row, bytesOf(row)];
   }
   ranges.push({ start, length: batch.numRows - start, bytes });
   return ranges;
@@ -64,6 +70,12 @@ function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
   const bytesAt = variableSizeOf(data, counted);
   // The bytes of a null value are arbitrary.
   const hasNulls = !DataType.isUnion(type) && data.nullCount > 0;
+  if (layout === "bytes" && !hasNulls) {
+    const offsets = data.valueOffsets;
+    // The child of an empty list may have no offsets.
+    return (from, to) =>
+      from === to ? 0 : (to - from) * REFERENCE_BYTES + Number(offsets[to]) - Number(offsets[from]);
+  }
   return (from, to) => {
     let bytes = (to - from) * REFERENCE_BYTES;
     for (let row = from; row < to; row++) if (!hasNulls || data.getValid(row)) bytes += bytesAt(row);

@@ -2,7 +2,7 @@
  * Computes the parts of the IPC message of a flat batch: the numbers of its metadata, and the buffers of its
  * body in order. For a batch of a few rows apache-arrow's writer takes ten times as long. That writer is
  * still used for columns that are slices of longer ones and would have to be moved: bits that are not
- * byte-aligned, and text whose offsets do not begin at 0.
+ * byte-aligned, and 64-bit offsets that do not begin at 0.
  */
 import type { Data, RecordBatch } from "apache-arrow";
 import type { FlatLayout, FlatSchema } from "./flat-schema.ts";
@@ -118,11 +118,19 @@ function pushBuffers(column: Data, layout: FlatLayout, rows: number, buffers: Ar
       return true;
     default: {
       const offsets: Int32Array | BigInt64Array = column.valueOffsets;
-      if (Number(offsets[0]) !== 0) return false;
-      buffers.push(first(column.valueOffsets, rows + 1), first(values, Number(offsets[rows])));
+      const [start, end] = [Number(offsets[0]), Number(offsets[rows])];
+      if (start === 0) buffers.push(first(column.valueOffsets, rows + 1), first(values, end));
+      else if (column.offset === 0 || !(offsets instanceof Int32Array)) return false;
+      else buffers.push(fromZero(offsets, rows), values.subarray(start, end));
       return true;
     }
   }
+}
+
+function fromZero(offsets: Int32Array, rows: number): Int32Array {
+  const moved = new Int32Array(rows + 1);
+  for (let row = 1; row <= rows; row++) moved[row] = offsets[row]! - offsets[0]!;
+  return moved;
 }
 
 /** The validity bits: empty if all rows are valid, undefined if the bits would have to be moved. */

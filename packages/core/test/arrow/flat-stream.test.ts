@@ -1,7 +1,15 @@
 /** Tests the fast writer and reader of flat IPC streams against those of apache-arrow. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import { RecordBatch, RecordBatchReader, RecordBatchStreamWriter, Schema, tableFromIPC } from "apache-arrow";
+import {
+  RecordBatch,
+  RecordBatchReader,
+  RecordBatchStreamWriter,
+  Schema,
+  tableFromIPC,
+  Utf8,
+  vectorFromArray,
+} from "apache-arrow";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -109,6 +117,13 @@ test.each(wholeBytes)("without nulls, $name encodes to the same bytes as with ap
     const theirs = RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
     expect(Buffer.compare(writeFlatStream([batch], 0)!, theirs)).toBe(0);
   }
+});
+
+test("a slice of text encodes to the same bytes as with apache-arrow", () => {
+  const { data } = vectorFromArray(["a", "bc", "", "def", "g"], new Utf8());
+  const batch = batchOfColumns([...data]).slice(1, 4);
+  const theirs = RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
+  expect(Buffer.compare(writeFlatStream([batch], 0)!, theirs)).toBe(0);
 });
 
 test("apache-arrow reads the same rows for any columns, nulls, slices and batch counts", () => {

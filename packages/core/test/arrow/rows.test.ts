@@ -110,10 +110,9 @@ test("any sequence of changes leaves each version equal to a Map model", () => {
       for (const { table, rows } of versions) {
         expect(readAll(table)).toEqual(rows);
         expect(items.rows(table.toBatch())).toEqual(rows);
-        for (const [i, { id }] of rows.entries()) {
-          expect(items.rows(table.lookUp([id], "t").rows)).toEqual([rows[i]]);
-          if (i % 7 === 0) expect(without(table, id).numRows).toBe(rows.length - 1);
-        }
+        const ids = rows.map(({ id }) => id).reverse();
+        expect(items.rows(table.lookUp(ids, "t").rows).reverse()).toEqual(rows);
+        for (let i = 0; i < ids.length; i += 7) expect(without(table, ids[i]!).numRows).toBe(rows.length - 1);
       }
     }),
     { numRuns: howMany(5, 300) },
