@@ -1,8 +1,6 @@
-/** The app of a node: it is loaded before the node opens, and serves once its migrations have run. */
-import { setTimeout } from "node:timers/promises";
-import { type App, type AppEvent, type AppStore, type RunningApp, startApp } from "@khonsu/app";
-import { isInDoubt, isOutage, refusal } from "@khonsu/app/internal";
-import { systemRuntime } from "@khonsu/core";
+/** The app of a node. It connects the route, the users and the other nodes to the version that serves. */
+import type { AppFunction, AppStore } from "@khonsu/app";
+import { refusal } from "@khonsu/app/internal";
 import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
 import { NodeError } from "../node/config/errors.ts";
@@ -11,7 +9,9 @@ import type { HttpAccess } from "../node/http/http-access.ts";
 import type { HttpRoute } from "../node/http/http-routes.ts";
 import type { Telemetry } from "../node/metrics/telemetry.ts";
 import { authenticatesPeers } from "../node/security/open-to-peers.ts";
+import { AppLog } from "./app-log.ts";
 import { appRoute } from "./app-route.ts";
+import { Deployments } from "./deployments.ts";
 import { type ForwardedCall, type ForwardingOptions, forward, serveForwarded } from "./forwarding.ts";
 import { loadApp } from "./load-app.ts";
 import { Users } from "./users.ts";
@@ -28,73 +28,73 @@ export interface AppHostOptions {
 }
 
 const STARTING = refusal("KHONSU_UNAVAILABLE", "The app is starting");
-const START_PAUSE_MS = 200;
 /** A link serves a limited number of requests at a time, and slow calls must not take them all. */
 const FORWARDED_MAX = 1024;
-/** A warning that can recur with every call is logged once in this many milliseconds. */
-const WARNING_MS = 60_000;
 
 export class AppHost {
-  /** Why the app will never serve. */
-  failure: NodeError | undefined = undefined;
   readonly #options: AppHostOptions;
-  readonly #app: App;
-  readonly #warnedAt = new Map<string, number>();
-  #users: Users | undefined = undefined;
-  #running: RunningApp | undefined = undefined;
+  readonly #deployments: Deployments;
+  readonly #users: Users | undefined;
+  readonly #deployFirst: () => void;
   #forwardedCount = 0;
   #isClosed = false;
 
-  private constructor(options: AppHostOptions, app: App) {
+  private constructor(
+    options: AppHostOptions,
+    deployments: Deployments,
+    users: Users | undefined,
+    deployFirst: () => void,
+  ) {
     this.#options = options;
-    this.#app = app;
+    this.#deployments = deployments;
+    this.#users = users;
+    this.#deployFirst = deployFirst;
   }
 
-  /** @throws NodeError `KHONSU_APP_FAILED`, `KHONSU_CONFIG_INVALID` */
+  /**
+   * Loads the app before the node opens, so that a mistake in it is reported at once.
+   * @throws NodeError `KHONSU_APP_FAILED`, `KHONSU_CONFIG_INVALID`
+   */
   static async open(options: AppHostOptions): Promise<AppHost> {
-    const { config, secret, settings } = options;
+    const { config, secret, settings, store, telemetry } = options;
     if (config.users !== undefined && !authenticatesPeers(config, secret)) {
       const why = "without a cluster secret or tls.peerCa, any user could join as a node and read everything";
       throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot serve users: ${why}`);
     }
-    const host = new AppHost(options, await loadApp(settings.module));
-    const onFailure = (err: unknown) => host.#warn("the keys of users.jwks could not be fetched", { err });
-    host.#users = config.users && (await Users.open(config.users, onFailure));
-    return host;
+    const log = new AppLog(telemetry.log);
+    const onFailure = (err: unknown) => log.warn("the keys of users.jwks could not be fetched", { err });
+    const users = config.users && (await Users.open(config.users, onFailure));
+    const files: string[] = [];
+    const first = await loadApp(settings.module, (file) => files.push(file));
+    const deployments = new Deployments({ settings, store, log: telemetry.log, onEvent: log.onEvent });
+    return new AppHost(options, deployments, users, () => deployments.start(first, files));
+  }
+
+  /** Undefined until the app serves. */
+  get version(): string | undefined {
+    return this.#deployments.current?.version;
+  }
+
+  /** Why the app will never serve. */
+  get failure(): Error | undefined {
+    return this.#deployments.failure;
   }
 
   /** What keeps the node from being ready. */
   get problems(): readonly string[] {
-    return this.#running !== undefined ? [] : [this.failure?.message ?? "the app is starting"];
+    return this.version !== undefined ? [] : [this.failure?.message ?? "the app is starting"];
   }
 
-  /** Declares the tables and runs the migrations, however long the cluster is unavailable. Never rejects. */
-  async start(): Promise<void> {
-    const { isProcess, settings, store, telemetry } = this.#options;
+  start(): void {
+    const { isProcess, telemetry } = this.#options;
+    this.#deployFirst();
+    if (!isProcess) return;
+    // SIGHUP has to end a node whose terminal is closed, and Node reserves SIGUSR1.
+    process.on("SIGUSR2", this.#deployments.reload);
     // By default a promise that a function has forgotten to await would end the process.
-    const onRejection = (err: unknown) => telemetry.log.error({ err }, "nothing awaits a rejected promise");
-    if (isProcess) process.on("unhandledRejection", onRejection);
-    const options = {
-      limits: { timeoutMs: settings.timeoutMs },
-      onEvent: (event: AppEvent) => this.#log(event),
-    };
-    while (this.#running === undefined && !this.#isClosed) {
-      try {
-        this.#running = await startApp(this.#app, store, options);
-        telemetry.log.info({ functions: Object.keys(this.#app.functions).length }, "the app serves");
-      } catch (err) {
-        if (this.#isClosed) return;
-        if (!isOutage(err) && !isInDoubt(err)) {
-          this.failure = new NodeError(
-            "KHONSU_APP_FAILED",
-            "Cannot declare the app's tables or run its migrations",
-            err,
-          );
-          return telemetry.log.error({ err }, this.failure.message);
-        }
-        await setTimeout(START_PAUSE_MS);
-      }
-    }
+    process.on("unhandledRejection", (err) =>
+      telemetry.log.error({ err }, "nothing awaits a rejected promise"),
+    );
   }
 
   route(access: HttpAccess): HttpRoute {
@@ -107,30 +107,27 @@ export class AppHost {
       call: (request) => this.#respond({ ...request, hops: 0 }),
       // Callers choose the names, so only those of functions become labels.
       onReply: (name, code, milliseconds) =>
-        telemetry.metrics.onCall(Object.hasOwn(this.#app.functions, name) ? name : "", code, milliseconds),
+        telemetry.metrics.onCall(this.#functionOf(name) ? name : "", code, milliseconds),
     });
   }
 
   /** Serves a call from another node. During a rollout this node may lack the function, or its users. */
   respondToPeer(body: Uint8Array): Promise<Uint8Array> {
     return serveForwarded(body, async (call) => {
-      const isServed =
-        this.#running !== undefined && !this.#isClosed && Object.hasOwn(this.#app.functions, call.name);
+      const isServed = !this.#isClosed && this.#functionOf(call.name) !== undefined;
       // AP-12: a node with users has authenticated its peers.
       const isTrusted = call.caller.kind !== "user" || this.#users !== undefined;
       return isServed && isTrusted ? this.#respond(call) : undefined;
     });
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#isClosed = true;
-    await this.#running?.close();
+    return this.#deployments.close();
   }
 
   async #respond(call: ForwardedCall): Promise<string> {
-    if (this.#running === undefined) return STARTING;
-    const { functions } = this.#app;
-    const definition = Object.hasOwn(functions, call.name) ? functions[call.name] : undefined;
+    const definition = this.#functionOf(call.name);
     if (definition !== undefined && this.#forwardedCount < FORWARDED_MAX) {
       this.#forwardedCount++;
       const reply = await forward(call, definition, this.#options.forwarding).finally(
@@ -138,25 +135,11 @@ export class AppHost {
       );
       if (reply !== undefined) return reply;
     }
-    return this.#running.respond(call);
+    return this.#deployments.current?.running.respond(call) ?? STARTING;
   }
 
-  #log(event: AppEvent): void {
-    const { log } = this.#options.telemetry;
-    if (event.kind === "failed")
-      log.error({ function: event.name, id: event.id, err: event.error }, "a function has failed");
-    else if (event.kind === "hookFailed")
-      log.error({ function: event.name, err: event.error }, "a commit hook has failed");
-    else if (event.kind === "storeFailed") this.#warn("calls could not be committed", { err: event.error });
-    else if (event.kind === "slow")
-      this.#warn(`the function ${event.name} is slow`, { milliseconds: Math.round(event.milliseconds) });
-    else log.info({ migration: event.name }, "a migration has run");
-  }
-
-  #warn(message: string, fields: object): void {
-    const now = systemRuntime.now();
-    if (now - (this.#warnedAt.get(message) ?? Number.NEGATIVE_INFINITY) < WARNING_MS) return;
-    this.#warnedAt.set(message, now);
-    this.#options.telemetry.log.warn(fields, message);
+  #functionOf(name: string): AppFunction | undefined {
+    const functions = this.#deployments.current?.app.functions ?? {};
+    return Object.hasOwn(functions, name) ? functions[name] : undefined;
   }
 }

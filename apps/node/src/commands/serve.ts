@@ -35,7 +35,7 @@ export function serveCommand(): Command {
   for (const [flag, [, description]] of Object.entries(SHORTHANDS)) {
     command.option(`--${flag} <value>`, description);
   }
-  return command.action(serve);
+  return command.option("--watch", "reload the app whenever one of its files is saved").action(serve);
 }
 
 function collect(value: string, earlier: readonly string[]): string[] {
@@ -68,7 +68,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const config = await loadConfig({
     file: flags.config,
     environment: process.env,
-    flags: [...shorthands, ...flags.set],
+    flags: [...shorthands, ...(flags.watch ? ["app.watch=true"] : []), ...flags.set],
   }).catch(async (error) => {
     // The missing setting may be the misspelt one. Without a configuration there is no log.
     await environment.warnOfMisspelt(command.parent!);

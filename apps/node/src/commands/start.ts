@@ -13,6 +13,7 @@ interface StartFlags {
   readonly ca?: string;
   readonly tokens?: string;
   readonly app?: string;
+  readonly watch?: true;
 }
 
 /** The settings that have their own flag. */
@@ -60,6 +61,7 @@ export function startCommand(): Command {
     .option("--ca <file>", "CA certificate (PEM) used to verify other nodes")
     .option("--tokens <file>", "JSON file with the bearer tokens that clients need")
     .option("--app <file>", "JavaScript or TypeScript module with the functions that the node runs")
+    .option("--watch", "reload the app whenever one of its files is saved")
     .option(
       "--set <path=value>",
       "a setting of khonsu serve, such as placement.shards=4; may be repeated",
@@ -75,7 +77,9 @@ async function start(flags: StartFlags): Promise<void> {
     const value = flags[flag as keyof typeof SETTING_FLAGS];
     return value === undefined ? [] : [`${setting}=${value}`];
   });
-  const settings = [...named, ...flags.set];
+  // The log reports each reload at the level "info".
+  const watching = flags.watch ? ["app.watch=true", "log.level=info"] : [];
+  const settings = [...named, ...watching, ...flags.set];
   const [
     { openChosenNode },
     { runUntilStopped },

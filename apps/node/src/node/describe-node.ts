@@ -32,6 +32,7 @@ export interface StatusSources {
   readonly config: NodeConfig;
   readonly address: string;
   readonly startedAt: number;
+  readonly appVersion?: string | undefined;
   readonly telemetry: Telemetry;
   readonly groups: HostedGroups;
   /** Undefined until the node is open. */
@@ -62,6 +63,7 @@ export function describeNode(sources: StatusSources): NodeStatus {
     cluster: config.cluster,
     clusterId: member?.record.current.cluster?.clusterId ?? "",
     version: VERSION,
+    ...(sources.appVersion !== undefined && { appVersion: sources.appVersion }),
     address,
     startedAt,
     now,

@@ -176,7 +176,7 @@ export class KhonsuNode implements RunningNode {
     this.#peerAddresses = new PeerAddresses(seedsOf(this.#config), member.record.current.addresses);
     peers.setPeers(this.#peerAddresses.atStart());
     this.#join(member);
-    void this.#app?.start();
+    this.#app?.start();
     this.#telemetry.log.info({ address: this.address, version: VERSION }, "started");
   }
 
@@ -226,6 +226,7 @@ export class KhonsuNode implements RunningNode {
       config: this.#config,
       address: this.address,
       startedAt: this.#startedAt,
+      appVersion: this.#app?.version,
       telemetry: this.#telemetry,
       groups: this.#groups,
       member: this.#member,

@@ -21,6 +21,8 @@ export interface NodeStatus {
   readonly clusterId: string;
   /** The version of this package. */
   readonly version: string;
+  /** A hash of the files of the app that the node serves; absent without one. */
+  readonly appVersion?: string;
   /** The node's address for others, as "host:port". */
   readonly address: string;
   readonly startedAt: number;

@@ -1,6 +1,7 @@
 /** `khonsu start --app`, `serve --app` and `call`, as users run them. The bundle has a second core. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { AppFunction } from "@khonsu/app";
 import { connectApp } from "@khonsu/app/client";
 import { afterAll, expect, test, vi } from "vitest";
 import { freePorts } from "../../src/launcher/free-ports.ts";
@@ -77,6 +78,40 @@ test("a node runs a TypeScript module, and keeps its outcomes and migrations whe
   expect(await book()).toEqual({ result: 999 });
   expect((await call(token, "book", '{"show":"gala"}')).stdout).toBe("998\n");
   expect(await node.end("SIGTERM")).toBe(0);
+});
+
+test("a node reloads its app when a file is saved and on a signal, and keeps it if the new one fails", async () => {
+  const save = (name: string, source: string) => writeFileSync(inDirectory(name), source);
+  const appWith = (migration: string) => `
+    import { app } from ${JSON.stringify(import.meta.resolve("@khonsu/app"))};
+    import { word } from "./word.mts";
+    const { query, define } = app({ tables: {}, migrations: [${migration}] });
+    export default define({ word: query({ access: "public", run: () => word }) });`;
+  save("word.mts", 'export const word: string = "one";');
+  save("words.mts", appWith(""));
+  await using started = await startOf("words", "--app", inDirectory("words.mts"), "--watch");
+  const { address, node } = started;
+  const api = connectApp<{ functions: { word: AppFunction<undefined, string> } }>({ addresses: [address] });
+  const version = async () => (await (await fetch(`http://${address}/status.json`)).json()).appVersion;
+  const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 30_000 });
+  const first = await version();
+  expect([await api.word(), first]).toEqual(["one", expect.stringMatching(/^\w{12}$/)]);
+
+  save("word.mts", 'export const word: string = "two";');
+  await eventually(async () => expect(await api.word()).toBe("two"));
+  const second = await version();
+  expect(second).not.toBe(first);
+
+  const failures = () => node.log.split("was not reloaded").length - 1;
+  for (const source of ["export default {", appWith('{ name: "m", run: () => JSON.parse("") }')]) {
+    const before = failures();
+    save("words.mts", source);
+    await eventually(() => expect(failures()).toBeGreaterThan(before));
+  }
+  const before = failures();
+  node.signal("SIGUSR2");
+  await eventually(() => expect(failures()).toBeGreaterThan(before));
+  expect([await api.word(), await version()]).toEqual(["two", second]);
 });
 
 test.each([

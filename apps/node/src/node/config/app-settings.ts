@@ -11,6 +11,7 @@ export const appSettings = z
       .string()
       .min(1)
       .describe("The JavaScript or TypeScript module whose default export is the app."),
+    watch: z.boolean().default(false).describe("Reloads the app whenever one of its files is saved."),
     timeoutMs: z
       .int()
       .min(1)
