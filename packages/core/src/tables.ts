@@ -6,7 +6,7 @@
 
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
-export { isBulk } from "./engine/batch-rows.ts";
+export { isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { type AsyncIndex, AsyncTable, type TableAccess } from "./row-api/async-table.ts";
 export {
   type BatchAccess,

@@ -51,9 +51,10 @@ export class IndexBuilds {
     return false;
   }
 
-  /** A retry of the transaction finds the build of its first attempt. */
+  /** A retry of the transaction finds the build of its first attempt, unless that has taken it. */
   start(write: Write, versions: Versions): void {
-    if (this.#builds.has(nameOf(write))) return;
+    const known = this.#builds.get(nameOf(write));
+    if (known !== undefined && (known.endedAt === undefined || known.table?.isIndexed === true)) return;
     function* building(): Steps<void> {
       const base = versions.newest(write.key)?.value;
       let table = base && (yield* base.decoding());

@@ -3,7 +3,7 @@
  * replica, and again at each restart. The constants are rounded up from measurements.
  */
 import { isKhonsuError } from "@khonsu/core";
-import { decodeDefinition, decodeTableChange, isBulk } from "@khonsu/core/tables";
+import { decodeDefinition, decodeTableChange, isBulk, isHeavy } from "@khonsu/core/tables";
 import { decodeBatches, RowList, rowCount } from "@khonsu/core/values";
 import { RowError } from "../shard/shard-value.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
@@ -84,14 +84,16 @@ function estimateWrite(
   // TB-15: a new definition copies the indexes for the build, and again for the commit.
   const isCopied = isRedefined || isBulk(rows, tableRows);
   const entries = (isCopied ? tableRows + rows : rows) * ((isRedefined ? 2 : 1) * (indexes.length + 1) + 1);
-  const bufferBytes = entries * ENTRY_BYTES + (isByKey ? Math.min(rows, tableRows) * oldRowBytes : 0);
+  const oldBytes = isByKey ? Math.min(rows, tableRows) * oldRowBytes : 0;
+  const bufferBytes = entries * ENTRY_BYTES + oldBytes;
   // A bulk merge passes its rows through the heap in small steps. Other changes keep all old and new cells.
-  if (!isByKey || (operation.kind === "merge" && isBulk(rows, tableRows)))
+  const isBulkMerge = isBulk(rows, tableRows) || (!isByKey && isHeavy(bytes, tableRows));
+  if (operation.kind !== "rows" && (operation.kind !== "merge" || isBulkMerge))
     return { heapBytes: 0, bufferBytes };
   const locks = takesLocks ? 1 + 2 * indexes.filter(({ unique }) => unique).length : 0;
   const columns = Math.max(table?.schema.fields.length ?? 0, batches[0]?.numCols ?? 0);
   const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES;
-  return { heapBytes: bytes + rows * rowBytes + Math.min(rows, tableRows) * oldRowBytes, bufferBytes };
+  return { heapBytes: bytes + rows * rowBytes + oldBytes, bufferBytes };
 }
 
 /** The encoded rows of a write, including those that were uploaded. */

@@ -6,9 +6,9 @@ import { RowStore } from "@khonsu/core/engine";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
 import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
-import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { Int32, type RecordBatch, Schema, Table, tableFromArrays, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { change, merge, put, TableLog, verdictOf, writeOf } from "../../test/table-log.ts";
+import { change, merge, pictures, put, range, TableLog, verdictOf, writeOf } from "../../test/table-log.ts";
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { stateHash } from "../shard/state-hash.ts";
@@ -221,4 +221,39 @@ test.each([
   const expected = direct.value.decode() as Rows;
   expect(idsBySeat(replicas.table) === idsBySeat(expected)).toBe(true);
   for (const id of [0, 4, 7, 20_001]) expect(replicas.table.find(id, "")).toBe(expected.find(id, ""));
+});
+
+test("TB-15: rows whose text has changed during a build get new entries", async () => {
+  const { direct, sliced } = new Replicas();
+  const named = (ids: readonly number[], name: string) =>
+    new Table({
+      id: vectorFromArray([...ids], new Int32()),
+      seat: vectorFromArray(
+        ids.map((id) => (id === 1 && name === "a" ? null : name + id)),
+        new Utf8(),
+      ),
+    }).batches[0]!;
+  const common = { kind: "define", schema: new Schema([]), key: ["id"] } as const;
+  const step = encodeTableChange({ ...common, indexes: [{ name: "bySeat", on: ["seat"], unique: false }] });
+  const define: Operation = { kind: "merge", steps: [{ ...step, keyColumn: undefined }] };
+  for (const each of [put(named(range(0, 9), "b")), change(named([1, 5], "a")), define]) direct.commit(each);
+  for (const [i, entry] of direct.entries.entries()) {
+    await sliced.prepare(entry);
+    sliced.apply(i, entry);
+    if (i === 1) sliced.apply(i, encodeCommand({ kind: "build", write: writeOf(define) }));
+    await sliced.builds!.offerTo([writeOf(define)]);
+  }
+  const rows = sliced.machine.versions.newest("table")!.value!.decode() as Rows;
+  expect(idsBySeat(rows)).toBe("5,0,2,3,4,6,7,8,1");
+});
+
+test("large new rows are not kept in the undo log, which is in the heap", () => {
+  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  for (const id of [-1, 0]) log.commit(change(pictures([id], 1)));
+  const isLogged = (ids: readonly number[]) => {
+    const before = log.value.decode() as Rows;
+    log.commit(change(pictures(ids, 2 ** 19)));
+    return (log.value.decode() as Rows).changesRange(before, { index: "", low: FIRST, high: LAST }, "");
+  };
+  expect([isLogged([1]), isLogged([2, 3, 4])]).toEqual([true, undefined]);
 });

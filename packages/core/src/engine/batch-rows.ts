@@ -20,6 +20,16 @@ export function isBulk(rows: number, tableRows: number): boolean {
   return rows > ROW_WRITES_MAX && 8 * rows >= tableRows;
 }
 
+/** New rows with this many bytes in a column stay in their buffers, as cells would fill the heap. */
+const HEAVY_BYTES_MIN = 2 ** 24;
+/** Indexing a row takes about as long as turning this many bytes into cells. */
+const BYTES_PER_INDEXED_ROW = 256;
+
+/** Like `isBulk`, for a few new rows with this many bytes in one column. */
+export function isHeavy(bytes: number, tableRows: number): boolean {
+  return bytes >= HEAVY_BYTES_MIN + BYTES_PER_INDEXED_ROW * tableRows;
+}
+
 /** The rows with exactly the columns of the table. Those of a declared table may lack optional ones. */
 export function conformAppended(table: Table, batch: RecordBatch): RecordBatch {
   checkRows(batch);

@@ -21,7 +21,7 @@ export function* adoptingIndexes(table: Table, source: Table): Steps<void> {
     const isRenumbered = (rowId: number) => rowId < source.rows.nextRowId && table.rows.has(rowId);
     if (changed === undefined || (index.layout.isPrimary && [...changed].some(isRenumbered))) continue;
     try {
-      index.copyFrom(same, changed);
+      index.takeFrom(same, changed);
     } catch (error) {
       if (!isKhonsuError(error)) throw error;
       // Which duplicate is reported must not depend on when the copy was made.
@@ -57,7 +57,7 @@ function* changedRows(
         const oldSlot = old?.slotOf(offset) ?? -1;
         // A column that both have is never written.
         if (slot === oldSlot && (slot < 0 || column === oldColumn)) continue;
-        if (slot < 0 || oldSlot < 0 || !Object.is(column!.get(slot), oldColumn!.get(oldSlot)))
+        if (slot < 0 || oldSlot < 0 || !column!.hasCellOf(slot, oldColumn!, oldSlot))
           changed.add((number << CHUNK_BITS) + offset);
       }
     }

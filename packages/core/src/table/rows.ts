@@ -13,7 +13,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, doRowsFit } from "../arrow/schema.ts";
-import { isBulk, rowsOfBatch } from "../engine/batch-rows.ts";
+import { isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
@@ -45,10 +45,10 @@ import { type KeyColumns, keyNameAt } from "./key-column.ts";
 import type { RowTable, TableChunk } from "./row-table.ts";
 import type { RowWrite } from "./row-write.ts";
 
-/** New rows with this many bytes in a column stay in their buffers, as cells would fill the heap. */
-const HEAVY_BYTES_MIN = 2 ** 24;
-/** Indexing a row takes about as long as turning this many bytes into cells. */
-const BYTES_PER_INDEXED_ROW = 256;
+/** New rows with this many bytes go into a copy of the table, because an undo log keeps them in the heap. */
+const UNLOGGED_BYTES_MIN = 2 ** 20;
+/** The copy has about this many bytes for each index entry. */
+const BYTES_PER_COPIED_ROW = 32;
 
 /** The tables over single batches: a batch becomes the same table each time, so that it is indexed once. */
 const tablesOfBatch = new WeakMap<RecordBatch, Rows>();
@@ -253,7 +253,7 @@ export class Rows implements RowTable {
     const table = new Table(source.name, rows, keyColumn, definition);
     table.adopt(source, true, columns?.sources);
     const next = Rows.of(table);
-    if (columns === undefined) next.#lineage = this.#lineage;
+    if (columns === undefined) [next.#lineage, next.#byteLength] = [this.#lineage, this.#byteLength];
     return next;
   }
 
@@ -283,7 +283,7 @@ export class Rows implements RowTable {
   }
 
   /**
-   * Takes over indexes from an earlier result of `declared`, which leaves less to `verify`.
+   * Takes over indexes from an earlier result of `declared`, which loses them. `verify` builds the rest.
    *
    * @internal
    */
@@ -684,7 +684,7 @@ export class Rows implements RowTable {
   }
 
   #isHeavy(batch: RecordBatch): boolean {
-    return Math.max(0, ...loadOf(batch)) >= HEAVY_BYTES_MIN + BYTES_PER_INDEXED_ROW * this.numRows;
+    return isHeavy(Math.max(0, ...loadOf(batch)), this.numRows);
   }
 
   /** The first row whose key the table or an earlier row has, or -1. */
@@ -740,7 +740,7 @@ export class Rows implements RowTable {
       return record;
     };
     const revision =
-      this.#isBorrowed || isBulk(rows.length, this.numRows)
+      this.#isBorrowed || isBulk(rows.length, this.numRows) || this.#areLargeAndNew(rows)
         ? this.#revision.changeCopy(resolve)
         : this.#revision.change(resolve);
     if (revision === this.#revision || !(hasEffect || isLogged)) return this;
@@ -749,6 +749,14 @@ export class Rows implements RowTable {
     next.#byteLength = bytes;
     continueHistory(this, next, next.places, { changed });
     return next;
+  }
+
+  #areLargeAndNew(rows: readonly PendingRow[]): boolean {
+    let size = 0;
+    for (const { cells } of rows) size += sizeOfCell(cells as CellRow | undefined);
+    if (size < UNLOGGED_BYTES_MIN + BYTES_PER_COPIED_ROW * this.numRows) return false;
+    // Updates would copy each chunk that they touch.
+    return rows.every(({ key }) => key === null || this.find(key, this.#revision.table.name) < 0);
   }
 
   /** This table or, if its row ids would run out, a table with the same rows and new ids. */

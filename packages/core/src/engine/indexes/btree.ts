@@ -24,7 +24,7 @@ const PREFETCHED_NODES_MIN = 256;
 const ROWS_PER_STEP = 8192;
 
 export class BTree {
-  readonly #rows: SortedRows;
+  #rows: SortedRows;
   /** Two for each slot. In an inner node they are between those of the child and of the one before it. */
   #prefixes: Float64Array;
   /** Row ids in a leaf, and children in an inner node. */
@@ -91,6 +91,12 @@ export class BTree {
     copy.#height = this.#height;
     copy.#path.push(...this.#path.slice(1));
     return copy;
+  }
+
+  /** Like `copy`, if the former rows no longer need the tree. */
+  moveTo(rows: SortedRows): this {
+    this.#rows = rows;
+    return this;
   }
 
   /** Whether so many entries were removed that a new tree would be much smaller. */

@@ -94,17 +94,21 @@ export class RowIndex implements KeyedRows, SortedRows {
    * @throws the error of the violation
    */
   copyFrom(source: RowIndex, changed: ReadonlySet<number> = new Set()): void {
-    let entries = source;
-    if (changed.size > 0) {
-      entries = new RowIndex(source.layout, source.#rows, source.#violation, false);
-      entries.copyFrom(source);
-      for (const rowId of changed) if (source.#rows.has(rowId)) entries.remove(rowId, source.cellsAt(rowId));
-    }
-    const hash = entries === source ? entries.#hash?.copy() : entries.#hash;
+    const entries = new RowIndex(source.layout, source.#rows, source.#violation, source.#refusesNull);
+    entries.#hash = source.#hash?.copy();
+    entries.#consecutive = source.#consecutive.copy();
+    entries.#tree = source.#tree?.copy(entries);
+    this.takeFrom(entries, changed);
+  }
+
+  /** Like `copyFrom`, but `source` loses its entries. */
+  takeFrom(source: RowIndex, changed: ReadonlySet<number>): void {
+    for (const rowId of changed) if (source.#rows.has(rowId)) source.remove(rowId, source.cellsAt(rowId));
     // The source may have rows without a key, which only a build finds.
-    this.#hash = this.#refusesNull && !source.#refusesNull ? undefined : hash;
-    this.#consecutive = entries.#consecutive.copy();
-    this.#tree = entries.#tree?.copy(this);
+    this.#hash = this.#refusesNull && !source.#refusesNull ? undefined : source.#hash;
+    this.#consecutive = source.#consecutive.copy();
+    this.#tree = source.#tree?.moveTo(this);
+    source.clear();
     for (const rowId of changed) {
       if (!this.#rows.has(rowId)) continue;
       const cells = this.cellsAt(rowId);

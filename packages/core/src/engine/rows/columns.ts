@@ -50,6 +50,11 @@ export abstract class Column {
     return cell === null ? null : textOfCell(cell as string);
   }
 
+  /** Whether a slot is known to have the same cell as one in another column of the same type. */
+  hasCellOf(slot: number, other: Column, otherSlot: number): boolean {
+    return Object.is(this.get(slot), other.get(otherSlot));
+  }
+
   /** Passes on the bytes of a cell, if that is cheaper than `get`. Returns whether it has. */
   saveBytes(_slot: number, _target: OldBytes, _rowId: number, _position: number): boolean {
     return false;
@@ -233,6 +238,18 @@ class HeapColumn extends Column {
     if (start !== LARGE) return this.decode(this.#heap, start, this.#end(slot));
     const bytes = this.#large!.get(slot)!;
     return this.decode(bytes, 0, bytes.length);
+  }
+
+  override hasCellOf(slot: number, other: Column, otherSlot: number): boolean {
+    if (!(#heap in other) || this.isNull(slot) || other.isNull(otherSlot))
+      return super.hasCellOf(slot, other, otherSlot);
+    const start = this.#start(slot);
+    const otherStart = other.#start(otherSlot);
+    if (start === LARGE || otherStart === LARGE) return super.hasCellOf(slot, other, otherSlot);
+    const length = this.#end(slot) - start;
+    if (length !== other.#end(otherSlot) - otherStart) return false;
+    for (let i = 0; i < length; i++) if (this.#heap[start + i] !== other.#heap[otherStart + i]) return false;
+    return true;
   }
 
   override prefetch(slot: number): number {
