@@ -626,8 +626,8 @@ const rowsMutants: readonly Mutant[] = [
     name: "recent-key-outlives-its-row",
     description: "A text key still leads to its row after the row was deleted.",
     file: source("engine/indexes/row-index.ts"),
-    search: "if (rowId >= 0 && this.#rows.has(rowId)) return rowId;",
-    replace: "if (rowId >= 0) return rowId;",
+    search: "if (known.foundBy === this.#id && this.#rows.has(known.rowId)) return known.rowId;",
+    replace: "if (known.foundBy === this.#id) return known.rowId;",
   },
   {
     name: "rw-17-shared-column-written",

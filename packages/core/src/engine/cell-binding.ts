@@ -16,16 +16,14 @@ import type { SomeRowType } from "../row-codec/row-type.ts";
 import type { Cell, CellRow, Cells } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
 import { type CellConverter, converterOf } from "./cells/plain-values.ts";
+import { textKeyOf } from "./indexes/text-key.ts";
 import type { Column } from "./rows/columns.ts";
-import { prefetched, type RowStore } from "./rows/row-store.ts";
+import { PREFETCHED_ROWS_MAX, type RowStore } from "./rows/row-store.ts";
 
 type Row = Record<string, unknown>;
 
 /** Compiling costs as much as a few hundred rows, so it is skipped for bindings that read or write fewer. */
 const COMPILED_FROM_ROWS = 256;
-
-/** So many rows are requested together. */
-const PREFETCHED_ROWS = 32;
 
 const bindings = new WeakMap<SomeRowType, WeakMap<Schema, CellBinding>>();
 
@@ -89,7 +87,13 @@ export class CellBinding {
     this.#isKey = names.map((_, i) => this.#keyNumbers.includes(i));
     this.#toKeyPart = this.#keyNumbers.map((i) => cellTypeOf(type.schema.fields[i]!.type).toKey);
     const isPlainKey = !type.isKeyArray && this.#toKeyPart[0] === undefined;
-    this.#toPlainKey = isPlainKey ? this.#converters[this.#keyNumbers[0]!]!.toCell : undefined;
+    const first = this.#keyNumbers[0]!;
+    const { toCell } = this.#converters[first]!;
+    const isText = DataType.isUtf8(type.schema.fields[first]!.type) && type.columnTypes[first] === undefined;
+    // The search for the key needs the same pass over its characters.
+    const toTextKey = (key: unknown) =>
+      typeof key === "string" && textKeyOf(key).isAscii ? key : toCell(key, "");
+    this.#toPlainKey = !isPlainKey ? undefined : isText ? toTextKey : toCell;
     this.#decimals = names.map((name) => type.decimals.find((field) => field.name === name));
     this.#noCells = fields.map(() => undefined);
     this.#blank = Object.fromEntries(names.map((name) => [name, null]));
@@ -172,11 +176,9 @@ export class CellBinding {
   rowOf(rows: RowStore, found: number | CellRow): Row {
     const reader = this.#reader;
     if (typeof found !== "number" || reader === undefined) return this.#rowByLoop(rows, found);
+    rows.prefetch(found);
     const chunk = rows.chunkOf(found);
-    const slot = chunk.slotOf(found);
-    if (rows.needsPrefetch)
-      prefetched[0] = reader.prefetch(chunk.columns, slot) | reader.prefetchHeap(chunk.columns, slot);
-    return reader.read(chunk.columns, slot);
+    return reader(chunk.columns, chunk.slotOf(found));
   }
 
   /** Like `rowOf` of each. */
@@ -189,9 +191,9 @@ export class CellBinding {
         result[i] = this.#rowByLoop(rows, row);
         continue;
       }
-      if (i % PREFETCHED_ROWS === 0 && rows.needsPrefetch) prefetchRows(reader, rows, found, i);
+      if (i % PREFETCHED_ROWS_MAX === 0) rows.prefetchFrom(found, i);
       const chunk = rows.chunkOf(row);
-      result[i] = reader.read(chunk.columns, chunk.slotOf(row));
+      result[i] = reader(chunk.columns, chunk.slotOf(row));
     }
     return result;
   }
@@ -267,24 +269,4 @@ export class CellBinding {
       throw columnMismatch(table, undefined, this.type.schema.fields[number]);
     return cell;
   }
-}
-
-function prefetchRows(
-  reader: RowReader<Column>,
-  rows: RowStore,
-  found: readonly (number | CellRow)[],
-  start: number,
-): void {
-  const end = Math.min(found.length, start + PREFETCHED_ROWS);
-  let bits = 0;
-  for (let round = 0; round < 2; round++) {
-    for (let i = start; i < end; i++) {
-      const rowId = found[i];
-      if (typeof rowId !== "number") continue;
-      const chunk = rows.chunkOf(rowId);
-      const slot = chunk.slotOf(rowId);
-      bits |= round === 0 ? reader.prefetch(chunk.columns, slot) : reader.prefetchHeap(chunk.columns, slot);
-    }
-  }
-  prefetched[0] = bits;
 }

@@ -86,7 +86,7 @@ const COMMITS_MAX = 32;
 const COMMIT_SLOTS = 4;
 /**
  * An old cell has its row id, the position of its column, and its value. Short text has the complement of the
- * row id, the position and its length, and then its bytes in words of four, starting with the last.
+ * row id, the position and its length, and then its bytes in words of four.
  */
 const CELL_SLOTS = 3;
 /** A segment with this many cells takes no further commit. */
@@ -151,13 +151,9 @@ export class HistorySegment implements OldBytes {
     this.#add(~rowId, position, to - from);
     const cells = this.#cells;
     let at = this.#end;
-    let word = 0;
-    for (let i = to - 1; i >= from; i--) {
-      word = (word << 8) | bytes[i]!;
-      if (((i - from) & 3) > 0) continue;
-      cells[at++] = word;
-      word = 0;
-    }
+    // The last word may take bytes of the next cell, which are never read.
+    for (let i = from; i < to; i += 4)
+      cells[at++] = bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
     this.#end = at;
   }
 
@@ -254,8 +250,8 @@ export class HistorySegment implements OldBytes {
   }
 
   #bytesAt(start: number, length: number): string {
-    const last = start + Math.ceil(length / 4) - 1;
-    for (let i = 0; i < length; i++) scratch[i] = (this.#cells[last - (i >>> 2)] as number) >>> (8 * (i & 3));
+    for (let i = 0; i < length; i++)
+      scratch[i] = (this.#cells[start + (i >>> 2)] as number) >>> (8 * (i & 3));
     return byteString(scratch, 0, length);
   }
 

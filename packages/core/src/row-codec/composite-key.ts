@@ -2,7 +2,7 @@
  * Composite keys. Where a key column name is expected, a composite key uses the names of its columns joined
  * by a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
  */
-import { bytesKey, type KeyValue } from "../arrow/key-value.ts";
+import { bytesKey, type KeyValue, naturalOf } from "../arrow/key-value.ts";
 
 const SEPARATOR = "\u001f";
 
@@ -84,6 +84,17 @@ function digitsOf(number: number): number {
 function writeDigits(number: number, from: number, to: number): void {
   for (let at = to - 1, rest = number; at >= from; at--, rest = (rest / 10) | 0)
     shortKey[at] = ZERO + (rest % 10);
+}
+
+/** In the bytes of a short joined key: where the text begins of the part whose length is at `at`. */
+export function partStart(bytes: Uint8Array, at: number): number {
+  return at + (bytes[at + 1] === COLON ? 2 : 3);
+}
+
+/** Where that text ends; -1 if `joinKey` has not written the bytes. */
+export function partEnd(bytes: Uint8Array, at: number, start: number): number {
+  const length = bytes[start - 1] === COLON ? naturalOf(bytes, at, start - 1) : -1;
+  return length < 0 ? -1 : start + length;
 }
 
 /** The parts of a joined key, as text. */

@@ -73,40 +73,29 @@ export function compiledMakers(
   );
 }
 
-export interface PrefetchedColumn {
-  prefetch(index: number): number;
-  prefetchHeap(index: number): number;
-}
-
-export interface RowReader<C> {
-  read(columns: readonly C[], index: number): Record<string, unknown>;
-  /** These call the same method of each column that `read` uses, and combine the results. */
-  prefetch(columns: readonly C[], index: number): number;
-  prefetchHeap(columns: readonly C[], index: number): number;
-}
+export type RowReader<C> = (columns: readonly C[], index: number) => Record<string, unknown>;
 
 /**
  * Like `compiledMakers`, for columns of another kind.
  *
  * @param positions for each name, the position of its column; -1 for null
  */
-export function compileRowReader<C extends PrefetchedColumn>(
+export function compileRowReader<C>(
   names: readonly string[],
   positions: readonly number[],
   readers: readonly ((column: C, index: number) => unknown)[],
 ): RowReader<C> | undefined {
   const valueAt = (i: number) => (positions[i]! < 0 ? "null" : `part${i}(columns[${positions[i]}], index)`);
-  const callAll = (method: keyof PrefetchedColumn) =>
-    positions.map((at) => (at < 0 ? "0" : `columns[${at}].${method}(index)`)).join(" | ");
-  return compile(
-    names,
-    readers,
-    (each) => `{
-      read: (columns, index) => new Row(${each(valueAt)}),
-      prefetch: (columns, index) => ${callAll("prefetch")},
-      prefetchHeap: (columns, index) => ${callAll("prefetchHeap")},
-    }`,
-  );
+  return compile(names, readers, (each) => `(columns, index) => new Row(${each(valueAt)})`);
+}
+
+/** Calls a method of the first `count` columns, each from its own call site, and combines the results. */
+export function compileCallOfEach<C>(
+  count: number,
+  method: keyof C & string,
+): ((columns: readonly C[], index: number) => number) | undefined {
+  const calls = Array.from({ length: count }, (_, i) => `columns[${i}].${method}(index)`);
+  return evaluate(`return (columns, index) => ${calls.join(" | ")};`);
 }
 
 /** Both functions return undefined for an object that needs more than the conversion of its values. */
@@ -167,16 +156,21 @@ function compile<T>(
 ): T | undefined {
   // An assignment to an inherited name, such as `__proto__`, may not create a property.
   const isInherited = names.some((name) => name in Object.prototype);
-  if (!mayCompile || isInherited || names.length > COLUMNS_MAX) return undefined;
+  if (isInherited || names.length > COLUMNS_MAX) return undefined;
   const each = (part: (i: number) => string) => names.map((_, i) => part(i)).join(", ");
-  // V8 shares type feedback between functions with identical source, so each source gets a unique number.
-  const text = `"use strict"; // ${++compiled}
+  const text = `
     const ${each((i) => `name${i} = names[${i}], part${i} = parts[${i}]`)};
     function Row(${each((i) => `value${i}`)}) { ${each((i) => `this[name${i}] = value${i}`)}; }
     Row.prototype = Object.prototype;
     return ${expression(each)};`;
+  return evaluate(text, names, parts);
+}
+
+function evaluate<T>(body: string, names?: readonly string[], parts?: readonly unknown[]): T | undefined {
+  if (!mayCompile) return undefined;
   try {
-    return new Function("names", "parts", text)(names, parts);
+    // V8 shares type feedback between functions with identical source, so each source gets a unique number.
+    return new Function("names", "parts", `"use strict"; // ${++compiled}\n${body}`)(names, parts);
   } catch {
     mayCompile = false;
     return undefined;

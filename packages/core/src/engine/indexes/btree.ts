@@ -6,7 +6,7 @@
  */
 import type { Bound, IndexRange } from "../../table-index/index-range.ts";
 import type { SortValue } from "../../table-index/sort-value.ts";
-import { prefetched } from "../rows/row-store.ts";
+import { prefetched } from "../rows/prefetch.ts";
 
 /** The rows of an index. */
 export interface SortedRows {

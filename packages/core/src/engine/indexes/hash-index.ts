@@ -1,5 +1,6 @@
 /** Finds row ids by key: open addressing with linear probing, over pairs of a hash and a row id plus one. */
 import type { KeyValue } from "../../arrow/key-value.ts";
+import { textKeyOf } from "./text-key.ts";
 
 /** The rows of an index. The hash table holds no keys, so it compares theirs. */
 export interface KeyedRows {
@@ -82,8 +83,6 @@ export class HashIndex {
   }
 }
 
-/** See `cell.ts`. */
-const { charCodeAt } = String.prototype;
 const float = new Float64Array(1);
 const words = new Int32Array(float.buffer);
 
@@ -94,25 +93,9 @@ export function hashOf(key: KeyValue): number {
     float[0] = key;
     return mix(words[0]!, words[1]!);
   }
-  if (typeof key === "string") return hashOfText(key);
+  if (typeof key === "string") return textKeyOf(key).hash;
   if (typeof key === "boolean") return key ? 1 : 0;
   return mix(Number(BigInt.asIntN(32, key)), Number(BigInt.asIntN(32, key >> 32n)));
-}
-
-/** The last two texts that were hashed. A commit searches for each of its keys several times. */
-const recent = { text: "", hash: 0, earlierText: "", earlierHash: 0 };
-
-function hashOfText(text: string): number {
-  if (text === recent.text) return recent.hash;
-  if (text === recent.earlierText) return recent.earlierHash;
-  const { length } = text;
-  let hash = length;
-  for (let i = 0; i < length; i++) hash = Math.imul(hash ^ charCodeAt.call(text, i), 0x01000193);
-  recent.earlierText = recent.text;
-  recent.earlierHash = recent.hash;
-  recent.text = text;
-  recent.hash = hash ^ (hash >>> 15);
-  return recent.hash;
 }
 
 function mix(low: number, high: number): number {

@@ -4,7 +4,7 @@
  */
 import { DataType } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
-import { joinKey } from "../../row-codec/composite-key.ts";
+import { joinKey, partEnd, partStart } from "../../row-codec/composite-key.ts";
 import { sortedPlaces } from "../../table-index/build-index.ts";
 import type { IndexRange } from "../../table-index/index-range.ts";
 import { comparePrefixes, compareValues, type SortValue } from "../../table-index/sort-value.ts";
@@ -15,15 +15,12 @@ import { BTree, type SortedRows } from "./btree.ts";
 import { ConsecutiveKeys } from "./consecutive-keys.ts";
 import { HashIndex, type KeyedRows } from "./hash-index.ts";
 import type { IndexLayout } from "./index-layout.ts";
+import { type TextKey, textKeyOf } from "./text-key.ts";
 
 const ROWS_PER_STEP = 8192;
 const FIRST_STEP_ROWS = 256;
-/** A CPU has only about this many cache misses in flight. */
-const PREFETCHED_COLUMNS_MAX = 8;
-/** V8 would look up the method at each call if it met more than four classes of columns. */
-const PREFETCHED_STORAGES: readonly string[] = ["integer", "float", "bytes"];
 
-const NO_RECENT_KEYS = { key: "", rowId: -1, earlierKey: "", earlierRowId: -1 };
+let lastIndexId = 0;
 
 /** Returns the error for a row with a duplicate key, or with a null key where none is allowed. */
 export type Violation = (index: RowIndex, cells: Cells) => Error;
@@ -35,13 +32,14 @@ export class RowIndex implements KeyedRows, SortedRows {
   readonly #refusesNull: boolean;
   /** Whether the keys are 32-bit integers, whose hashes need no comparison. */
   readonly #isHashExact: boolean;
-  readonly #prefetched: readonly number[];
+  /** Whether all parts of a key are bytes or integers, which can be compared without making a string. */
+  readonly #hasPlainParts: boolean;
   #hash: HashIndex | undefined = undefined;
   /** The rows that the hash leaves out. None in a secondary index, whose values can change. */
   #consecutive = new ConsecutiveKeys();
   #tree: BTree | undefined = undefined;
-  /** The last two rows that were found by a primary key that is a string. */
-  #recent = NO_RECENT_KEYS;
+  /** Changes whenever a row id may get another key. */
+  #id = ++lastIndexId;
 
   constructor(layout: IndexLayout, rows: RowStore, violation: Violation, refusesNull: boolean) {
     this.layout = layout;
@@ -49,10 +47,12 @@ export class RowIndex implements KeyedRows, SortedRows {
     this.#violation = violation;
     this.#refusesNull = refusesNull;
     const { type } = rows.types[layout.positions[0]!]!;
-    const positions = new Set([...layout.positions.slice(0, layout.width), ...rows.types.keys()]);
-    const isPrefetched = (position: number) => PREFETCHED_STORAGES.includes(rows.types[position]!.storage);
-    this.#prefetched = [...positions].filter(isPrefetched).slice(0, PREFETCHED_COLUMNS_MAX);
     this.#isHashExact = layout.width === 1 && DataType.isInt(type) && type.bitWidth <= 32 && type.isSigned;
+    this.#hasPlainParts = layout.positions.slice(0, layout.width).every((position) => {
+      const { storage, toKey, toSortValue } = rows.types[position]!;
+      const isPlain = storage === "bytes" || (storage === "integer" && layout.width > 1);
+      return isPlain && toKey === undefined && toSortValue === undefined;
+    });
   }
 
   /** Whether it has what `build` makes. */
@@ -79,7 +79,7 @@ export class RowIndex implements KeyedRows, SortedRows {
   /** Called after the rows from this id on were removed, and before their ids are used again. */
   truncate(rowId: number): void {
     this.#consecutive.end = Math.min(this.#consecutive.end, rowId);
-    this.#recent = NO_RECENT_KEYS;
+    this.#id = ++lastIndexId;
   }
 
   /** Drops the entries, after many rows were added without them. */
@@ -128,11 +128,13 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   /** Most updates follow a read of their row. A row id keeps its key until `truncate`. */
   #findText(key: string): number {
-    const recent = this.#recent;
-    let rowId = key === recent.key ? recent.rowId : key === recent.earlierKey ? recent.earlierRowId : -1;
-    if (rowId >= 0 && this.#rows.has(rowId)) return rowId;
-    rowId = this.#hash!.find(key, this);
-    if (rowId >= 0) this.#recent = { key, rowId, earlierKey: recent.key, earlierRowId: recent.rowId };
+    const known = textKeyOf(key);
+    if (known.foundBy === this.#id && this.#rows.has(known.rowId)) return known.rowId;
+    const rowId = this.#hash!.find(key, this);
+    if (rowId >= 0) {
+      known.foundBy = this.#id;
+      known.rowId = rowId;
+    }
     return rowId;
   }
 
@@ -193,8 +195,25 @@ export class RowIndex implements KeyedRows, SortedRows {
   hasKey(rowId: number, key: KeyValue): boolean {
     if (this.#isHashExact && typeof key === "number" && (key | 0) === key) return true;
     // A row with the right hash is nearly always the one, and the caller reads it next.
-    if (this.#rows.needsPrefetch) this.#rows.prefetch(rowId, this.#prefetched);
+    this.#rows.prefetch(rowId);
+    if (this.#hasPlainParts && typeof key === "string" && this.#hasBytes(rowId, textKeyOf(key))) return true;
     return isSameKey(this.keyAt(rowId), key);
+  }
+
+  /** It may return false for an unusual key that the row does have. */
+  #hasBytes(rowId: number, { text, hasBytes, bytes }: TextKey): boolean {
+    if (!hasBytes) return false;
+    const { positions, width } = this.layout;
+    const chunk = this.#rows.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    if (width === 1) return chunk.columns[positions[0]!]!.hasBytes(slot, bytes, 0, text.length);
+    let end = 0;
+    for (let part = 0; part < width; part++) {
+      const start = partStart(bytes, end);
+      end = partEnd(bytes, end, start);
+      if (end < 0 || !chunk.columns[positions[part]!]!.hasBytes(slot, bytes, start, end)) return false;
+    }
+    return end === text.length;
   }
 
   entryAt(rowId: number): SortValue[] {

@@ -7,7 +7,7 @@
 import { type Data, DataType, type Dictionary, Type } from "apache-arrow";
 import { copyBits, newBitmap } from "../../arrow/bitmap.ts";
 import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
-import { integerKey } from "../../arrow/key-value.ts";
+import { integerKey, naturalOf } from "../../arrow/key-value.ts";
 import {
   byteString,
   bytesOfCell,
@@ -57,6 +57,11 @@ export abstract class Column {
 
   /** Passes on the bytes of a cell, if that is cheaper than `get`. Returns whether it has. */
   saveBytes(_slot: number, _target: OldBytes, _rowId: number, _position: number): boolean {
+    return false;
+  }
+
+  /** Whether the cell is known to have these bytes, or to be the number with these digits. */
+  hasBytes(_slot: number, _bytes: Uint8Array, _from: number, _to: number): boolean {
     return false;
   }
 
@@ -148,6 +153,11 @@ abstract class FixedColumn<A extends BufferArray> extends Column {
 class IntegerColumn extends FixedColumn<Int32Array> {
   get(slot: number): Cell {
     return this.isNull(slot) ? null : this.values[slot]!;
+  }
+
+  override hasBytes(slot: number, bytes: Uint8Array, from: number, to: number): boolean {
+    const value = this.values[slot]!;
+    return value >= 0 && value === naturalOf(bytes, from, to) && !this.isNull(slot);
   }
 
   override prefetch(slot: number): number {
@@ -263,6 +273,21 @@ class HeapColumn extends Column {
     if (this.isShared || start === LARGE || end - start > SAVED_BYTES_MAX || this.isNull(slot)) return false;
     target.addBytes(rowId, position, this.#heap, start, end);
     return true;
+  }
+
+  override hasBytes(slot: number, bytes: Uint8Array, from: number, to: number): boolean {
+    const heap = this.#heap;
+    const start = this.#start(slot);
+    if (start === LARGE || this.#end(slot) - start !== to - from || this.isNull(slot)) return false;
+    let differences = 0;
+    let [at, other] = [start, from];
+    // V8 checks the arrays once in each pass.
+    for (; other + 4 <= to; at += 4, other += 4) {
+      differences |= (heap[at]! ^ bytes[other]!) | (heap[at + 1]! ^ bytes[other + 1]!);
+      differences |= (heap[at + 2]! ^ bytes[other + 2]!) | (heap[at + 3]! ^ bytes[other + 3]!);
+    }
+    for (; other < to; at++, other++) differences |= heap[at]! ^ bytes[other]!;
+    return differences === 0;
   }
 
   override prefetchHeap(slot: number): number {

@@ -16,6 +16,7 @@ import type { Cell, CellRow, Cells } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
 import { type Column, columnOver } from "./columns.ts";
+import { type Prefetcher, prefetched, prefetcherOf } from "./prefetch.ts";
 
 /** Before a table exceeds this many row ids, its rows get new ones. The rest is room for one bulk load. */
 export const ROW_IDS_MAX = 2 ** 30;
@@ -23,8 +24,8 @@ export const ROW_IDS_MAX = 2 ** 30;
 /** V8 folds a constant into the code only if it is not imported. */
 const BITS = CHUNK_BITS;
 const PREFETCHED_ROWS_MIN = 4096;
-/** Takes the result of a prefetch. The compiler would remove loads whose result is not used. */
-export const prefetched: Int32Array = new Int32Array(1);
+/** So many rows are requested together. */
+export const PREFETCHED_ROWS_MAX = 32;
 
 export class RowStore implements Model {
   /** With the declared index types. A read has wider ones if its rows need them (AV-24). */
@@ -50,6 +51,8 @@ export class RowStore implements Model {
   #columns: (Data | undefined)[] | undefined = undefined;
   /** How many rows the buffers have that several chunks share. */
   #sharedRows = 0;
+  #prefetcher: Prefetcher | undefined = undefined;
+  #lastPrefetched = -1;
 
   constructor({ schema, metadata }: Model) {
     this.schema = declaredSchema(schema);
@@ -98,20 +101,32 @@ export class RowStore implements Model {
     return chunk !== undefined && chunk.slotOf(rowId) >= 0;
   }
 
-  /**
-   * The cells of a row are far apart, and decoding one waits for its memory. In a large table it is faster to
-   * request them all first, so that the cache misses overlap.
-   */
-  get needsPrefetch(): boolean {
-    return this.numRows >= PREFETCHED_ROWS_MIN;
-  }
-
-  /** Requests the slots of an existing row. */
-  prefetch(rowId: number, positions: readonly number[]): void {
+  /** Loads an existing row into the CPU cache, if the table is large. */
+  prefetch(rowId: number): void {
+    if (this.numRows < PREFETCHED_ROWS_MIN || rowId === this.#lastPrefetched) return;
+    this.#lastPrefetched = rowId;
+    this.#prefetcher ??= prefetcherOf(this.schema);
     const chunk = this.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
+    prefetched[0] = this.#prefetcher.slots(chunk.columns, slot) | this.#prefetcher.heaps(chunk.columns, slot);
+  }
+
+  /** Like `prefetch`, for the row ids among the next `PREFETCHED_ROWS_MAX` values. */
+  prefetchFrom(rows: readonly (number | CellRow)[], start: number): void {
+    if (this.numRows < PREFETCHED_ROWS_MIN) return;
+    this.#prefetcher ??= prefetcherOf(this.schema);
+    const { slots, heaps } = this.#prefetcher;
+    const end = Math.min(rows.length, start + PREFETCHED_ROWS_MAX);
     let bits = 0;
-    for (let i = 0; i < positions.length; i++) bits |= chunk.columns[positions[i]!]!.prefetch(slot);
+    for (let round = 0; round < 2; round++) {
+      for (let i = start; i < end; i++) {
+        const rowId = rows[i];
+        if (typeof rowId !== "number") continue;
+        const chunk = this.chunkOf(rowId);
+        const slot = chunk.slotOf(rowId);
+        bits |= round === 0 ? slots(chunk.columns, slot) : heaps(chunk.columns, slot);
+      }
+    }
     prefetched[0] = bits;
   }
 

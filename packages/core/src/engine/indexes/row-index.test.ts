@@ -1,0 +1,61 @@
+/** A search compares keys only after their hashes were equal, so other tests rarely see a mismatch. */
+import { Int32, Utf8 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { keyNameOf } from "../../row-codec/composite-key.ts";
+import { rowType } from "../../row-codec/row-type.ts";
+import { RowStore } from "../rows/row-store.ts";
+import { Table } from "../table.ts";
+
+const Row = rowType({ name: new Utf8(), number: new Int32() }, { key: "name" });
+const NAMES = [
+  "",
+  "1",
+  "1:1",
+  "a",
+  "abcd",
+  "abce",
+  "bbcd",
+  "abcde",
+  "abcdf",
+  "abcdefghij",
+  "abcdefghik",
+  "é",
+  "è",
+];
+const LONG_NAMES = [60, 64, 65, 3000].flatMap((length) =>
+  ["a", "b"].map((last) => last.padStart(length, "x")),
+);
+
+function primaryOf(key: readonly string[], rows: { name: string; number: number }[]) {
+  return new Table("t", RowStore.over(Row.toBatch(rows)), keyNameOf(key), undefined).primary;
+}
+
+test.each([
+  { key: ["name"], numbers: [0] },
+  { key: ["name", "number"], numbers: [0, 1, -1, 10, 2 ** 31 - 1] },
+  { key: ["number", "name"], numbers: [0, 1, -1, 10] },
+])("a row has its own key and no other, by $key", ({ key, numbers }) => {
+  const rows = [...NAMES, ...LONG_NAMES].flatMap((name) => numbers.map((number) => ({ name, number })));
+  const index = primaryOf(key, rows);
+  const rowIds = [...rows.keys()];
+  for (const rowId of rowIds) {
+    const wanted = index.keyAt(rowId)!;
+    expect(rowIds.filter((other) => index.hasKey(other, wanted))).toEqual([rowId]);
+    expect(index.find(wanted)).toBe(rowId);
+  }
+});
+
+test("another spelling of a composite key is another key", () => {
+  const index = primaryOf(["name", "number"], [{ name: "a", number: 7 }]);
+  const spellings = ["1:a1:7", "01:a1:7", "1:a2:07", "1:a1:7 ", "1:a1:", "1:a", "1;a1:7", "1:š1:7", ""];
+  expect(spellings.filter((key) => index.hasKey(0, key))).toEqual(["1:a1:7"]);
+});
+
+test("the same key leads to the row of each table", () => {
+  const [a, b] = [
+    { name: "a", number: 0 },
+    { name: "b", number: 0 },
+  ];
+  const indexes = [primaryOf(["name"], [a, b]), primaryOf(["name"], [b, a])];
+  expect(indexes.map((index) => index.find("a"))).toEqual([0, 1]);
+});

@@ -1,0 +1,34 @@
+/**
+ * The cells of a row are far apart, and decoding one waits for its memory. In a large table it is faster to
+ * request them all first, so that the cache misses overlap.
+ */
+import type { Schema } from "apache-arrow";
+import { compileCallOfEach } from "../../row-codec/row-makers.ts";
+import type { Column } from "./columns.ts";
+
+/** A CPU has only about this many cache misses in flight. */
+const COLUMNS_MAX = 16;
+
+/** Takes the result of a prefetch. The compiler would remove loads whose result is not used. */
+export const prefetched: Int32Array = new Int32Array(1);
+
+type Load = (columns: readonly Column[], slot: number) => number;
+
+export interface Prefetcher {
+  readonly slots: Load;
+  /** It waits for the slots, which point into the heaps. */
+  readonly heaps: Load;
+}
+
+const prefetchers = new WeakMap<Schema, Prefetcher>();
+const loadNothing: Load = () => 0;
+
+export function prefetcherOf(schema: Schema): Prefetcher {
+  const count = Math.min(COLUMNS_MAX, schema.fields.length);
+  const prefetcher = prefetchers.get(schema) ?? {
+    slots: compileCallOfEach<Column>(count, "prefetch") ?? loadNothing,
+    heaps: compileCallOfEach<Column>(count, "prefetchHeap") ?? loadNothing,
+  };
+  prefetchers.set(schema, prefetcher);
+  return prefetcher;
+}
