@@ -14,8 +14,8 @@ export class TableWrite implements ChangeRecord, RowWrites {
   declare readonly changes: readonly RowChange[];
   declare readonly keyColumn: string;
   declare readonly ordered: NewOrder | undefined;
-  declare size: number;
-  declare hasEffect: boolean;
+  declare readonly size: number;
+  declare readonly hasEffect: boolean;
   /** Set by `apply`, if the record has an effect. */
   declare segment: HistorySegment | undefined;
   declare private keys: Set<RowChange["key"]> | undefined;
@@ -25,9 +25,8 @@ export class TableWrite implements ChangeRecord, RowWrites {
     this.changes = changes;
     this.keyColumn = keyColumn;
     this.ordered = ordered;
-    const size = sizeOf(changes, table.rows.sizedPositions);
-    this.size = Math.max(0, size);
-    this.hasEffect = size >= 0;
+    this.size = sizeOf(changes, table.rows.sizedPositions);
+    this.hasEffect = hasEffect(changes);
     this.segment = undefined;
     this.keys = undefined;
   }
@@ -58,12 +57,17 @@ export class TableWrite implements ChangeRecord, RowWrites {
   }
 }
 
-/** The size of the cells at these positions; -1 if the changes only delete absent rows. */
+function hasEffect(changes: readonly RowChange[]): boolean {
+  for (let i = 0; i < changes.length; i++)
+    if (changes[i]!.rowId >= 0 || changes[i]!.cells !== undefined) return true;
+  return false;
+}
+
+/** The size of the cells at these positions. */
 function sizeOf(changes: readonly RowChange[], positions: readonly number[]): number {
-  let size = -1;
+  let size = 0;
   for (let i = 0; i < changes.length; i++) {
-    const { rowId, cells } = changes[i]!;
-    if (size < 0 && (cells !== undefined || rowId >= 0)) size = 0;
+    const { cells } = changes[i]!;
     for (let j = 0; cells !== undefined && j < positions.length; j++) {
       const cell = cells[positions[j]!];
       if (cell !== undefined) size += sizeOfCell(cell);

@@ -4,7 +4,8 @@
  */
 import type { TableWrite } from "../engine/table-write.ts";
 import type { Value } from "../engine/value.ts";
-import { type Outcome, WriteEntry } from "../isolation/write-set.ts";
+import type { Version } from "../isolation/version-chain.ts";
+import { WriteEntry } from "../isolation/write-set.ts";
 import { applyOperation } from "../isolation/write-validation.ts";
 import { DEFAULT_POLICY } from "../store/options.ts";
 import { BufferedRows } from "../transaction/buffered-rows.ts";
@@ -12,23 +13,24 @@ import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { Manager } from "../transaction/transaction-state.ts";
 
-/** A change record from another replica. Its table has the same row ids on all replicas (TH-13). */
-export class LoggedChanges {
-  readonly kind = "merge";
-  readonly #record: TableWrite;
+/** The operation of an effect that has its outcome already. */
+const EVALUATED: Entry["operation"] = { kind: "merge", applyTo: () => {} };
 
-  constructor(record: TableWrite) {
-    this.#record = record;
-  }
-
-  applyTo(outcome: Outcome<Value>): void {
-    outcome.result = outcome.base;
-    outcome.rows = this.#record;
-    outcome.isDropped = !this.#record.hasEffect;
-  }
+/**
+ * The effect of a change record from another replica, where its table has the same row ids (TH-13).
+ *
+ * @param version the newest one, which points to the table
+ */
+export function effectOfRecord(version: Version<Value>, record: TableWrite): Entry {
+  const effect: Entry = new WriteEntry(version.key, EVALUATED, undefined, DEFAULT_POLICY);
+  effect.replaced = version;
+  effect.base = effect.result = record.table;
+  effect.rows = record;
+  effect.isDropped = !record.hasEffect;
+  return effect;
 }
 
-export function effectOf(key: string, operation: Entry["operation"]): Entry {
+function effectOf(key: string, operation: Entry["operation"]): Entry {
   const effect: Entry = new WriteEntry(key, operation, undefined, DEFAULT_POLICY);
   // The value of a put already has the definition that the key gets.
   effect.ownsDefinition = true;
@@ -59,13 +61,11 @@ function resolvedOperation(entry: Entry): Entry["operation"] | undefined {
   return operation instanceof BufferedRows ? new MergeOperation(key, operation.buffer) : operation;
 }
 
-/** Computes the results of effects from the newest versions. */
-export function evaluate(effects: readonly Entry[], manager: Manager): readonly Entry[] {
-  for (let i = 0; i < effects.length; i++) {
-    const effect = effects[i]!;
-    effect.replaced = manager.findTable(effect.key);
-    effect.base = effect.replaced?.value;
-    applyOperation(effect, effect.operation);
-  }
-  return effects;
+/** The effect of an operation on the newest version of a key. */
+export function evaluate(key: string, operation: Entry["operation"], manager: Manager): Entry {
+  const effect = effectOf(key, operation);
+  effect.replaced = manager.findTable(key);
+  effect.base = effect.replaced?.value;
+  applyOperation(effect, operation);
+  return effect;
 }

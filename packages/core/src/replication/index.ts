@@ -12,5 +12,5 @@ export { type LoadedStore, loadStore } from "../store/store-host.ts";
 export type { Entry } from "../transaction/conflict-policy.ts";
 export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
 export type { Manager, TransactionState } from "../transaction/transaction-state.ts";
-export { effectOf, effectsOf, evaluate, LoggedChanges } from "./effects.ts";
+export { effectOfRecord, effectsOf, evaluate } from "./effects.ts";
 export { type KeyVersion, ReplicaHost } from "./replica-host.ts";

@@ -14,7 +14,7 @@ import { StoreHost } from "../store/store-host.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
-import { effectOf, evaluate } from "./effects.ts";
+import { evaluate } from "./effects.ts";
 
 /** The newest version of a key. */
 export interface KeyVersion {
@@ -92,8 +92,7 @@ export abstract class ReplicaHost extends StoreHost {
    * @returns the commit timestamp; undefined for an entry with only `ensure` operations
    */
   protected replay(effects: readonly Entry[]): CommitTimestamp | undefined {
-    const isWrite = effects[0]?.rows !== undefined || !effects.every(isProtection);
-    const timestamp = isWrite ? next(this.manager.lastCommit) : undefined;
+    const timestamp = hasWrite(effects) ? next(this.manager.lastCommit) : undefined;
     this.#install(effects, timestamp);
     if (timestamp !== undefined) this.publication.committed(timestamp, effects);
     return timestamp;
@@ -106,10 +105,8 @@ export abstract class ReplicaHost extends StoreHost {
   protected restore(versions: readonly KeyVersion[], lastCommit: CommitTimestamp): void {
     const { manager } = this;
     if (lastCommit === manager.lastCommit) return;
-    const install = (key: string, operation: Entry["operation"], timestamp: CommitTimestamp) => {
-      const effects = evaluate([effectOf(key, operation)], manager);
-      this.#install(effects, timestamp);
-    };
+    const install = (key: string, operation: Entry["operation"], timestamp: CommitTimestamp) =>
+      this.#install([evaluate(key, operation, manager)], timestamp);
     const changed = versions.filter(({ timestamp }) => timestamp > manager.lastCommit);
     for (const { key, timestamp, value } of changed.sort((a, b) => a.timestamp - b.timestamp)) {
       install(key, { kind: "put", value }, timestamp);
@@ -132,6 +129,7 @@ export abstract class ReplicaHost extends StoreHost {
   }
 }
 
-function isProtection({ operation }: Entry): boolean {
-  return operation.kind === "ensure";
+function hasWrite(effects: readonly Entry[]): boolean {
+  for (let i = 0; i < effects.length; i++) if (effects[i]!.operation.kind !== "ensure") return true;
+  return false;
 }

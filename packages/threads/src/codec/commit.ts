@@ -5,8 +5,8 @@
 import { type PlainValue, RowBuffer, type Table, type TableWrite } from "@khonsu/core/engine";
 import {
   type Entry,
-  effectOf,
-  LoggedChanges,
+  effectOfRecord,
+  evaluate,
   type Manager,
   MergeOperation,
   type MergeStep,
@@ -43,17 +43,19 @@ export function writeCommit(writer: Writer, effects: readonly Entry[]): void {
 /** @param manager the manager of a replica that has replayed all earlier commits */
 export function readCommit(reader: Reader, manager: Manager): Entry[] {
   const effects = new Array<Entry>(reader.varint());
-  for (let i = 0; i < effects.length; i++) {
-    const key = reader.key();
-    effects[i] = effectOf(key, readOperation(reader, key, manager));
-  }
+  for (let i = 0; i < effects.length; i++) effects[i] = readEffect(reader, manager);
   return effects;
 }
 
-function readOperation(reader: Reader, key: string, manager: Manager): Entry["operation"] {
+function readEffect(reader: Reader, manager: Manager): Entry {
+  const key = reader.key();
   const kind = reader.byte();
-  if (kind === Kind.record)
-    return new LoggedChanges(readRecord(reader, manager.findTable(key)!.value as Table));
+  if (kind !== Kind.record) return evaluate(key, readOperation(reader, key, kind), manager);
+  const version = manager.findTable(key)!;
+  return effectOfRecord(version, readRecord(reader, version.value as Table));
+}
+
+function readOperation(reader: Reader, key: string, kind: number): Entry["operation"] {
   if (kind === Kind.put) return { kind: "put", value: readValue(reader, key) };
   if (kind !== Kind.merge) return { kind: kind === Kind.delete ? "delete" : "ensure" };
   let steps: MergeOperation | undefined;

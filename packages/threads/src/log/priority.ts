@@ -5,6 +5,9 @@
  */
 import { Control } from "./shared-memory.ts";
 
+const LOSSES_MIN = 3;
+/** Waking the paused writers takes about this long, so a quick commit rather tries again. */
+const LOST_MS_MIN = 0.2;
 const DURATION_MIN_MS = 2;
 const DURATION_MAX_MS = 5000;
 
@@ -12,6 +15,10 @@ export class Priority {
   readonly #control: Int32Array<SharedArrayBuffer>;
   /** The expiry time that this thread wrote to the shared word, which also identifies it as the holder. */
   #held = 0;
+  #losses = 0;
+  /** The duration of the lost attempts, and the start of the current one. The first two are not timed. */
+  #lostMs = 0;
+  #start = 0;
 
   constructor(control: Int32Array<SharedArrayBuffer>) {
     this.#control = control;
@@ -28,15 +35,27 @@ export class Priority {
     Atomics.compareExchange(this.#control, Control.priority, expiry, 0);
   }
 
-  /** @param attemptMs how long the lost attempt took */
-  take(attemptMs: number): void {
+  /** Called after each lost swap, right before the next attempt. */
+  noteLoss(): void {
+    if (++this.#losses >= LOSSES_MIN) {
+      const attemptMs = performance.now() - this.#start;
+      this.#lostMs += attemptMs;
+      if (this.#lostMs > LOST_MS_MIN) this.#take(attemptMs);
+    }
+    this.giveWay();
+    if (this.#losses >= LOSSES_MIN - 1) this.#start = performance.now();
+  }
+
+  #take(attemptMs: number): void {
     // `| 1` truncates to 32 bits and avoids 0, which means that no writer has the priority.
     const expiry = (now() + Math.min(DURATION_MAX_MS, DURATION_MIN_MS + 4 * attemptMs)) | 1;
     const before = Atomics.compareExchange(this.#control, Control.priority, this.#held, expiry);
     this.#held = before === this.#held ? expiry : 0;
   }
 
+  /** Called after the last attempt. */
   release(): void {
+    this.#losses = this.#lostMs = 0;
     if (this.#held === 0) return;
     Atomics.compareExchange(this.#control, Control.priority, this.#held, 0);
     Atomics.notify(this.#control, Control.priority);

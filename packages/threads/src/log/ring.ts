@@ -31,6 +31,8 @@ export class Ring {
   readonly #mailbox: Mailbox;
   readonly #member: number;
   readonly #record: Int32Array;
+  /** The halves of all slots. */
+  readonly #halves: Int32Array;
   readonly #segmentEnds: Float64Array;
   readonly #isOpenerNeeded: boolean;
   readonly #slotCount: number;
@@ -55,6 +57,7 @@ export class Ring {
     this.#member = member;
     this.#record = memory.records[member]!;
     this.#segmentEnds = memory.segmentEnds[member]!;
+    this.#halves = new Int32Array(memory.buffer, memory.slots.byteOffset, 2 * memory.slots.length);
     this.#isOpenerNeeded = isOpenerNeeded;
     this.#slotCount = memory.slots.length;
     this.#spaceWords = memory.layout.logBytes / 4;
@@ -92,7 +95,10 @@ export class Ring {
 
   /** Whether the slot of `position` is still free. */
   isAtEnd(): boolean {
-    return this.#load(this.position) === this.#lapBefore(this.position);
+    const { position } = this;
+    const lap = this.#lapBefore(position);
+    // A plain read is much cheaper, and a lap never decreases.
+    return this.#halves[2 * (position & (this.#slotCount - 1)) + LAP] === lap && this.#load(position) === lap;
   }
 
   /**

@@ -8,7 +8,7 @@ import { ThreadsError } from "../errors.ts";
 import { type Checkpoint, Mailbox, type Payload, weigh } from "./mailbox.ts";
 import type { Membership } from "./membership.ts";
 import { Ring } from "./ring.ts";
-import { Control, OPENER, type SharedMemory } from "./shared-memory.ts";
+import { OPENER, type SharedMemory } from "./shared-memory.ts";
 
 /** The first byte of an entry. */
 const Kind = {
@@ -61,7 +61,7 @@ export class SharedLog {
 
   /** Whether `next` has nothing to return, and no other member needs anything. */
   isQuiet(): boolean {
-    const isDue = this.memory.control[Control.attention] !== 0 || this.#ring.position >= this.#nextDrain;
+    const isDue = this.memory.needsAttention || this.#ring.position >= this.#nextDrain;
     return !isDue && this.#ring.isAtEnd();
   }
 

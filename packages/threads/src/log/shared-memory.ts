@@ -93,6 +93,11 @@ export class SharedMemory {
     Atomics.store(this.#durable, 0, BigInt(timestamp));
   }
 
+  /** A call that a plain read misses is seen after the notification that follows it. */
+  get needsAttention(): boolean {
+    return this.control[Control.attention] !== 0 && Atomics.load(this.control, Control.attention) === 1;
+  }
+
   get isClosed(): boolean {
     return Atomics.load(this.control, Control.closed) === 1;
   }

@@ -7,7 +7,6 @@ import type { CommitTimestamp, KhonsuError, OpenOptions, Stats, Watch, WatchOpti
 import {
   type Entry,
   effectsOf,
-  evaluate,
   type LoadedStore,
   ReplicaHost,
   type TransactionState,
@@ -23,7 +22,6 @@ import { Control, OPENER } from "../log/shared-memory.ts";
 import { Wakeups } from "../log/wakeups.ts";
 import { failureIn, publishFailure, RemoteStorage } from "./storages.ts";
 
-const LOSSES_BEFORE_PRIORITY = 3;
 /** After this many entries, a replay fixes its end instead of following the writers. */
 const CHASED_ENTRIES_MAX = 64;
 /** A request for a checkpoint is repeated after this many polls, and then with increasing backoff. */
@@ -135,8 +133,7 @@ export class ThreadReplica extends ReplicaHost {
 
   #certifyAndAppend(state: TransactionState): CommitTimestamp | undefined {
     const log = this.#log;
-    for (let losses = 1; ; losses++) {
-      const start = losses < LOSSES_BEFORE_PRIORITY ? undefined : performance.now();
+    for (;;) {
       this.catchUp();
       if (this.stopped !== undefined) throw this.stopped;
       if (state.active.sequence <= this.#reloadedAfter) throw replicaBehind();
@@ -151,8 +148,7 @@ export class ThreadReplica extends ReplicaHost {
       log.stage();
       if (log.claim()) return this.#install(state, effects);
       this.#isBusy = false;
-      if (start !== undefined) this.#priority.take(performance.now() - start);
-      this.#priority.giveWay();
+      this.#priority.noteLoss();
     }
   }
 
@@ -170,7 +166,7 @@ export class ThreadReplica extends ReplicaHost {
   }
 
   #replayCommit(reader: Reader): CommitTimestamp | undefined {
-    return this.replay(evaluate(readCommit(reader, this.manager), this.manager));
+    return this.replay(readCommit(reader, this.manager));
   }
 
   /** Replays the log to its end, and serves other members. Returns false while it lacks a checkpoint. */
@@ -178,7 +174,7 @@ export class ThreadReplica extends ReplicaHost {
     if (this.#reloading === undefined && this.#log.isQuiet()) return true;
     if (this.#isBusy || this.stopped !== undefined) return true;
     const { memory, membership } = this.#log;
-    const isCalled = Atomics.load(memory.control, Control.attention) === 1;
+    const isCalled = memory.needsAttention;
     if (this.#replayEntries() && isCalled && !this.#hasEnded()) {
       this.#admit(membership.takeRequests());
       // Taking the requests may have cleared a call that announced the end.
@@ -216,11 +212,10 @@ export class ThreadReplica extends ReplicaHost {
 
   #appendMarker(kind: "fence" | "final"): boolean {
     try {
-      for (let losses = 1; ; losses++) {
-        const start = performance.now();
+      for (;;) {
         if (!this.#replayEntries()) return false;
         if (this.#log.claimMarker(kind)) return true;
-        if (losses >= LOSSES_BEFORE_PRIORITY) this.#priority.take(performance.now() - start);
+        this.#priority.noteLoss();
       }
     } finally {
       this.#priority.release();
