@@ -179,3 +179,21 @@ test("an old snapshot counts all its rows without a pass over the undo log", asy
   expect([items(reader).count(), reader.describeTable("items")?.rowCount]).toEqual([2, 2]);
   expect(scan).not.toHaveBeenCalled();
 });
+
+test("an old snapshot does not count a newer row whose row type left the indexed column null", async () => {
+  const Noted = rowType(
+    { id: new Int32(), note: optional(new Utf8()) },
+    { key: "id", indexes: { byNote: { on: ["note"] } } },
+  );
+  const Bare = rowType({ id: new Int32() }, { key: "id" });
+  const db = await Khonsu.open();
+  await db.transact((tx) => tx.table("items", Noted).insert({ id: 1, note: null }));
+  using reader = db.begin({ readOnly: true });
+  await db.transact((tx) => tx.table("items", Bare).insert({ id: 2 }));
+  expect(
+    reader
+      .table("items", Noted)
+      .by("byNote")
+      .count({ prefix: [null] }),
+  ).toBe(1);
+});

@@ -95,9 +95,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "th-10-no-priority",
     description: "A commit that keeps losing never takes the priority.",
-    file: threads("replica/replica.ts"),
-    search: "if (start !== undefined) this.#priority.take(performance.now() - start);",
-    replace: "void start;",
+    file: threads("log/priority.ts"),
+    search: "if (this.#lostMs > LOST_MS_MIN) this.#take(attemptMs);",
+    replace: "void attemptMs;",
   },
   {
     name: "th-11-writer-keeps-its-copy",

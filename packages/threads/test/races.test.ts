@@ -142,7 +142,7 @@ test("an index that is built incrementally includes the rows of a commit that wi
 
 test("a reader does not use an entry that is overwritten while it reads", async () => {
   void commitNow(other, (tx) => deposit(tx, 0, 1));
-  using _ = afterSlotLoad(2, () => {
+  using _ = afterSlotLoad(1, () => {
     for (let i = 0; i < 4 * SLOTS; i++) void commitNow(other, (tx) => deposit(tx, 1, 1));
   });
   expect(await balances(one)).toEqual([101, 100 + 4 * SLOTS, 100]);

@@ -99,6 +99,8 @@ interface RecordEntries {
   end: number;
 }
 
+type Side = "before" | "after" | "either";
+
 /** Up to this many records are searched one by one. Beyond it they are indexed. */
 const SCANNED_RECORDS_MAX = 96;
 const PRUNED_RECORDS_MIN = 2048;
@@ -173,7 +175,7 @@ export class UndoLog implements ExpiringLog {
   scan(
     index: number,
     range: IndexRange,
-    side: "before" | "after" | "either",
+    side: Side,
     snapshot: number,
     isReverse: boolean,
     visit: (record: UndoRecord, isInOrder: boolean) => boolean,
@@ -190,23 +192,21 @@ export class UndoLog implements ExpiringLog {
     }
     const layout = this.#indexes[index]!;
     const position = layout.positions[0]!;
-    const low = layout.firstCellOf(range.low);
-    const high = layout.firstCellOf(range.high);
-    const [needsBefore, needsAfter] = [side !== "after", side !== "before"];
+    const [lowCell, highCell] = [layout.firstCellOf(range.low), layout.firstCellOf(range.high)];
+    const low = typeof lowCell === "number" ? lowCell : Number.NEGATIVE_INFINITY;
+    const high = typeof highCell === "number" ? highCell : Number.POSITIVE_INFINITY;
+    const only = typeof lowCell === "string" && lowCell === highCell ? lowCell : undefined;
     for (let i = records.length - 1; i >= 0; i--) {
       const record = records[i]!;
       if (record.stamp.timestamp <= snapshot) break;
       const { before, after } = record;
-      const old = before?.[position];
-      const wasIn =
-        needsBefore && before !== undefined && mayBeWithin(old, low, high) && layout.isInRange(range, before);
-      const isIn =
-        !wasIn &&
-        needsAfter &&
-        after !== undefined &&
-        mayBeWithin(after[position] === undefined ? old : after[position], low, high) &&
-        layout.isInRange(range, after, before);
-      if ((wasIn || isIn) && !visit(record, false)) return false;
+      const cell = after?.[position];
+      const mayBeIn =
+        before === undefined
+          ? mayBeWithin(cell, low, high, only)
+          : mayBeWithin(before[position], low, high, only) ||
+            (cell !== undefined && mayBeWithin(cell, low, high, only));
+      if (mayBeIn && isInRange(layout, range, side, record) && !visit(record, false)) return false;
     }
     return true;
   }
@@ -346,9 +346,17 @@ export class UndoLog implements ExpiringLog {
   }
 }
 
-/** The first column of an index decides for most rows. A bound is undefined if it tells nothing. */
-function mayBeWithin(cell: Cell | undefined, low: unknown, high: unknown): boolean {
-  if (typeof cell === "number")
-    return !(typeof low === "number" && cell < low) && !(typeof high === "number" && cell > high);
-  return typeof low !== "string" || low !== high || cell === low;
+/** The first column of an index decides for most rows. @param only the one text that the range allows */
+function mayBeWithin(cell: Cell | undefined, low: number, high: number, only: string | undefined): boolean {
+  return typeof cell === "number" ? !(cell < low || cell > high) : only === undefined || cell === only;
+}
+
+function isInRange(
+  layout: IndexLayout,
+  range: IndexRange,
+  side: Side,
+  { before, after }: UndoRecord,
+): boolean {
+  if (side !== "after" && before !== undefined && layout.isInRange(range, before)) return true;
+  return side !== "before" && after !== undefined && layout.isInRange(range, after, before);
 }
