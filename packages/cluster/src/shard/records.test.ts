@@ -1,6 +1,6 @@
 /** Tests change records in entries (TX-52), and that a replica applies each one once (TX-53). */
 import { rowType } from "@khonsu/core";
-import { Table as EngineTable } from "@khonsu/core/engine";
+import { Table as EngineTable, RowStore } from "@khonsu/core/engine";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeTableChange } from "@khonsu/core/tables";
 import { appendRows, decodeBatches, RowList, toBatch } from "@khonsu/core/values";
@@ -8,12 +8,14 @@ import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { change, put, range, restored, TableLog } from "../../test/table-log.ts";
 import { toSeen } from "../session/cluster-state.ts";
+import { changedRows, WatchedTables } from "../watch/watched-tables.ts";
 import { changesAfter } from "./changes.ts";
 import { readAt } from "./read.ts";
 import { stateHash } from "./state-hash.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 import { NULLABILITY_VERSION, type Operation, RECORDS_VERSION, requiredVersion } from "./transaction.ts";
 
+const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };
 const Item = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
 const items = (ids: readonly number[], count: number) => Item.toBatch(ids.map((id) => ({ id, count })));
 
@@ -68,8 +70,7 @@ test("TX-52: a watch gets the rows of a record as an Arrow stream", () => {
   const log = logOf();
   const from = log.machine.clock;
   log.commit(record([1], 7, [2]));
-  const everything = { low: "", high: undefined, isHighIncluded: false };
-  const result = changesAfter(log.machine, from, everything, undefined, from, true);
+  const result = changesAfter(log.machine, from, EVERYTHING, undefined, from, true);
   const rows = "commits" in result ? result.commits[0]!.changes[0]!.rows! : [];
   const ids = rows.map(({ deleted, put }) => Item.rows(decodeBatches((put ?? deleted)!)[0]!)[0]!.id);
   expect(ids).toEqual([1, 2]);
@@ -112,8 +113,20 @@ test("TX-53: a client in the process of a replica does not change its table", ()
   const read = readAt(log.machine, log.machine.clock, { keys: ["table"], ranges: [] });
   const { value } = toSeen(0, "entries" in read ? read.entries[0]! : expect.fail());
   expect(toBatch(appendRows(value, items([5], 5), "id", "table")).numRows).toBe(4);
-  log.commit(record([2], 2));
-  expect(applied()).toEqual([2, 1]);
+  for (const count of [2, 3]) log.commit(record([2], count));
+  expect(applied()).toEqual([3, 1]);
+});
+
+test("the event of a deletion does not copy the table of its watch", () => {
+  const log = logOf();
+  const from = log.machine.clock;
+  for (const id of [0, 1, 2, 3]) log.commit(change(items([10 + id], 0), [id]));
+  const result = changesAfter(log.machine, from, EVERYTHING, undefined, from, true);
+  const { value, rows } = new WatchedTables().follow("commits" in result ? result.commits : [])[1]!
+    .changes[0]!;
+  const copy = vi.spyOn(RowStore.prototype, "copy");
+  expect(changedRows(value!, [{ ...rows![0]!, put: undefined }]).deletedKeys).toEqual([1]);
+  expect(copy).not.toHaveBeenCalled();
 });
 
 test("TX-53: the undo log ends at the GC threshold", () => {

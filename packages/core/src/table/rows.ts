@@ -321,6 +321,8 @@ export class Rows implements RowTable {
    * @throws KhonsuError as `assertUniqueKeys`
    */
   lookUp(keys: readonly (KeyValue | null)[], name: string): Replaced {
+    // A watch asks for no rows of versions whose undo records have expired, which is not worth a copy.
+    if (keys.length === 0) return { rows: this.#batchOf([]), positions: [] };
     const { table, snapshot } = this.#reader(name);
     const rows: CellRow[] = [];
     const positions = keys.map((key) => {
