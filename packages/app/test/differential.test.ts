@@ -103,7 +103,7 @@ function failureOf(error: Error & { code?: string }): string {
 async function compare(subject: TestStore, seed: number): Promise<number> {
   const { runtime, store } = subject;
   const prng = new Prng(seed);
-  const programs = Array.from({ length: 16 }, () => programOf(prng));
+  const programs = Array.from({ length: 20 }, () => programOf(prng));
   const sleep = () => runtime.sleep(3);
   const [batched, separate] = [`batched-${seed}`, `separate-${seed}`];
   const tablesOf = (name: string) => ({ [name]: Item, [`${name}-counter`]: Counter });
@@ -125,7 +125,7 @@ async function compare(subject: TestStore, seed: number): Promise<number> {
       },
     }),
   });
-  const { running } = await start(definition, subject, { timeoutMs: 1500, batchCallsMax: 4 + (seed % 13) });
+  const { running } = await start(definition, subject, { timeoutMs: 1500, batchCallsMax: 20 - (seed % 17) });
   const calls = programs.map(async (_, i) => {
     const id = prng.chance(0.5) ? newCallId(wallClockOf(subject)) : undefined;
     return resultOf(await running.respond({ name: "play", args: `${i}`, caller: { kind: "anonymous" }, id }));
@@ -156,7 +156,7 @@ async function compare(subject: TestStore, seed: number): Promise<number> {
 }
 
 describe.each(STORES)("on %s", (name, open) => {
-  const seeds = name === "a cluster" ? howMany(6, 300) : howMany(100, 3000);
+  const seeds = name === "a cluster" ? howMany(5, 300) : howMany(80, 3000);
 
   test("random calls in batches behave as separate transactions", { timeout: 600_000 }, async () => {
     let sharedCommits = 0;

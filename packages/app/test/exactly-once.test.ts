@@ -1,8 +1,8 @@
 /** AP-7, AP-8, AP-10: a call with an id is applied at most once, wherever and however often it is sent. */
-import { rowType } from "@khonsu/core";
+import { KeyedTable, rowType } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import { Utf8 } from "apache-arrow";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { migration } from "../../testkit/src/simulator/cluster/in-cluster.ts";
 import { Prng } from "../../testkit/src/simulator/prng.ts";
 import { newCallId } from "../src/call-id.ts";
@@ -80,6 +80,31 @@ test("an id does not yield the outcome of another user, issuer or function", asy
   expect(await send(2, userOf("bob"))).toBe(2);
   expect(await send(3, userOf("ann", "elsewhere"))).toBe(4);
   expect(await send(0, userOf("ann"), "perform")).toBe("other");
+});
+
+test("small batches do not read the outcomes of all waiting calls", async () => {
+  await using subject = await embedded();
+  const { running } = await start(bank(), subject, { batchBytesMax: 1 });
+  const get = vi.spyOn(KeyedTable.prototype, "get");
+  const calls = Array.from({ length: 200 }, () => sendTo(running, newCallId(wallClockOf(subject)), 1));
+  const replies = await subject.runtime.settle(Promise.all(calls));
+  const readsPerCall = get.mock.calls.length / calls.length;
+  get.mockRestore();
+  expect([replies.at(-1), readsPerCall < 20]).toEqual(['{"result":200}', true]);
+});
+
+test("slow reads of outcomes do not shrink a batch to one call", async () => {
+  await using subject = await embedded();
+  const commits = new Set<number>();
+  const { running } = await start(
+    bank(({ tx }) => tx.onCommit((at) => commits.add(at))),
+    subject,
+  );
+  const get = vi.spyOn(KeyedTable.prototype, "get").mockImplementation(() => subject.runtime.sleep(30));
+  const ids = Array.from({ length: 32 }, () => newCallId(wallClockOf(subject)));
+  await subject.runtime.settle(Promise.all(ids.map((id) => sendTo(running, id, 0, undefined, "perform"))));
+  get.mockRestore();
+  expect(commits.size).toBe(2);
 });
 
 test("an outcome that was stored in format 1 is returned", async () => {

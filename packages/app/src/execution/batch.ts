@@ -9,6 +9,8 @@ import { storedReplies, storeReply } from "./outcomes.ts";
 /** Ends an attempt whose transaction is blocked by the operations of an evicted call. */
 export const STALLED = new Error("A call has stalled its batch");
 const SAVEPOINT = "call";
+/** The outcomes that are read at a time. Those of calls that do not fit into the batch are read in vain. */
+const READ_AHEAD = 16;
 
 /**
  * @param evicted the calls that have to run alone. The attempt skips them, and adds to them.
@@ -23,13 +25,22 @@ export async function runBatch<C extends Call>(
   environment: Environment,
 ): Promise<Map<C, string>> {
   const { limits, onEvent, runtime, wallClock } = environment;
-  const stored = await storedReplies(tx, calls, wallClock);
   const replies = new Map<C, string>();
   const endsAt = runtime.now() + limits.batchMs;
   let bytes = 0;
+  let readMs = 0;
+  let storedAhead: (string | undefined)[] = [];
   for (const [i, call] of calls.entries()) {
-    if (stored[i] !== undefined) replies.set(call, stored[i]);
-    if (stored[i] !== undefined || evicted.has(call)) continue;
+    if (i % READ_AHEAD === 0) {
+      const readAt = runtime.now();
+      if (i > 0 && readAt >= endsAt) break;
+      storedAhead = await storedReplies(tx, calls.slice(i, i + READ_AHEAD), wallClock);
+      // Otherwise a busy node would read outcomes for many calls, and then have time for only one.
+      readMs = runtime.now() - readAt;
+    }
+    const stored = storedAhead[i % READ_AHEAD];
+    if (stored !== undefined) replies.set(call, stored);
+    if (stored !== undefined || evicted.has(call)) continue;
     const scope = new CallScope(environment);
     const handle = batchedTransaction(tx, scope, (error) =>
       onEvent({ kind: "hookFailed", name: call.name, error }),
@@ -47,7 +58,7 @@ export async function runBatch<C extends Call>(
       replies.set(call, reply);
       bytes += scope.writtenBytes + reply.length;
     }
-    if (bytes >= limits.batchBytesMax || runtime.now() >= endsAt) break;
+    if (bytes >= limits.batchBytesMax || runtime.now() >= endsAt + readMs) break;
   }
   return replies;
 }

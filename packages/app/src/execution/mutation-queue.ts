@@ -39,7 +39,7 @@ export class MutationQueue {
   readonly #environment: Environment;
   /** Oldest first. */
   readonly #waiting: QueuedCall[] = [];
-  /** The open calls that have ids. A batch cannot hold one twice, since it reads all outcomes first. */
+  /** The open calls that have ids. A batch cannot hold one twice, since it reads outcomes ahead. */
   readonly #open = new Map<string, Promise<string>>();
   #draining: Promise<void> | undefined = undefined;
   #nextRemovalAt = Number.NEGATIVE_INFINITY;
