@@ -5,7 +5,6 @@
 import { writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
-import type { Goal } from "./goals/goal.ts";
 import { isAffordable, planOf } from "./plan.ts";
 import { BarProgress } from "./progress.ts";
 import { watchLoad } from "./report/machine-load.ts";
@@ -92,15 +91,14 @@ async function run(name: string | undefined, options: BenchOptions): Promise<voi
 }
 
 /** Runs a suite. If it fails, the others still run, and the exit code reports the failure. */
-async function runSuite(suite: string, { measure, goalsOf }: Suite, options: BenchOptions): Promise<Row[]> {
+async function runSuite(suite: string, { measure }: Suite, options: BenchOptions): Promise<Row[]> {
   const { json, quick = false, docs, kills, only, rows } = options;
   using progress = new BarProgress();
   const loadSince = await watchLoad();
   try {
     const result = await measure({ quick, progress, kills, only, rows });
     const from = await provenance(commandOf(suite, options), await loadSince());
-    const goals = goalsOf?.(result) ?? [];
-    if (json !== "-") print(suite, result, from, goals);
+    if (json !== "-") print(suite, result, from);
     const isPartial = suite === "rows" && (only !== undefined || rows !== undefined);
     const directory = docs ?? (quick || isPartial ? undefined : DOCS);
     if (directory !== undefined) await keep(directory, suite, result, from);
@@ -122,16 +120,10 @@ function commandOf(suite: string, { quick, kills, only, rows }: BenchOptions): s
   return words.join(" ");
 }
 
-function print(
-  suite: string,
-  { rows, details }: SuiteResult,
-  { machine, versions }: Provenance,
-  goals: readonly Goal[],
-): void {
+function print(suite: string, { rows, details }: SuiteResult, { machine, versions }: Provenance): void {
   console.log(`\n${suite} (${machine}; ${versions.join(", ")})`);
   if (rows.length > 0) console.table(rows.map(({ suite: _, ...row }) => row));
   for (const group of sameColumns(details)) console.table(group);
-  if (goals.length > 0) console.table(goals);
 }
 
 // An explicit exit runs the handlers that stop the members of started clusters.

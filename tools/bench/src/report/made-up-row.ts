@@ -1,4 +1,4 @@
-/** Makes rows for the tests of charts, pages and goals. */
+/** Makes rows for the tests of charts and summaries. */
 import type { MeasuredRow } from "./row.ts";
 
 export function madeUpRow(

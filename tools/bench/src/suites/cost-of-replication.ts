@@ -4,8 +4,7 @@
  * The suite counts the writes of one key that a node completes in a second of its CPU time. It compares a
  * leader with a node that replicates nothing and with an embedded store. All of them sync their writes, with
  * 64 in flight. The client writes to shards that the node leads and is connected to that node. The node
- * therefore coordinates and leads, and the others only follow. The node's idle usage is not counted. The goal
- * is two thirds of the unreplicated rate.
+ * therefore coordinates and leads, and the others only follow. The node's idle usage is not counted.
  */
 import { Khonsu } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";

@@ -1,8 +1,5 @@
 /** All suites by name. */
 
-import type { GoalsOf } from "../goals/goal.ts";
-import { rowsGoals } from "../goals/rows.ts";
-import { threadsGoals } from "../goals/threads.ts";
 import { cluster } from "./cluster.ts";
 import { core } from "./core.ts";
 import { durable } from "./durable.ts";
@@ -23,8 +20,8 @@ import { smallBank, ycsb } from "./workloads/workloads.ts";
  * @param full the minutes of a full run
  * @param quick the minutes with `--quick`
  */
-function suite(measure: Measure, full: number, quick: number, goalsOf?: GoalsOf): Suite {
-  return { measure, minutes: (options) => (options.quick === true ? quick : full), goalsOf };
+function suite(measure: Measure, full: number, quick: number): Suite {
+  return { measure, minutes: (options) => (options.quick === true ? quick : full) };
 }
 
 const MINUTES_A_KILL = 0.1;
@@ -32,9 +29,9 @@ const MINUTES_A_KILL = 0.1;
 /** The suites in the order in which `all` runs them. The longest ones come last. */
 export const suites: Readonly<Record<string, Suite>> = {
   core: suite(core, 2, 0.3),
-  rows: suite(rows, 4, 1, rowsGoals),
+  rows: suite(rows, 4, 1),
   live: suite(live, 1.5, 0.7),
-  threads: suite(threads, 4, 2, threadsGoals),
+  threads: suite(threads, 4, 2),
   scaling: suite(scaling, 0.7, 0.3),
   durable: suite(durable, 1, 0.4),
   files: suite(files, 2, 0.3),

@@ -1,7 +1,4 @@
-/**
- * The interface of a benchmark suite: a function that measures, an estimate of its duration, and its goals.
- */
-import type { GoalsOf } from "../goals/goal.ts";
+/** The interface of a benchmark suite: a function that measures, and an estimate of its duration. */
 import type { Progress } from "../progress.ts";
 import type { SuiteResult } from "../report/row.ts";
 
@@ -28,6 +25,4 @@ export interface Suite {
   readonly measure: Measure;
   /** The estimated duration on an idle machine with two CPUs. */
   readonly minutes: (options: PlanOptions) => number;
-  /** The suite's goals, if it has any. */
-  readonly goalsOf?: GoalsOf | undefined;
 }

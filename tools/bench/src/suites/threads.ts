@@ -3,13 +3,27 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { builtProgram } from "../../../one-package/src/built-program.ts";
 import { compare } from "../compare.ts";
-import { LOADS, SUBJECTS } from "../goals/threads.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import type { Counted } from "../threads/bench-thread.ts";
 import { stepsFor } from "../threads/compute.ts";
 import { ThreadGroup } from "../threads/thread-group.ts";
 import type { SuiteOptions } from "./suite.ts";
 import { twoRowsCases } from "./two-rows.ts";
+
+const SUBJECTS = {
+  two: "khonsu shared, two threads",
+  one: "khonsu shared, one thread",
+  embedded: "khonsu embedded",
+  separate: "khonsu embedded, two separate stores",
+  sqlite: "node:sqlite, two threads",
+  lmdb: "lmdb, two threads",
+} as const;
+
+const LOADS = {
+  writes: "all write",
+  reads: "5 % write",
+  computing: "all write and compute 20 µs",
+} as const;
 
 const GROUPS = [
   { name: SUBJECTS.two, kind: "shared", threads: 2 },

@@ -1,7 +1,6 @@
 /** The workloads of `rows` and `scaling` run on small tables, and their checks notice wrong results. */
 import { Khonsu } from "@khonsu/core";
 import { expect, test } from "vitest";
-import { rowsGoals } from "../goals/rows.ts";
 import { silent } from "../progress.ts";
 import { madeUpRow } from "../report/made-up-row.ts";
 import { layoutsOf, MIN_ROWS, rowsCases, summaryOf } from "../suites/rows.ts";
@@ -47,12 +46,12 @@ test("scenarios in processes report their time and memory", async () => {
   expect(bytes[1]).toBeGreaterThan(bytes[0]!);
 });
 
-test("the goals of rows follow from the geometric mean and the lowest ratio of each group", () => {
+test("the summary of a group has the geometric mean and the lowest of its ratios", () => {
   const row = (name: string, ratio: number) => madeUpRow(name, "node:sqlite", 1, { ratio_to_khonsu: ratio });
   const rows = [row("everyday: get", 9), row("everyday: insert", 1), row("text-key: get", 2)];
-  const details = [summaryOf("everyday", rows), summaryOf("text-key", rows)];
-  expect(details[0]).toMatchObject({ "lowest workload": "insert" });
-  const goals = rowsGoals({ rows, details }).map(({ figure, isMet }) => `${figure} ${isMet}`);
-  expect(goals).toEqual(["3 × true", "1 × false", "2 × true"]);
+  expect(["everyday" as const, "text-key" as const].map((group) => summaryOf(group, rows))).toMatchObject([
+    { "geometric mean × SQLite": 3, "lowest × SQLite": 1, "lowest workload": "insert" },
+    { "geometric mean × SQLite": 2 },
+  ]);
   expect(layoutsOf("variants")).toEqual(["text-key", "composite-key"]);
 });
