@@ -18,7 +18,7 @@ export {
 export type { Selection } from "./row-api/range-reads.ts";
 export { exactRowOf, selectionIn, tableBy } from "./row-api/row-access.ts";
 export { type FoundRow, foundRowOf, upsertsOf } from "./row-api/row-changes.ts";
-export { describeTable, headOf, type TableHead } from "./row-api/table-head.ts";
+export { describeTable, headOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {
   columnsOfKey,
   isInferredKey,

@@ -48,7 +48,7 @@ export {
   readFooter,
   type StreamMessage,
 } from "./ipc/stream-message.ts";
-export { addLoads, fits, type Load, loadOf } from "./table/capacity.ts";
+export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capacity.ts";
 export type { ChangePart } from "./table/change-part.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
 export { keysIn } from "./table/incoming-rows.ts";

@@ -12,7 +12,7 @@ export class ThreadsError extends KhonsuError<ThreadsErrorCode> {
   override readonly name: string = "ThreadsError";
 }
 
-export function replicaBehind(): ThreadsError {
+export function replicaLagging(): ThreadsError {
   const message =
     "This thread fell more than maxLagBytes behind the other threads, and is reloading the store";
   return new ThreadsError("KHONSU_REPLICA_BEHIND", message, { retryable: true });

@@ -33,7 +33,7 @@ export class Child<ParentRequest extends Message, ChildResponse extends Message>
   }
 
   /** @throws Error if the child failed or has ended */
-  async ask(request: ParentRequest): Promise<ChildResponse> {
+  async call(request: ParentRequest): Promise<ChildResponse> {
     const child = await this.#process;
     const responded = once(child, "message").then(([response]: (ChildResponse | Failed)[]) => response!);
     child.send(request);

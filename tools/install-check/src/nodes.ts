@@ -13,8 +13,8 @@ const VERSIONS = { oldest: "22.12.0", newest: "latest", tooOld: "18" } as const;
  * @returns the directory of its `node`
  */
 export async function installNode(which: keyof typeof VERSIONS, folder: string): Promise<string> {
-  const place = { folder: join(folder, `node-${which}`), node: dirname(process.execPath) };
-  mkdirSync(place.folder, { recursive: true });
-  await run(place, "npm", "install", "--prefix", ".", `node@${VERSIONS[which]}`);
-  return join(place.folder, "node_modules/node/bin");
+  const workspace = { folder: join(folder, `node-${which}`), node: dirname(process.execPath) };
+  mkdirSync(workspace.folder, { recursive: true });
+  await run(workspace, "npm", "install", "--prefix", ".", `node@${VERSIONS[which]}`);
+  return join(workspace.folder, "node_modules/node/bin");
 }

@@ -13,12 +13,12 @@ import { seconds } from "./seconds.ts";
 import { runExample, useCommand, useOwnStorage, useSql, useThreads } from "./use.ts";
 
 export async function npm(folder: string, packed: Packed): Promise<void> {
-  const place = async (which: "oldest" | "newest" | "tooOld") => ({
+  const workspace = async (which: "oldest" | "newest" | "tooOld") => ({
     folder: join(folder, "project"),
     node: await installNode(which, folder),
   });
   const [oldest, newest, tooOld] = await seconds("npm installed three versions of Node", () =>
-    Promise.all([place("oldest"), place("newest"), place("tooOld")]),
+    Promise.all([workspace("oldest"), workspace("newest"), workspace("tooOld")]),
   );
   await seconds("npm installed the packed files", async () => {
     await newProject(oldest);

@@ -11,14 +11,14 @@ import { seconds } from "./seconds.ts";
 import { runExample, useCommand } from "./use.ts";
 
 export async function pnpm(folder: string, packed: Packed): Promise<void> {
-  const place = { folder: join(folder, "project"), node: dirname(process.execPath) };
+  const workspace = { folder: join(folder, "project"), node: dirname(process.execPath) };
   await seconds("pnpm installed the packed files, and they ran", async () => {
-    await newProject(place);
+    await newProject(workspace);
     const overrides = [...packed].map(([name, file]) => `  "${name}": "file:${file}"\n`).join("");
     const settings = `overrides:\n${overrides}allowBuilds:\n  classic-level: false\n`;
-    writeFileSync(join(place.folder, "pnpm-workspace.yaml"), settings);
-    await run(place, "npx", "-y", "pnpm@12", "add", "@khonsu/core", "@khonsu/node", "apache-arrow@21");
-    await runExample(place);
-    await useCommand(place);
+    writeFileSync(join(workspace.folder, "pnpm-workspace.yaml"), settings);
+    await run(workspace, "npx", "-y", "pnpm@12", "add", "@khonsu/core", "@khonsu/node", "apache-arrow@21");
+    await runExample(workspace);
+    await useCommand(workspace);
   });
 }

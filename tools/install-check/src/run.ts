@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { delimiter } from "node:path";
 import { promisify } from "node:util";
 
-export interface Place {
+export interface Workspace {
   readonly folder: string;
   /** The directory that comes first on the PATH and holds `node`. */
   readonly node: string;
@@ -13,7 +13,7 @@ export interface Place {
  * @returns the command's standard output
  * @throws Error with all its output if its status is not 0
  */
-export async function run({ folder, node }: Place, command: string, ...args: string[]): Promise<string> {
+export async function run({ folder, node }: Workspace, command: string, ...args: string[]): Promise<string> {
   const env = { ...withoutCaller(), PATH: `${node}${delimiter}${process.env.PATH}`, NO_COLOR: "1" };
   const options = { cwd: folder, env, maxBuffer: 2 ** 26 };
   try {

@@ -10,15 +10,15 @@ import { seconds } from "./seconds.ts";
 import { runExample, useCommand } from "./use.ts";
 
 export async function yarn(folder: string, packed: Packed): Promise<void> {
-  const place = { folder: join(folder, "project"), node: dirname(process.execPath) };
+  const workspace = { folder: join(folder, "project"), node: dirname(process.execPath) };
   await seconds("yarn installed the packed files, and they ran", async () => {
-    await newProject(place);
+    await newProject(workspace);
     const resolutions = Object.fromEntries([...packed].map(([name, file]) => [name, `file:${file}`]));
-    await run(place, "npm", "pkg", "set", "--json", `resolutions=${JSON.stringify(resolutions)}`);
+    await run(workspace, "npm", "pkg", "set", "--json", `resolutions=${JSON.stringify(resolutions)}`);
     // `resolutions` do not apply to the project's own dependencies.
     const named = ["@khonsu/core", "@khonsu/node"].map((name) => `${name}@file:${packed.get(name)}`);
-    await run(place, "npx", "-y", "yarn@1", "add", ...named, "apache-arrow@21");
-    await runExample(place);
-    await useCommand(place);
+    await run(workspace, "npx", "-y", "yarn@1", "add", ...named, "apache-arrow@21");
+    await runExample(workspace);
+    await useCommand(workspace);
   });
 }

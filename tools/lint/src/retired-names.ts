@@ -6,7 +6,7 @@ import ts from "typescript";
 
 /** Each pattern matches whole words of a name, in lower case and separated by spaces. */
 const RETIRED: readonly (readonly [words: string, term: string])[] = [
-  ["places|place(?! (shards|virtual nodes))", "row id, or position"],
+  ["places|(?<!in )place(?! (shards|virtual nodes|order))", "row id, or position"],
   ["ask(s|ed|er|ing)?", "call"],
   ["questions?", "request"],
   ["(un)?answer(s|ed|er|ing)?", "response"],

@@ -13,7 +13,7 @@ const TARGET = join(NODE, "dist/command");
 
 export async function bundleCommand(): Promise<void> {
   const { metafile } = await build({
-    ...bundleOptions(builtPlace),
+    ...bundleOptions(builtUrl),
     entryPoints: [join(NODE, "src/main.ts")],
     outdir: TARGET,
     minifyWhitespace: true,
@@ -23,7 +23,7 @@ export async function bundleCommand(): Promise<void> {
 }
 
 /** The location of the module that `tsc` builds from the source. */
-function builtPlace(source: string): string {
+function builtUrl(source: string): string {
   const built = relative(join(NODE, "src"), source).split(sep).join("/").replace(/ts$/, "js");
   return `new URL("../${built}", import.meta.url).href`;
 }

@@ -23,15 +23,15 @@ const http: Plugin = {
 };
 
 /**
- * @param placeOf returns the expression that replaces `import.meta.url` in a source, from the path of that
+ * @param urlOf returns the expression that replaces `import.meta.url` in a source, from the path of that
  * source. Some sources locate files relative to themselves.
  */
-export function bundleOptions(placeOf: (source: string) => string) {
-  const places: Plugin = {
-    name: "places",
+export function bundleOptions(urlOf: (source: string) => string) {
+  const urls: Plugin = {
+    name: "urls",
     setup({ onLoad }) {
       onLoad({ filter: /apps.node.src.*\.ts$/ }, ({ path }) => {
-        const contents = readFileSync(path, "utf8").replaceAll("import.meta.url", placeOf(path));
+        const contents = readFileSync(path, "utf8").replaceAll("import.meta.url", urlOf(path));
         return { contents, loader: "ts" };
       });
     },
@@ -44,7 +44,7 @@ export function bundleOptions(placeOf: (source: string) => string) {
     platform: "node",
     target: "node22.12",
     external: EXTERNAL,
-    plugins: [places, http],
+    plugins: [urls, http],
     metafile: true,
     legalComments: "none",
     logLevel: "warning",

@@ -48,10 +48,10 @@ export function publishedPackages(root: string): readonly PublishedPackage[] {
         .map(([path, file]) => ({ name: `${name}${path.slice(1)}`, file: resolve(folder, file) }));
       return [{ name, description, entryPoints }];
     })
-    .sort((a, b) => placeOf(a) - placeOf(b) || (a.name < b.name ? -1 : 1));
+    .sort((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1));
 }
 
-function placeOf({ name }: PublishedPackage): number {
-  const place = ORDER.indexOf(name.slice(name.indexOf("/") + 1));
-  return place < 0 ? ORDER.length : place;
+function rankOf({ name }: PublishedPackage): number {
+  const rank = ORDER.indexOf(name.slice(name.indexOf("/") + 1));
+  return rank < 0 ? ORDER.length : rank;
 }

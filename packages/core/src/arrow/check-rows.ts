@@ -109,8 +109,8 @@ function checkUnion(data: Data, type: Union, name: string, isDense: boolean): vo
     const child = type.typeIdToChildIndex[data.typeIds[i]!];
     if (child === undefined || child >= data.children.length)
       throw invalid(`row ${i} of ${name} has an unknown type id`);
-    const place = isDense ? Number(data.valueOffsets[i]) : i;
-    if (!(place >= 0 && place < data.children[child]!.length))
+    const position = isDense ? Number(data.valueOffsets[i]) : i;
+    if (!(position >= 0 && position < data.children[child]!.length))
       throw invalid(`row ${i} of ${name} points beyond its child`);
   }
 }

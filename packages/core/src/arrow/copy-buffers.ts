@@ -60,9 +60,9 @@ export function copyOffsets(
     pushRange(children, source, begin, size);
     total += size;
   }
-  if (hasLargeOffsets(type)) return { offsets: shiftLarge(rows), children };
+  if (hasLargeOffsets(type)) return { offsets: rebasedLargeOffsets(rows), children };
   assertAddressable(type, total);
-  return { offsets: shift(rows), children };
+  return { offsets: rebasedOffsets(rows), children };
 }
 
 /**
@@ -76,7 +76,7 @@ export function assertAddressable(type: DataType, total: number): void {
   );
 }
 
-function shift({ sources, ranges, length }: SourceRows): Int32Array {
+function rebasedOffsets({ sources, ranges, length }: SourceRows): Int32Array {
   const target = new Int32Array(length + 1);
   let at = 0;
   for (const { source, start, length: count } of ranges) {
@@ -88,7 +88,7 @@ function shift({ sources, ranges, length }: SourceRows): Int32Array {
   return target;
 }
 
-function shiftLarge({ sources, ranges, length }: SourceRows): BigInt64Array {
+function rebasedLargeOffsets({ sources, ranges, length }: SourceRows): BigInt64Array {
   const target = new BigInt64Array(length + 1);
   let at = 0;
   for (const { source, start, length: count } of ranges) {

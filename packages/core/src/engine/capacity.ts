@@ -1,7 +1,7 @@
 /** AV-14: the rows of a table always fit into one batch, whose offsets have 32 bits. */
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { layoutOf } from "../arrow/layout.ts";
-import { addLoads, fitsOffsets, loadOf } from "../table/capacity.ts";
+import { addSizeBounds, fitsOffsets, sizeBoundsOf } from "../table/capacity.ts";
 import { sizeOfCell } from "./cells/cell.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { RowStore } from "./rows/row-store.ts";
@@ -18,8 +18,8 @@ interface MeasuredTable {
  */
 export function measureSize(rows: RowStore): number {
   const batches = rows.batches();
-  const load = batches.map((batch, i) => loadOf(batch, batches[i - 1])).reduce(addLoads);
-  return Math.max(0, ...(fitsOffsets(rows.schema, load) ? load : loadOf(rows.toBatch())));
+  const sizeBounds = batches.map((batch, i) => sizeBoundsOf(batch, batches[i - 1])).reduce(addSizeBounds);
+  return Math.max(0, ...(fitsOffsets(rows.schema, sizeBounds) ? sizeBounds : sizeBoundsOf(rows.toBatch())));
 }
 
 /** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the rows would not fit after the changes */

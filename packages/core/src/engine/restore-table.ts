@@ -10,7 +10,7 @@ import { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import { TableView } from "./table-view.ts";
 
-export interface StoredRows {
+export interface StoredChunks {
   /** Rows with the ids 0, 1, 2 and so on. */
   readonly segments: readonly RecordBatch[];
   /** The id of the first row of each segment, if there are gaps between them. */
@@ -29,7 +29,7 @@ interface Run {
 }
 
 /** @param model has the schema */
-export function restoreRows(model: RecordBatch, stored: StoredRows): RowStore {
+export function restoreRows(model: RecordBatch, stored: StoredChunks): RowStore {
   const { segments, chunks, chunkPlaces } = stored;
   const isOneBatch = chunks.length === 0 && segments.length === 1 && (stored.firsts?.[0] ?? 0) === 0;
   if (isOneBatch) return RowStore.over(segments[0]!);
@@ -87,7 +87,7 @@ export function viewOfRows(
 }
 
 /** The rows of the segments that no chunk replaces. */
-function runsOfSegments({ segments, firsts, chunks, chunkPlaces }: StoredRows): Run[] {
+function runsOfSegments({ segments, firsts, chunks, chunkPlaces }: StoredChunks): Run[] {
   const replaced = new Set(chunks.map(({ number }) => number));
   const isReplaced = (rowId: number) => replaced.has(Math.floor(rowId / chunkPlaces));
   const runs: Run[] = [];

@@ -17,15 +17,15 @@ export class BatchMetadata {
   /** The metadata with the prefix. The numbers that differ are zero. */
   readonly #template: Uint8Array;
   /** The position of each 64-bit number in the template, in the order of `write`. */
-  readonly #places: readonly number[];
+  readonly #offsets: readonly number[];
   /** 1 for each byte of the template that is part of such a number. */
   readonly #isNumber: Uint8Array;
 
-  private constructor(template: Uint8Array, places: readonly number[]) {
+  private constructor(template: Uint8Array, offsets: readonly number[]) {
     this.#template = template;
-    this.#places = places;
+    this.#offsets = offsets;
     this.#isNumber = new Uint8Array(template.length);
-    for (const at of places) {
+    for (const at of offsets) {
       this.#isNumber.fill(1, at, at + 8);
       template.fill(0, at, at + 8);
     }
@@ -40,8 +40,8 @@ export class BatchMetadata {
     const message = buffer.root();
     const batch = buffer.child(message, MESSAGE.header);
     if (batch === undefined) return undefined;
-    const body = buffer.placeOf(message, MESSAGE.bodyLength, 8);
-    const rows = buffer.placeOf(batch, BATCH.length, 8);
+    const body = buffer.offsetOfField(message, MESSAGE.bodyLength, 8);
+    const rows = buffer.offsetOfField(batch, BATCH.length, 8);
     const nodes = buffer.vector(batch, BATCH.nodes, 16);
     const regions = buffer.vector(batch, BATCH.buffers, 16);
     if (rows === undefined || body === undefined) return undefined;
@@ -60,18 +60,18 @@ export class BatchMetadata {
 
   /** How many numbers `write` takes: rows, body, two for each column, two for each buffer. */
   get count(): number {
-    return this.#places.length;
+    return this.#offsets.length;
   }
 
   /** Writes the metadata with `numbers` at `at`. */
   write(target: Uint8Array, view: DataView, at: number, numbers: ArrayLike<number>): void {
     target.set(this.#template, at);
-    const places = this.#places;
-    for (let i = 0; i < places.length; i++) {
+    const offsets = this.#offsets;
+    for (let i = 0; i < offsets.length; i++) {
       const number = numbers[i]!;
-      const place = at + places[i]!;
-      view.setUint32(place, number, true);
-      if (number >= WORD) view.setUint32(place + 4, Math.floor(number / WORD), true);
+      const offset = at + offsets[i]!;
+      view.setUint32(offset, number, true);
+      if (number >= WORD) view.setUint32(offset + 4, Math.floor(number / WORD), true);
     }
   }
 
@@ -85,12 +85,12 @@ export class BatchMetadata {
     for (let i = 0; i < template.length; i++) {
       if (bytes[at + i] !== template[i] && this.#isNumber[i] === 0) return false;
     }
-    const places = this.#places;
-    for (let i = 0; i < places.length; i++) {
-      const place = at + places[i]!;
-      const high = view.getUint32(place + 4, true);
+    const offsets = this.#offsets;
+    for (let i = 0; i < offsets.length; i++) {
+      const offset = at + offsets[i]!;
+      const high = view.getUint32(offset + 4, true);
       if (high >= 2 ** 21) return false;
-      numbers[i] = high * WORD + view.getUint32(place, true);
+      numbers[i] = high * WORD + view.getUint32(offset, true);
     }
     return true;
   }

@@ -36,7 +36,7 @@ export function flatBatch(batch: RecordBatch, { layouts, metadata }: FlatSchema)
     numbers[2 + 2 * i] = rows;
     numbers[3 + 2 * i] = column.nullCount;
   }
-  const bytes = setPlaces(numbers, 2 + 2 * layouts.length, buffers);
+  const bytes = setOffsets(numbers, 2 + 2 * layouts.length, buffers);
   if (bytes === 0) return undefined;
   numbers[0] = rows;
   numbers[1] = bytes;
@@ -70,8 +70,8 @@ function copyInto(target: Uint8Array, at: number, source: ArrayBufferView): void
   // A byte view of a small source array would make V8 allocate an `ArrayBuffer` for it, which costs more than
   // the copy.
   const { constructor: View, length } = source as Elements;
-  const place = new View(target.buffer, target.byteOffset + at, length);
-  place.set(source as Elements);
+  const view = new View(target.buffer, target.byteOffset + at, length);
+  view.set(source as Elements);
 }
 
 interface Elements extends ArrayBufferView {
@@ -91,7 +91,7 @@ export function bytesOf(view: ArrayBufferView): Uint8Array {
 }
 
 /** Sets the offset and length of each buffer. @returns the body length in bytes */
-function setPlaces(numbers: number[], from: number, buffers: readonly ArrayBufferView[]): number {
+function setOffsets(numbers: number[], from: number, buffers: readonly ArrayBufferView[]): number {
   let bytes = 0;
   for (let i = 0; i < buffers.length; i++) {
     const length = padded(buffers[i]!.byteLength);

@@ -107,13 +107,13 @@ function batchIn(
 ): RecordBatch | undefined {
   const rows = numbers[0]!;
   if (rows === 0 || rows > ROWS_MAX) return undefined;
-  const places = 2 + 2 * layouts.length;
-  for (let i = places; i < numbers.length; i += 2) {
+  const firstBuffer = 2 + 2 * layouts.length;
+  for (let i = firstBuffer; i < numbers.length; i += 2) {
     const isAligned = numbers[i]! % 8 === 0 && numbers[i + 1]! % 8 === 0;
     if (!isAligned || numbers[i]! + numbers[i + 1]! > numbers[1]!) return undefined;
   }
   const columns: Data[] = [];
-  for (let i = 0, at = places; i < layouts.length; i++) {
+  for (let i = 0, at = firstBuffer; i < layouts.length; i++) {
     const nulls = numbers[3 + 2 * i]!;
     const hasBitmap = numbers[at + 1]! > 0;
     if (numbers[2 + 2 * i] !== rows || nulls > rows || hasBitmap !== nulls > 0) return undefined;

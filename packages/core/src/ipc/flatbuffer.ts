@@ -66,7 +66,7 @@ export class FlatBuffer {
   }
 
   /** The position of field `index`, which has `bytes` bytes; undefined if the field is absent. */
-  placeOf(table: Table, index: number, bytes: number): number | undefined {
+  offsetOfField(table: Table, index: number, bytes: number): number | undefined {
     return this.#fieldAt(table, index, bytes);
   }
 

@@ -111,21 +111,21 @@ function decompressed(
     throw new FlatBufferError(`a batch decompresses to ${total} bytes, more than ${BODY_BYTES_MAX}`);
   const whole = new Uint8Array(total);
   const changed = metadata.slice();
-  const places = new DataView(changed.buffer);
+  const fields = new DataView(changed.buffer);
   let end = 0;
   for (const [i, { bytes, length, isCompressed }] of buffers.entries()) {
     const content = isCompressed ? decompress(bytes, length) : bytes;
     if (content.length !== length)
       throw new FlatBufferError("a compressed buffer does not have its declared length");
     whole.set(content, end);
-    places.setBigInt64(regions!.at + 16 * i, BigInt(end), true);
-    places.setBigInt64(regions!.at + 16 * i + 8, BigInt(length), true);
+    fields.setBigInt64(regions!.at + 16 * i, BigInt(end), true);
+    fields.setBigInt64(regions!.at + 16 * i + 8, BigInt(length), true);
     end += padded(length);
   }
-  const bodyLength = buffer.placeOf(buffer.root(), 3, 8);
-  if (bodyLength !== undefined) places.setBigInt64(bodyLength, BigInt(total), true);
+  const bodyLength = buffer.offsetOfField(buffer.root(), 3, 8);
+  if (bodyLength !== undefined) fields.setBigInt64(bodyLength, BigInt(total), true);
   // Clearing its vtable slot removes the codec. No other kind of table in a message shares this vtable.
-  places.setUint16(batch.vtable + 4 + 2 * 3, 0, true);
+  fields.setUint16(batch.vtable + 4 + 2 * 3, 0, true);
   return { metadata: changed, body: whole };
 }
 

@@ -176,18 +176,18 @@ function verifyMetadata(buffer: FlatBuffer, owner: Table, index: number): void {
 function verifyRecordBatch(buffer: FlatBuffer, batch: Table, body: number, freeRowsMax: number): void {
   const length = buffer.int64(batch, 0);
   const nodes = buffer.vector(batch, 1, 16);
-  const places = Array.from({ length: nodes?.length ?? 0 }, (_, i) => nodes!.at + 16 * i);
+  const offsets = Array.from({ length: nodes?.length ?? 0 }, (_, i) => nodes!.at + 16 * i);
   const ordinary = 8 * body + ROWS_WITHOUT_BYTES;
   // apache-arrow allocates memory for the rows that a column lacks, but none if all columns have the same
   // length.
-  const isEven = places.every((at) => buffer.int64At(at) === length);
+  const isEven = offsets.every((at) => buffer.int64At(at) === length);
   const most = isEven ? 8 * body + freeRowsMax : ordinary;
   const check = (count: number, limit: number) => {
     if (count > Math.min(ROWS_MAX, limit))
       throw new FlatBufferError(`there are ${count} rows in ${body} bytes`);
   };
   check(length, most);
-  for (const at of places) {
+  for (const at of offsets) {
     check(buffer.int64At(at), most);
     // -1 means that the nulls were not counted.
     if (!buffer.isAllOnes(at + 8)) check(buffer.int64At(at + 8), Math.max(ordinary, length));

@@ -10,7 +10,7 @@ import type { KeyRange } from "./predicate.ts";
 import type { RowKey } from "./row-tracker.ts";
 
 const SEPARATOR = "\udc00";
-const BEHIND_NAMES = "\udc01";
+const AFTER_NAMES = "\udc01";
 /** A row key encodes one byte per character, so it cannot start with this character. */
 const INDEX_MARK = "\u0100";
 
@@ -38,7 +38,7 @@ const recent: { table: string; row: RowKey; name: string }[] = Array.from({ leng
 });
 
 export function nameOfRow(table: string, row: RowKey): string {
-  const known = recent[placeOf(row)]!;
+  const known = recent[slotOf(row)]!;
   if (known.row !== row || known.table !== table) {
     known.table = table;
     known.row = row;
@@ -47,7 +47,7 @@ export function nameOfRow(table: string, row: RowKey): string {
   return known.name;
 }
 
-function placeOf(row: RowKey): number {
+function slotOf(row: RowKey): number {
   if (typeof row === "number") return row & (RECENT - 1);
   if (typeof row !== "string" || row === "") return 0;
   return (row.length + 31 * row.charCodeAt(row.length - 1)) & (RECENT - 1);
@@ -60,7 +60,7 @@ export function indexNamesOf(table: string): string {
 
 /** All names of a table. */
 export function namesOf(table: string): KeyRange {
-  return { low: table + SEPARATOR, high: table + BEHIND_NAMES, isHighIncluded: false };
+  return { low: table + SEPARATOR, high: table + AFTER_NAMES, isHighIncluded: false };
 }
 
 export function isName(key: string): boolean {

@@ -79,7 +79,7 @@ class Queue<T> {
   }
 
   /** Removes the first value if it arrived up to this time. */
-  shiftUpTo(time: number): T | undefined {
+  takeUpTo(time: number): T | undefined {
     if (this.first === this.values.length || this.times[this.first]! > time) return undefined;
     const value = this.values[this.first];
     this.values[this.first++] = undefined as T;
@@ -148,7 +148,7 @@ export class RowTracker {
       this.#readsSize += reads.size;
     }
     while (this.#readsSize > KEPT_READS_MAX) {
-      const dropped = this.#reads.shiftUpTo(Number.POSITIVE_INFINITY)!;
+      const dropped = this.#reads.takeUpTo(Number.POSITIVE_INFINITY)!;
       this.#readsSize -= dropped.size;
       this.#summarizedUpTo = Math.max(this.#summarizedUpTo, dropped.stamp);
     }
@@ -170,17 +170,13 @@ export class RowTracker {
   expire(): void {
     const { lastCommit } = this.#transactions;
     const oldest = this.#snapshots.oldest?.timestamp ?? lastCommit;
-    for (let log = this.#logs.shiftUpTo(oldest); log !== undefined; log = this.#logs.shiftUpTo(oldest)) {
+    for (let log = this.#logs.takeUpTo(oldest); log !== undefined; log = this.#logs.takeUpTo(oldest)) {
       log.expire(oldest);
       log.isQueued = false;
       if (log.size > 0) this.expireLater(log);
     }
     const certified = this.#snapshots.oldestCertified?.timestamp ?? lastCommit;
-    for (
-      let old = this.#reads.shiftUpTo(certified);
-      old !== undefined;
-      old = this.#reads.shiftUpTo(certified)
-    )
+    for (let old = this.#reads.takeUpTo(certified); old !== undefined; old = this.#reads.takeUpTo(certified))
       this.#readsSize -= old.size;
   }
 }

@@ -155,7 +155,7 @@ export class WriteValidation<V, P> {
   ): boolean {
     const isObserved = entry.isReadBack && transaction.level === "serializable";
     if (entry.operation.kind === "ensure" || isObserved) throw writeConflict(entry.key);
-    const resolution = this.#ask(resolve, entry, newest);
+    const resolution = this.#callResolver(resolve, entry, newest);
     if (resolution.kind === "abort") throw writeConflict(entry.key);
     entry.isDropped = resolution.kind === "drop";
     entry.isIgnored = entry.isDropped;
@@ -170,7 +170,11 @@ export class WriteValidation<V, P> {
    * Calls the resolver. No transaction may commit inside it, because that could invalidate the entries
    * validated so far.
    */
-  #ask(resolve: Resolver<V, P>, entry: WriteEntry<V, P>, newest: Version<V> | undefined): Resolution<V> {
+  #callResolver(
+    resolve: Resolver<V, P>,
+    entry: WriteEntry<V, P>,
+    newest: Version<V> | undefined,
+  ): Resolution<V> {
     this.#isResolving = true;
     try {
       return resolve(entry, newest?.value, newest === undefined ? BEFORE_ANY : changedAt(newest));

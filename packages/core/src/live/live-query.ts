@@ -123,12 +123,12 @@ class ReadWatch {
   readonly changed: Promise<void>;
   #resolve: () => void = ignore;
   #isDue = false;
-  readonly #turn: NextTurn;
+  readonly #nextTurn: NextTurn;
   /** Undefined if the run has read nothing. */
   unwatch: (() => void) | undefined = undefined;
 
-  constructor(turn: NextTurn) {
-    this.#turn = turn;
+  constructor(nextTurn: NextTurn) {
+    this.#nextTurn = nextTurn;
     this.changed = new Promise((resolve) => {
       this.#resolve = resolve;
     });
@@ -136,7 +136,7 @@ class ReadWatch {
 
   /** LQ-3: commits within one turn of the event loop cause one run. */
   readonly onChange = (): void => {
-    if (!this.#isDue) this.#turn.add(this.end);
+    if (!this.#isDue) this.#nextTurn.add(this.end);
     this.#isDue = true;
   };
 

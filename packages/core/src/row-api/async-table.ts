@@ -24,7 +24,7 @@ import type {
   RowChanges,
   RowTableContext,
 } from "./table-api.ts";
-import { rowTypeOf, type TableHead } from "./table-head.ts";
+import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
 
 /**
  * One table in one transaction. Reads include the writes that were made before they were called.
@@ -34,9 +34,9 @@ import { rowTypeOf, type TableHead } from "./table-head.ts";
 export interface TableAccess {
   /** The key column of a table that was never changed by key. */
   readonly defaultKey: string | undefined;
-  head(): Promise<TableHead | undefined>;
+  head(): Promise<TableMetadata | undefined>;
   /** The head if it is known without a request, as it is after `find`. Default: `head` is called. */
-  knownHead?(): TableHead | undefined;
+  knownHead?(): TableMetadata | undefined;
   find(type: SomeRowType, key: KeyValue): Promise<FoundRow | undefined>;
   /** Starts fetching a row that `find` will need. Never rejects. */
   prefetch?(type: SomeRowType, key: KeyValue): Promise<void>;
@@ -358,7 +358,7 @@ export class AsyncTable<
       await this.#access.declare(defineOf(type));
   }
 
-  #headAfterFind(): MaybePromise<TableHead | undefined> {
+  #headAfterFind(): MaybePromise<TableMetadata | undefined> {
     const access = this.#access;
     return access.knownHead === undefined ? access.head() : access.knownHead();
   }

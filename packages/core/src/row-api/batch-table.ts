@@ -26,7 +26,7 @@ import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
 import { tableBy } from "./row-access.ts";
 import { type FoundRow, upsertsOf } from "./row-changes.ts";
-import { type TableHead, typeByKey } from "./table-head.ts";
+import { type TableMetadata, typeByKey } from "./table-metadata.ts";
 
 /**
  * The operations that a store supplies for one table in one transaction. Reads include the transaction's
@@ -41,7 +41,7 @@ export interface BatchAccess {
   /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
   keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
-  head(): MaybePromise<TableHead | undefined>;
+  head(): MaybePromise<TableMetadata | undefined>;
   find(type: SomeRowType, keys: readonly KeyValue[]): MaybePromise<RecordBatch | undefined>;
   select(keyColumn: string, query: IndexQuery): MaybePromise<RecordBatch | undefined>;
   readAll(): MaybePromise<StoredValue | undefined>;
@@ -94,7 +94,7 @@ export class BatchTable {
   }
 
   /** It does not count as a read of the rows. */
-  async head(): Promise<TableHead | undefined> {
+  async head(): Promise<TableMetadata | undefined> {
     return this.#access.head();
   }
 
@@ -109,7 +109,7 @@ export class BatchTable {
   }
 
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */
-  matching(head: TableHead, index: IndexDefinition, given: RecordBatch): Promise<RecordBatch> {
+  matching(head: TableMetadata, index: IndexDefinition, given: RecordBatch): Promise<RecordBatch> {
     const values = toRecordBatch(given);
     const keys = keysIn(values, keyNameOf(index.on), this.#name);
     const wanted = new Map<KeyValue, number>();
@@ -123,7 +123,7 @@ export class BatchTable {
    * @param low one row with the first columns of the index; undefined for no bound
    */
   async between(
-    head: TableHead,
+    head: TableMetadata,
     index: IndexDefinition,
     low: RecordBatch | undefined,
     high: RecordBatch | undefined,
@@ -146,7 +146,12 @@ export class BatchTable {
    * @param before complete rows, none with a null key
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. The table is left unchanged.
    */
-  async replace(head: TableHead, keyColumn: string, before: RecordBatch, after: RecordBatch): Promise<void> {
+  async replace(
+    head: TableMetadata,
+    keyColumn: string,
+    before: RecordBatch,
+    after: RecordBatch,
+  ): Promise<void> {
     const name = this.#name;
     // The caller may have another copy of apache-arrow.
     const [old, rows] = [toRecordBatch(before), toRecordBatch(after)];
@@ -174,7 +179,7 @@ export class BatchTable {
     else if (isLarge) this.#tx.upsert(name, rows, { keyColumn });
   }
 
-  async #checkUnique(head: TableHead, index: IndexDefinition, old: RecordBatch, rows: RecordBatch) {
+  async #checkUnique(head: TableMetadata, index: IndexDefinition, old: RecordBatch, rows: RecordBatch) {
     const [name, columns] = [this.#name, keyNameOf(index.on)];
     const violated = (key: KeyValue) => {
       const shown = describeKey(rows.schema, keyColumnIndex(rows.schema, columns, name), key);
@@ -194,7 +199,7 @@ export class BatchTable {
 
   /** @param wanted the keys of the values, each with its row in `values` */
   async #lookUp(
-    head: TableHead,
+    head: TableMetadata,
     index: IndexDefinition,
     values: RecordBatch,
     wanted: ReadonlyMap<KeyValue, number>,

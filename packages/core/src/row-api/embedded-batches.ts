@@ -22,10 +22,10 @@ import type { TransactionState } from "../transaction/transaction-state.ts";
 import { startOf, stepsOf } from "../transaction/writes.ts";
 import type { BatchAccess } from "./batch-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
-import type { TableHead } from "./table-head.ts";
+import type { TableMetadata } from "./table-metadata.ts";
 
 /** The columns and the key that a value has for the transaction. It reads rows only if they decide these. */
-export function readHead(state: TransactionState, name: string): TableHead | undefined {
+export function readHead(state: TransactionState, name: string): TableMetadata | undefined {
   let value: Value | undefined = definingValue(state, name);
   noteDefinitionRead(state, name);
   const entry = state.entry(name);

@@ -19,7 +19,7 @@ import {
 import { plainSortReader, type SortValue } from "../table-index/sort-value.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import type { PageOptions, RangeOptions } from "./table-api.ts";
-import type { TableHead } from "./table-head.ts";
+import type { TableMetadata } from "./table-metadata.ts";
 
 type AnyRowType = SomeRowType<object>;
 
@@ -46,7 +46,7 @@ let lastBuilder: QueryBuilder | undefined;
  */
 export function queryBuilder<R extends object>(
   type: SomeRowType<R>,
-  head: TableHead,
+  head: TableMetadata,
   index: string,
   table: string,
 ): QueryBuilder {
@@ -68,14 +68,14 @@ export function queryBuilder<R extends object>(
 /** Builds queries on one index of tables with one schema and definition, from the values of one row type. */
 export class QueryBuilder {
   readonly #type: AnyRowType;
-  readonly #head: TableHead;
+  readonly #head: TableMetadata;
   readonly #index: string;
   readonly #on: readonly string[];
   /** The indexed columns, and then the other columns of the key. */
   readonly #columns: readonly string[];
   readonly #converters: readonly ((value: unknown) => SortValue)[];
 
-  constructor(type: AnyRowType, head: TableHead, index: string, table: string) {
+  constructor(type: AnyRowType, head: TableMetadata, index: string, table: string) {
     const key = head.definition?.key ?? type.keyColumns;
     const on = index === "" ? key : head.definition?.indexes.find(({ name }) => name === index)?.on;
     if (on === undefined) throw unknownIndex(table, index, head.definition);
@@ -89,7 +89,7 @@ export class QueryBuilder {
     this.#converters = this.#columns.map((column) => converterOf(type, head, column));
   }
 
-  isFor(type: object, { schema, definition }: TableHead, index: string): boolean {
+  isFor(type: object, { schema, definition }: TableMetadata, index: string): boolean {
     const head = this.#head;
     return (
       type === this.#type && index === this.#index && schema === head.schema && definition === head.definition
@@ -177,7 +177,7 @@ export function firstWith(index: string, values: readonly SortValue[]): IndexQue
 }
 
 /** A column that the row type lacks takes the plain values of its Arrow type. */
-function converterOf(type: AnyRowType, head: TableHead, column: string): (value: unknown) => SortValue {
+function converterOf(type: AnyRowType, head: TableMetadata, column: string): (value: unknown) => SortValue {
   const own = type.format.names.indexOf(column);
   const { schema } = own < 0 ? head : type;
   const position = own < 0 ? schema.fields.findIndex(({ name }) => name === column) : own;

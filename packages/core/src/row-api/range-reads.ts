@@ -3,8 +3,8 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import type { KhonsuError } from "../errors.ts";
-import type { KeptRow } from "../row-codec/kept-rows.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { StoredRow } from "../row-codec/stored-rows.ts";
 import { DELETED } from "../table/changed-row.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { keysIn } from "../table/incoming-rows.ts";
@@ -23,7 +23,7 @@ import {
   queryBuilder,
 } from "./range-query.ts";
 import type { Page, PageOptions, RangeOptions } from "./table-api.ts";
-import type { TableHead } from "./table-head.ts";
+import type { TableMetadata } from "./table-metadata.ts";
 
 /**
  * The rows that a query has selected.
@@ -41,7 +41,7 @@ export interface Selection extends IndexedBy {
  * @internal
  */
 export interface RangeAccess {
-  head(): MaybePromise<TableHead | undefined>;
+  head(): MaybePromise<TableMetadata | undefined>;
   /** Undefined if the table is absent. */
   select(query: IndexQuery): MaybePromise<Selection | undefined>;
   count(range: IndexRange): MaybePromise<number>;
@@ -80,7 +80,7 @@ export class RangeReads<R extends object> {
   }
 
   /** It avoids `andThen`, whose closures would take a tenth of the time of an embedded lookup. */
-  #get(head: TableHead | undefined, index: string, value: unknown): MaybePromise<R | undefined> {
+  #get(head: TableMetadata | undefined, index: string, value: unknown): MaybePromise<R | undefined> {
     if (head === undefined) return undefined;
     const found = this.#access.select(
       this.#builder(head, index).first(Array.isArray(value) ? value : [value]),
@@ -123,7 +123,7 @@ export class RangeReads<R extends object> {
    * @param changed the columns that the write has changed; undefined for all
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
    */
-  checkUnique(head: TableHead | undefined, write: RowWrite, changed?: KeptRow): MaybePromise<void> {
+  checkUnique(head: TableMetadata | undefined, write: RowWrite, changed?: StoredRow): MaybePromise<void> {
     let checked: MaybePromise<void> | undefined;
     for (const index of head?.definition?.indexes ?? []) {
       if (!index.unique || (changed !== undefined && !index.on.some((name) => Object.hasOwn(changed, name))))
@@ -152,7 +152,7 @@ export class RangeReads<R extends object> {
     const { schema, format } = this.#type;
     const position = format.names.indexOf(name);
     if (position < 0) return null;
-    if (row < 0) return plainSortReader(schema, position)((source as KeptRow)[name]);
+    if (row < 0) return plainSortReader(schema, position)((source as StoredRow)[name]);
     return sortReader(schema.fields[position]!.type)((source as RecordBatch).data.children[position]!, row);
   }
 
@@ -163,7 +163,7 @@ export class RangeReads<R extends object> {
     );
   }
 
-  #builder(head: TableHead, index: string): QueryBuilder {
+  #builder(head: TableMetadata, index: string): QueryBuilder {
     return queryBuilder(this.#type, head, index, this.#name);
   }
 

@@ -5,10 +5,10 @@ import { gatherColumns } from "../arrow/gather.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
 import { checkDigits } from "../row-codec/decimal-digits.ts";
-import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
 import type { RowBinding } from "../row-codec/row-binding.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import { type StoredRow, storedRowsOf } from "../row-codec/stored-rows.ts";
 import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import { assertUnique, IncomingRows } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
@@ -37,7 +37,7 @@ export function foundRowOf(
   { source, row }: Pick<ChangedRow, "source" | "row">,
 ): FoundRow {
   const { format } = binding;
-  const kept = row < 0 ? (source as KeptRow) : keptRowsOf(source as RecordBatch)?.[row];
+  const kept = row < 0 ? (source as StoredRow) : storedRowsOf(source as RecordBatch)?.[row];
   if (kept !== undefined) return { binding, stored: format.copy(kept), exact: undefined };
   const stored = format.read((source as RecordBatch).data.children, row);
   return {
@@ -55,7 +55,7 @@ export function upsertOf<R extends object>(type: SomeRowType<R>, row: object): R
   return writeOfStored(type, stored);
 }
 
-function writeOfStored<R extends object>(type: SomeRowType<R>, stored: KeptRow): RowWrite {
+function writeOfStored<R extends object>(type: SomeRowType<R>, stored: StoredRow): RowWrite {
   if (!type.isFlat)
     return writeOfColumns(type, batchOfColumns(type.schema, columnsOf(type.schema, [stored])));
   const kept = type.format.keep(stored);
@@ -93,7 +93,7 @@ export function assignmentsOf<R extends object>(
   type: SomeRowType<R>,
   key: unknown,
   changes: object,
-): KeptRow {
+): StoredRow {
   type.checkNames(changes);
   const { names, columns } = type.format;
   const assigned: Record<string, unknown> = { ...changes };
@@ -122,7 +122,7 @@ export function updateOf<R extends object>(
   type: SomeRowType<R>,
   key: KeyValue,
   { binding, stored, exact }: FoundRow,
-  assigned: KeptRow,
+  assigned: StoredRow,
   table: string,
 ): RowWrite {
   const row = Object.assign(binding.format === type.format ? stored : binding.project(stored), assigned);
@@ -155,7 +155,7 @@ function isPartOfKey<R extends object>(
 
 /** @throws KhonsuError `KHONSU_INVALID_BATCH` if the changes have a value for the key column. @internal */
 export function checkKeyUnchanged(keyColumn: string, changes: object): void {
-  if ((changes as KeptRow)[keyColumn] === undefined) return;
+  if ((changes as StoredRow)[keyColumn] === undefined) return;
   throw new KhonsuError(
     "KHONSU_INVALID_BATCH",
     `Cannot change ${JSON.stringify(keyColumn)}: it is the key of the row`,

@@ -8,7 +8,7 @@ import { batchOfWrites } from "../table-rules/table-writes.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { TableAccess } from "./async-table.ts";
 import { exactRowOf, selectionIn, tableBy } from "./row-access.ts";
-import { headOf } from "./table-head.ts";
+import { headOf } from "./table-metadata.ts";
 
 export function wholeTableAccess(
   tx: Pick<TransactionContext, "read" | "write" | "upsert">,

@@ -6,7 +6,7 @@ import { DataType, type Field, type Schema } from "apache-arrow";
 import { someType } from "../arrow/layout.ts";
 import { KhonsuError } from "../errors.ts";
 import { integerOfWords } from "./column-types.ts";
-import type { KeptRow } from "./kept-rows.ts";
+import type { StoredRow } from "./stored-rows.ts";
 
 /** The columns that have a decimal at any depth. */
 export function decimalColumns({ fields }: Schema): readonly Field[] {
@@ -17,7 +17,7 @@ export function decimalColumns({ fields }: Schema): readonly Field[] {
  * @param row has the plain values of the Arrow types. Those of the wrong kind are left to the codecs.
  * @throws KhonsuError `KHONSU_INVALID_BATCH`
  */
-export function checkDigits(columns: readonly Field[], row: KeptRow): void {
+export function checkDigits(columns: readonly Field[], row: StoredRow): void {
   for (const { name, type } of columns) checkValue(name, type, row[name]);
 }
 
@@ -34,7 +34,7 @@ function checkValue(column: string, type: DataType, value: unknown): void {
   if (DataType.isDictionary(type)) {
     checkValue(column, type.dictionary, value);
   } else if (DataType.isStruct(type)) {
-    for (const child of children) checkValue(column, child.type, (value as KeptRow)[child.name]);
+    for (const child of children) checkValue(column, child.type, (value as StoredRow)[child.name]);
   } else if (DataType.isMap(type)) {
     const parts: Field[] = children[0]!.type.children;
     for (const entry of value instanceof Map ? value : [])

@@ -5,7 +5,7 @@ import { type Data, DataType, type Schema, TimeUnit } from "apache-arrow";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import { columnCodec } from "./column-codec.ts";
-import type { KeptRow } from "./kept-rows.ts";
+import type { StoredRow } from "./stored-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
 const codecsOfSchema = new WeakMap<Schema, readonly ColumnCodec[]>();
@@ -25,7 +25,7 @@ export function codecsOf(schema: Schema): readonly ColumnCodec[] {
 }
 
 /** New columns that hold the rows. */
-export function columnsOf(schema: Schema, rows: readonly KeptRow[]): Data[] {
+export function columnsOf(schema: Schema, rows: readonly StoredRow[]): Data[] {
   return codecsOf(schema).map((codec, i) => {
     const { name } = schema.fields[i]!;
     return codec.write(rows.map((row) => row[name]));

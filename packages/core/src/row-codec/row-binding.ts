@@ -3,9 +3,9 @@ import type { Field, Schema } from "apache-arrow";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { type ColumnType, fromStored } from "./column-types.ts";
-import type { KeptRow } from "./kept-rows.ts";
 import { haveSameValues } from "./recode.ts";
 import { formatOf, type RowFormat } from "./row-format.ts";
+import type { StoredRow } from "./stored-rows.ts";
 
 export class RowBinding {
   /** The schema of the table. */
@@ -67,7 +67,7 @@ export class RowBinding {
   }
 
   /** A new object with the stored values of the row type's columns. Those that the table lacks are null. */
-  project(stored: KeptRow): Record<string, unknown> {
+  project(stored: StoredRow): Record<string, unknown> {
     const row = this.#own.copy(stored);
     if (this.isComplete) return row;
     for (const [i, name] of this.#own.names.entries()) if (!this.#isPresent[i]) row[name] = null;

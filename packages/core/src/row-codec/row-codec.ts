@@ -12,12 +12,12 @@ import { makeBatch } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import { checkDigits, decimalColumns } from "./decimal-digits.ts";
-import { type KeptRow, keptBatch, keptRowsOf } from "./kept-rows.ts";
 import { columnsOf } from "./plain-columns.ts";
 import { RowFormat } from "./row-format.ts";
+import { keptBatch, type StoredRow, storedRowsOf } from "./stored-rows.ts";
 
 /** A batch with more rows builds its columns immediately, since they use less memory than objects. */
-const KEPT_ROWS_MAX = 64;
+const STORED_ROWS_MAX = 64;
 
 /**
  * So does a batch with a longer string or binary value, so that a value that does not fit is rejected
@@ -49,7 +49,7 @@ export class RowCodec<R extends object = Row> {
   readonly #isFlat: boolean;
   /** The names of the columns with variable-size values. */
   readonly #variable: readonly string[];
-  readonly #makeColumns = (rows: readonly KeptRow[]): Data[] => columnsOf(this.schema, rows);
+  readonly #makeColumns = (rows: readonly StoredRow[]): Data[] => columnsOf(this.schema, rows);
 
   /**
    * @param given one or more uniquely named, flat columns: fixed-width, boolean, text or binary
@@ -85,7 +85,7 @@ export class RowCodec<R extends object = Row> {
   toBatch(rows: readonly R[]): RecordBatch {
     if (this.decimals.length > 0) for (const row of rows) checkDigits(this.decimals, row as Row);
     if (!this.#isFlat) return batchOfColumns(this.schema, this.#makeColumns(rows as readonly Row[]));
-    if (rows.length <= KEPT_ROWS_MAX) {
+    if (rows.length <= STORED_ROWS_MAX) {
       const kept = rows.map((row) => this.format.keep(row as Row));
       if (kept.every((row) => this.#isShort(row))) {
         return keptBatch(this.schema, this.#struct, kept, this.#makeColumns);
@@ -106,7 +106,7 @@ export class RowCodec<R extends object = Row> {
   row(batch: RecordBatch, index = 0): R {
     if (!(index >= 0 && index < batch.numRows)) throw new RangeError(`row ${index} of ${batch.numRows}`);
     this.format.checkSchema(batch.schema);
-    const kept = keptRowsOf(batch);
+    const kept = storedRowsOf(batch);
     return (
       kept === undefined ? this.format.read(batch.data.children, index) : this.format.copy(kept[index]!)
     ) as R;
@@ -117,7 +117,7 @@ export class RowCodec<R extends object = Row> {
     return Array.from({ length: batch.numRows }, (_, index) => this.row(batch, index));
   }
 
-  #isShort(row: KeptRow): boolean {
+  #isShort(row: StoredRow): boolean {
     const variable = this.#variable;
     for (let i = 0; i < variable.length; i++) {
       const value = row[variable[i]!] as string | Uint8Array | null;

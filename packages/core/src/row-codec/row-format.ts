@@ -5,9 +5,9 @@
 
 import { type Data, DataType, type Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
-import type { KeptRow } from "./kept-rows.ts";
 import { codecsOf } from "./plain-columns.ts";
 import { compiledMakers, loopingMakers, type RowMakers, type ValueSource } from "./row-makers.ts";
+import type { StoredRow } from "./stored-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
 /** Compiling costs as much as a few hundred rows, so it is skipped for formats that build fewer. */
@@ -48,12 +48,12 @@ export class RowFormat {
    *
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value
    */
-  keep(row: Readonly<Record<string, unknown>>): KeptRow {
+  keep(row: Readonly<Record<string, unknown>>): StoredRow {
     return this.#makersForRow().keep(row);
   }
 
   /** The row with values that were taken from a kept row. They are not checked again. */
-  fill(source: ValueSource): KeptRow {
+  fill(source: ValueSource): StoredRow {
     return this.#makersForRow().fill(source);
   }
 
@@ -63,7 +63,7 @@ export class RowFormat {
   }
 
   /** A copy of a row that was kept, which the caller may change. */
-  copy(row: KeptRow): Record<string, unknown> {
+  copy(row: StoredRow): Record<string, unknown> {
     return this.#makers.copy(row);
   }
 
@@ -79,7 +79,7 @@ export class RowFormat {
   }
 
   /** Whether writing a row that was read reproduces the same bits. */
-  isExact(row: KeptRow): boolean {
+  isExact(row: StoredRow): boolean {
     const { names, columns } = this;
     for (let i = 0; i < names.length; i++) if (!columns[i]!.isExact(row[names[i]!])) return false;
     return true;

@@ -3,7 +3,7 @@
  * iteration, so V8 has to look each of them up. Functions compiled for the schema avoid these lookups.
  */
 import type { Data } from "apache-arrow";
-import type { KeptRow } from "./kept-rows.ts";
+import type { StoredRow } from "./stored-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
 /** Returns the kept values of a row one at a time, in column order. */
@@ -12,17 +12,17 @@ export interface ValueSource {
 }
 
 export interface RowMakers {
-  fill(source: ValueSource): KeptRow;
+  fill(source: ValueSource): StoredRow;
   /** A copy of a caller's row, with the values that its columns would return. */
-  keep(row: KeptRow): KeptRow;
+  keep(row: StoredRow): StoredRow;
   read(columns: readonly Data[], index: number): Record<string, unknown>;
   /** A copy of the named columns of a row that was kept. */
-  copy(row: KeptRow): Record<string, unknown>;
+  copy(row: StoredRow): Record<string, unknown>;
 }
 
 export function loopingMakers(names: readonly string[], codecs: readonly ColumnCodec[]): RowMakers {
   // Copies of a row with all properties have one shape, which is faster than adding properties.
-  const blank: KeptRow = Object.fromEntries(names.map((name) => [name, null]));
+  const blank: StoredRow = Object.fromEntries(names.map((name) => [name, null]));
   return {
     fill: (source) => {
       const row = { ...blank };

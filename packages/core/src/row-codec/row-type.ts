@@ -7,11 +7,11 @@ import { refuseUnknownOptions, warnOfUnknownOptions } from "../unknown-options.t
 import { type Columns, type ColumnType, describeColumn, toStored, type ValueOf } from "./column-types.ts";
 import { joinKey, keyNameOf } from "./composite-key.ts";
 import type { TableValues, TableValuesOf, Unchecked } from "./index-values.ts";
-import { type KeptRow, keptRowsOf } from "./kept-rows.ts";
 import { isFlat, type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
 import { RowBinding } from "./row-binding.ts";
 import { RowCodec } from "./row-codec.ts";
 import type { RowFormat } from "./row-format.ts";
+import { type StoredRow, storedRowsOf } from "./stored-rows.ts";
 
 /** The row type of a `RowType`, or of a table with these columns. */
 export type RowOf<T extends Columns | Pick<RowCodec<object>, "schema" | "row">> = T extends Columns
@@ -187,7 +187,7 @@ export class RowType<
     if (!(index >= 0 && index < batch.numRows)) throw new RangeError(`row ${index} of ${batch.numRows}`);
     const binding = this.bind(batch.schema);
     const { format } = binding;
-    const kept = keptRowsOf(batch);
+    const kept = storedRowsOf(batch);
     return binding.present(
       kept === undefined ? format.read(batch.data.children, index) : format.copy(kept[index]!),
     ) as R;
@@ -254,8 +254,8 @@ export class RowType<
    *
    * @internal
    */
-  toStored(row: object): KeptRow {
-    if (!this.#hasConversions) return row as KeptRow;
+  toStored(row: object): StoredRow {
+    if (!this.#hasConversions) return row as StoredRow;
     const stored: Record<string, unknown> = { ...row };
     for (const [i, name] of this.format.names.entries()) {
       if (this.columnTypes[i] !== undefined && name in stored)
@@ -315,7 +315,7 @@ export class RowType<
    *
    * @internal
    */
-  storedKeyOf(row: KeptRow): unknown {
+  storedKeyOf(row: StoredRow): unknown {
     return this.keyColumns.length === 1 ? row[this.keyColumns[0]!] : this.keyColumns.map((name) => row[name]);
   }
 

@@ -49,11 +49,11 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
   const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
   const manager: Manager = new TransactionManager(store);
   let hasDefinitions = false;
-  const place = (key: string, timestamp: CommitTimestamp, value: Value) => {
+  const load = (key: string, timestamp: CommitTimestamp, value: Value) => {
     hasDefinitions ||= definitionOf(value) !== undefined;
     manager.load(key, timestamp, value);
   };
-  manager.startAfter(await loadStorage(options, place));
+  manager.startAfter(await loadStorage(options, load));
   return { manager, hasDefinitions };
 }
 
@@ -153,8 +153,8 @@ export class StoreHost implements TransactionHost {
       throw new KhonsuError("KHONSU_INVALID_OPTION", message);
     }
     if (this.stopped !== undefined) throw this.stopped;
-    const isGoingOn = () => isWanted() && this.stopped === undefined;
-    const active = await this.ending.race(this.manager.beginDeferrable(isTracked, isGoingOn));
+    const isWaiting = () => isWanted() && this.stopped === undefined;
+    const active = await this.ending.race(this.manager.beginDeferrable(isTracked, isWaiting));
     if (active === undefined)
       throw this.stopped ?? new KhonsuError("KHONSU_ABORTED", "The transaction was aborted");
     this.noteAge(active);

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import process from "node:process";
 import { expect, test } from "vitest";
 import { finish } from "../table-rules/steps.ts";
-import { sortedPlaces } from "./build-index.ts";
+import { sortedRowIds } from "./build-index.ts";
 import { comparePrefixes, type SortValue } from "./sort-value.ts";
 
 const KINDS: Record<string, SortValue[]> = {
@@ -23,9 +23,9 @@ const KINDS: Record<string, SortValue[]> = {
   booleans: [true, false, null],
 };
 
-function entriesOf(rows: readonly SortValue[][]): Parameters<typeof sortedPlaces>[0] {
+function entriesOf(rows: readonly SortValue[][]): Parameters<typeof sortedRowIds>[0] {
   const valueAt = (row: number, part: number) => rows[row]![part] as SortValue;
-  return { places: rows.length, numRows: rows.length, has: () => true, valueAt };
+  return { nextRowId: rows.length, numRows: rows.length, has: () => true, valueAt };
 }
 
 test.each(Object.entries(KINDS))(
@@ -34,15 +34,15 @@ test.each(Object.entries(KINDS))(
     const pick = (seed: number) => values[(Math.imul(seed, 0x9e3779b1) >>> 8) % values.length] as SortValue;
     const rows = Array.from({ length: 3000 }, (_, id) => [pick(id), pick(id * id), -id]);
     const expected = [...rows.keys()].sort((a, b) => comparePrefixes(rows[a]!, rows[b]!));
-    expect([...finish(sortedPlaces(entriesOf(rows), 3))]).toEqual(expected);
+    expect([...finish(sortedRowIds(entriesOf(rows), 3))]).toEqual(expected);
   },
 );
 
 test("a column that is larger than the heap is sorted", () => {
   const program = `
-    import { sortedPlaces } from ${JSON.stringify(new URL("./build-index.ts", import.meta.url))};
+    import { sortedRowIds } from ${JSON.stringify(new URL("./build-index.ts", import.meta.url))};
     const valueAt = (row) => Buffer.alloc(2000, row + " ").toString("latin1");
-    for (const _ of sortedPlaces({ places: 50_000, numRows: 50_000, has: () => true, valueAt }, 1));`;
+    for (const _ of sortedRowIds({ nextRowId: 50_000, numRows: 50_000, has: () => true, valueAt }, 1));`;
   const args = ["--max-old-space-size=48", "--input-type=module", "--eval", program];
   expect(spawnSync(process.execPath, args).status).toBe(0);
 });

@@ -6,10 +6,10 @@
  */
 import type { SortValue } from "./sort-value.ts";
 
-/** The rows to sort. Their ids are below `places`. */
+/** The rows to sort. Their ids are below `nextRowId`. */
 interface IndexEntries {
   readonly numRows: number;
-  readonly places: number;
+  readonly nextRowId: number;
   has(rowId: number): boolean;
   valueAt(rowId: number, part: number): SortValue;
 }
@@ -33,15 +33,15 @@ const BYTES_PER_KEY = 6;
  *
  * @param parts how many values an entry has
  */
-export function* sortedPlaces(entries: IndexEntries, parts: number): Generator<void, Int32Array, void> {
+export function* sortedRowIds(entries: IndexEntries, parts: number): Generator<void, Int32Array, void> {
   const sorter = new Sorter(entries.numRows);
-  const { places, keys } = sorter;
-  for (let place = 0, row = 0; place < entries.places; place++) {
-    if (entries.has(place)) places[row++] = place;
-    if (place % SLICE_ROWS === 0) yield;
+  const { rowIds, keys } = sorter;
+  for (let rowId = 0, row = 0; rowId < entries.nextRowId; rowId++) {
+    if (entries.has(rowId)) rowIds[row++] = rowId;
+    if (rowId % SLICE_ROWS === 0) yield;
   }
   // No values are kept, and at most one run for each depth, so that a large table cannot fill the heap.
-  const pending: Run[] = [{ from: 0, to: places.length, part: 0, depth: 0, isSorted: false }];
+  const pending: Run[] = [{ from: 0, to: rowIds.length, part: 0, depth: 0, isSorted: false }];
   let work = 0;
   for (let run = pending.pop(); run !== undefined; run = pending.pop()) {
     const { from, to, part, depth } = run;
@@ -55,11 +55,11 @@ export function* sortedPlaces(entries: IndexEntries, parts: number): Generator<v
       pending.push(run, { from: start, to: end, part, depth, isSorted: false });
       continue;
     }
-    const first = entries.valueAt(places[from]!, part);
+    const first = entries.valueAt(rowIds[from]!, part);
     let shared = typeof first === "string" ? first.length : 0;
     let hasMore = false;
     for (let row = from; row < to; row++) {
-      const value = row === from ? first : entries.valueAt(places[row]!, part);
+      const value = row === from ? first : entries.valueAt(rowIds[row]!, part);
       keys[row] = abbreviatedKey(value, depth);
       hasMore ||= continuesAfter(value, depth);
       if (shared > 0) shared = sharedLength(first as string, value, depth * BYTES_PER_KEY, shared);
@@ -73,7 +73,7 @@ export function* sortedPlaces(entries: IndexEntries, parts: number): Generator<v
     run.isSorted = true;
     pending.push(run);
   }
-  return places;
+  return rowIds;
 }
 
 /** The length of the common prefix of two values that are equal before `start`, but at most `end`. */
@@ -113,15 +113,15 @@ function remainderOf(value: bigint, depth: number): bigint {
 
 /** A stable merge sort of row ids by their keys. */
 class Sorter {
-  readonly places: Int32Array;
+  readonly rowIds: Int32Array;
   readonly keys: Float64Array;
-  readonly #leftPlaces: Int32Array;
+  readonly #leftRowIds: Int32Array;
   readonly #leftKeys: Float64Array;
 
   constructor(length: number) {
-    this.places = new Int32Array(length);
+    this.rowIds = new Int32Array(length);
     this.keys = new Float64Array(length);
-    this.#leftPlaces = new Int32Array(length);
+    this.#leftRowIds = new Int32Array(length);
     this.#leftKeys = new Float64Array(length);
   }
 
@@ -143,36 +143,36 @@ class Sorter {
 
   /** Sorts each run of `RUN_ROWS` rows with insertion sort. */
   sortRuns(from: number, to: number): void {
-    const { places, keys } = this;
+    const { rowIds, keys } = this;
     for (let row = from + 1; row < to; row++) {
-      const place = places[row]!;
+      const rowId = rowIds[row]!;
       const key = keys[row]!;
       let at = row;
       for (; (at - from) % RUN_ROWS > 0 && keys[at - 1]! > key; at--) {
-        places[at] = places[at - 1]!;
+        rowIds[at] = rowIds[at - 1]!;
         keys[at] = keys[at - 1]!;
       }
-      places[at] = place;
+      rowIds[at] = rowId;
       keys[at] = key;
     }
   }
 
   #merge(low: number, middle: number, high: number): void {
-    const { places, keys } = this;
+    const { rowIds, keys } = this;
     if (keys[middle - 1]! <= keys[middle]!) return;
-    const leftPlaces = this.#leftPlaces;
+    const leftRowIds = this.#leftRowIds;
     const leftKeys = this.#leftKeys;
     const length = middle - low;
     for (let i = 0; i < length; i++) {
-      leftPlaces[i] = places[low + i]!;
+      leftRowIds[i] = rowIds[low + i]!;
       leftKeys[i] = keys[low + i]!;
     }
     for (let at = low, left = 0, right = middle; left < length; at++) {
       if (right < high && keys[right]! < leftKeys[left]!) {
-        places[at] = places[right]!;
+        rowIds[at] = rowIds[right]!;
         keys[at] = keys[right++]!;
       } else {
-        places[at] = leftPlaces[left]!;
+        rowIds[at] = leftRowIds[left]!;
         keys[at] = leftKeys[left++]!;
       }
     }

@@ -14,7 +14,7 @@ export class Step {
   /** The ids of the rows that differ from the previous version. */
   readonly changed: readonly number[];
   /** The number of row ids, or of rows in a value without a key. */
-  readonly places: number;
+  readonly nextRowId: number;
   /** The number of changed rows and versions since the history began, for `WEIGHT_MAX`. */
   readonly weight: number;
   /**
@@ -23,10 +23,10 @@ export class Step {
    */
   label: string | undefined = undefined;
 
-  constructor(places: number, before?: Step, changed: readonly number[] = []) {
+  constructor(nextRowId: number, before?: Step, changed: readonly number[] = []) {
     this.before = before;
     this.changed = changed;
-    this.places = places;
+    this.nextRowId = nextRowId;
     this.weight = before === undefined ? 0 : before.weight + changed.length + 1;
   }
 }
@@ -34,8 +34,8 @@ export class Step {
 const steps = new WeakMap<object, Step>();
 
 /** The last step of a value. If it has no history, one begins here. */
-export function stepOf(value: object, places: number): Step {
-  if (!steps.has(value)) steps.set(value, new Step(places));
+export function stepOf(value: object, nextRowId: number): Step {
+  if (!steps.has(value)) steps.set(value, new Step(nextRowId));
   return steps.get(value)!;
 }
 
@@ -43,11 +43,11 @@ export function stepOf(value: object, places: number): Step {
 export function continueHistory(
   base: object,
   next: object,
-  places: number,
+  nextRowId: number,
   changes: Pick<ChangedPlaces, "changed"> | undefined,
 ): void {
   const before = steps.get(base);
   if (before === undefined || next === base) return;
   const continues = changes !== undefined && before.weight + changes.changed.length < WEIGHT_MAX;
-  steps.set(next, continues ? new Step(places, before, changes.changed) : new Step(places));
+  steps.set(next, continues ? new Step(nextRowId, before, changes.changed) : new Step(nextRowId));
 }

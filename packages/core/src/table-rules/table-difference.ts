@@ -51,8 +51,8 @@ export function differenceSince(
   if (!storeNumbers.has(store)) storeNumbers.set(store, ++stores);
   const labelOf = (each: number) => `${storeNumbers.get(store)} ${each} ${key}`;
   const last = stepOf(value, value instanceof Rows ? value.places : value.numRows);
-  const isAsked = since !== undefined && since !== version;
-  const difference = isAsked ? differenceOf(value, last, labelOf(since)) : undefined;
+  const isOutdated = since !== undefined && since !== version;
+  const difference = isOutdated ? differenceOf(value, last, labelOf(since)) : undefined;
   if (version !== undefined) last.label = labelOf(version);
   return difference;
 }
@@ -61,10 +61,10 @@ function differenceOf(value: StoredValue, last: Step, label: string): TableDiffe
   const changed = new Set<number>();
   let first: Step | undefined = last;
   for (; first !== undefined && first.label !== label; first = first.before)
-    for (const place of first.changed) changed.add(place);
+    for (const rowId of first.changed) changed.add(rowId);
   if (first === undefined) return undefined;
-  const end = first.places;
-  if (!isWorthSending(changed.size + last.places - end, value.numRows)) return undefined;
+  const end = first.nextRowId;
+  if (!isWorthSending(changed.size + last.nextRowId - end, value.numRows)) return undefined;
   if (!(value instanceof Rows)) return { updated: [], deleted: [], rows: rowsFrom(value, end) };
   return differenceOfRows(value.store(), changed, end);
 }

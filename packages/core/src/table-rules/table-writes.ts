@@ -10,9 +10,9 @@ import { declaredSchema } from "../arrow/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";
-import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
+import type { StoredRow } from "../row-codec/stored-rows.ts";
 import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { keysIn } from "../table/incoming-rows.ts";
@@ -154,7 +154,7 @@ export function batchOfWrites(schema: Schema, writes: readonly RowWrite[]): Reco
       schema,
       columnsOf(
         schema,
-        part.map(({ row }) => row.source as KeptRow),
+        part.map(({ row }) => row.source as StoredRow),
       ),
     );
   const parts: RecordBatch[] = [];

@@ -21,38 +21,38 @@ import { indexCapacity } from "../arrow/index-types.ts";
 import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
 
 /** The amount used in each size-limited part of a schema. */
-export type Load = readonly number[];
+export type SizeBounds = readonly number[];
 
 /** A part of a column that has a limit: a buffer of bytes, the items of a list, or a dictionary. */
-interface Place {
+interface LimitedPart {
   readonly limit: number;
   /** Parts with the same dictionary id share one dictionary. */
   readonly dictionaryId: number | undefined;
 }
 
-const placesOfSchema = new WeakMap<Schema, readonly Place[]>();
+const partsOfSchema = new WeakMap<Schema, readonly LimitedPart[]>();
 
-function placesOf(schema: Schema): readonly Place[] {
-  const known = placesOfSchema.get(schema);
+function partsOf(schema: Schema): readonly LimitedPart[] {
+  const known = partsOfSchema.get(schema);
   if (known !== undefined) return known;
-  const places = schema.fields.flatMap((field) => placesOfType(field.type));
-  placesOfSchema.set(schema, places);
-  return places;
+  const parts = schema.fields.flatMap((field) => partsOfType(field.type));
+  partsOfSchema.set(schema, parts);
+  return parts;
 }
 
-function placesOfType(type: DataType): Place[] {
+function partsOfType(type: DataType): LimitedPart[] {
   const inner = type.typeId === Type.Dictionary ? [(type as Dictionary).dictionary] : childTypes(type);
-  const places = inner.flatMap(placesOfType);
+  const parts = inner.flatMap(partsOfType);
   const layout = layoutOf(type);
   if (layout === "dictionary") {
-    places.unshift({
+    parts.unshift({
       limit: indexCapacity((type as Dictionary).indices),
       dictionaryId: (type as Dictionary).id,
     });
   } else if (layout === "view" || ((layout === "bytes" || layout === "list") && !hasLargeOffsets(type))) {
-    places.unshift({ limit: OFFSET_MAX, dictionaryId: undefined });
+    parts.unshift({ limit: OFFSET_MAX, dictionaryId: undefined });
   }
-  return places;
+  return parts;
 }
 
 /**
@@ -61,9 +61,9 @@ function placesOfType(type: DataType): Place[] {
  * @param previous the chunk before this one, whose dictionaries are counted already
  * @internal
  */
-export function loadOf(chunk: RecordBatch, previous?: RecordBatch, row?: number): Load {
+export function sizeBoundsOf(chunk: RecordBatch, previous?: RecordBatch, row?: number): SizeBounds {
   // A batch without rows may have no buffers.
-  if (chunk.numRows === 0) return placesOf(chunk.schema).map(() => 0);
+  if (chunk.numRows === 0) return partsOf(chunk.schema).map(() => 0);
   const from = row ?? 0;
   const to = row === undefined ? chunk.numRows : row + 1;
   return chunk.schema.fields.flatMap((field, i) =>
@@ -72,16 +72,16 @@ export function loadOf(chunk: RecordBatch, previous?: RecordBatch, row?: number)
 }
 
 /** The same amount in each part. */
-export function uniformLoad(schema: Schema, amount: number): Load {
-  return placesOf(schema).map(() => amount);
+export function uniformSizeBounds(schema: Schema, amount: number): SizeBounds {
+  return partsOf(schema).map(() => amount);
 }
 
-/** The remaining capacity of the size-limited parts given the load; negative if one exceeds its limit. */
-function roomBeside(schema: Schema, load: Load): number {
+/** The remaining capacity of the size-limited parts given the bounds; negative if one exceeds its limit. */
+function roomBeside(schema: Schema, sizeBounds: SizeBounds): number {
   const shared = new Map<number, number>();
   let room = Number.POSITIVE_INFINITY;
-  for (const [i, { limit, dictionaryId }] of placesOf(schema).entries()) {
-    const amount = load[i]! + (dictionaryId === undefined ? 0 : (shared.get(dictionaryId) ?? 0));
+  for (const [i, { limit, dictionaryId }] of partsOf(schema).entries()) {
+    const amount = sizeBounds[i]! + (dictionaryId === undefined ? 0 : (shared.get(dictionaryId) ?? 0));
     if (dictionaryId !== undefined) shared.set(dictionaryId, amount);
     room = Math.min(room, limit - amount);
   }
@@ -89,24 +89,30 @@ function roomBeside(schema: Schema, load: Load): number {
 }
 
 /** Whether every part is within its limit. @internal */
-export function fits(schema: Schema, load: Load): boolean {
-  return roomBeside(schema, load) >= 0;
+export function fits(schema: Schema, sizeBounds: SizeBounds): boolean {
+  return roomBeside(schema, sizeBounds) >= 0;
 }
 
 /** Whether bytes and items are within their limits. The number of dictionary values is ignored. */
-export function fitsOffsets(schema: Schema, load: Load): boolean {
-  return placesOf(schema).every(
-    ({ dictionaryId, limit }, i) => dictionaryId !== undefined || load[i]! <= limit,
+export function fitsOffsets(schema: Schema, sizeBounds: SizeBounds): boolean {
+  return partsOf(schema).every(
+    ({ dictionaryId, limit }, i) => dictionaryId !== undefined || sizeBounds[i]! <= limit,
   );
 }
 
 /** @internal */
-export function addLoads(a: Load, b: Load): Load {
+export function addSizeBounds(a: SizeBounds, b: SizeBounds): SizeBounds {
   return a.length === 0 ? a : a.map((amount, i) => amount + b[i]!);
 }
 
-/** The load of rows `from` to `to`, in the order of `placesOfType`. */
-function measure(type: DataType, data: Data, from: number, to: number, previous: Data | undefined): Load {
+/** The size bounds of rows `from` to `to`, in the order of `partsOfType`. */
+function measure(
+  type: DataType,
+  data: Data,
+  from: number,
+  to: number,
+  previous: Data | undefined,
+): SizeBounds {
   const inner = childTypes(type);
   const children = (start: number, end: number) =>
     inner.flatMap((child, i) => measure(child, data.children[i]!, start, end, previous?.children[i]));
@@ -152,25 +158,25 @@ function measureVariant(
   from: number,
   to: number,
   previous: Data | undefined,
-): Load {
+): SizeBounds {
   const data = union.children[child]!;
-  let load = measure(type, data, 0, 0, previous);
+  let sizeBounds = measure(type, data, 0, 0, previous);
   const typeId = (union.type as Union).typeIds[child];
-  for (let row = from; row < to && load.length > 0; row++) {
+  for (let row = from; row < to && sizeBounds.length > 0; row++) {
     const at: number = union.valueOffsets[row];
     if (union.typeIds[row] !== typeId || !(at >= 0 && at < data.length)) continue;
-    load = addLoads(load, measure(type, data, at, at + 1, data));
+    sizeBounds = addSizeBounds(sizeBounds, measure(type, data, at, at + 1, data));
   }
-  return load;
+  return sizeBounds;
 }
 
-function measureDictionary(type: Dictionary, data: Data, previous: Data | undefined): Load {
-  const nothing: Load = placesOfType(type).map(() => 0);
+function measureDictionary(type: Dictionary, data: Data, previous: Data | undefined): SizeBounds {
+  const nothing: SizeBounds = partsOfType(type).map(() => 0);
   const { dictionary } = data;
   if (dictionary === undefined || dictionary === previous?.dictionary) return nothing;
   return dictionary.data
     .map((chunk) => [chunk.length, ...measure(type.dictionary, chunk, 0, chunk.length, undefined)])
-    .reduce<Load>(addLoads, nothing);
+    .reduce<SizeBounds>(addSizeBounds, nothing);
 }
 
 /** The child of an empty list may have no offsets. */

@@ -16,7 +16,7 @@ import { haveSameIndexTypes } from "../arrow/index-types.ts";
 import { wholeRanges } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
-import { addLoads, fits, type Load, loadOf } from "./capacity.ts";
+import { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./capacity.ts";
 
 /** The number of chunks of similar size that are merged into one. */
 const FAN_OUT = 64;
@@ -39,7 +39,7 @@ export class ChunkedValue {
   /** How many chunks at the end of the list have the size class of `#last`. */
   readonly #run: number;
   /** Computed at the first append. Invariant: the chunks can be combined into one batch. */
-  #load: Load | undefined;
+  #sizeBounds: SizeBounds | undefined;
 
   private constructor(parent: ChunkedValue | undefined, last: RecordBatch, lineage: object) {
     this.schema = parent?.schema ?? last.schema;
@@ -78,9 +78,9 @@ export class ChunkedValue {
   }
 
   /** An upper bound on the bytes, items and dictionary values in each size-limited part. */
-  get load(): Load {
-    this.#load ??= loadOf(this.#last);
-    return this.#load;
+  get load(): SizeBounds {
+    this.#sizeBounds ??= sizeBoundsOf(this.#last);
+    return this.#sizeBounds;
   }
 
   /** The chunks in order, at least one. The caller must not change the array. */
@@ -125,8 +125,8 @@ export class ChunkedValue {
 
   #link(chunk: RecordBatch): ChunkedValue {
     const linked = new ChunkedValue(this, chunk, this.#lineage);
-    linked.#load = addLoads(this.load, loadOf(chunk, this.#last));
-    if (!fits(this.schema, linked.#load)) return this.#combinedWith(chunk);
+    linked.#sizeBounds = addSizeBounds(this.load, sizeBoundsOf(chunk, this.#last));
+    if (!fits(this.schema, linked.#sizeBounds)) return this.#combinedWith(chunk);
     return linked.#run < FAN_OUT || chunk.numRows > MERGED_ROWS_MAX ? linked : linked.#mergeRun();
   }
 
@@ -150,7 +150,7 @@ export class ChunkedValue {
       chunks.push(rest.#last);
     }
     const linked = new ChunkedValue(rest, concatBatches(chunks.reverse()), this.#lineage);
-    linked.#load = this.#load;
+    linked.#sizeBounds = this.#sizeBounds;
     return linked.#run < FAN_OUT || linked.#last.numRows > MERGED_ROWS_MAX ? linked : linked.#mergeRun();
   }
 }

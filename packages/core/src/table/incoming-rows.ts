@@ -4,21 +4,21 @@ import type { RecordBatch } from "apache-arrow";
 import { isSameKey, type KeyReader, type KeyValue } from "../arrow/key-value.ts";
 import { HashIndex } from "../engine/indexes/hash-index.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
-import { type KeptRow, keptRowsOf } from "../row-codec/kept-rows.ts";
 import { plainKeyReader } from "../row-codec/plain-columns.ts";
+import { type StoredRow, storedRowsOf } from "../row-codec/stored-rows.ts";
 import { ChangedRow } from "./changed-row.ts";
 import { duplicateKey, type KeyColumns, keyColumnIndex, keysReader } from "./key-column.ts";
 
 export class IncomingRows {
   readonly batch: RecordBatch;
   readonly keyAt: KeyReader;
-  readonly plain: readonly KeptRow[] | undefined;
+  readonly plain: readonly StoredRow[] | undefined;
 
   /**
    * @param column the position of the key column
    * @param plain the rows of the batch as plain rows. Default: the plain rows that it holds
    */
-  constructor(batch: RecordBatch, column: KeyColumns, plain = keptRowsOf(batch)) {
+  constructor(batch: RecordBatch, column: KeyColumns, plain = storedRowsOf(batch)) {
     this.batch = batch;
     this.plain = plain;
     if (plain === undefined) {

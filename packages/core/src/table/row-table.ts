@@ -1,5 +1,5 @@
 /**
- * The storage's view of a table whose rows are changed by key. A storage that stores rows by row id (`place`)
+ * The storage's view of a table whose rows are changed by key. A storage that stores rows by row id
  * writes only the rows that a commit has changed.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -13,7 +13,7 @@ export interface TableChunk {
   readonly missing: readonly number[];
 }
 
-/** An immutable table. Each row has a row id (`place`), counted from 0, and keeps it until it is deleted. */
+/** An immutable table. Each row has a row id, counted from 0, and keeps it until it is deleted. */
 export interface RowTable {
   readonly schema: Schema;
   readonly numRows: number;
@@ -26,9 +26,9 @@ export interface RowTable {
   /** All row ids are below this number. Ids of deleted rows are not reused. */
   readonly places: number;
   /** Whether the row with this id exists. */
-  has(place: number): boolean;
+  has(rowId: number): boolean;
   /** The rows with these ids, in this order, in one batch. All of them must exist. */
-  rowsAt(places: readonly number[]): RecordBatch;
+  rowsAt(rowIds: readonly number[]): RecordBatch;
   /** Undefined if the chunk has no rows. */
   chunk(number: number): TableChunk | undefined;
 }

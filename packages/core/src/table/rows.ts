@@ -28,15 +28,15 @@ import { Table } from "../engine/table.ts";
 import { cellsOf, entryOf, type TableReader } from "../engine/table-reader.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
-import type { KeptRow } from "../row-codec/kept-rows.ts";
 import { columnsOf } from "../row-codec/plain-columns.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
+import type { StoredRow } from "../row-codec/stored-rows.ts";
 import { type Bound, type IndexQuery, type IndexRange, isInRange } from "../table-index/index-range.ts";
 import type { SortValue } from "../table-index/sort-value.ts";
 import { continueHistory } from "../table-rules/change-history.ts";
 import type { Replaced } from "../table-rules/conform.ts";
 import { finish, type Steps } from "../table-rules/steps.ts";
-import { type Load, loadOf, uniformLoad } from "./capacity.ts";
+import { type SizeBounds, sizeBoundsOf, uniformSizeBounds } from "./capacity.ts";
 import type { ChangePart } from "./change-part.ts";
 import { DELETED } from "./changed-row.ts";
 import { encodeDefinition, type TableDefinition } from "./definition.ts";
@@ -179,10 +179,10 @@ export class Rows implements RowTable {
   }
 
   /** An upper bound on the bytes or items in each size-limited part. */
-  get load(): Load {
+  get load(): SizeBounds {
     const table = this.#revision.current();
     table.sizeBound ??= measureSize(table.rows);
-    return uniformLoad(table.schema, table.sizeBound);
+    return uniformSizeBounds(table.schema, table.sizeBound);
   }
 
   /**
@@ -480,7 +480,7 @@ export class Rows implements RowTable {
     const puts = writes.flatMap(({ row }) => (row === DELETED ? [] : [row]));
     const sources = new Set(puts.flatMap(({ row, source }) => (row < 0 ? [] : [source as RecordBatch])));
     for (const source of sources) checkRows(source);
-    const kept = puts.flatMap(({ row, source }) => (row < 0 ? [source as KeptRow] : []));
+    const kept = puts.flatMap(({ row, source }) => (row < 0 ? [source as StoredRow] : []));
     const plain = kept.length === 0 ? undefined : batchOfColumns(schema, columnsOf(schema, kept));
     let next = 0;
     const rows = writes.map(({ key, row }) => {
@@ -641,23 +641,23 @@ export class Rows implements RowTable {
     return base.places === this.places ? [] : [this.store().batchFrom(base.places)];
   }
 
-  has(place: number): boolean {
-    return place >= 0 && this.store().has(place);
+  has(rowId: number): boolean {
+    return rowId >= 0 && this.store().has(rowId);
   }
 
-  rowsAt(places: readonly number[]): RecordBatch {
+  rowsAt(rowIds: readonly number[]): RecordBatch {
     const rows = this.store();
-    return this.#batchOf(places.map((place) => rows.row(place)));
+    return this.#batchOf(rowIds.map((rowId) => rows.row(rowId)));
   }
 
   chunk(number: number): TableChunk | undefined {
     const rows = this.store();
     const first = number * this.chunkPlaces;
     const offsets = Array.from({ length: this.chunkPlaces }, (_, offset) => offset);
-    const places = offsets.map((offset) => first + offset).filter((place) => rows.has(place));
-    if (places.length === 0) return undefined;
-    const missing = offsets.slice(0, places.at(-1)! - first).filter((offset) => !rows.has(first + offset));
-    return { number, rows: this.rowsAt(places), missing };
+    const rowIds = offsets.map((offset) => first + offset).filter((rowId) => rows.has(rowId));
+    if (rowIds.length === 0) return undefined;
+    const missing = offsets.slice(0, rowIds.at(-1)! - first).filter((offset) => !rows.has(first + offset));
+    return { number, rows: this.rowsAt(rowIds), missing };
   }
 
   /**
@@ -686,7 +686,7 @@ export class Rows implements RowTable {
   }
 
   #isHeavy(batch: RecordBatch): boolean {
-    return isHeavy(Math.max(0, ...loadOf(batch)), this.numRows);
+    return isHeavy(Math.max(0, ...sizeBoundsOf(batch)), this.numRows);
   }
 
   /** The first row whose key the table or an earlier row has, or -1. */

@@ -12,7 +12,7 @@ import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { continueHistory } from "../table-rules/change-history.ts";
-import { addLoads, fits, fitsOffsets, type Load, loadOf } from "./capacity.ts";
+import { addSizeBounds, fits, fitsOffsets, type SizeBounds, sizeBoundsOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
 import { assertUnique, IncomingRows } from "./incoming-rows.ts";
 import { type KeyColumns, keyColumnIndex } from "./key-column.ts";
@@ -119,11 +119,12 @@ export function mergeToBatch(
  * @internal
  */
 export function hasRoomFor(value: StoredValue, added: () => readonly RecordBatch[]): boolean {
-  const bound = value instanceof ChunkedValue || value instanceof Rows ? value.load : loadOf(value);
+  const bound = value instanceof ChunkedValue || value instanceof Rows ? value.load : sizeBoundsOf(value);
   if (bound.length === 0) return true;
-  const loads = added().map((batch) => loadOf(batch));
-  const fitsWith = (load: Load): boolean => fitsOffsets(value.schema, loads.reduce(addLoads, load));
-  return fitsWith(bound) || fitsWith(loadOf(withUsedValues(toBatch(value))));
+  const loads = added().map((batch) => sizeBoundsOf(batch));
+  const fitsWith = (load: SizeBounds): boolean =>
+    fitsOffsets(value.schema, loads.reduce(addSizeBounds, load));
+  return fitsWith(bound) || fitsWith(sizeBoundsOf(withUsedValues(toBatch(value))));
 }
 
 /** The value as a table by a key column: the same one each time. */
@@ -152,7 +153,7 @@ export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
   // Each append would otherwise combine all rows before it.
   if (hasDictionaries(first.schema)) {
     for (const { schema } of rest) assertRowsFit(first.schema, schema, "");
-    const load = chunks.map((chunk, i) => loadOf(chunk, chunks[i - 1])).reduce(addLoads);
+    const load = chunks.map((chunk, i) => sizeBoundsOf(chunk, chunks[i - 1])).reduce(addSizeBounds);
     if (!fits(first.schema, load)) return narrowed(concatWidening(chunks));
   }
   return rest.reduce<StoredValue>((value, chunk) => appendRows(value, chunk, undefined, ""), first);

@@ -72,9 +72,9 @@ export function tableOf(records: TableRecords, key: string): Rows {
   return Rows.of(table).keyedAs(keyColumn);
 }
 
-function incomplete(key: string, place: number): KhonsuError {
+function incomplete(key: string, rowId: number): KhonsuError {
   return new KhonsuError(
     "KHONSU_STORAGE_CORRUPT",
-    `Cannot rebuild the table ${JSON.stringify(key)}: no record has the row id ${place}`,
+    `Cannot rebuild the table ${JSON.stringify(key)}: no record has the row id ${rowId}`,
   );
 }

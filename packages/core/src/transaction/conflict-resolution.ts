@@ -37,7 +37,7 @@ export function resolveConflict(
   const isDefining = entry.ownsDefinition && operation.kind === "merge";
   if (isDefining && (onConflict === "ignore" || typeof onConflict === "function")) return { kind: "abort" };
   if (onConflict === "ignore") return { kind: "drop" };
-  if (typeof onConflict === "function") return askResolver(onConflict, entry, committed, committedAt);
+  if (typeof onConflict === "function") return resolutionBy(onConflict, entry, committed, committedAt);
   if (operation.kind === "merge" || onConflict === "replace") return write(operation);
   // A delete has no rows that could be merged.
   if (operation.kind !== "put") return { kind: "abort" };
@@ -97,7 +97,7 @@ function keyColumnFor(
   return has(value) && (committed === undefined || has(committed)) ? keyColumn : undefined;
 }
 
-function askResolver(
+function resolutionBy(
   resolver: ConflictResolver,
   entry: Entry,
   committed: Value | undefined,

@@ -7,7 +7,7 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
 import { AsyncTable } from "../row-api/async-table.ts";
 import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
-import { describeTable, headOf } from "../row-api/table-head.ts";
+import { describeTable, headOf } from "../row-api/table-metadata.ts";
 import { keepsNoDefinitions, wholeTableAccess } from "../row-api/whole-table.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";

@@ -23,7 +23,7 @@ import { embeddedBatches, readHead } from "../row-api/embedded-batches.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import type { TableDescription } from "../row-api/table-api.ts";
-import { describeTable, rowTypeOf } from "../row-api/table-head.ts";
+import { describeTable, rowTypeOf } from "../row-api/table-metadata.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";

@@ -24,7 +24,7 @@ import {
 } from "../../../testkit/src/values/index.ts";
 import { isKeyType, type KeyValue, keyReader } from "../../src/arrow/key-value.ts";
 import { RowCodec } from "../../src/index.ts";
-import type { KeptRow } from "../../src/row-codec/kept-rows.ts";
+import type { StoredRow } from "../../src/row-codec/stored-rows.ts";
 import { ChangedRow, DELETED } from "../../src/table/changed-row.ts";
 import { Rows } from "../../src/table/rows.ts";
 import { appendRows, toBatch } from "../../src/table/stored-value.ts";
@@ -205,7 +205,7 @@ test("a table returns rows and chunks by row id", () => {
   const base = Rows.over(items.toBatch(rows), 0);
   const put = (id: number) => {
     const row = randomItem(new Random(-id), id);
-    return { key: id, plainKey: id, row: new ChangedRow(id, row as unknown as KeptRow, -1) };
+    return { key: id, plainKey: id, row: new ChangedRow(id, row as unknown as StoredRow, -1) };
   };
   const next = base.apply([put(70), { key: 65, plainKey: 65, row: DELETED }, put(1000)], "t");
   expect([next.places, next.numRows, next.has(65), next.has(300), next.has(301)]).toEqual([

@@ -4,7 +4,7 @@ import {
   type IndexDefinition,
   isInferredKey,
   keyIndexOf,
-  type TableHead,
+  type TableMetadata,
 } from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
@@ -18,7 +18,7 @@ export interface TableShape {
   readonly schemaOfRows: Schema;
   readonly columns: readonly Column[];
   /** Undefined unless it is one key of a store that reads and writes single rows. */
-  readonly head: TableHead | undefined;
+  readonly head: TableMetadata | undefined;
   /** The primary key and the unique indexes that a change must obey. The key comes first. */
   readonly constraints: readonly IndexDefinition[];
 }
@@ -35,7 +35,7 @@ export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<Tabl
 /** The versions of a table share their schema object until its columns change. */
 const shapes = new WeakMap<Schema, TableShape>();
 
-function cachedShapeOf(head: TableHead): TableShape {
+function cachedShapeOf(head: TableMetadata): TableShape {
   const known = shapes.get(head.schema);
   const isSame = known?.head?.definition === head.definition && known?.head?.keyColumn === head.keyColumn;
   const shape = known !== undefined && isSame ? { ...known, head } : shapeOf(head);
@@ -43,7 +43,7 @@ function cachedShapeOf(head: TableHead): TableShape {
   return shape;
 }
 
-function shapeOf(head: TableHead): TableShape {
+function shapeOf(head: TableMetadata): TableShape {
   const schema = ownSchema(head.schema);
   const { definition, keyColumn } = head;
   const key = keyColumn === undefined || isInferredKey(keyColumn) ? [] : [keyIndexOf(keyColumn)];

@@ -14,7 +14,7 @@ import {
 import type { Reader } from "../codec/bytes.ts";
 import { readCheckpoint, writeCheckpoint } from "../codec/checkpoint.ts";
 import { readCommit, writeCommit } from "../codec/commit.ts";
-import { replicaBehind, storeClosed, ThreadsError } from "../errors.ts";
+import { replicaLagging, storeClosed, ThreadsError } from "../errors.ts";
 import type { Membership } from "../log/membership.ts";
 import { Priority } from "../log/priority.ts";
 import { SharedLog } from "../log/shared-log.ts";
@@ -72,12 +72,12 @@ export class ThreadReplica extends ReplicaHost {
   }
 
   override catchUp(): void {
-    if (!this.#replayLog() && this.stopped === undefined) throw replicaBehind();
+    if (!this.#replayLog() && this.stopped === undefined) throw replicaLagging();
   }
 
   override whenReady(error: unknown): Promise<void> | undefined {
-    const isBehind = error instanceof ThreadsError && error.code === "KHONSU_REPLICA_BEHIND";
-    return isBehind ? this.whenLoaded() : undefined;
+    const isLagging = error instanceof ThreadsError && error.code === "KHONSU_REPLICA_BEHIND";
+    return isLagging ? this.whenLoaded() : undefined;
   }
 
   /** Also resolves if the store stops first. */
@@ -136,7 +136,7 @@ export class ThreadReplica extends ReplicaHost {
     for (;;) {
       this.catchUp();
       if (this.stopped !== undefined) throw this.stopped;
-      if (state.active.sequence <= this.#reloadedAfter) throw replicaBehind();
+      if (state.active.sequence <= this.#reloadedAfter) throw replicaLagging();
       this.#isBusy = true;
       this.certify(state);
       const effects = effectsOf(state.writes.entries);

@@ -21,7 +21,7 @@ export class ClientFork {
     keys: number,
   ): Promise<ClientFork> {
     const client = new ClientFork();
-    await client.#child.ask({ kind: "open", cluster: kind, addresses, keys });
+    await client.#child.call({ kind: "open", cluster: kind, addresses, keys });
     return client;
   }
 
@@ -32,14 +32,14 @@ export class ClientFork {
     inFlight: number,
     shards?: readonly number[],
   ): Promise<RanOperations> {
-    const reply = await this.#child.ask({ kind: "run", operation, count, inFlight, shards });
+    const reply = await this.#child.call({ kind: "run", operation, count, inFlight, shards });
     if (reply.kind !== "ran") throw new Error(`Invariant: clients do not reply with ${reply.kind}`);
     return reply;
   }
 
   /** Starts writing `key` in a loop. Resolves after the first acknowledged write. */
   async probe(key: string): Promise<void> {
-    await this.#child.ask({ kind: "probe", key });
+    await this.#child.call({ kind: "probe", key });
   }
 
   /**
@@ -47,13 +47,13 @@ export class ClientFork {
    * failure; it ends the probe.
    */
   async gap(): Promise<number> {
-    const reply = await this.#child.ask({ kind: "gap" });
+    const reply = await this.#child.call({ kind: "gap" });
     return reply.kind === "gap" ? reply.milliseconds : Number.NaN;
   }
 
   /** The longest time between two acknowledgements since the probe began, in milliseconds. Ends the probe. */
   async longestPause(): Promise<number> {
-    const reply = await this.#child.ask({ kind: "longest" });
+    const reply = await this.#child.call({ kind: "longest" });
     return reply.kind === "gap" ? reply.milliseconds : Number.NaN;
   }
 

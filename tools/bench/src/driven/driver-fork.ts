@@ -16,7 +16,7 @@ export class DriverFork {
   static async open(store: StoreSpec, workload: WorkloadSpec): Promise<DriverFork> {
     const driver = new DriverFork();
     try {
-      await driver.#child.ask({ kind: "open", store, workload });
+      await driver.#child.call({ kind: "open", store, workload });
     } catch (error) {
       await driver.close();
       throw error;
@@ -26,13 +26,13 @@ export class DriverFork {
 
   /** Runs `count` transactions, and adds their latencies to the list. */
   async run(count: number, callers: number, latencies: number[] = []): Promise<void> {
-    const reply = await this.#child.ask({ kind: "run", count, callers });
+    const reply = await this.#child.call({ kind: "run", count, callers });
     if (reply.kind === "ran") for (const latency of reply.latencies) latencies.push(latency);
   }
 
   /** @throws Error that names the condition that does not hold */
   async check(): Promise<void> {
-    await this.#child.ask({ kind: "check" });
+    await this.#child.call({ kind: "check" });
   }
 
   close(): Promise<void> {

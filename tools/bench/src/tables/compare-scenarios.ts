@@ -26,7 +26,7 @@ function preparedOf(child: ScenarioChild): Prepared {
   let milliseconds = 0;
   return {
     run: async (operations) => {
-      milliseconds += (await child.ask({ kind: "run", operations })).amount;
+      milliseconds += (await child.call({ kind: "run", operations })).amount;
     },
     now: () => milliseconds,
   };
@@ -38,18 +38,21 @@ export async function compareScenarios(
   options: CompareOptions,
 ): Promise<Compared> {
   const children = subjects.map((): ScenarioChild => new Child("tables/scenario-process.ts"));
-  const askAll = (requestOf: (index: number) => ScenarioRequest) =>
-    Promise.all(children.map(async (child, i) => (await child.ask(requestOf(i))).amount));
+  const callAll = (requestOf: (index: number) => ScenarioRequest) =>
+    Promise.all(children.map(async (child, i) => (await child.call(requestOf(i))).amount));
   try {
-    await askAll((i) => ({ kind: "open", spec: subjects[i]!.spec }));
-    const inTurn = subjects.map((subject, i) => ({
+    await callAll((i) => ({ kind: "open", spec: subjects[i]!.spec }));
+    const alternating = subjects.map((subject, i) => ({
       name: subject.name,
       prepare: () => preparedOf(children[i]!),
     }));
     const warmUp = WARM_UP_ROUNDS * operations;
-    const rows = await compare([{ name, operations, warmUp, slice: operations, subjects: inTurn }], options);
-    const bytes = options.suite === "scaling" ? await askAll(() => ({ kind: "measure memory" })) : [];
-    await askAll(() => ({ kind: "check" }));
+    const rows = await compare(
+      [{ name, operations, warmUp, slice: operations, subjects: alternating }],
+      options,
+    );
+    const bytes = options.suite === "scaling" ? await callAll(() => ({ kind: "measure memory" })) : [];
+    await callAll(() => ({ kind: "check" }));
     return { rows, bytes };
   } catch (cause) {
     throw new Error(`${name}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });

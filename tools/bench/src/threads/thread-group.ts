@@ -33,14 +33,14 @@ export class ThreadGroup implements AsyncDisposable {
   }
 
   count(window: Omit<Window, "start">): Promise<Counted[]> {
-    return this.#ask({ ...window, start: Date.now() + LEAD_MS });
+    return this.#call({ ...window, start: Date.now() + LEAD_MS });
   }
 
   /** Checks that no transfer was lost, and closes the store. */
   async finish(): Promise<void> {
-    const totals = await this.#ask<number>("total");
+    const totals = await this.#call<number>("total");
     if (totals.some((total) => total !== BALANCE * this.#rows)) throw new Error(`Wrong totals: ${totals}`);
-    await this.#ask("close");
+    await this.#call("close");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -48,7 +48,7 @@ export class ThreadGroup implements AsyncDisposable {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  #ask<T>(message: Window | "total" | "close"): Promise<T[]> {
+  #call<T>(message: Window | "total" | "close"): Promise<T[]> {
     for (const worker of this.#workers) worker.postMessage(message);
     return Promise.all(this.#workers.map(async (worker) => (await once(worker, "message"))[0]));
   }

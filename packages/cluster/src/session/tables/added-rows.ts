@@ -1,6 +1,6 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
-import { keyNameAfter, ownKeyOf, type TableHead, upsertsOf } from "@khonsu/core/tables";
+import { keyNameAfter, ownKeyOf, type TableMetadata, upsertsOf } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { appendRows } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
@@ -72,7 +72,11 @@ export function addRows(
 }
 
 /** The key of the table after the transaction's own writes, as far as it is known. */
-function keyAfterWrites(state: ClusterState, key: string, head: TableHead | undefined): string | undefined {
+function keyAfterWrites(
+  state: ClusterState,
+  key: string,
+  head: TableMetadata | undefined,
+): string | undefined {
   if (head?.definition !== undefined) return head.keyColumn;
   const intent = state.writes.get(key)?.intent;
   let keyColumn = head?.keyColumn;

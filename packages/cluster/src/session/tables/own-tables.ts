@@ -8,7 +8,7 @@ import {
   isSameKeyName,
   replaceRows,
   type TableChange,
-  type TableHead,
+  type TableMetadata,
   upsertsOf,
   withDefinition,
 } from "@khonsu/core/tables";
@@ -27,10 +27,10 @@ import {
   withDefinitionChange,
 } from "../write-buffer.ts";
 
-const emptyTables = new WeakMap<TableHead, StoredValue>();
+const emptyTables = new WeakMap<TableMetadata, StoredValue>();
 
 /** A table without rows. It is the same object for the same head. */
-export function emptyTableOf(head: TableHead, key: string): StoredValue {
+export function emptyTableOf(head: TableMetadata, key: string): StoredValue {
   let table = emptyTables.get(head);
   if (table === undefined) {
     const rows = emptyBatchOf(head.schema);
@@ -41,7 +41,7 @@ export function emptyTableOf(head: TableHead, key: string): StoredValue {
 }
 
 /** The columns and the definition that the key has for the transaction. */
-export async function ownHead(state: ClusterState, key: string): Promise<TableHead | undefined> {
+export async function ownHead(state: ClusterState, key: string): Promise<TableMetadata | undefined> {
   const intent = state.writes.get(key)?.intent;
   const isReplaced = intent?.kind === "put" || intent?.kind === "delete";
   return headAfter(
@@ -53,21 +53,21 @@ export async function ownHead(state: ClusterState, key: string): Promise<TableHe
 }
 
 /** Like `ownHead`, as far as earlier reads have shown it. */
-export function knownOwnHead(state: ClusterState, key: string): TableHead | undefined {
+export function knownOwnHead(state: ClusterState, key: string): TableMetadata | undefined {
   return headAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
 }
 
 /** Like `knownOwnHead`, but also with what `TableReads.peek` has shown. */
-export function seenOwnHead(state: ClusterState, key: string): TableHead | undefined {
+export function seenOwnHead(state: ClusterState, key: string): TableMetadata | undefined {
   return headAfter(state.writes.get(key)?.intent, state.tables.seen(key), key, state);
 }
 
 function headAfter(
   intent: Intent | undefined,
-  committed: TableHead | undefined,
+  committed: TableMetadata | undefined,
   key: string,
   state: ClusterState,
-): TableHead | undefined {
+): TableMetadata | undefined {
   if (intent?.kind === "delete") return undefined;
   if (intent?.kind === "put") {
     const keepsDefinition =
@@ -122,7 +122,7 @@ export async function prepareDefinition(
 async function supportedChange(
   state: ClusterState,
   key: string,
-  head: TableHead | undefined,
+  head: TableMetadata | undefined,
   change: TableChange,
 ): Promise<TableChange> {
   if (change.kind !== "define" || change.isStrict !== true) return change;

@@ -15,7 +15,7 @@ import {
   type SomeRowType,
   selectionIn,
   type TableAccess,
-  type TableHead,
+  type TableMetadata,
   tableBy,
   withDefinition,
 } from "@khonsu/core/tables";
@@ -59,11 +59,11 @@ export class ShardRows implements TableAccess {
     return this.#policy.keyColumn;
   }
 
-  head(): Promise<TableHead | undefined> {
+  head(): Promise<TableMetadata | undefined> {
     return ownHead(this.#state, this.#name);
   }
 
-  knownHead(): TableHead | undefined {
+  knownHead(): TableMetadata | undefined {
     return knownOwnHead(this.#state, this.#name);
   }
 
@@ -136,7 +136,7 @@ export class ShardRows implements TableAccess {
     return seen.found.numRows === 0 ? undefined : foundRowOf(binding, { source: seen.found, row: 0 });
   }
 
-  async #declaredHead(): Promise<TableHead | undefined> {
+  async #declaredHead(): Promise<TableMetadata | undefined> {
     const head = await this.#state.tables.head(this.#name);
     return head?.definition === undefined ? undefined : head;
   }
@@ -208,7 +208,7 @@ function ownRow(type: SomeRowType, row: ChangedRow): FoundRow | undefined {
 }
 
 /** The rows that the transaction has put, as a table. Undefined if they lack columns of the table. */
-function ownRows(own: RowsOperation, head: TableHead, name: string): Rows | undefined {
+function ownRows(own: RowsOperation, head: TableMetadata, name: string): Rows | undefined {
   const hasAllColumns = head.schema.fields.every((field) =>
     own.schema.fields.some((each) => each.name === field.name),
   );

@@ -7,7 +7,7 @@ import {
   encodeDefinition,
   encodeQuery,
   type IndexQuery,
-  type TableHead,
+  type TableMetadata,
   type TableVersion,
   withDefinition,
 } from "@khonsu/core/tables";
@@ -27,7 +27,7 @@ export interface FoundRange {
   readonly count: number;
   readonly version: VersionIdentity;
   /** Under read committed it may be newer than the head that the query was made for. */
-  readonly head: TableHead;
+  readonly head: TableMetadata;
 }
 
 /** The part of a transaction's state that table reads use. */
@@ -49,10 +49,10 @@ const ATTEMPTS_MAX = 8;
 export class TableReads {
   readonly #state: ReadingState;
   /** Undefined: the table is absent. */
-  readonly #heads = new Map<string, TableHead | undefined>();
+  readonly #heads = new Map<string, TableMetadata | undefined>();
 
   /** The results of `peek`. They may be newer than the snapshot, so no read uses them. */
-  readonly #peeked = new Map<string, TableHead | undefined>();
+  readonly #peeked = new Map<string, TableMetadata | undefined>();
 
   readonly #rowCounts = new Map<string, number>();
 
@@ -61,7 +61,7 @@ export class TableReads {
   }
 
   /** The head if an earlier read has shown it. */
-  known(key: string): TableHead | undefined {
+  known(key: string): TableMetadata | undefined {
     return this.#heads.get(key);
   }
 
@@ -71,7 +71,7 @@ export class TableReads {
   }
 
   /** Like `known`, or else the result of `peek`. */
-  seen(key: string): TableHead | undefined {
+  seen(key: string): TableMetadata | undefined {
     return this.#heads.has(key) ? this.#heads.get(key) : this.#peeked.get(key);
   }
 
@@ -90,7 +90,7 @@ export class TableReads {
   }
 
   /** The columns and the definition. That does not count as a read yet, unless the table is absent. */
-  async head(key: string): Promise<TableHead | undefined> {
+  async head(key: string): Promise<TableMetadata | undefined> {
     const isKept =
       this.#state.isolation !== "read-committed" || this.#heads.get(key)?.definition !== undefined;
     if (isKept && this.#heads.has(key)) return this.#heads.get(key);
@@ -106,7 +106,7 @@ export class TableReads {
   }
 
   /** Caches the head that arrived with rows. */
-  note(found: FoundRows, { schema }: RecordBatch): TableHead {
+  note(found: FoundRows, { schema }: RecordBatch): TableMetadata {
     const { key, definition } = found;
     const known = this.#heads.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
@@ -225,7 +225,7 @@ export class TableReads {
 /** Later reads need the same object, for which the results of the transaction's writes are cached. */
 const declaredValues = new WeakMap<StoredValue, StoredValue>();
 
-function headIn({ definition, keyColumn }: FoundRows, schema: Schema): TableHead {
+function headIn({ definition, keyColumn }: FoundRows, schema: Schema): TableMetadata {
   return {
     schema,
     definition: definition === undefined ? undefined : decodeDefinition(definition),
@@ -233,6 +233,6 @@ function headIn({ definition, keyColumn }: FoundRows, schema: Schema): TableHead
   };
 }
 
-function namesOf({ schema }: Pick<TableHead, "schema">): string {
+function namesOf({ schema }: Pick<TableMetadata, "schema">): string {
   return JSON.stringify(schema.fields.map(({ name }) => name));
 }

@@ -8,16 +8,16 @@
  * replicas could disagree. This class models a replica that serves no reads, as every replay of a log does.
  */
 import {
-  addLoads,
+  addSizeBounds,
   doAllValuesFit,
   findRows,
   fits,
   gatherRows,
   type KeyValue,
   keysIn,
-  type Load,
-  loadOf,
+  type SizeBounds,
   type StoredValue,
+  sizeBoundsOf,
 } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 
@@ -47,7 +47,7 @@ interface State {
   readonly settled: RecordBatch | undefined;
   readonly pending: Pending | undefined;
   /** The sum of all dictionaries. A table was compacted, and measured again, when it exceeded a limit. */
-  readonly load: Load;
+  readonly sizeBounds: SizeBounds;
   /**
    * Changed rows that still count towards the next compaction, although one has happened for another reason.
    */
@@ -73,7 +73,7 @@ export class ReleasedDictionaries {
       model: { schema: first.schema, metadata: first.metadata },
       settled,
       pending: undefined,
-      load: loadOf(settled ?? first),
+      sizeBounds: sizeBoundsOf(settled ?? first),
       settledChanges: 0,
       pendingChanges: 0,
       keyColumn: undefined,
@@ -117,9 +117,9 @@ export class ReleasedDictionaries {
     const replaced = keyColumn === undefined ? [] : presentKeys(table, rows, keyColumn);
     const present = new Set(replaced);
     const added = keysIn(rows, state.keyColumn, "").filter((key) => !present.has(key));
-    const load = addLoads(state.load, loadOf(carrier));
-    state = after(state, { keys: replaced, carrier, growth: 0 }, load);
-    return new ReleasedDictionaries(after(state, { keys: added, carrier, growth: added.length }, load));
+    const sizeBounds = addSizeBounds(state.sizeBounds, sizeBoundsOf(carrier));
+    state = after(state, { keys: replaced, carrier, growth: 0 }, sizeBounds);
+    return new ReleasedDictionaries(after(state, { keys: added, carrier, growth: added.length }, sizeBounds));
   }
 
   /** The state after rows were deleted from `table`. */
@@ -127,7 +127,7 @@ export class ReleasedDictionaries {
     const state = keyedBy(this.#state, keyColumn);
     const keys = [...new Set(presentKeys(table, rows, keyColumn))];
     return new ReleasedDictionaries(
-      after(state, { keys, carrier: undefined, growth: -keys.length }, state.load),
+      after(state, { keys, carrier: undefined, growth: -keys.length }, state.sizeBounds),
     );
   }
 }
@@ -142,20 +142,20 @@ function keyedBy(state: State, keyColumn: string | undefined): State {
   return { ...measured(renewed(state)), settledChanges: 0, keyColumn };
 }
 
-function after(before: State, step: Step, load: Load): State {
+function after(before: State, step: Step, sizeBounds: SizeBounds): State {
   if (step.keys.length === 0) return before;
   let state: State = {
     ...before,
     pending: { ...step, before: before.pending },
     pendingChanges: before.pendingChanges + step.keys.length,
     rowCount: before.rowCount + step.growth,
-    load,
+    sizeBounds,
   };
   const changesMax = Math.max(CHANGES_MIN, state.rowCount / ROWS_PER_CHANGE);
   const isDue = (): boolean => state.settledChanges + state.pendingChanges >= changesMax;
   if (isDue()) state = { ...state, pendingChanges: lastChanges(state.pending).length };
   if (isDue()) state = { ...renewed(state), settledChanges: 0 };
-  return fits(state.model.schema, load) ? state : measured(renewed(state));
+  return fits(state.model.schema, sizeBounds) ? state : measured(renewed(state));
 }
 
 /** The state with the dictionaries that live rows refer to merged into one. */
@@ -176,7 +176,10 @@ function merged(state: State, carriers: readonly RecordBatch[]): State {
 }
 
 function measured(state: State): State {
-  return { ...state, load: state.settled === undefined ? state.load.map(() => 0) : loadOf(state.settled) };
+  return {
+    ...state,
+    sizeBounds: state.settled === undefined ? state.sizeBounds.map(() => 0) : sizeBoundsOf(state.settled),
+  };
 }
 
 /** For each changed row, the carrier of its last change, the newest first. */

@@ -144,9 +144,9 @@ export class ByteReader {
 
   #longVarint(first: number): number {
     let value = first & 127;
-    for (let shift = 7; shift < 7 * VARINT_BYTES_MAX; shift += 7) {
+    for (let bits = 7; bits < 7 * VARINT_BYTES_MAX; bits += 7) {
       const byte = this.byte();
-      value |= (byte & 127) << shift;
+      value |= (byte & 127) << bits;
       if (byte < 128) return value >>> 0;
     }
     throw new RangeError("an integer has more than 32 bits");

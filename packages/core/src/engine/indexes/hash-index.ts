@@ -12,19 +12,19 @@ const LOAD_MAX = 0.7;
 
 export class HashIndex {
   #slots: Int32Array;
-  #shift: number;
+  #unusedBits: number;
   #size = 0;
 
   constructor(rows: number) {
     const bits = Math.max(BITS_MIN, Math.ceil(Math.log2((rows + 1) / LOAD_MAX)));
     this.#slots = new Int32Array(2 * 2 ** bits);
-    this.#shift = 32 - bits;
+    this.#unusedBits = 32 - bits;
   }
 
   copy(): HashIndex {
     const copy = new HashIndex(0);
     copy.#slots = this.#slots.slice();
-    copy.#shift = this.#shift;
+    copy.#unusedBits = this.#unusedBits;
     copy.#size = this.#size;
     return copy;
   }
@@ -40,7 +40,7 @@ export class HashIndex {
   }
 
   add(key: KeyValue, rowId: number): void {
-    if (2 * ++this.#size > LOAD_MAX * this.#slots.length) this.#resize(this.#shift - 1);
+    if (2 * ++this.#size > LOAD_MAX * this.#slots.length) this.#resize(this.#unusedBits - 1);
     this.#put(hashOf(key), rowId + 1);
   }
 
@@ -59,12 +59,13 @@ export class HashIndex {
       free = at;
     }
     slots[free + 1] = 0;
-    if (32 * --this.#size < slots.length && this.#shift < 32 - 2 * BITS_MIN) this.#resize(this.#shift + 2);
+    if (32 * --this.#size < slots.length && this.#unusedBits < 32 - 2 * BITS_MIN)
+      this.#resize(this.#unusedBits + 2);
   }
 
   /** Fibonacci hashing. */
   #first(hash: number): number {
-    return (Math.imul(hash, 0x9e3779b1) >>> this.#shift) << 1;
+    return (Math.imul(hash, 0x9e3779b1) >>> this.#unusedBits) << 1;
   }
 
   #put(hash: number, target: number): void {
@@ -75,10 +76,10 @@ export class HashIndex {
     slots[at + 1] = target;
   }
 
-  #resize(shift: number): void {
+  #resize(unusedBits: number): void {
     const old = this.#slots;
-    this.#slots = new Int32Array(2 * 2 ** (32 - shift));
-    this.#shift = shift;
+    this.#slots = new Int32Array(2 * 2 ** (32 - unusedBits));
+    this.#unusedBits = unusedBits;
     for (let at = 0; at < old.length; at += 2) if (old[at + 1] !== 0) this.#put(old[at]!, old[at + 1]!);
   }
 }

@@ -5,7 +5,7 @@
 import { DataType } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
 import { joinKey, partEnd, partStart } from "../../row-codec/composite-key.ts";
-import { sortedPlaces } from "../../table-index/build-index.ts";
+import { sortedRowIds } from "../../table-index/build-index.ts";
 import type { IndexRange } from "../../table-index/index-range.ts";
 import { comparePrefixes, compareValues, type SortValue } from "../../table-index/sort-value.ts";
 import { finish, type Steps } from "../../table-rules/steps.ts";
@@ -298,11 +298,11 @@ export class RowIndex implements KeyedRows, SortedRows {
     const rowIds = this.#rows.rowIds();
     const entries = {
       numRows: rowIds.length,
-      places: rowIds.length,
+      nextRowId: rowIds.length,
       has: () => true,
       valueAt: (row: number, part: number) => this.#valueAt(rowIds[row]!, part),
     };
-    const order = yield* sortedPlaces(entries, this.layout.positions.length);
+    const order = yield* sortedRowIds(entries, this.layout.positions.length);
     for (let i = 0; i < order.length; i++) order[i] = rowIds[order[i]!]!;
     return yield* BTree.build(this, order);
   }

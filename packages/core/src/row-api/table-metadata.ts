@@ -12,7 +12,7 @@ import { definitionOf } from "../table-rules/table-writes.ts";
 import type { TableDescription } from "./table-api.ts";
 
 /** @internal */
-export interface TableHead {
+export interface TableMetadata {
   readonly schema: Schema;
   readonly definition: TableDefinition | undefined;
   /**
@@ -22,13 +22,13 @@ export interface TableHead {
 }
 
 /** @internal */
-export function headOf(value: StoredValue | undefined): TableHead | undefined {
+export function headOf(value: StoredValue | undefined): TableMetadata | undefined {
   return value && { schema: value.schema, definition: definitionOf(value), keyColumn: keyColumnOf(value) };
 }
 
 /** @internal */
 export function describeTable(
-  { schema, definition, keyColumn }: TableHead,
+  { schema, definition, keyColumn }: TableMetadata,
   rowCount: number,
 ): TableDescription {
   const indexes = (definition?.indexes ?? []).map(({ name, on, unique }) => [name, { on: [...on], unique }]);
@@ -63,7 +63,7 @@ const knownTypes = new WeakMap<Schema, Map<string, SomeRowType<Row>>>();
  */
 export function rowTypeOf(
   name: string,
-  head: TableHead | undefined,
+  head: TableMetadata | undefined,
   defaultKey: string | undefined,
 ): SomeRowType<Row> {
   const table = JSON.stringify(name);
@@ -85,7 +85,7 @@ export function rowTypeOf(
  * @internal
  * @param keyColumn may name an inferred key, which the type then keeps unchanged
  */
-export function typeByKey({ schema, definition }: TableHead, keyColumn: string): SomeRowType<Row> {
+export function typeByKey({ schema, definition }: TableMetadata, keyColumn: string): SomeRowType<Row> {
   const known = knownTypes.get(schema) ?? new Map<string, SomeRowType<Row>>();
   let type = known.get(keyColumn);
   if (type === undefined) {

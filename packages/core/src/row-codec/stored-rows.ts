@@ -9,15 +9,15 @@ import { Data, RecordBatch, type Schema, type Struct } from "apache-arrow";
 import { CHECKED } from "../arrow/make-batch.ts";
 
 /** The values of a row by column name, as a codec reads them from the columns. */
-export type KeptRow = Readonly<Record<string, unknown>>;
+export type StoredRow = Readonly<Record<string, unknown>>;
 
 /** Makes the columns that hold the rows. */
-export type MakeColumns = (rows: readonly KeptRow[]) => Data[];
+export type MakeColumns = (rows: readonly StoredRow[]) => Data[];
 
 const NONE: readonly never[] = [];
 
 /** The rows of a batch, with the properties of `Data` for a struct without nulls. */
-export class KeptRows {
+export class StoredRows {
   readonly type: Struct;
   readonly dictionary = undefined;
   readonly offset = 0;
@@ -25,11 +25,11 @@ export class KeptRows {
   readonly _nullCount = 0;
   readonly stride = 1;
   readonly variadicBuffers = NONE;
-  #rows: readonly KeptRow[] | undefined;
+  #rows: readonly StoredRow[] | undefined;
   #columns: Data[] | undefined = undefined;
   readonly #make: MakeColumns;
 
-  constructor(type: Struct, rows: readonly KeptRow[], make: MakeColumns) {
+  constructor(type: Struct, rows: readonly StoredRow[], make: MakeColumns) {
     this.type = type;
     this.length = rows.length;
     this.#rows = rows;
@@ -37,7 +37,7 @@ export class KeptRows {
   }
 
   /** The rows; undefined once the columns have been made. */
-  get rows(): readonly KeptRow[] | undefined {
+  get rows(): readonly StoredRow[] | undefined {
     return this.#rows;
   }
 
@@ -50,16 +50,16 @@ export class KeptRows {
   }
 }
 
-Object.setPrototypeOf(KeptRows.prototype, Data.prototype);
+Object.setPrototypeOf(StoredRows.prototype, Data.prototype);
 
 /** A batch with the properties that apache-arrow's constructor sets, in their order. */
 class KeptBatch {
   readonly schema: Schema;
-  readonly data: KeptRows;
+  readonly data: StoredRows;
   _metadata: Map<string, string> | undefined = undefined;
   readonly [CHECKED] = true;
 
-  constructor(schema: Schema, data: KeptRows) {
+  constructor(schema: Schema, data: StoredRows) {
     this.schema = schema;
     this.data = data;
   }
@@ -76,14 +76,14 @@ Object.setPrototypeOf(KeptBatch.prototype, RecordBatch.prototype);
 export function keptBatch(
   schema: Schema,
   struct: Struct,
-  rows: readonly KeptRow[],
+  rows: readonly StoredRow[],
   make: MakeColumns,
 ): RecordBatch {
-  return new KeptBatch(schema, new KeptRows(struct, rows, make)) as unknown as RecordBatch;
+  return new KeptBatch(schema, new StoredRows(struct, rows, make)) as unknown as RecordBatch;
 }
 
 /** The plain rows of a batch, if it still holds them. */
-export function keptRowsOf(batch: RecordBatch): readonly KeptRow[] | undefined {
+export function storedRowsOf(batch: RecordBatch): readonly StoredRow[] | undefined {
   const data: unknown = batch.data;
-  return data instanceof KeptRows ? data.rows : undefined;
+  return data instanceof StoredRows ? data.rows : undefined;
 }
