@@ -12,7 +12,7 @@ export async function runExample(workspace: Workspace, name = "example.mjs"): Pr
 export async function useOwnStorage(workspace: Workspace): Promise<void> {
   writeFileSync(
     join(workspace.folder, "storage.mjs"),
-    'import { LevelStorage } from "@khonsu/storage-level";\nexport const open = (workspace) => LevelStorage.open(workspace);\n',
+    'import { LevelStorage } from "@khonsu/storage-level";\nexport const open = (location) => LevelStorage.open(location);\n',
   );
   const demo = ["demo", "--embedded", "--rows", "3000", "--seconds", "0.3", "--json"];
   const report = JSON.parse(await run(workspace, "npx", "khonsu", ...demo, "--storage", "storage.mjs"));
