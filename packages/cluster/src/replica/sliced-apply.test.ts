@@ -196,7 +196,7 @@ test.each([
   ],
   ["an append", merge(seats(20_000, 5, (id) => -id)), "committed"],
   ["a duplicate", change(seats(4, 2, (id) => 19_000 - id)), "KHONSU_CONSTRAINT_VIOLATED"],
-  ["a write of other rows", put(seats(3, 20_000, (id) => -id)), "committed"],
+  ["a write of other rows", put(seats(20_001, 20_000, (id) => -id)), "committed"],
 ])("TB-15: a commit takes over the index that was built before %s", async (_, during, verdict) => {
   const replicas = new Replicas();
   const { direct, runtime, sliced } = replicas;

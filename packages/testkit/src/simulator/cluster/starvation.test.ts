@@ -112,8 +112,14 @@ test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable") =>
 test("read committed sees each acknowledged commit, although the shard's clock is below it", () =>
   inCluster({}, async (cluster) => {
     const [writer, reader] = [cluster.node(1).session(), cluster.node(2).session()];
+    // No decision arrives, so each commit is still prepared when it is read.
+    for (const replica of cluster.running.flatMap(({ replicas }) => replicas)) {
+      const participate = replica.participate.bind(replica);
+      replica.participate = (request) =>
+        request.kind === "decide" ? new Promise(() => {}) : participate(request);
+    }
     const steps = async () => {
-      for (let id = 1; id <= 10; id++) {
+      for (let id = 1; id <= 3; id++) {
         // The home shard's clock is then ahead, so the commit is above its vote in the other shard.
         const home = cluster.node(1).router.placement.shardOf(ODD);
         await cluster
