@@ -6,14 +6,20 @@ import { encodeTableChange } from "@khonsu/core/tables";
 import { appendRows, decodeBatches, RowList, toBatch } from "@khonsu/core/values";
 import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
-import { change, put, range, restored, TableLog } from "../../test/table-log.ts";
+import { change, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
 import { toSeen } from "../session/cluster-state.ts";
 import { changedRows, WatchedTables } from "../watch/watched-tables.ts";
 import { changesAfter } from "./changes.ts";
 import { readAt } from "./read.ts";
 import { stateHash } from "./state-hash.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
-import { NULLABILITY_VERSION, type Operation, RECORDS_VERSION, requiredVersion } from "./transaction.ts";
+import {
+  NULLABILITY_VERSION,
+  type Operation,
+  RECORDS_VERSION,
+  ROWS_VERSION,
+  requiredVersion,
+} from "./transaction.ts";
 
 const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };
 const Item = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
@@ -103,6 +109,18 @@ test("TX-37: the deletion of an absent row conflicts, whether or not the undo lo
     log.machine = machine;
     const verdicts = [50, 51, 2, 1].map((id) => log.commit(record([id], 1), { snapshot }));
     expect(verdicts).toEqual(["conflict", "conflict", "conflict", "committed"]);
+  }
+});
+
+test("TX-41: a put of no rows commits on each replica, although the table has duplicate keys", () => {
+  const log = new TableLog(ROWS_VERSION);
+  log.commit(put(items(range(0, 3), 0)));
+  log.commit(change(items([0], 0)));
+  log.commit(merge(items([1], 1)));
+  for (const machine of [log.machine, restored(log.machine)]) {
+    log.machine = machine;
+    expect(log.commit(change(items([], 0)))).toBe("committed");
+    expect(shown(restored(machine))).toBe("0:0 1:0 2:0 1:1");
   }
 });
 

@@ -501,7 +501,9 @@ export class Rows implements RowTable {
    */
   changeAll(parts: readonly ChangePart[], name: string): Rows | undefined {
     const rows = this.#rowsOf(parts, name);
-    if (rows === undefined || firstDuplicate(rows.map(({ key }) => key)) >= 0) return undefined;
+    // An `upsert` of no rows does not check the table for duplicate keys.
+    if (rows === undefined || rows.length === 0) return undefined;
+    if (firstDuplicate(rows.map(({ key }) => key)) >= 0) return undefined;
     const { ordered } = this.#revision;
     if (parts.length > 1) {
       // An empty table starts its ordered dictionaries again, and a part may overflow before the next one.
