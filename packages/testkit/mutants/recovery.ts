@@ -147,7 +147,7 @@ export const recoveryMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "paxos", args: "-t PX-23 test/driver" },
-    { root: "cluster", args: "rescue claims sliced-apply" },
+    { root: "cluster", args: "rescue claims progress.test sliced-apply" },
     { root: "testkit", args: "cluster/rescue cluster/starvation cluster/large-entries" },
   ),
   mutants,
