@@ -623,6 +623,13 @@ const rowsMutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "recent-key-of-another-table",
+    description: "A text key leads to the row id that it has in another table.",
+    file: source("engine/indexes/row-index.ts"),
+    search: "known.foundBy === this.#id &&",
+    replace: "known.foundBy !== 0 &&",
+  },
+  {
     name: "recent-key-outlives-its-row",
     description: "A text key still leads to its row after the row was deleted.",
     file: source("engine/indexes/row-index.ts"),
