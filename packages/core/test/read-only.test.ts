@@ -61,6 +61,8 @@ test("with a writer in progress, a reader that would complete a cycle is rejecte
 test("a reader is not rejected for commits after its snapshot, even if writers are in progress", async () => {
   const db = await openAccounts();
   const inProgress = db.begin();
+  // A writer on the reader's own snapshot would leave that snapshot safe.
+  await db.transact((tx) => tx.write("z", rows(1)));
   const reader = db.begin({ readOnly: true });
   const pivot = await beginPivot(db);
   await pivot.commit();
@@ -78,6 +80,26 @@ test("with a writer in progress, a reader that commits first makes the pivot fai
   expect([value(reader, "x"), value(reader, "y")]).toEqual([2, 1]);
   await reader.commit();
   await expect(pivot.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+});
+
+test("a reader that has seen only the first of two overwritten reads of the pivot makes it fail", async () => {
+  const db = await openAccounts();
+  const pivot = await beginPivot(db);
+  value(pivot, "z");
+  await db.transact((tx) => [value(tx, "x"), value(tx, "y")], { readOnly: true });
+  await db.transact((tx) => tx.write("z", rows(1)));
+  await expect(pivot.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+});
+
+test("an insert that a scan has seen does not make its transaction a pivot", async () => {
+  const db = await openAccounts();
+  using _older = db.begin();
+  await db.transact((tx) => tx.write("new", rows(1)));
+  const writer = db.begin();
+  expect([...writer.scan({ prefix: "n" })]).toHaveLength(1);
+  writer.write("y", rows(2));
+  await db.transact((tx) => tx.write("x", rows(value(tx, "y")!)));
+  await expect(writer.commit()).resolves.toBeGreaterThan(0);
 });
 
 test("a reader whose snapshot turned out safe leaves no trace for later writers", async () => {
