@@ -56,7 +56,8 @@ const offered = new WeakMap<Uint8Array, Rows>();
 
 /** TB-15: `table` is the result of these changes of the definition on an earlier version. */
 export function offerIndexes(steps: readonly MergeStep[], table: Rows): void {
-  for (const { rows } of steps) offered.set(rows, table);
+  // An alteration adds no index. Its empty rows decode to a constant, which would keep the table forever.
+  for (const { rows } of steps) if (rows.length > 0) offered.set(rows, table);
 }
 
 /** Gives the result of a change of the definition the indexes that were built for it. */
