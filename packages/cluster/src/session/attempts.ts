@@ -163,9 +163,10 @@ export class ClusterAttempts
   }
 
   /** Whether the attempts have failed for too long solely because of unavailable shards. */
-  #isOutage({ code }: ClusterError): boolean {
-    this.#unansweredSince =
-      code === "KHONSU_UNAVAILABLE" ? (this.#unansweredSince ?? this.#begunAt) : undefined;
+  #isOutage({ code, detail }: ClusterError): boolean {
+    // TB-15: recovery also aborts an attempt that waits for an index. The next one finds the index built.
+    const since = detail.reason === "recovery" ? this.runtime.now() : this.#begunAt;
+    this.#unansweredSince = code === "KHONSU_UNAVAILABLE" ? (this.#unansweredSince ?? since) : undefined;
     if (this.#unansweredSince === undefined || !this.#endsInOutage) return false;
     return this.runtime.now() - this.#unansweredSince >= OUTAGE_MAX_MS;
   }

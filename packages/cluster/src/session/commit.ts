@@ -278,7 +278,8 @@ function toError(
   }
   if (refusal === undefined) {
     const message = `Cannot commit: ${result.reason.kind}; nothing was applied`;
-    return new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, transactionId: id });
+    const detail = { reason: result.reason.kind };
+    return new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, transactionId: id, detail });
   }
   const { code, message, isRetryable } = describe(refusal);
   const key = refusal.kind === "conflict" ? refusal.key : undefined;

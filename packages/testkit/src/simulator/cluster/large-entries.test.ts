@@ -52,6 +52,22 @@ test("writers continue during a build that outlasts every timeout, and the index
     expect(await runtime.settle(negative)).toBe(id);
   }));
 
+test("a long build is no outage, although another shard frees the locks of its transaction", () =>
+  inCluster({}, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await loaded(cluster);
+    cluster.buildStepMs = 1200;
+    const begun = runtime.now();
+    const built = session.transact(async (tx) => [tx.write(ODD, batch(1)), await index(tx)]);
+    await runtime.elapse(3000);
+    await runtime.settle(
+      session.transact(async (tx) => tx.write(ODD, batch(2))),
+      3000,
+    );
+    await runtime.settle(built, 120_000);
+    expect(runtime.now() - begun).toBeGreaterThan(30_000);
+  }));
+
 test("a shard below feature version 5 gets no build entry", () =>
   inCluster({ rulesOf: () => 4 }, async (cluster) => {
     const session = await loaded(cluster);
