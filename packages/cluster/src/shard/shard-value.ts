@@ -56,6 +56,7 @@ import {
   readTableChunk,
   tableChunk,
 } from "./table-chunks.ts";
+import { encodeFound } from "./tables/found-rows.ts";
 import {
   HELD_ROWS_VERSION,
   LATEST_VERSION,
@@ -377,7 +378,7 @@ export class ShardValue {
    * @throws RowError as thrown by `merge`
    */
   find(keys: readonly KeyValue[], keyColumn: string, key: string): Uint8Array {
-    return aboutRows(() => encodeBatches([findRows(this.decode(), keys, keyColumn, key)]));
+    return aboutRows(() => encodeFound(findRows(this.decode(), keys, keyColumn, key), this.decode().schema));
   }
 
   /** The size of the chunks, or of the rows of a table that was decoded when this value was made. */

@@ -6,6 +6,7 @@
  *     schema message | for each batch: metadata, body | end marker
  */
 import { Data, type DataType, type RecordBatch, Struct } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { type FlatBatch, flatBatch, writeFlatBatch } from "./flat-batch.ts";
@@ -48,8 +49,15 @@ export function writeFlatStream(
   return stream;
 }
 
+interface ReadSchema {
+  readonly message: Uint8Array;
+  readonly flat: FlatSchema;
+  /** The last stream without rows, whose metadata has no template. A search for an absent row returns one. */
+  empty?: { readonly stream: Uint8Array; readonly columns: readonly Data[] };
+}
+
 /** The schemas that apache-arrow has read, with their messages; most recently used first. */
-const read: { readonly message: Uint8Array; readonly flat: FlatSchema }[] = [];
+const read: ReadSchema[] = [];
 const READ_MAX = 8;
 
 /** Caches `schema`, which apache-arrow has read from the first message of `stream`. */
@@ -59,6 +67,16 @@ export function rememberSchema(stream: Uint8Array, schema: RecordBatch["schema"]
   if (read.some(({ message }) => beginsWith(stream, message))) return;
   read.unshift({ message: flat.message, flat: { ...flat, schema, struct: new Struct(schema.fields) } });
   read.length = Math.min(read.length, READ_MAX);
+}
+
+/** Like `rememberSchema`, with all batches that apache-arrow has read from `stream`. */
+export function rememberStream(stream: Uint8Array, batches: readonly RecordBatch[]): void {
+  const { schema, numRows, metadata } = batches[0]!;
+  rememberSchema(stream, schema);
+  if (batches.length > 1 || numRows > 0 || metadata.size > 0) return;
+  const known = read.find(({ message }) => beginsWith(stream, message));
+  if (known === undefined) return;
+  known.empty = { stream: new Uint8Array(stream), columns: emptyBatchOf(known.flat.schema).data.children };
 }
 
 /**
@@ -71,7 +89,9 @@ export function readFlatStream(stream: Uint8Array): RecordBatch[] | undefined {
   const index = read.findIndex(({ message }) => beginsWith(stream, message));
   if (index < 0) return undefined;
   if (index > 0) read.unshift(read.splice(index, 1)[0]!);
-  const { flat } = read[0]!;
+  const { flat, empty } = read[0]!;
+  if (empty?.stream.length === stream.length && beginsWith(stream, empty.stream))
+    return [makeBatch(flat.schema, flat.struct, 0, [...empty.columns])];
   // A Node `Buffer` overrides `slice` with one that copies nothing.
   const aligned = stream.byteOffset % 8 === 0 ? stream : Uint8Array.prototype.slice.call(stream);
   const view = new DataView(aligned.buffer, aligned.byteOffset, aligned.byteLength);

@@ -13,7 +13,7 @@ import { type RecordBatch, RecordBatchStreamWriter, type Schema } from "apache-a
 import { checkBatch } from "../arrow/check-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { xxHash32 } from "./checksum.ts";
-import { readFlatStream, rememberSchema, writeFlatStream } from "./flat-stream.ts";
+import { readFlatStream, rememberStream, writeFlatStream } from "./flat-stream.ts";
 import { batchesForIpc } from "./ipc-input.ts";
 import { PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 import { readBatchesOf } from "./read-stream.ts";
@@ -83,7 +83,7 @@ export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
     const batches = readBatchesOf(stream);
     if (batches.length === 0) throw new Error("there is no batch in the stream");
     for (const batch of batches) checkBatch(batch);
-    rememberSchema(stream, batches[0]!.schema);
+    rememberStream(stream, batches);
     return batches;
   } catch (cause) {
     throw new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot decode a value: not an Arrow IPC stream", {
@@ -110,7 +110,7 @@ export function decodeStream(stream: Uint8Array): RecordBatch[] {
   const flat = readFlatStream(stream);
   if (flat !== undefined) return flat;
   const batches = readBatchesOf(stream);
-  if (batches.length > 0) rememberSchema(stream, batches[0]!.schema);
+  if (batches.length > 0) rememberStream(stream, batches);
   return batches;
 }
 

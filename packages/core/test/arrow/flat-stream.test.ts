@@ -212,3 +212,15 @@ describe("modified bytes with a recomputed checksum", () => {
     expect(readFlatStream(Uint8Array.of(...stream, 0, 0, 0, 0, 0, 0, 0, 0))).toBeUndefined();
   });
 });
+
+test("a stream without rows is recognized from the second time on, and only as a whole", () => {
+  const empty = batchOfColumns([vectorFromArray(["a"], new Utf8()).data[0]!]).slice(0, 0);
+  const bytes = encodeBatches([empty]);
+  const stream = bytes.subarray(0, -16);
+  const [first] = decodeBatches(bytes);
+  const [second, ...others] = readFlatStream(stream)!;
+  checkBatch(second!);
+  expect([second!.numRows, second!.schema.toString(), others]).toEqual([0, first!.schema.toString(), []]);
+  expect(readFlatStream(stream.with(-9, stream.at(-9)! ^ 1))).toBeUndefined();
+  expect(readFlatStream(stream.subarray(0, -8))).toBeUndefined();
+});

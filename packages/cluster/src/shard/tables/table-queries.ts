@@ -11,10 +11,10 @@ import {
   tableBy,
 } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { RowError, type ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
+import { encodedColumnsOf, encodeFound } from "./found-rows.ts";
 
 type QueryResult = Pick<FoundRows, "found" | "definition" | "keyColumn" | "count">;
 
@@ -35,19 +35,11 @@ export function runTableQuery(
     const range = decodeQuery(query!);
     if (isCountOnly === true) return { ...head, found: none(), count: table.count(range, key) };
     const selected = table.select(range, key);
-    return { ...head, found: encodeBatches([selected]), count: selected.numRows };
+    return { ...head, found: encodeFound(selected, rows.schema), count: selected.numRows };
   } catch (error) {
     if (error instanceof RowError || isKhonsuError(error)) return { ...head, found: undefined };
     throw error;
   }
-}
-
-/** Most transactions ask for them, and encoding a batch without rows takes longer than finding a row. */
-const encodedColumns = new WeakMap<Schema, Uint8Array>();
-
-function encodedColumnsOf(schema: Schema): Uint8Array {
-  if (!encodedColumns.has(schema)) encodedColumns.set(schema, encodeBatches([emptyBatchOf(schema)]));
-  return encodedColumns.get(schema)!;
 }
 
 /** The difference depends on what this replica has been asked before. It is never part of the state. */
