@@ -85,12 +85,18 @@ export function decodeChanges(reader: ByteReader, columns: number): RowChange[] 
   return changes;
 }
 
-/** Copying an array is much faster than filling one. Most records are for the last table. */
-let noCells: (Cell | undefined)[] = [];
+/** By the number of columns. Copying an array is much faster than filling one. */
+const noCells: Cells[] = [];
+const COPIED_COLUMNS_MAX = 256;
+
+function newCells(columns: number): (Cell | undefined)[] {
+  if (columns > COPIED_COLUMNS_MAX) return new Array<Cell | undefined>(columns).fill(undefined);
+  noCells[columns] ??= Array.from({ length: columns }, () => undefined);
+  return noCells[columns].slice();
+}
 
 export function decodeCells(reader: ByteReader, columns: number): Cells {
-  if (noCells.length !== columns) noCells = Array.from({ length: columns }, () => undefined);
-  const cells = noCells.slice();
+  const cells = newCells(columns);
   for (let next = reader.varint(); next > 0; next = reader.varint()) {
     if (next > columns) throw new RangeError(`a change names column ${next} of ${columns}`);
     cells[next - 1] = reader.cell() as Cell;
