@@ -2,14 +2,7 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import {
-  decodeQuery,
-  differenceSince,
-  emptyBatchOf,
-  hasRowInRange,
-  type IndexRange,
-  tableBy,
-} from "@khonsu/core/tables";
+import { decodeQuery, differenceSince, hasRowInRange, type IndexRange, tableBy } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
 import { RowError, type ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
@@ -53,7 +46,8 @@ export function findChanges(
     const rows = value.decode();
     const difference = differenceSince(replica, key, rows, version, changedSince || undefined);
     const positions = difference && JSON.stringify([difference.updated, difference.deleted]);
-    return { found: encodeBatches([difference?.rows ?? emptyBatchOf(rows.schema)]), positions };
+    const found = difference === undefined ? encodedColumnsOf(rows.schema) : encodeBatches([difference.rows]);
+    return { found, positions };
   } catch (error) {
     if (error instanceof RowError || isKhonsuError(error)) return { found: undefined };
     throw error;

@@ -1,7 +1,6 @@
 /** Describes the values of a shard without their rows, for lists of tables. */
-import { emptyBatchOf } from "@khonsu/core/tables";
-import { encodeBatches } from "@khonsu/core/values";
 import { RowError, type ShardValue } from "../shard-value.ts";
+import { encodedColumnsOf } from "./found-rows.ts";
 
 export interface ValueSummary {
   readonly rows: number;
@@ -27,7 +26,7 @@ function summarize(value: ShardValue): ValueSummary {
   const { byteLength: bytes, definition } = value;
   try {
     const { numRows, schema } = value.peek();
-    return { rows: numRows, bytes, definition, columns: encodeBatches([emptyBatchOf(schema)]) };
+    return { rows: numRows, bytes, definition, columns: encodedColumnsOf(schema) };
   } catch (error) {
     if (error instanceof RowError) return { rows: 0, bytes, definition, columns: new Uint8Array(0) };
     throw error;
