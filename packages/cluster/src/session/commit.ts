@@ -14,6 +14,7 @@ import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import { type Commitment, changesDefinition, type ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
+import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -55,14 +56,18 @@ export async function commitReadOnly(tx: ClusterState): Promise<void> {
 
 /** @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if something that was read has changed */
 export async function validateReads(tx: ClusterState): Promise<void> {
+  if (tx.isolation === "serializable") await validateSome(tx, (all) => all);
+}
+
+async function validateSome(tx: ClusterState, select: (all: Validation) => Validation): Promise<void> {
   const { snapshot, reads, host } = tx;
   tx.followKeys();
-  if (tx.isolation !== "serializable" || snapshot === undefined) return;
+  if (snapshot === undefined) return;
   const responses = await Promise.all(
     reads
       .shards()
       .map((shard) =>
-        host.shards.ask(shard, { kind: "validate", validation: reads.validationOf(shard, snapshot) }),
+        host.shards.ask(shard, { kind: "validate", validation: select(reads.validationOf(shard, snapshot)) }),
       ),
   );
   for (const response of responses) {
@@ -71,7 +76,7 @@ export async function validateReads(tx: ClusterState): Promise<void> {
   }
   for (const response of responses)
     if (response.kind === "moved") host.shards.placement.learn?.(response.layout);
-  if (responses.some(({ kind }) => kind === "moved")) return validateReads(tx);
+  if (responses.some(({ kind }) => kind === "moved")) return validateSome(tx, select);
   if (responses.some(({ kind }) => kind === "outdated")) {
     const message = "Cannot commit: something that was read has changed before the last read";
     throw new ClusterError("KHONSU_SERIALIZATION_FAILURE", message, { retryable: true });
@@ -139,6 +144,7 @@ export async function commitWrites(
       throw clockSkew(id);
     }
     tx.hasConflicted = refusal?.kind === "conflict" || refusal?.kind === "busy";
+    if (refusal?.kind === "unmergeable" && requests.size > 1) await confirmRefusal(tx, refusal.key);
     const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
     if (isViolation && refusal.index === undefined && !namesViolations) {
       // Plain writes use the encoding that every release reads, whose refusal lacks the index and the value.
@@ -156,6 +162,30 @@ export async function commitWrites(
       if (message !== undefined) throw new ClusterError(refusal.code, message, { transactionId: id });
     }
     if (!isResolved) throw toError(id, result, refusal);
+  }
+}
+
+/**
+ * TB-6: a shard refuses rows without knowing whether the reads in other shards, from which they may have been
+ * computed, are outdated. Under repeatable read only the reads of written keys would have conflicted.
+ *
+ * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if they are. If no shard responds, the refusal stands.
+ */
+async function confirmRefusal(tx: ClusterState, refusedKey: string): Promise<void> {
+  const matters = ({ key }: { readonly key: string }) =>
+    key !== refusedKey && tx.writes.get(key) !== undefined;
+  const ofWrittenKeys = (all: Validation): Validation => ({
+    ...all,
+    reads: all.reads.filter(matters),
+    ranges: [],
+    rows: all.rows?.filter(matters),
+  });
+  try {
+    await (tx.isolation === "repeatable-read" ? validateSome(tx, ofWrittenKeys) : validateReads(tx));
+  } catch (error) {
+    if (!(error instanceof ClusterError && error.code === "KHONSU_SERIALIZATION_FAILURE")) return;
+    tx.hasConflicted = true;
+    throw error;
   }
 }
 

@@ -179,3 +179,28 @@ test("a watch gets the deleted composite keys, and a watch from an earlier relea
       [undefined, 1],
     ]);
   }));
+
+test.each(["serializable", "repeatable-read"] as const)(
+  "TB-6: a duplicate that comes from an outdated read in another shard is retried, under %s",
+  (isolation) =>
+    inCluster({ seed: 1, shards: 3 }, async (cluster) => {
+      const session = cluster.node(1).session();
+      const transact = <R>(body: (tx: TransactionContext) => Promise<R>) =>
+        session.transact(body, { isolation });
+      for (const table of ["a", "b", "c", "d", "e", "f"]) {
+        await cluster.runtime.settle(transact(async (tx) => tx.defineTable(table, Seat)));
+        const takeNext = async (tx: TransactionContext, id: number, meanwhile?: () => Promise<unknown>) => {
+          const counter = tx.table("counter", Seat);
+          const ticket = ((await counter.get(0))?.ticket ?? 0) + 1;
+          await meanwhile?.();
+          counter.upsert({ id: 0, room: 0, ticket });
+          tx.table(table, Seat).upsert({ id, room: 0, ticket });
+          return ticket;
+        };
+        let rival: Promise<number> | undefined;
+        const meanwhile = () => (rival ??= transact((tx) => takeNext(tx, 2)));
+        const ticket = await cluster.runtime.settle(transact((tx) => takeNext(tx, 1, meanwhile)));
+        expect(ticket).toBe((await rival!) + 1);
+      }
+    }),
+);
