@@ -122,7 +122,7 @@ export const transaction: fc.Arbitrary<ShardTransaction> = fc
     rows: rowsReads,
     writes: byKey(write),
     readBack: keys,
-    edition: fc.constantFrom(undefined, undefined, 1, 300),
+    epoch: fc.constantFrom(undefined, undefined, 1, 300),
   })
   .map((each) =>
     each.isolation === "serializable" ? each : { ...each, reads: [], ranges: [], rows: undefined },
@@ -193,8 +193,8 @@ const spans = fc
   .map((cuts) => cuts.sort((a, b) => a - b).slice(0, cuts.length - (cuts.length % 2)))
   .map((cuts) => cuts.flatMap((from, at) => (at % 2 === 0 ? [{ from, to: cuts[at + 1]! }] : [])));
 
-const shifts = fc
-  .uniqueArray(fc.record({ number: counter, giver: shard, taker: shard, spans }), {
+const migrations = fc
+  .uniqueArray(fc.record({ number: counter, source: shard, target: shard, spans }), {
     minLength: 1,
     maxLength: 3,
     selector: ({ number }) => number,
@@ -205,22 +205,22 @@ const shifts = fc
 export const layout: fc.Arbitrary<KeyLayout> = fc.record({
   shardCount: fc.integer({ min: 1, max: 16_384 }),
   delimiter: fc.option(fc.constantFrom("/", ":"), { nil: undefined }),
-  shifts,
+  migrations,
 });
 
 const received: fc.Arbitrary<ReceivedVersion> = fc.record({
   key,
   timestamp,
-  behind: fc.nat({ max: 3 }),
+  chunksBefore: fc.nat({ max: 3 }),
   chunks: fc.option(fc.array(bytes, { minLength: 1, maxLength: 3 }), { nil: undefined }),
 });
 
 export const migrationCommand: fc.Arbitrary<MigrationCommand> = fc.oneof(
   fc.record({ kind: fc.constant("give" as const), layout, round: counter }),
-  fc.record({ kind: fc.constant("withdraw" as const), shift: counter, round: counter }),
+  fc.record({ kind: fc.constant("withdraw" as const), migrationNumber: counter, round: counter }),
   fc.record({
     kind: fc.constant("receive" as const),
-    shift: counter,
+    migrationNumber: counter,
     attempt: counter,
     piece: counter,
     layout: fc.option(layout, { nil: undefined }),
@@ -231,24 +231,24 @@ export const migrationCommand: fc.Arbitrary<MigrationCommand> = fc.oneof(
   }),
   fc.record({
     kind: fc.constant("take" as const),
-    shift: counter,
+    migrationNumber: counter,
     attempt: counter,
     pieces: counter,
     clock: timestamp,
     gcFloor: timestamp,
   }),
-  fc.record({ kind: fc.constant("forget" as const), shift: counter }),
+  fc.record({ kind: fc.constant("forget" as const), migrationNumber: counter }),
 );
 
 export const migrationState: fc.Arbitrary<ShardMigrationState> = fc.record({
   layout: fc.option(layout, { nil: undefined }),
   closing: fc.option(fc.record({ layout, round: counter }), { nil: undefined }),
-  withdrawn: fc.option(fc.record({ shift: counter, round: counter }), { nil: undefined }),
+  withdrawn: fc.option(fc.record({ migrationNumber: counter, round: counter }), { nil: undefined }),
   given: fc.uniqueArray(counter, { maxLength: 3 }).map((list) => list.sort((a, b) => a - b)),
-  coming: fc.option(fc.record({ layout, attempt: counter, pieces: counter, upTo: timestamp }), {
+  incoming: fc.option(fc.record({ layout, attempt: counter, pieces: counter, upTo: timestamp }), {
     nil: undefined,
   }),
-  taken: fc.option(fc.record({ shift: counter, clock: timestamp }), { nil: undefined }),
+  taken: fc.option(fc.record({ migrationNumber: counter, clock: timestamp }), { nil: undefined }),
 });
 
 const participants = fc
@@ -282,7 +282,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ kind: fc.constant("acknowledge" as const), id, participants }),
   fc.record({ kind: fc.constant("advance" as const), timestamp }),
   fc.record({ kind: fc.constant("floors" as const), gcFloor: timestamp, idFloor: integer }),
-  fc.record({ kind: fc.constant("rules" as const), version: integer }),
+  fc.record({ kind: fc.constant("featureVersion" as const), version: integer }),
   fc.record({
     kind: fc.constant("piece" as const),
     upload: integer,

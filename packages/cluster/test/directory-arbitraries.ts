@@ -37,8 +37,8 @@ export const intention = fc.record({
     "setReplicas",
     "split",
     "merge",
-    "cancelShift",
-    "endShift",
+    "cancelMigration",
+    "endMigration",
     "removeShard",
     "setGrowth",
   ),
@@ -79,7 +79,7 @@ export function commandFor(
       return beginningOf(state, kind, which, node);
     case "removeShard": {
       const shard = spareShards(state)[0] ?? group;
-      return { kind, shard, edition: keysOf(state).editionOf(shard), idFloor: which * 2 ** 48 };
+      return { kind, shard, epoch: keysOf(state).epochOf(shard), idFloor: which * 2 ** 48 };
     }
     case "setGrowth":
       return {
@@ -87,10 +87,10 @@ export function commandFor(
         isAutomatic: hasAdd ? hasRemove : undefined,
         bytesMax: hasRemove ? which * 2 ** 32 : undefined,
       };
-    case "cancelShift":
-      return { kind, shift: migrationsOf(state).last + (which % 2) };
-    case "endShift":
-      return { kind, shift: migrationsOf(state).last + (which % 2), isDone: hasAdd };
+    case "cancelMigration":
+      return { kind, migrationNumber: migrationsOf(state).last + (which % 2) };
+    case "endMigration":
+      return { kind, migrationNumber: migrationsOf(state).last + (which % 2), isDone: hasAdd };
     case "beginMove":
       return {
         kind: "beginMove",
@@ -119,7 +119,7 @@ function beginningOf(
   const shards = shardsOf(state);
   const [shard, into] = [shards[which % shards.length]!, shards[node % shards.length]!];
   const spans = [{ from: which * 1000, to: 2 ** 31 + which }];
-  const odd = { kind: "beginShift", giver: shard, taker: into, spans, founders: [node] } as const;
+  const odd = { kind: "beginMigration", source: shard, target: into, spans, founders: [node] } as const;
   try {
     return planMigration(state, kind === "split" ? { kind, shard } : { kind, shard, into }) ?? odd;
   } catch {
@@ -149,5 +149,5 @@ export function done(state: DirectoryState, command: DirectoryCommand): Director
 /** The state after a complete migration. */
 export function migrated(state: DirectoryState, change: ShardChange): DirectoryState {
   const begun = done(state, planMigration(state, change)!);
-  return done(begun, { kind: "endShift", shift: migrationsOf(begun).last, isDone: true });
+  return done(begun, { kind: "endMigration", migrationNumber: migrationsOf(begun).last, isDone: true });
 }

@@ -32,7 +32,7 @@ import {
 const RECORDS: ReadonlySet<string> = new Set(["prepare", "commit", "decide", "acknowledge"]);
 
 /** The epoch of most requests is 0, which is omitted. */
-const edition = fc.constantFrom(undefined, undefined, 1, 300);
+const epoch = fc.constantFrom(undefined, undefined, 1, 300);
 
 const commitRequest: fc.Arbitrary<CommitRequest> = fc.oneof(
   command.filter((each): each is ShardRecord => RECORDS.has(each.kind)),
@@ -44,7 +44,7 @@ const validation = fc.record({
   reads: byKey(fc.record({ key, version: timestamp })),
   ranges: fc.array(range, { maxLength: 2 }),
   rows: rowsReads,
-  edition,
+  epoch,
 });
 
 const rangeRequest = fc.record({
@@ -87,7 +87,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
       ranges: fc.array(rangeRequest, { maxLength: 2 }),
       rows: rowsReads,
     }),
-    edition,
+    epoch,
   }),
   fc.record({
     kind: fc.constant("read" as const),
@@ -98,14 +98,14 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
       ranges: few(rangeRequest),
       assumed: fc.array(assumed, { minLength: 1, maxLength: 2 }),
     }),
-    edition,
+    epoch,
   }),
-  fc.record({ kind: fc.constant("identities" as const), keys: fc.array(key, { maxLength: 3 }), edition }),
+  fc.record({ kind: fc.constant("identities" as const), keys: fc.array(key, { maxLength: 3 }), epoch }),
   fc.record({
     kind: fc.constant("changes" as const),
     after: fc.option(timestamp, { nil: undefined }),
     range,
-    edition,
+    epoch,
     toldFrom: fc.option(timestamp, { nil: undefined }),
   }),
   fc.record({ kind: fc.constantFrom("validate" as const, "awaitChange" as const), validation }),
@@ -115,7 +115,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     since: timestamp,
     cut: fc.array(timestamp, { maxLength: 3 }),
     rescue: fc.option(fc.record({ ids: few(id) }), { nil: undefined }),
-    edition,
+    epoch,
   }),
   fc.record({
     kind: fc.constant("upload" as const),
@@ -126,15 +126,15 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     expectedBytes: timestamp,
   }),
   fc.record({
-    kind: fc.constant("rules" as const),
+    kind: fc.constant("featureVersion" as const),
     isOfNode: fc.boolean(),
-    edition: fc.option(fc.nat(), { nil: undefined }),
+    epoch: fc.option(fc.nat(), { nil: undefined }),
     atLeast: fc.option(fc.nat(), { nil: undefined }),
   }),
   fc.record({
-    kind: fc.constant("shift" as const),
+    kind: fc.constant("migration" as const),
     command: fc.option(migrationCommand, { nil: undefined }),
-    digest: fc.option(fc.record({ shift: shard }), { nil: undefined }),
+    digest: fc.option(fc.record({ migrationNumber: shard }), { nil: undefined }),
   }),
 );
 
@@ -192,7 +192,7 @@ export const shardResponse: fc.Arbitrary<ShardResponse> = fc.oneof(
     rows: fc.option(fc.array(foundRows, { minLength: 1, maxLength: 2 }), { nil: undefined }),
   }),
   fc.record({ kind: fc.constant("snapshot-too-old" as const), floor: timestamp }),
-  fc.record({ kind: fc.constant("rules" as const), version: timestamp }),
+  fc.record({ kind: fc.constant("featureVersion" as const), version: timestamp }),
   fc.record({
     kind: fc.constant("upload" as const),
     pieces: fc.nat(),
@@ -222,8 +222,8 @@ export const shardResponse: fc.Arbitrary<ShardResponse> = fc.oneof(
   }),
   fc.record({ kind: fc.constant("moved" as const), layout }),
   fc.record({
-    kind: fc.constant("shifting" as const),
-    edition: fc.nat({ max: 400 }),
+    kind: fc.constant("migrationState" as const),
+    epoch: fc.nat({ max: 400 }),
     state: migrationState,
     digest: fc.option(shard, { nil: undefined }),
   }),

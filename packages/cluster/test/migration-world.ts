@@ -40,7 +40,7 @@ export class World {
   readonly runtime: Runtime;
   readonly placement = new TestPlacement(BOOTSTRAPPED);
   readonly node: ClusterNode;
-  shifts: KeyMigration[] = [];
+  migrations: KeyMigration[] = [];
   /** The probability that a replica restarts from its checkpoint before an entry. */
   restores = 0.02;
 
@@ -116,24 +116,24 @@ export class World {
    * Migrates some of a shard's keys to another shard. The copier occasionally crashes, and another one
    * resumes.
    */
-  async shift(): Promise<void> {
+  async migrate(): Promise<void> {
     const keys = this.placement.keys;
-    const giver = this.pick(keys.shards);
-    const taker = this.pick(
-      Array.from({ length: SHARDS }, (_, shard) => shard).filter((each) => each !== giver),
+    const source = this.pick(keys.shards);
+    const target = this.pick(
+      Array.from({ length: SHARDS }, (_, shard) => shard).filter((each) => each !== source),
     );
-    const spans = keys.spansOf(giver).flatMap((span): Span[] => {
+    const spans = keys.spansOf(source).flatMap((span): Span[] => {
       if (this.random() < 0.3) return [span];
       const middle = span.from + Math.floor((span.to - span.from) * this.random());
       return middle > span.from && this.random() < 0.8 ? [{ from: span.from, to: middle }] : [];
     });
     if (spans.length === 0) return;
-    this.shifts = [...this.shifts, { number: this.shifts.length + 1, giver, taker, spans }];
-    const layout: KeyLayout = { ...BOOTSTRAPPED, shifts: this.shifts };
+    this.migrations = [...this.migrations, { number: this.migrations.length + 1, source, target, spans }];
+    const layout: KeyLayout = { ...BOOTSTRAPPED, migrations: this.migrations };
     for (let isDone = false; !isDone; ) {
       // No copier runs for a while, so that deletions are purged in the middle of a migration.
-      const { edition, state } = this.node.replicaOf(giver)!.log.machine.shifting;
-      const isServing = edition < this.shifts.length && state.closing === undefined;
+      const { epoch, state } = this.node.replicaOf(source)!.log.machine.migration;
+      const isServing = epoch < this.migrations.length && state.closing === undefined;
       if (isServing && this.random() < 0.1) await this.pause(2500);
       const dies = this.random() < 0.5 ? this.time.now() + 200 * this.random() : Number.POSITIVE_INFINITY;
       isDone = await this.copy(layout, () => this.time.now() > dies);
@@ -142,9 +142,9 @@ export class World {
   }
 
   /** Moves these spans without interruption. */
-  async move(giver: number, taker: number, spans = this.placement.keys.spansOf(giver)): Promise<void> {
-    this.shifts = [...this.shifts, { number: this.shifts.length + 1, giver, taker, spans }];
-    const layout = { ...BOOTSTRAPPED, shifts: this.shifts };
+  async move(source: number, target: number, spans = this.placement.keys.spansOf(source)): Promise<void> {
+    this.migrations = [...this.migrations, { number: this.migrations.length + 1, source, target, spans }];
+    const layout = { ...BOOTSTRAPPED, migrations: this.migrations };
     await this.copy(layout, () => false);
     this.placement.learn(layout);
   }
@@ -152,9 +152,9 @@ export class World {
   /** Runs the last migration of a layout until it is done or stopped. */
   copy(layout: KeyLayout, isOver: () => boolean, pieceMs = 5): Promise<boolean> {
     return copyKeys({
-      giver: this.node.replicaOf(layout.shifts.at(-1)!.giver)!,
+      source: this.node.replicaOf(layout.migrations.at(-1)!.source)!,
       layout,
-      shards: { ask: (...asked) => this.#ask(...asked) },
+      shards: { ask: (...asked) => this.#call(...asked) },
       runtime: this.runtime,
       isOver,
       pieceMs,
@@ -162,7 +162,7 @@ export class World {
   }
 
   /** Some migration steps are delivered a second time, later. */
-  #ask(...[shard, request, timeoutMs]: Parameters<ClusterNode["router"]["ask"]>) {
+  #call(...[shard, request, timeoutMs]: Parameters<ClusterNode["router"]["ask"]>) {
     const asked = this.node.router.ask(shard, request, timeoutMs);
     if (this.random() < 0.2) {
       void this.pause(200 * this.random()).then(() => this.node.router.ask(shard, request).catch(() => {}));

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const PACKAGE = `${ROOT}packages/cluster/`;
-const [rules = "", enforcement = ""] = readFileSync(
+const [featureVersion = "", enforcement = ""] = readFileSync(
   `${ROOT}docs/internals/spec/transactions.md`,
   "utf8",
 ).split("## Where each is enforced");
@@ -31,7 +31,7 @@ function filesUnder(directory: string): string[] {
 }
 
 test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
-  const numbered = rules.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
+  const numbered = featureVersion.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
   expect(numbered).toEqual(Array.from({ length: 54 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
   for (const [id, { code, outside }] of rows)

@@ -96,7 +96,7 @@ export class TableLog {
   /** @param common fields shared by every request */
   constructor(version: number, common: Partial<ShardTransaction> = {}) {
     this.#common = common;
-    this.apply({ kind: "rules", version });
+    this.apply({ kind: "featureVersion", version });
   }
 
   get value(): ShardValue {

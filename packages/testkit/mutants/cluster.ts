@@ -183,7 +183,7 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-22-not-current",
     description: "A read of one shard counts as current although it is stale.",
     file: cluster("replica/shard-replica.ts"),
-    search: "isNewest: isFresh && isCurrent(machine, result, request.rows, edition)",
+    search: "isNewest: isFresh && isCurrent(machine, result, request.rows, epoch)",
     replace: "isNewest: isFresh",
     profile: "readers",
   },
@@ -207,9 +207,9 @@ const CLIENTS: readonly Mutant[] = [
     description: "Under read committed, a response of the home shard from before the read is trusted.",
     file: cluster("replica/shard-replica.ts"),
     search:
-      "    const deadline = runtime.now() + patience.readMs;\n    const responses = new PendingResponses();\n    for (;;) {\n      const { machine } = log;",
+      "    const deadline = runtime.now() + timeouts.readMs;\n    const responses = new PendingResponses();\n    for (;;) {\n      const { machine } = log;",
     replace:
-      "    const deadline = runtime.now() + patience.readMs;\n    const answers: PendingResponses = (log.early ??= new PendingResponses());\n    for (;;) {\n      const { machine } = log;",
+      "    const deadline = runtime.now() + timeouts.readMs;\n    const answers: PendingResponses = (log.early ??= new PendingResponses());\n    for (;;) {\n      const { machine } = log;",
     profile: "committed",
   },
   {

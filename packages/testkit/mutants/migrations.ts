@@ -20,7 +20,7 @@ const mutants: readonly Mutant[] = [
     name: "sh-1-commits",
     description: "A transaction is certified regardless of the key map that it was partitioned by.",
     file: MIGRATION,
-    search: "return (transaction.edition ?? 0) === this.#epoch && !this.isClosedTo(transaction);",
+    search: "return (transaction.epoch ?? 0) === this.#epoch && !this.isClosedTo(transaction);",
     replace: "return !this.isClosedTo(transaction);",
   },
   {
@@ -43,14 +43,14 @@ const mutants: readonly Mutant[] = [
     file: MACHINE,
     search: "    const { status, change } = this.#table.apply(record);",
     replace:
-      '    if (record.kind === "commit" && !this.shifting.serves(record.request)) return { status: { kind: "refused", reason: { kind: "moved" } }, installed: undefined };\n    const { status, change } = this.#table.apply(record);',
+      '    if (record.kind === "commit" && !this.migration.serves(record.request)) return { status: { kind: "refused", reason: { kind: "moved" } }, installed: undefined };\n    const { status, change } = this.#table.apply(record);',
   },
   {
     name: "sh-3-prepared",
     description: "Keys are handed over while a prepared transaction touches them.",
     file: MACHINE,
     search:
-      "for (const { transaction } of this.#prepared.values()) if (shifting.isClosedTo(transaction)) return;",
+      "for (const { transaction } of this.#prepared.values()) if (migration.isClosedTo(transaction)) return;",
     replace: "",
   },
   {
@@ -71,7 +71,7 @@ const mutants: readonly Mutant[] = [
     name: "sh-6-purged",
     description: "A pass continues although deletions since the last one may be purged.",
     file: COPY,
-    search: "known.upTo > 0 && known.upTo >= machine.versions.floor",
+    search: "known.upTo > 0 && known.upTo >= machine.versions.gcThreshold",
     replace: "known.upTo > 0",
   },
   {
@@ -85,8 +85,8 @@ const mutants: readonly Mutant[] = [
     name: "sh-7-any-piece",
     description: "A piece counts although earlier pieces have not arrived.",
     file: MIGRATION,
-    search: "      coming.pieces + 1 === piece;",
-    replace: "      coming.pieces + 1 <= piece;",
+    search: "      incoming.pieces + 1 === piece;",
+    replace: "      incoming.pieces + 1 <= piece;",
   },
   {
     name: "sh-8-last-pass",
@@ -114,7 +114,7 @@ const mutants: readonly Mutant[] = [
     name: "sh-9-floor",
     description: "The target shard serves reads at snapshots for which the source shard has purged versions.",
     file: MACHINE,
-    search: "        versions.raiseFloor(command.gcFloor);\n",
+    search: "        versions.raiseThreshold(command.gcFloor);\n",
     replace: "",
   },
   {
@@ -123,7 +123,7 @@ const mutants: readonly Mutant[] = [
     file: MIGRATION,
     search: 'if (keys.shardOf(key) === this.#shard) return "own";',
     replace:
-      'if (keys.shardOf(key) === this.#shard || (coming !== undefined && isWithin(kept, keys.hashOf(key)))) return "own";',
+      'if (keys.shardOf(key) === this.#shard || (incoming !== undefined && isWithin(kept, keys.hashOf(key)))) return "own";',
   },
   {
     name: "sh-11-withdrawn",
@@ -143,14 +143,14 @@ const mutants: readonly Mutant[] = [
     name: "sh-13-during",
     description: "A new shard purges old versions while they arrive.",
     file: cluster("replica/threshold-keeper.ts"),
-    search: "machine.shifting.state.coming !== undefined",
+    search: "machine.migration.state.incoming !== undefined",
     replace: "false",
   },
   {
     name: "sh-13-after",
     description: "The target shard purges old versions as soon as it has the keys.",
     file: cluster("node/cluster-node.ts"),
-    search: "if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);",
+    search: "if (hosted !== undefined) hosted.thresholds = new ThresholdKeeper(this.#retention);",
     replace: "",
   },
   {
@@ -171,7 +171,7 @@ const mutants: readonly Mutant[] = [
     name: "sh-15-floor",
     description: "The GC threshold of a removed shard is below its last commit.",
     file: cluster("migration/growth/shard-removal.ts"),
-    search: "machine.lastCommittedBirth()",
+    search: "machine.lastCommittedStart()",
     replace: "Math.max(0, machine.idFloor)",
   },
   {
@@ -192,7 +192,7 @@ const mutants: readonly Mutant[] = [
     name: "sh-1-newest",
     description: "A read is compared with the present state without the shard's epoch.",
     file: cluster("replica/shard-replica.ts"),
-    search: "ranges, rows, edition }).kind",
+    search: "ranges, rows, epoch }).kind",
     replace: "ranges, rows }).kind",
   },
   {
@@ -227,14 +227,14 @@ const mutants: readonly Mutant[] = [
     name: "sh-18-two-streams",
     description: "A watch asks a merged shard once for the keys of each former shard.",
     file: cluster("watch/cluster-watch.ts"),
-    search: "edition !== placement.keys?.editionOf(shard)",
-    replace: "edition === shard + 0.5",
+    search: "epoch !== placement.keys?.epochOf(shard)",
+    replace: "epoch === shard + 0.5",
   },
   {
     name: "sh-19-stops",
     description: "The target stops when an append is repeated after its key was deleted and purged.",
     file: cluster("shard/versions.ts"),
-    search: "if (behind > 0 && newest?.value === undefined && timestamp <= this.#floor) return;",
+    search: "if (chunksBefore > 0 && newest?.value === undefined && timestamp <= this.#threshold) return;",
     replace: "",
   },
   {

@@ -137,8 +137,8 @@ const mutants: readonly Mutant[] = [
     name: "tb-15-early-version",
     description: "A build entry reaches nodes that do not know it.",
     file: cluster("replica/index-builds.ts"),
-    search: "machine.rules < BUILDS_VERSION",
-    replace: "machine.rules < 0",
+    search: "machine.featureVersion < BUILDS_VERSION",
+    replace: "machine.featureVersion < 0",
   },
 ];
 

@@ -59,8 +59,8 @@ const mutants: readonly Mutant[] = [
     name: "tx-39-below-floor",
     description: "A late commit below the GC threshold builds a version from data that may be purged.",
     file: shard("versions.ts"),
-    search: "at <= this.#floor);",
-    replace: "at <= this.#floor && at < 0);",
+    search: "at <= this.#threshold);",
+    replace: "at <= this.#threshold && at < 0);",
   },
   {
     name: "tx-39-same-time",
@@ -80,8 +80,8 @@ const mutants: readonly Mutant[] = [
     name: "tx-40-prepared-rows-not-counted",
     description: "A vote does not keep room for the rows of prepared transactions.",
     file: shard("certify.ts"),
-    search: "  if (locks.isEmpty || rules < WIDENING_VERSION) return undefined;",
-    replace: "  if (locks.isEmpty || rules > 0) return undefined;",
+    search: "  if (locks.isEmpty || featureVersion < WIDENING_VERSION) return undefined;",
+    replace: "  if (locks.isEmpty || featureVersion > 0) return undefined;",
   },
   {
     name: "tx-41-prepared-keeps-chunks",
@@ -157,8 +157,8 @@ const mutants: readonly Mutant[] = [
     name: "tx-52-record-at-any-version",
     description: "A shard that has nodes of earlier releases applies a change record.",
     file: shard("state-machine.ts"),
-    search: "this.#rules < RECORDS_VERSION",
-    replace: "this.#rules < 0",
+    search: "this.#featureVersion < RECORDS_VERSION",
+    replace: "this.#featureVersion < 0",
   },
   {
     name: "tx-52-record-to-watch",

@@ -28,7 +28,7 @@ const certificationMutants: readonly Mutant[] = [
     description:
       "A snapshot below the GC threshold is certified against the versions that a replica has not purged yet.",
     file: shard("state-machine.ts"),
-    search: "if (transaction.snapshot < this.versions.floor) {",
+    search: "if (transaction.snapshot < this.versions.gcThreshold) {",
     replace: "if (transaction.snapshot < 0) {",
   },
   {
@@ -36,8 +36,8 @@ const certificationMutants: readonly Mutant[] = [
     description:
       "Replicas that have not purged a tombstone below the GC threshold distinguish it from an absent key.",
     file: shard("versions.ts"),
-    search: "const isPassedTombstone = version.value === undefined && version.timestamp <= this.#floor;",
-    replace: "const isPassedTombstone = version.timestamp > version.timestamp + this.#floor;",
+    search: "const isPassedTombstone = version.value === undefined && version.timestamp <= this.#threshold;",
+    replace: "const isPassedTombstone = version.timestamp > version.timestamp + this.#threshold;",
   },
   {
     name: "tx-2-conflicts-not-in-checkpoint",
@@ -342,7 +342,7 @@ const readMutants: readonly Mutant[] = [
     name: "tx-18-below-floor",
     description: "A read below the GC threshold is served from the remaining versions.",
     file: shard("read.ts"),
-    search: "  if (timestamp < versions.floor) return",
+    search: "  if (timestamp < versions.gcThreshold) return",
     replace: "  if (timestamp < 0) return",
   },
   {

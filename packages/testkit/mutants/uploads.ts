@@ -101,7 +101,7 @@ const mutants: readonly Mutant[] = [
     name: "up-8-empty-shard",
     description: "A shard without keys begins an upload.",
     file: cluster("replica/uploads/upload-service.ts"),
-    search: "!shifting.hasKeys && uploads.countOf(upload) === 0",
+    search: "!migration.hasKeys && uploads.countOf(upload) === 0",
     replace: "false",
   },
   {

@@ -13,7 +13,7 @@ const mutants: readonly Mutant[] = [
     description:
       "Prepared rows are applied with the feature version of earlier releases, and can overflow a dictionary.",
     file: cluster("shard/state-machine.ts"),
-    search: "      return this.versions.change(key, timestamp, changes, { version: this.#rules });",
+    search: "      return this.versions.change(key, timestamp, changes, { version: this.#featureVersion });",
     replace: "      return this.versions.change(key, timestamp, changes, { version: 2, isVote: true });",
   },
   {
@@ -60,7 +60,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-38-version-not-inherited",
     description: "The target of a key migration keeps its own feature version.",
     file: cluster("migration/copy-keys.ts"),
-    search: "      await this.#target.inherit(giver.log.machine.rules);\n",
+    search: "      await this.#target.inherit(source.log.machine.featureVersion);\n",
     replace: "",
     profile: "amid-shifts",
   },

@@ -7,9 +7,9 @@ import { retiredNames, termFor } from "./retired-names.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
-/** The lines of a list beside this package's manifest, without comments. */
-function linesOf(list: string): string[] {
-  const text = readFileSync(join(import.meta.dirname, "..", list), "utf8");
+/** The lines of `kept-names.txt`, without comments. */
+function keptLines(): string[] {
+  const text = readFileSync(join(import.meta.dirname, "../kept-names.txt"), "utf8");
   return text.split("\n").filter((line) => line !== "" && !line.startsWith("#"));
 }
 
@@ -35,10 +35,9 @@ test("uses, deprecated names and parts of other words are not reported", () => {
 });
 
 test("no file of the product declares a retired name, or has one", () => {
-  const notRenamed = linesOf("not-renamed.txt").map((folder) => `:!${folder}`);
-  const patterns = ["*/src/*.ts", ":!*.test.ts", ":!*/gen/*", ":!*/deprecated.ts", ...notRenamed];
+  const patterns = ["*/src/*.ts", ":!*.test.ts", ":!*/gen/*", ":!*/deprecated.ts"];
   const files = execFileSync("git", ["ls-files", ...patterns], { cwd: ROOT, encoding: "utf8" }).trim();
-  const kept = linesOf("kept-names.txt").map((line) => line.split(/ +/));
+  const kept = keptLines().map((line) => line.split(/ +/));
   const found = files.split("\n").flatMap((file) => {
     const allowed = kept.flatMap(([folder, ...names]) => (file.startsWith(folder!) ? names : []));
     const own = { name: basename(file), term: termFor(basename(file)) };

@@ -89,10 +89,10 @@ export function describeNode(sources: StatusSources): NodeStatus {
 }
 
 function describeMigration(state: DirectoryState): PlacementStatus["shift"] {
-  const { isCancelled, underWay } = migrationsOf(state);
-  if (underWay === undefined) return null;
-  const { giver, number, taker } = underWay;
-  return { number, from: giver, to: taker, isCancelled };
+  const { isCancelled, inFlight } = migrationsOf(state);
+  if (inFlight === undefined) return null;
+  const { number, source, target } = inFlight;
+  return { number, from: source, to: target, isCancelled };
 }
 
 function directoryReplicasOf(state: DirectoryState | undefined): readonly number[] {
@@ -123,7 +123,7 @@ function describeShard(shard: number, sources: StatusSources): ShardStatusReport
     shard,
     keyShare,
     spans,
-    edition: keys?.editionOf(shard) ?? 0,
+    edition: keys?.epochOf(shard) ?? 0,
     leader: leader ?? null,
     replicas,
     here,
@@ -134,7 +134,7 @@ function usagesIn(growth: GrowthReport | undefined): ReadonlyMap<number, ShardUs
   return new Map(
     growth?.usage.replicas.map(({ bytes, load, shard }) => [
       shard,
-      { bytes, load, outlook: growth.outlooks.get(shard) ?? null },
+      { bytes, load, outlook: growth.plannedActions.get(shard) ?? null },
     ]),
   );
 }
@@ -143,7 +143,7 @@ type Replica = NonNullable<ReturnType<ClusterNode["replicaOf"]>>;
 
 function describeReplica(
   { leader: _, ...report }: GroupReport,
-  { log, turns }: Replica,
+  { log, advisoryLocks: locks }: Replica,
   { comparison, member }: StatusSources,
 ): HostedShardStatus {
   const { machine, shard } = log;
@@ -151,9 +151,9 @@ function describeReplica(
   return {
     ...report,
     inDoubt: machine.preparedCount,
-    turns: { waiting: turns.waiting, held: turns.held, ...turns.counters },
+    turns: { waiting: locks.waiting, held: locks.held, ...locks.counters },
     clock: machine.clock,
-    snapshotFloor: machine.versions.floor,
+    snapshotFloor: machine.versions.gcThreshold,
     comparison: comparison?.reportOf(shard) ?? { slices: 0, differing: [] },
     stalledMigration:
       stalled?.source === shard

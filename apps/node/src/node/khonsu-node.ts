@@ -217,7 +217,7 @@ export class KhonsuNode implements RunningNode {
       ),
       clock: node.clock,
       runtime: systemRuntime,
-      turnBoard: node.turnBoard,
+      advisoryLocks: node.advisoryLocks,
     });
   }
 
@@ -397,7 +397,7 @@ export class KhonsuNode implements RunningNode {
       case APP_CHANNEL:
         return this.#app?.respondToPeer(body) ?? new Uint8Array();
       case DIGEST_CHANNEL:
-        return this.#comparison!.answer(body);
+        return this.#comparison!.serve(body);
       case DIRECTORY_CHANNEL:
         return member.memberAsked(from, body);
       default:
@@ -428,9 +428,10 @@ export class KhonsuNode implements RunningNode {
         log.error({ group, err }, "a replica could not be opened or deleted yet");
       },
       onMigrationStalled: (migration) => log.error(migration, "a key migration makes no progress"),
-      onShiftProblem: (shard, err) => log.warn({ shard, err }, "keys could not move to another shard yet"),
+      onMigrationProblem: (shard, err) =>
+        log.warn({ shard, err }, "keys could not move to another shard yet"),
       shardBytesMax: shardBytes === 0 ? undefined : shardBytes,
-      restMs: placement.cooldownMs,
+      cooldownMs: placement.cooldownMs,
       processorMs,
       transport: shardTransport(peers),
       runtime: systemRuntime,
@@ -458,7 +459,7 @@ export class KhonsuNode implements RunningNode {
       self: this.node,
       node,
       runtime: systemRuntime,
-      ask: (to, request, timeoutMs) => peers.call(to, DIGEST_CHANNEL, request, timeoutMs),
+      call: (to, request, timeoutMs) => peers.call(to, DIGEST_CHANNEL, request, timeoutMs),
       onMismatch: ({ node: peer, range, shard, timestamp }) =>
         log.error(
           { shard, peer, from: range.low, to: range.high, timestamp },

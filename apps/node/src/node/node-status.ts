@@ -1,4 +1,4 @@
-import type { Outlook } from "@khonsu/cluster";
+import type { PlannedAction } from "@khonsu/cluster";
 
 /**
  * The status of a node and of the cluster as this node sees it: plain JSON for `khonsu status`, `GET
@@ -148,7 +148,7 @@ export interface ShardUsage {
    * On the leader of a shard outside its limits: the planned action, or the reason why there is none.
    * Otherwise null.
    */
-  readonly outlook: Outlook | null;
+  readonly outlook: PlannedAction | null;
 }
 
 export interface HostedShardStatus {

@@ -66,8 +66,8 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
     await opening.catch((error: unknown) => failures.set(group, error));
   }
   for (const { log } of node.replicas) {
-    const edition = placement.keys?.editionOf(log.shard);
-    const request = { kind: "reach", since: 0 as CommitTimestamp, cut: [], edition } as const;
+    const epoch = placement.keys?.epochOf(log.shard);
+    const request = { kind: "reach", since: 0 as CommitTimestamp, cut: [], epoch } as const;
     if ((await node.serve(log.shard, request)).kind === "reach") placement.readable.add(log.shard);
   }
   return {

@@ -20,8 +20,8 @@ export interface ReplicaComparisonOptions {
   readonly self: number;
   readonly node: Pick<ClusterNode, "replicaOf" | "replicas" | "router">;
   readonly runtime: Runtime;
-  /** Sends bytes to `answer` of another node and resolves with its response. */
-  readonly ask: (node: number, request: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
+  /** Sends bytes to `serve` of another node and resolves with its response. */
+  readonly call: (node: number, request: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
   /** Called when a replica is first found to differ. */
   readonly onMismatch: (mismatch: ReplicaMismatch) => void;
   /** Receives the error if this node cannot digest a shard. The next round retries. */
@@ -60,7 +60,7 @@ interface DigestResponse {
 
 const digestRequest = record<DigestRequest>("a request for a digest", {
   shard: uint32(1),
-  edition: uint32(2),
+  epoch: uint32(2),
   at: uint(3),
   range: nested(4, range),
   isByRows: bool(5),
@@ -107,7 +107,7 @@ export class ReplicaComparison {
   }
 
   /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
-  async answer(bytes: Uint8Array): Promise<Uint8Array> {
+  async serve(bytes: Uint8Array): Promise<Uint8Array> {
     const { node, runtime } = this.#options;
     const request = decodeSent("a request for a digest", digestRequest, bytes);
     const log = node.replicaOf(request.shard)?.log;
@@ -139,8 +139,8 @@ export class ReplicaComparison {
       const followers = this.#followersOf(replica);
       if (followers.length === 0) return state.differing.clear();
       // The keys of a migration are compared between its two shards (SH-12), and would only be skipped here.
-      const { coming, given } = log.machine.shifting.state;
-      if (coming !== undefined || given.length > 0) return;
+      const { incoming, given } = log.machine.migration.state;
+      if (incoming !== undefined || given.length > 0) return;
       const slice = sliceFrom(log.machine, low);
       const digest = new SliceDigest(this.#nextTurn);
       const results = await this.#compareSlice(replica, slice, followers, digest);
@@ -174,7 +174,7 @@ export class ReplicaComparison {
       if (open.length === 0) break;
       const [own, ...theirs] = await Promise.all([
         digest.of(entries, isByRows),
-        ...open.map((node) => this.#ask(node, { ...slice, isByRows })),
+        ...open.map((node) => this.#call(node, { ...slice, isByRows })),
       ]);
       for (const [i, node] of open.entries())
         if (theirs[i] === own || (isByRows && theirs[i] !== undefined)) results.set(node, theirs[i] === own);
@@ -184,9 +184,9 @@ export class ReplicaComparison {
   }
 
   /** Undefined also if the node is down, or runs a release without this request. */
-  async #ask(node: number, request: DigestRequest): Promise<number | undefined> {
+  async #call(node: number, request: DigestRequest): Promise<number | undefined> {
     try {
-      const bytes = await this.#options.ask(node, encode(digestRequest, request), DIGEST_MS);
+      const bytes = await this.#options.call(node, encode(digestRequest, request), DIGEST_MS);
       return decodeSent("a digest", digestResponse, bytes).digest;
     } catch {
       return undefined;

@@ -88,10 +88,10 @@ test("a large table is digested over many event loop turns", async () => {
     undefined,
     Array.from({ length: 20_000 }, (_, id): Row => [id, "Oslo", null]),
   );
-  let turns = 0;
-  await new SliceDigest(async () => void turns++).of(
+  let advisoryLocks = 0;
+  await new SliceDigest(async () => void advisoryLocks++).of(
     [{ key: "key", timestamp: 1 as CommitTimestamp, value }],
     false,
   );
-  expect(turns).toBeGreaterThanOrEqual(3);
+  expect(advisoryLocks).toBeGreaterThanOrEqual(3);
 });

@@ -7,7 +7,7 @@
 import { chunksOf, type Identity, identityReader } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { decodeRows } from "../shard/rows-change.ts";
-import { aboutRows, RowError, type ShardValue } from "../shard/shard-value.ts";
+import { RowError, type ShardValue, wrapRowErrors } from "../shard/shard-value.ts";
 import type { SliceEntry } from "./slice.ts";
 
 /** Work is counted in units of about one cell, which takes about 0.1 µs. */
@@ -22,7 +22,7 @@ const tableHashes = new WeakMap<ShardValue, number>();
 export class SliceDigest {
   readonly #nextTurn: () => Promise<void>;
   #work = 0;
-  #turnEnd = WORK_PER_SLICE;
+  #sliceEnd = WORK_PER_SLICE;
 
   /** @param nextTurn is awaited every few milliseconds. Its rejection ends the digest. */
   constructor(nextTurn: () => Promise<void>) {
@@ -72,8 +72,8 @@ export class SliceDigest {
       let hash = names;
       for (const read of columns) hash = this.#add(hash, read(row));
       sum = (sum + hash) | 0;
-      if (this.#work < this.#turnEnd) continue;
-      this.#turnEnd = this.#work + WORK_PER_SLICE;
+      if (this.#work < this.#sliceEnd) continue;
+      this.#sliceEnd = this.#work + WORK_PER_SLICE;
       await this.#nextTurn();
     }
     return sum;
@@ -98,7 +98,7 @@ export class SliceDigest {
 /** The rows of a value other than a table are not cached, so that a comparison retains no memory. */
 function* batchesOf(value: ShardValue): Generator<RecordBatch> {
   if (value.isTable) yield* chunksOf(value.decode());
-  else for (const chunk of value.chunks()) yield* chunksOf(aboutRows(() => decodeRows(chunk)));
+  else for (const chunk of value.chunks()) yield* chunksOf(wrapRowErrors(() => decodeRows(chunk)));
 }
 
 const NULL_MARK = -1;

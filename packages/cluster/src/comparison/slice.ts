@@ -5,7 +5,7 @@ import type { ShardStateMachine } from "../shard/state-machine.ts";
 
 export interface Slice {
   readonly shard: number;
-  readonly edition: number;
+  readonly epoch: number;
   readonly at: CommitTimestamp;
   readonly range: KeyRange;
 }
@@ -23,24 +23,21 @@ const BYTES_MAX = 2 ** 23;
 
 /** The slice that begins with the key `low`, at the latest timestamp whose contents are final. */
 export function sliceFrom(machine: ShardStateMachine, low: string): Slice {
-  const { shard, shifting, versions, watermark: at } = machine;
+  const { shard, migration, versions, watermark: at } = machine;
   const rest: KeyRange = { low, high: undefined, isHighIncluded: false };
   let [keys, bytes] = [0, 0];
   for (const { key, newest } of versions.chainsIn(rest)) {
     if (keys++ === KEYS_MAX || bytes >= BYTES_MAX)
-      return { shard, edition: shifting.edition, at, range: { ...rest, high: key } };
+      return { shard, epoch: migration.epoch, at, range: { ...rest, high: key } };
     bytes += newest.value?.byteLength ?? 0;
   }
-  return { shard, edition: shifting.edition, at, range: rest };
+  return { shard, epoch: migration.epoch, at, range: rest };
 }
 
 /** RC-1: undefined unless the replica has the final contents of the slice. */
-export function entriesOf(
-  machine: ShardStateMachine,
-  { at, edition, range }: Slice,
-): SliceEntry[] | undefined {
-  const { shifting, versions, watermark } = machine;
-  if (edition !== shifting.edition || at < versions.floor || at > watermark) return undefined;
+export function entriesOf(machine: ShardStateMachine, { at, epoch, range }: Slice): SliceEntry[] | undefined {
+  const { migration, versions, watermark } = machine;
+  if (epoch !== migration.epoch || at < versions.gcThreshold || at > watermark) return undefined;
   const entries: SliceEntry[] = [];
   for (const { key } of versions.chainsIn(range)) {
     const version = versions.at(key, at);

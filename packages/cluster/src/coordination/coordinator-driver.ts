@@ -20,7 +20,7 @@ import type { Refusal } from "../shard/refusal.ts";
 import { type Commitment, mergeCommitments, type ShardTransaction } from "../shard/transaction.ts";
 import { uploadApplyMs } from "../shard/uploads/payloads.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
-import { CommitsHere, type LedHere } from "./commits-here.ts";
+import { type LedHere, OnePhaseCommits } from "./one-phase-commits.ts";
 import { Participants, type ParticipantsOptions } from "./participants.ts";
 
 type Effects = readonly CoordinatorEffect<ShardTransaction, Commitment, Refusal>[];
@@ -48,7 +48,7 @@ export class CoordinatorDriver implements CommitCoordinator {
   readonly #options: CoordinatorDriverOptions;
   readonly #pace: PaceOptions;
   readonly #tickMs: number;
-  readonly #commitsHere: CommitsHere;
+  readonly #onePhase: OnePhaseCommits;
   readonly #participants: Participants;
   /** The tick function of each active coordinator. */
   readonly #ticks = new Set<() => void>();
@@ -61,7 +61,7 @@ export class CoordinatorDriver implements CommitCoordinator {
     this.#pace = paceOptions({ retryTicks: RETRY_TICKS, ...pace });
     this.#tickMs = tickMs;
     this.#timer = new EarliestTimer(runtime, (now) => this.#tick(now));
-    this.#commitsHere = new CommitsHere(ledHere, runtime, this.#pace.retryTicks * tickMs);
+    this.#onePhase = new OnePhaseCommits(ledHere, runtime, this.#pace.retryTicks * tickMs);
   }
 
   /**
@@ -72,7 +72,7 @@ export class CoordinatorDriver implements CommitCoordinator {
   commit(id: TransactionId, requests: ReadonlyMap<number, ShardTransaction>): Promise<CommitResult> {
     const coordinate = () => this.#run(id, [...requests.keys()], requests, "transaction");
     const alone = requests.size === 1 ? requests.get(id.home) : undefined;
-    return alone === undefined ? coordinate() : this.#commitsHere.commit(id, alone, coordinate);
+    return alone === undefined ? coordinate() : this.#onePhase.commit(id, alone, coordinate);
   }
 
   /** Finishes a transaction that was found in doubt, and resolves with its outcome. */
@@ -103,7 +103,7 @@ export class CoordinatorDriver implements CommitCoordinator {
           else {
             const { request, to } = effect;
             // If there is no response, the coordinator resends the request at a later tick.
-            this.#participants.ask(to, request, isAgain, (status) =>
+            this.#participants.call(to, request, isAgain, (status) =>
               carryOut(coordinator.answered(to, status), false),
             );
           }

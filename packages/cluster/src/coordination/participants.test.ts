@@ -23,7 +23,7 @@ interface World {
 const TOLD: ShardResponse = { kind: "status", status: LEADER, clock: 0 as CommitTimestamp };
 
 /** The statuses reported for one request, and which replicas were called. */
-async function ask({ answer, here, leader, route }: World, isAgain = false) {
+async function call({ answer, here, leader, route }: World, isAgain = false) {
   const asked: string[] = [];
   const told: ShardStatus[] = [];
   const noting = <T>(name: string, answered: T): T => {
@@ -34,9 +34,9 @@ async function ask({ answer, here, leader, route }: World, isAgain = false) {
     ledHere: () => here && { participate: () => noting("here", here()) },
     leaderOf: () => leader,
     transport: { ask: (node) => noting(`node ${node}`, answer?.() ?? Promise.resolve(TOLD)) },
-    router: { askParticipant: () => noting("router", route?.() ?? Promise.resolve(ROUTED)) },
+    router: { callParticipant: () => noting("router", route?.() ?? Promise.resolve(ROUTED)) },
   });
-  participants.ask(0, INQUIRY, isAgain, (status) => told.push(status));
+  participants.call(0, INQUIRY, isAgain, (status) => told.push(status));
   await new Promise(setImmediate);
   return { asked, told };
 }
@@ -44,23 +44,23 @@ async function ask({ answer, here, leader, route }: World, isAgain = false) {
 const here = async () => HERE;
 
 test("a request goes to the local replica if it leads, otherwise to the known leader, otherwise to the router", async () => {
-  expect(await ask({ here, leader: 2 })).toEqual({ asked: ["here"], told: [HERE] });
-  expect(await ask({ leader: 2 })).toEqual({ asked: ["node 2"], told: [LEADER] });
-  expect(await ask({})).toEqual({ asked: ["router"], told: [ROUTED] });
+  expect(await call({ here, leader: 2 })).toEqual({ asked: ["here"], told: [HERE] });
+  expect(await call({ leader: 2 })).toEqual({ asked: ["node 2"], told: [LEADER] });
+  expect(await call({})).toEqual({ asked: ["router"], told: [ROUTED] });
 });
 
 test("a resent request goes through the router, since the first may never get a response", async () => {
-  expect(await ask({ here, leader: 2 }, true)).toEqual({ asked: ["router"], told: [ROUTED] });
+  expect(await call({ here, leader: 2 }, true)).toEqual({ asked: ["router"], told: [ROUTED] });
 });
 
 test("a request that fails or gets no status also goes through the router, and is reported once", async () => {
   const fails = async () => Promise.reject(new Error("it leads no more"));
   const unavailable = async (): Promise<ShardResponse> => ({ kind: "unavailable", message: "not here" });
   const routed = { told: [ROUTED] };
-  expect(await ask({ here: fails })).toMatchObject({ asked: ["here", "router"], ...routed });
-  expect(await ask({ here: async () => undefined })).toMatchObject({ asked: ["here", "router"], ...routed });
-  expect(await ask({ leader: 2, answer: fails })).toMatchObject({ asked: ["node 2", "router"], ...routed });
-  expect(await ask({ leader: 2, answer: unavailable })).toMatchObject({
+  expect(await call({ here: fails })).toMatchObject({ asked: ["here", "router"], ...routed });
+  expect(await call({ here: async () => undefined })).toMatchObject({ asked: ["here", "router"], ...routed });
+  expect(await call({ leader: 2, answer: fails })).toMatchObject({ asked: ["node 2", "router"], ...routed });
+  expect(await call({ leader: 2, answer: unavailable })).toMatchObject({
     asked: ["node 2", "router"],
     ...routed,
   });
@@ -68,5 +68,5 @@ test("a request that fails or gets no status also goes through the router, and i
 
 test("nothing is reported if no replica responds", async () => {
   const fails = async () => Promise.reject(new Error("nobody is there"));
-  expect(await ask({ here: fails, route: fails })).toEqual({ asked: ["here", "router"], told: [] });
+  expect(await call({ here: fails, route: fails })).toEqual({ asked: ["here", "router"], told: [] });
 });

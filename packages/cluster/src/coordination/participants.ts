@@ -12,7 +12,7 @@ import type { ShardReplica } from "../replica/shard-replica.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 
 export interface ParticipantsOptions {
-  readonly router: Pick<Router, "askParticipant">;
+  readonly router: Pick<Router, "callParticipant">;
   /** The replica of a shard on this node, if it is the leader. */
   readonly ledHere: (shard: number) => Pick<ShardReplica, "participate"> | undefined;
   /** The node that leads a shard, if this node knows it. It may be out of date. */
@@ -37,14 +37,14 @@ export class Participants {
    * @param isAgain whether the request was sent before
    * @param onStatus receives the response, once; it is never called if there is none
    */
-  ask(
+  call(
     shard: number,
     request: CommitRequest,
     isAgain: boolean,
     onStatus: (status: ShardStatus) => void,
   ): void {
     const route = (): void => {
-      this.#options.router.askParticipant(shard, request).then(onStatus, (error: unknown) => {
+      this.#options.router.callParticipant(shard, request).then(onStatus, (error: unknown) => {
         if (error instanceof ClusterError && error.code === "KHONSU_CLOCK_SKEW") onStatus(TOO_FAR_AHEAD);
       });
     };

@@ -196,13 +196,13 @@ describe("the directory", () => {
   });
 
   test("a member is not gone while a replica is moving to it", () => {
-    const coming = after(
+    const incoming = after(
       three,
       { kind: "admit", admission: admissionOf(4) },
       { kind: "beginMove", group: 0, add: 4, remove: { node: 1, incarnation: 1 } },
       { kind: "remove", node: 4 },
     );
-    expect(refusalOf(coming, { kind: "retire", node: 4 })).toBe("KHONSU_MOVE_REFUSED");
+    expect(refusalOf(incoming, { kind: "retire", node: 4 })).toBe("KHONSU_MOVE_REFUSED");
   });
 
   test("rejects a removal that would leave shards with too few replicas", () => {

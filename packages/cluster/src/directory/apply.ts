@@ -61,14 +61,14 @@ function change(state: DirectoryState, command: DirectoryCommand): Change {
       return endMove(state, command.group, command.move);
     case "cancelMove":
       return cancelMove(state, command.group, command.add);
-    case "beginShift":
-      return beginMigration(state, command.giver, command.taker, command.spans, command.founders);
-    case "cancelShift":
-      return cancelMigration(state, command.shift);
-    case "endShift":
-      return endMigration(state, command.shift, command.isDone);
+    case "beginMigration":
+      return beginMigration(state, command.source, command.target, command.spans, command.founders);
+    case "cancelMigration":
+      return cancelMigration(state, command.migrationNumber);
+    case "endMigration":
+      return endMigration(state, command.migrationNumber, command.isDone);
     case "removeShard":
-      return removeShard(state, command.shard, command.edition, command.idFloor);
+      return removeShard(state, command.shard, command.epoch, command.idFloor);
     case "setGrowth":
       return setGrowth(state, command);
   }

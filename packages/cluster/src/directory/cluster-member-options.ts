@@ -47,7 +47,7 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   /** The maximum bytes of values in one log entry of a key migration. Default 256 KiB. */
   readonly pieceBytes?: number | undefined;
   /** Receives the error if keys cannot be moved to another shard. The node retries. */
-  readonly onShiftProblem?: ((shard: number, error: unknown) => void) | undefined;
+  readonly onMigrationProblem?: ((shard: number, error: unknown) => void) | undefined;
   /** Called every ten seconds while a key migration from a shard that this node leads makes no progress. */
   readonly onMigrationStalled?: ((migration: StalledMigration) => void) | undefined;
   /**
@@ -59,10 +59,12 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
    * The cooldown after a key migration before another one starts automatically, in milliseconds. Default: ten
    * minutes.
    */
-  readonly restMs?: number | undefined;
+  readonly cooldownMs?: number | undefined;
   /** The milliseconds of CPU time that the process has used. Default: no shard counts as busy. */
   readonly processorMs?: (() => number) | undefined;
   /** The response timeout for other nodes, in milliseconds. Default 2,000. */
+  readonly callTimeoutMs?: number | undefined;
+  /** @deprecated Use `callTimeoutMs`. */
   readonly answerMs?: number | undefined;
   /** The interval for polling other nodes for directory changes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;

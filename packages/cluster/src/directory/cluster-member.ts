@@ -20,11 +20,11 @@ import type { Admission, DirectoryCommand } from "./command.ts";
 import { type CallNode, Directory } from "./directory.ts";
 import { DirectoryPlacement } from "./directory-placement.ts";
 import { ensureKnown } from "./known-commands.ts";
-import { enrol } from "./membership/enrolment.ts";
 import { handOver } from "./membership/hand-over.ts";
 import { fetchInitialState } from "./membership/initial-state.ts";
 import { LeaderSurvey } from "./membership/leader-survey.ts";
 import { NodeRecordKeeper } from "./membership/node-record.ts";
+import { enrol } from "./membership/registration.ts";
 import { Mover } from "./rebalance/mover.ts";
 import { ReplicaKeeper } from "./replica-keeper.ts";
 import type { DirectoryResponse } from "./request.ts";
@@ -65,7 +65,7 @@ export class ClusterMember {
     this.#options = options;
     this.record = record;
     this.#self = { ...self, zone: self.zone, weight: self.weight ?? 1, nonce: record.current.nonce };
-    this.directory = new Directory({ self: self.node, runtime, ask: this.#ask, pollMs });
+    this.directory = new Directory({ self: self.node, runtime, call: this.#call, pollMs });
     this.node = ClusterNode.start({
       ...options,
       self: self.node,
@@ -75,7 +75,7 @@ export class ClusterMember {
       self: self.node,
       directory: this.directory,
       runtime,
-      ask: this.#ask,
+      call: this.#call,
     });
     this.#keeper = new ReplicaKeeper({
       self: self.node,
@@ -92,9 +92,9 @@ export class ClusterMember {
       directory: this.directory,
       node: this.node,
       runtime,
-      ask: this.#ask,
+      call: this.#call,
       bytesMax: options.shardBytesMax,
-      restMs: options.restMs,
+      cooldownMs: options.cooldownMs,
       processorMs: options.processorMs,
       changeShards: (change) => this.changeShards(change),
       onProblem: this.#onMigrationProblem,
@@ -126,7 +126,7 @@ export class ClusterMember {
       clusterId,
       directory: this.directory,
       runtime,
-      ask: this.#ask,
+      call: this.#call,
       isClosed: () => this.#isClosed,
     });
     if (this.isRetired) {
@@ -134,7 +134,7 @@ export class ClusterMember {
       throw new ClusterError("KHONSU_MEMBER_RETIRED", `Cannot start node ${this.#self.node}: ${reason}`);
     }
     if (this.#isClosed) return;
-    this.#mover = new Mover({ directory: this.directory, runtime, ask: this.#ask, movesMax, roundMs });
+    this.#mover = new Mover({ directory: this.directory, runtime, call: this.#call, movesMax, roundMs });
     const shared = {
       directory: this.directory,
       node: this.node,
@@ -170,8 +170,8 @@ export class ClusterMember {
   }
 
   async #changeIfKnown(command: DirectoryCommand): Promise<void> {
-    const asker = { runtime: this.#options.runtime, ask: this.#ask, isClosed: () => this.#isClosed };
-    await ensureKnown(command, this.directory.state!, asker);
+    const caller = { runtime: this.#options.runtime, call: this.#call, isClosed: () => this.#isClosed };
+    await ensureKnown(command, this.directory.state!, caller);
     await this.directory.change(command);
   }
 
@@ -239,16 +239,16 @@ export class ClusterMember {
   readonly #onMigrationProblem = (shard: number, error: unknown): void => {
     // Another node or an operator has changed the shards first. The next round uses the new state.
     if (error instanceof ClusterError && error.code === "KHONSU_SHIFT_REFUSED") return;
-    this.#options.onShiftProblem?.(shard, error);
+    this.#options.onMigrationProblem?.(shard, error);
   };
 
-  readonly #ask: CallNode = (node, request) => {
+  readonly #call: CallNode = (node, request) => {
     if (node === this.#self.node) return this.#serve(node, request);
-    const { runtime, askNode, answerMs = 2000 } = this.#options;
+    const { runtime, askNode, answerMs = 2000, callTimeoutMs = answerMs } = this.#options;
     const late = () => {
       throw new Error(`node ${node} did not answer in time`);
     };
-    return within(runtime, answerMs, askNode(node, encodeRequest(request)).then(decodeResponse), late);
+    return within(runtime, callTimeoutMs, askNode(node, encodeRequest(request)).then(decodeResponse), late);
   };
 
   async #serve(from: number, request: Parameters<typeof serveRequest>[1]): Promise<DirectoryResponse> {
@@ -260,7 +260,7 @@ export class ClusterMember {
       record,
       directory,
       consensusOf,
-      ask: this.#ask,
+      call: this.#call,
       usage: () => this.growth.usage,
       isStopping: this.#isStopping,
     };
@@ -276,7 +276,7 @@ export class ClusterMember {
       layout,
       runtime,
       record: this.record,
-      ask: this.#ask,
+      call: this.#call,
       drawId: () => drawText(this.#options),
       isClosed: () => this.#isClosed,
     });

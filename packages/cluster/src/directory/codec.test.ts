@@ -35,11 +35,11 @@ const spans = fc.constantFrom(
   ],
 );
 const growth = { isAutomatic: maybe(fc.boolean()), bytesMax: maybe(version) };
-const migration = fc.record({ number: node, giver: group, taker: group, spans });
+const migration = fc.record({ number: node, source: group, target: group, spans });
 const migrations = fc.record({
   last: node,
   done: fc.array(migration, { maxLength: 1 }),
-  underWay: maybe(migration),
+  inFlight: maybe(migration),
   isCancelled: fc.boolean(),
   removed: fc.array(fc.record({ shard: group, idFloor: version }), { maxLength: 1 }),
 });
@@ -47,10 +47,7 @@ const state = fc
   .tuple(
     fc.constantFrom(bootstrapped(1, 1), bootstrapped(3, 2), bootstrapped(5, 4)),
     fc.array(intention),
-    fc.record(
-      { shifts: migrations, growth: fc.record(growth), delimiter: fc.string() },
-      { requiredKeys: [] },
-    ),
+    fc.record({ migrations, growth: fc.record(growth), delimiter: fc.string() }, { requiredKeys: [] }),
   )
   .map(([start, intentions, more]) => ({
     ...([...history(start, intentions)].at(-1)?.after ?? start),
@@ -78,15 +75,15 @@ const command = fc.oneof(
   commandOf("retire", { node }),
   commandOf("setReplicas", { replicas: fc.nat(9) }),
   commandOf("endMove", { group, move: fc.record({ add: maybe(replica), remove: maybe(replica) }) }),
-  commandOf("beginShift", { giver: group, taker: maybe(group), spans, founders: fc.array(node) }),
-  commandOf("cancelShift", { shift: node }),
-  commandOf("endShift", { shift: node, isDone: fc.boolean() }),
-  commandOf("removeShard", { shard: group, edition: group, idFloor: version }),
+  commandOf("beginMigration", { source: group, target: maybe(group), spans, founders: fc.array(node) }),
+  commandOf("cancelMigration", { migrationNumber: node }),
+  commandOf("endMigration", { migrationNumber: node, isDone: fc.boolean() }),
+  commandOf("removeShard", { shard: group, epoch: group, idFloor: version }),
   commandOf("setGrowth", growth),
 );
 
 const request: fc.Arbitrary<DirectoryRequest> = fc.oneof(
-  fc.constantFrom<DirectoryRequest>({ kind: "knowsShifts" }, { kind: "usage" }),
+  fc.constantFrom<DirectoryRequest>({ kind: "supportsMigrations" }, { kind: "usage" }),
   fc.record({ kind: fc.constant("hello" as const), node, nonce: fc.string() }),
   admission.map((each): DirectoryRequest => ({ kind: "join", admission: each })),
   version.map((after): DirectoryRequest => ({ kind: "fetch", after })),

@@ -80,23 +80,28 @@ const command: Codec<DirectoryCommand> = checked(
     }),
     retire: message<Command<"retire">>(8, "retire", { node: uint32(1) }),
     setReplicas: message<Command<"setReplicas">>(9, "setReplicas", { replicas: uint32(1) }),
-    beginShift: message<Command<"beginShift">>(10, "beginShift", {
-      giver: uint32(1),
-      taker: optionalUint32(2),
+    beginMigration: message<Command<"beginMigration">>(10, "beginMigration", {
+      source: uint32(1),
+      target: optionalUint32(2),
       spans: list(3, span),
       founders: uint32s(4),
     }),
-    cancelShift: message<Command<"cancelShift">>(11, "cancelShift", { shift: uint32(1) }),
-    endShift: message<Command<"endShift">>(12, "endShift", { shift: uint32(1), isDone: bool(2) }),
+    cancelMigration: message<Command<"cancelMigration">>(11, "cancelMigration", {
+      migrationNumber: uint32(1),
+    }),
+    endMigration: message<Command<"endMigration">>(12, "endMigration", {
+      migrationNumber: uint32(1),
+      isDone: bool(2),
+    }),
     removeShard: message<Command<"removeShard">>(13, "removeShard", {
       shard: uint32(1),
-      edition: uint32(2),
+      epoch: uint32(2),
       idFloor: uint(3),
     }),
     setGrowth: message<Command<"setGrowth">>(14, "setGrowth", growthFields),
   }),
   (value) => {
-    if (value.kind !== "beginShift") return value;
+    if (value.kind !== "beginMigration") return value;
     if (value.spans.length === 0) throw malformed("a key migration has no spans");
     rising(value.spans, ({ from }) => from, "spans");
     return value;
@@ -137,7 +142,7 @@ const request: Codec<DirectoryRequest> = oneOf<DirectoryRequest>("a request", {
   change: single("change", "command", nested(4, command)),
   inspect: message<Request<"inspect">>(5, "inspect", { group: uint32(1) }),
   changeGroup: nested(6, changeGroup),
-  knowsShifts: empty(7, "knowsShifts"),
+  supportsMigrations: empty(7, "supportsMigrations"),
   usage: empty(8, "usage"),
 });
 

@@ -45,22 +45,22 @@ export type DirectoryCommand =
   | { readonly kind: "setReplicas"; readonly replicas: number }
   /** Starts migrating keys from one shard to another, or to a new one with replicas on `founders`. */
   | {
-      readonly kind: "beginShift";
-      readonly giver: number;
-      readonly taker: number | undefined;
+      readonly kind: "beginMigration";
+      readonly source: number;
+      readonly target: number | undefined;
       readonly spans: readonly Span[];
       readonly founders: readonly number[];
     }
-  | { readonly kind: "cancelShift"; readonly shift: number }
+  | { readonly kind: "cancelMigration"; readonly migrationNumber: number }
   /** Records that the target shard owns the keys, or that the migration was cancelled. */
-  | { readonly kind: "endShift"; readonly shift: number; readonly isDone: boolean }
+  | { readonly kind: "endMigration"; readonly migrationNumber: number; readonly isDone: boolean }
   /**
-   * Dissolves the group of a shard that had no keys and no unfinished transactions in the epoch `edition`.
+   * Dissolves the group of a shard that had no keys and no unfinished transactions in the epoch `epoch`.
    */
   | {
       readonly kind: "removeShard";
       readonly shard: number;
-      readonly edition: number;
+      readonly epoch: number;
       readonly idFloor: number;
     }
   /** Undefined values are left unchanged. */

@@ -20,7 +20,7 @@ export class DirectoryPlacement implements Placement {
   #counted: { readonly state: DirectoryState; readonly count: number } | undefined;
   #keys: KeyMap | undefined = undefined;
   /** The directory's migrations that `#keys` includes. */
-  #learned: DirectoryState["shifts"];
+  #learned: DirectoryState["migrations"];
 
   /** @param directory there are no shards until it has a state */
   constructor(directory: Directory) {
@@ -62,7 +62,7 @@ export class DirectoryPlacement implements Placement {
   }
 
   removed(shard: number): RemovedShard | undefined {
-    return this.#directory.state?.shifts?.removed.find((each) => each.shard === shard);
+    return this.#directory.state?.migrations?.removed.find((each) => each.shard === shard);
   }
 
   /** @throws ClusterError `KHONSU_UNAVAILABLE` until the node knows the directory */
@@ -73,10 +73,10 @@ export class DirectoryPlacement implements Placement {
       const message = "This node has not joined its cluster yet";
       throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
     }
-    if (this.#keys !== undefined && this.#learned === state.shifts) return this.#keys;
-    this.#learned = state.shifts;
-    const shifts = migrationsOf(state).done;
-    if (this.#keys === undefined || isNewer({ shifts }, this.#keys)) {
+    if (this.#keys !== undefined && this.#learned === state.migrations) return this.#keys;
+    this.#learned = state.migrations;
+    const migrations = migrationsOf(state).done;
+    if (this.#keys === undefined || isNewer({ migrations }, this.#keys)) {
       this.#keys = keysOf(state);
     }
     return this.#keys;

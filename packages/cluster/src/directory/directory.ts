@@ -22,7 +22,7 @@ export type CallNode = (node: number, request: DirectoryRequest) => Promise<Dire
 export interface DirectoryOptions {
   readonly self: number;
   readonly runtime: Runtime;
-  readonly ask: CallNode;
+  readonly call: CallNode;
   /** The interval for polling other nodes for directory changes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;
   /** How long the node tries to make a change, in milliseconds. Default 10,000. */
@@ -123,7 +123,7 @@ export class Directory {
     for (const node of this.keepers()) {
       if (node === this.#options.self) continue;
       try {
-        const response = await this.#options.ask(node, { kind: "change", command });
+        const response = await this.#options.call(node, { kind: "change", command });
         if (response.kind === "outcome") return response.outcome;
         last = response.kind === "refused" ? new Error(response.refusal.message) : undefined;
       } catch (error) {
@@ -166,7 +166,7 @@ export class Directory {
 
   /** Polls one node for changes. Half of the requests go to nodes that host the directory. */
   async #poll(): Promise<void> {
-    const { runtime, self, ask } = this.#options;
+    const { runtime, self, call } = this.#options;
     const state = this.#state;
     if (state === undefined) return;
     const all = [...state.members.values()]
@@ -176,7 +176,7 @@ export class Directory {
     const node = candidates[Math.floor(runtime.random() * candidates.length)];
     if (node === undefined) return;
     try {
-      const response = await ask(node, { kind: "fetch", after: state.version });
+      const response = await call(node, { kind: "fetch", after: state.version });
       if (response.kind === "state") this.learn(response.state);
     } catch {
       // The next round polls another node.

@@ -9,24 +9,24 @@ import { ensureKnown } from "./known-commands.ts";
 const fresh = bootstrapped(3, 2);
 const merged = migrated(fresh, { kind: "merge", shard: 1, into: 0 });
 const split = planMigration(fresh, { kind: "split", shard: 0 })!;
-const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 0 } as const;
+const removal = { kind: "removeShard", shard: 1, epoch: 1, idFloor: 0 } as const;
 const off = { kind: "setGrowth", isAutomatic: false } as const;
 
 test.each([
   ["the first migration", split, fresh, [], false],
-  ["the first migration", split, fresh, ["knowsShifts"], true],
+  ["the first migration", split, fresh, ["supportsMigrations"], true],
   ["a later migration", split, merged, [], true],
-  ["the first removal", removal, merged, ["knowsShifts"], false],
+  ["the first removal", removal, merged, ["supportsMigrations"], false],
   ["the first removal", removal, merged, ["usage"], true],
-  ["the first setting", off, fresh, ["knowsShifts"], false],
+  ["the first setting", off, fresh, ["supportsMigrations"], false],
   ["a setting after a removal", off, done(merged, removal), [], true],
 ])("%s, case %#", async (_, command, state, answered: string[], isLetThrough) => {
   const runtime = new ManualRuntime();
-  const ask: CallNode = async (node, { kind }) => {
+  const call: CallNode = async (node, { kind }) => {
     if (node === 3 && !answered.includes(kind)) throw new Error("a request has unknown fields");
     return { kind: "nothingNew" };
   };
-  const refusal = ensureKnown(command, state, { runtime, ask, isClosed: () => false }).catch(String);
+  const refusal = ensureKnown(command, state, { runtime, call, isClosed: () => false }).catch(String);
   await runtime.pass(10_000);
   expect(await refusal).toEqual(isLetThrough ? undefined : expect.stringContaining("Node 3"));
 });

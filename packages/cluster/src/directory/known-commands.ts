@@ -13,7 +13,7 @@ import { activeMembers, type DirectoryState } from "./state.ts";
 
 interface NodeCaller {
   readonly runtime: Runtime;
-  readonly ask: CallNode;
+  readonly call: CallNode;
   readonly isClosed: () => boolean;
 }
 
@@ -24,11 +24,11 @@ const STARTING_MS = 8000;
 export async function ensureKnown(
   command: DirectoryCommand,
   state: DirectoryState,
-  asker: NodeCaller,
+  caller: NodeCaller,
 ): Promise<void> {
   const request = requestFor(command, state);
   if (request === undefined) return;
-  await Promise.all(activeMembers(state).map(({ node }) => requestWithRetries(node, request, asker)));
+  await Promise.all(activeMembers(state).map(({ node }) => requestWithRetries(node, request, caller)));
 }
 
 /**
@@ -38,18 +38,18 @@ function requestFor({ kind }: DirectoryCommand, state: DirectoryState): Director
   const { last, removed } = migrationsOf(state);
   if (removed.length > 0 || state.growth !== undefined) return undefined;
   if (kind === "removeShard" || kind === "setGrowth") return { kind: "usage" };
-  return kind === "beginShift" && last === 0 ? { kind: "knowsShifts" } : undefined;
+  return kind === "beginMigration" && last === 0 ? { kind: "supportsMigrations" } : undefined;
 }
 
 async function requestWithRetries(
   node: number,
   request: DirectoryRequest,
-  { ask, isClosed, runtime }: NodeCaller,
+  { call, isClosed, runtime }: NodeCaller,
 ): Promise<void> {
   const deadline = runtime.now() + STARTING_MS;
   for (;;) {
     try {
-      await ask(node, request);
+      await call(node, request);
       return;
     } catch (cause) {
       if (runtime.now() >= deadline || isClosed()) {

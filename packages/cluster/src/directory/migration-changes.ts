@@ -20,14 +20,16 @@ import {
 const NO_MIGRATIONS: MigrationRecord = {
   last: 0,
   done: [],
-  underWay: undefined,
+  inFlight: undefined,
   isCancelled: false,
   removed: [],
 };
 
 /** @internal */
-export function migrationsOf({ shifts = NO_MIGRATIONS }: Pick<DirectoryState, "shifts">): MigrationRecord {
-  return shifts;
+export function migrationsOf({
+  migrations = NO_MIGRATIONS,
+}: Pick<DirectoryState, "migrations">): MigrationRecord {
+  return migrations;
 }
 
 /** The shards by number, including those without keys. @internal */
@@ -43,7 +45,7 @@ export function shardsEverIn(state: DirectoryState): number {
 /** The key map after all completed migrations. */
 export function keysOf(state: DirectoryState): KeyMap {
   const { delimiter, shardCount } = state;
-  return new KeyMap({ shardCount, delimiter, shifts: migrationsOf(state).done });
+  return new KeyMap({ shardCount, delimiter, migrations: migrationsOf(state).done });
 }
 
 /**
@@ -51,41 +53,41 @@ export function keysOf(state: DirectoryState): KeyMap {
  * @internal
  */
 export function spareShards(state: DirectoryState): readonly number[] {
-  const needed = new Set([LOCK_SHARD, migrationsOf(state).underWay?.taker, ...keysOf(state).shards]);
+  const needed = new Set([LOCK_SHARD, migrationsOf(state).inFlight?.target, ...keysOf(state).shards]);
   return shardsOf(state).filter((shard) => !needed.has(shard));
 }
 
 /**
- * @param taker undefined: a new shard
+ * @param target undefined: a new shard
  * @param founders the nodes that bootstrap the new shard
  */
 export function beginMigration(
   state: DirectoryState,
-  giver: number,
+  source: number,
   target: number | undefined,
   spans: readonly Span[],
   founders: readonly number[],
 ): Change {
   const migrations = migrationsOf(state);
-  const latest = migrations.underWay ?? migrations.done.at(-1);
+  const latest = migrations.inFlight ?? migrations.done.at(-1);
   // A node proposes a command again if it has not learned the outcome.
-  if (latest !== undefined && !migrations.isCancelled && isSame(latest, giver, target, spans)) return state;
-  if (migrations.underWay !== undefined) {
+  if (latest !== undefined && !migrations.isCancelled && isSame(latest, source, target, spans)) return state;
+  if (migrations.inFlight !== undefined) {
     return misfit(
-      `key migration ${migrations.underWay.number} is in progress, from shard ${migrations.underWay.giver}`,
+      `key migration ${migrations.inFlight.number} is in progress, from shard ${migrations.inFlight.source}`,
     );
   }
   const owners = keysOf(state).ownersOf(spans);
-  const isOwned = owners.size === 1 && owners.has(giver);
-  if (!isOwned) return misfit(`shard ${giver} does not own these keys`);
+  const isOwned = owners.size === 1 && owners.has(source);
+  if (!isOwned) return misfit(`shard ${source} does not own these keys`);
   const to = target ?? shardsEverIn(state);
-  const migration: KeyMigration = { number: migrations.last + 1, giver, taker: to, spans };
+  const migration: KeyMigration = { number: migrations.last + 1, source, target: to, spans };
   const next = {
     ...state,
-    shifts: { ...migrations, last: migration.number, underWay: migration, isCancelled: false },
+    migrations: { ...migrations, last: migration.number, inFlight: migration, isCancelled: false },
   };
   if (target !== undefined) {
-    const isPossible = target !== giver && shardsOf(state).includes(target);
+    const isPossible = target !== source && shardsOf(state).includes(target);
     return isPossible ? next : misfit(`shard ${target} cannot take them`);
   }
   return to < SHARDS_MAX ? withShard(next, to, founders) : misfit(`all ${SHARDS_MAX} shard numbers are used`);
@@ -98,8 +100,8 @@ function isSame(
   spans: readonly Span[],
 ): boolean {
   return (
-    migration.giver === source &&
-    migration.taker === (target ?? migration.taker) &&
+    migration.source === source &&
+    migration.target === (target ?? migration.target) &&
     migration.spans.length === spans.length &&
     migration.spans.every(({ from, to }, index) => from === spans[index]!.from && to === spans[index]!.to)
   );
@@ -108,23 +110,23 @@ function isSame(
 /** The migration is cancelled unless the source shard has already handed over the keys. */
 export function cancelMigration(state: DirectoryState, number: number): Change {
   const migrations = migrationsOf(state);
-  if (migrations.underWay?.number !== number) return misfit(`key migration ${number} is not in progress`);
-  return migrations.isCancelled ? state : { ...state, shifts: { ...migrations, isCancelled: true } };
+  if (migrations.inFlight?.number !== number) return misfit(`key migration ${number} is not in progress`);
+  return migrations.isCancelled ? state : { ...state, migrations: { ...migrations, isCancelled: true } };
 }
 
 /** @param isDone whether the target shard owns the keys. Otherwise the source shard still owns them. */
 export function endMigration(state: DirectoryState, number: number, isDone: boolean): Change {
   const migrations = migrationsOf(state);
-  const { done, last, underWay } = migrations;
-  if (underWay?.number !== number) {
+  const { done, last, inFlight } = migrations;
+  if (inFlight?.number !== number) {
     return number <= last ? state : misfit(`key migration ${number} is not in progress`);
   }
   return {
     ...state,
-    shifts: {
+    migrations: {
       ...migrations,
-      done: isDone ? [...done, underWay] : done,
-      underWay: undefined,
+      done: isDone ? [...done, inFlight] : done,
+      inFlight: undefined,
       isCancelled: false,
     },
   };
@@ -137,12 +139,12 @@ export function endMigration(state: DirectoryState, number: number, isDone: bool
 export function removeShard(state: DirectoryState, shard: number, epoch: number, idFloor: number): Change {
   const migrations = migrationsOf(state);
   if (migrations.removed.some((each) => each.shard === shard)) return state;
-  if (!spareShards(state).includes(shard) || keysOf(state).editionOf(shard) !== epoch) {
+  if (!spareShards(state).includes(shard) || keysOf(state).epochOf(shard) !== epoch) {
     return new Refused("KHONSU_SHIFT_REFUSED", `Shard ${shard} cannot be removed: it is in use`);
   }
   const groups = new Map([...state.groups].filter(([group]) => group !== shard));
   const removed = [...migrations.removed, { shard, idFloor }].sort((a, b) => a.shard - b.shard);
-  return { ...state, groups, shifts: { ...migrations, removed } };
+  return { ...state, groups, migrations: { ...migrations, removed } };
 }
 
 export function setGrowth(state: DirectoryState, policy: GrowthPolicy): Change {

@@ -53,10 +53,10 @@ async function keeperOf(state: DirectoryState, { failing = new Set<string>() } =
     version: state.version,
   }));
   did.length = 0;
-  const ask = async () => {
+  const call = async () => {
     throw new Error("unreachable");
   };
-  const directory = new Directory({ self: 1, runtime, ask });
+  const directory = new Directory({ self: 1, runtime, call });
   const openConsensus = async (group: number, _: unknown, { self, start }: ReplicaStart) => {
     note(`open ${group}#${self.incarnation} ${start.kind}`);
     return idle;
@@ -65,7 +65,7 @@ async function keeperOf(state: DirectoryState, { failing = new Set<string>() } =
   const node = ClusterNode.start({
     self: 1,
     placement,
-    transport: { ask },
+    transport: { ask: call },
     openConsensus,
     runtime,
     wallClock: () => 0,

@@ -30,7 +30,7 @@ export type DirectoryRequest =
   | { readonly kind: "change"; readonly command: DirectoryCommand }
   | { readonly kind: "inspect"; readonly group: number }
   /** Asks whether the node can take part in key migrations. An older version rejects the request. */
-  | { readonly kind: "knowsShifts" }
+  | { readonly kind: "supportsMigrations" }
   /** Requests the size and load of the node's replicas. A node that responds supports all shard commands. */
   | { readonly kind: "usage" }
   /** Asks the leader of a group to change it. */

@@ -15,10 +15,10 @@ const unreachable: CallNode = async () => {
 
 /** Node 1 of three, which decides directory changes locally. */
 async function nodeOne(
-  ask: CallNode = unreachable,
+  call: CallNode = unreachable,
   state = bootstrapped(3, 2),
 ): Promise<ServeContext & { log: DirectoryLog }> {
-  const directory = new Directory({ self: 1, runtime: new ManualRuntime(), ask });
+  const directory = new Directory({ self: 1, runtime: new ManualRuntime(), call });
   const log = new DirectoryLog((each) => directory.learn(each));
   const consensus: Consensus = {
     propose: async (command) => log.apply(0, command),
@@ -40,7 +40,7 @@ async function nodeOne(
     directory,
     log,
     consensusOf: () => undefined,
-    ask,
+    call,
     isStopping: false,
     usage: () => ({ load: 0, replicas: [] }),
   };

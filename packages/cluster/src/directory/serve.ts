@@ -13,7 +13,7 @@ export interface ServeContext {
   readonly record: NodeRecordKeeper;
   readonly directory: Directory;
   readonly consensusOf: (group: number) => Consensus | undefined;
-  readonly ask: CallNode;
+  readonly call: CallNode;
   readonly usage: () => NodeUsage;
   readonly isStopping: boolean;
 }
@@ -43,7 +43,7 @@ export async function serveRequest(
       });
     case "inspect":
       return inspect(context, request.group);
-    case "knowsShifts":
+    case "supportsMigrations":
       return { kind: "nothingNew" };
     case "usage":
       return { kind: "usage", ...context.usage() };
@@ -68,12 +68,12 @@ function greeting({ self, record }: ServeContext, from: number, nonce: string): 
   };
 }
 
-async function join({ directory, ask }: ServeContext, admission: Admission): Promise<DirectoryResponse> {
+async function join({ directory, call }: ServeContext, admission: Admission): Promise<DirectoryResponse> {
   const { node, nonce } = admission;
   const before = directory.state?.members.get(node);
   if (directory.state === undefined) return unavailable("this node does not know its cluster yet");
   if (before !== undefined && before.state !== "gone" && before.nonce !== nonce) {
-    const other = await ask(node, { kind: "hello", node, nonce }).catch(() => undefined);
+    const other = await call(node, { kind: "hello", node, nonce }).catch(() => undefined);
     if (other?.kind === "greeting" && other.self.nonce === before.nonce) {
       return refused(
         "KHONSU_NODE_ID_TAKEN",

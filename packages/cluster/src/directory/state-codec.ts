@@ -83,7 +83,7 @@ const migrations: Codec<MigrationRecord> = checked(
   record<MigrationRecord>("the key migrations", {
     last: uint32(1),
     done: list(2, migration),
-    underWay: optional(nested(3, migration)),
+    inFlight: optional(nested(3, migration)),
     isCancelled: bool(4),
     removed: list(5, record<RemovedShard>("a removed shard", { shard: uint32(1), idFloor: uint(2) })),
   }),
@@ -110,7 +110,7 @@ export const directoryState: Codec<DirectoryState> = mapped(
     members: list(7, member),
     groups: list(8, group),
     // Without these two, a decoded state has the same properties as the bootstrap state (PL-3).
-    shifts: omitted(optional(nested(9, migrations))),
+    migrations: omitted(optional(nested(9, migrations))),
     growth: omitted(optional(nested(10, record("a growth policy", growthFields)))),
   }),
   (state) => ({ ...state, members: [...state.members.values()], groups: [...state.groups.values()] }),

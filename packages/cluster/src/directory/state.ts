@@ -70,7 +70,7 @@ export interface MigrationRecord {
   readonly last: number;
   /** The completed migrations, sorted by number. */
   readonly done: readonly KeyMigration[];
-  readonly underWay: KeyMigration | undefined;
+  readonly inFlight: KeyMigration | undefined;
   /** Whether the migration in progress should be cancelled if that is still possible. */
   readonly isCancelled: boolean;
   /** Sorted by shard. */
@@ -100,7 +100,7 @@ export interface DirectoryState {
   readonly members: ReadonlyMap<number, Member>;
   readonly groups: ReadonlyMap<number, GroupRecord>;
   /** Undefined before the first key migration. */
-  readonly shifts?: MigrationRecord | undefined;
+  readonly migrations?: MigrationRecord | undefined;
   /** Undefined until an operator sets it. */
   readonly growth?: GrowthPolicy | undefined;
 }

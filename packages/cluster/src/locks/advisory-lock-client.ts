@@ -52,12 +52,12 @@ export class AdvisoryLockClient {
     const written = footprint.written.slice(0, ADVISORY_LOCK_KEYS_MAX);
     const read = footprint.read.slice(0, ADVISORY_LOCK_KEYS_MAX - written.length);
     if (written.length + read.length === 0) return false;
-    const { turnBoard, runtime } = this.#host;
-    if (this.#request !== undefined) turnBoard.remove(this.#request);
+    const { advisoryLocks, runtime } = this.#host;
+    if (this.#request !== undefined) advisoryLocks.remove(this.#request);
     this.#cancelRenewal?.();
     const request = { token: this.#token, since: this.#since, written, read };
     this.#request = request;
-    turnBoard.add(request);
+    advisoryLocks.add(request);
     const deadline = runtime.now() + QUEUE_MAX_MS;
     // A repeated request keeps its position in the queue, which is ordered by `since`.
     for (;;) {
@@ -72,7 +72,7 @@ export class AdvisoryLockClient {
   /** Releases the lock. */
   end(): void {
     if (this.#request === undefined) return;
-    this.#host.turnBoard.remove(this.#request);
+    this.#host.advisoryLocks.remove(this.#request);
     this.#request = undefined;
     this.#cancelRenewal?.();
     this.#release();

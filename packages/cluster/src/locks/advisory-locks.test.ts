@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { type AdvisoryLockLimits, type AdvisoryLockRequest, AdvisoryLocks } from "./advisory-locks.ts";
 
-const LIMITS: AdvisoryLockLimits = { leaseMs: 50, waitMs: 200, overtakenMs: 100, placesMax: 8 };
+const LIMITS: AdvisoryLockLimits = { leaseMs: 50, waitMs: 200, overtakenMs: 100, requestsMax: 8 };
 
 const wanting = (
   token: number,
@@ -16,15 +16,15 @@ const wanting = (
 /** Advisory locks, and the result of each request: "granted", "denied", or none yet. */
 function setUp(limits: Partial<AdvisoryLockLimits> = {}) {
   const runtime = new ManualRuntime();
-  const turns = new AdvisoryLocks(runtime, { ...LIMITS, ...limits });
+  const advisoryLocks = new AdvisoryLocks(runtime, { ...LIMITS, ...limits });
   const answers = new Map<number, "granted" | "denied">();
   const take = (request: AdvisoryLockRequest): void => {
     answers.delete(request.token);
-    void turns
+    void advisoryLocks
       .take(request)
       .then((isGranted) => answers.set(request.token, isGranted ? "granted" : "denied"));
   };
-  return { runtime, turns, answers, take, settled: () => runtime.pass(0) };
+  return { runtime, advisoryLocks, answers, take, settled: () => runtime.pass(0) };
 }
 
 const granted = (responses: ReadonlyMap<number, string>): number[] =>
@@ -40,16 +40,16 @@ describe("an advisory lock", () => {
   });
 
   test("is exclusive on a written key, and passes to the next waiter on release", async () => {
-    const { answers, take, turns, settled } = setUp();
+    const { answers, take, advisoryLocks, settled } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, [], { read: ["a"] }));
     take(wanting(3, ["a"]));
     await settled();
     expect(granted(answers)).toEqual([1]);
-    turns.end(1);
+    advisoryLocks.end(1);
     await settled();
     expect(granted(answers)).toEqual([1, 2]);
-    turns.end(2);
+    advisoryLocks.end(2);
     await settled();
     expect(granted(answers)).toEqual([1, 2, 3]);
   });
@@ -63,28 +63,28 @@ describe("an advisory lock", () => {
   });
 
   test("goes to the oldest transaction, regardless of arrival order", async () => {
-    const { answers, take, turns, settled } = setUp();
+    const { answers, take, advisoryLocks, settled } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, ["a"], { since: 20 }));
     take(wanting(3, ["a"], { since: 10 }));
-    turns.end(1);
+    advisoryLocks.end(1);
     await settled();
     expect(granted(answers)).toEqual([1, 3]);
   });
 
   test("of a silent holder expires with its lease", async () => {
-    const { answers, runtime, take, turns } = setUp();
+    const { answers, runtime, take, advisoryLocks } = setUp();
     take(wanting(1, ["a"]));
     take(wanting(2, ["a"]));
     await runtime.pass(LIMITS.leaseMs - 1);
     expect(granted(answers)).toEqual([1]);
     await runtime.pass(2);
     expect(granted(answers)).toEqual([1, 2]);
-    expect(turns.counters).toEqual({ granted: 2, expired: 1, denied: 0 });
+    expect(advisoryLocks.counters).toEqual({ granted: 2, expired: 1, denied: 0 });
   });
 
   test("is renewed when its holder repeats the request, even if an older transaction waits", async () => {
-    const { answers, runtime, take, turns } = setUp();
+    const { answers, runtime, take, advisoryLocks } = setUp();
     take(wanting(2, ["a"]));
     take(wanting(1, ["a"]));
     for (let renewal = 0; renewal < 3; renewal++) {
@@ -92,7 +92,7 @@ describe("an advisory lock", () => {
       take(wanting(2, ["a"]));
     }
     await runtime.pass(LIMITS.leaseMs - 1);
-    expect([granted(answers), turns.counters]).toEqual([[2], { granted: 1, expired: 0, denied: 0 }]);
+    expect([granted(answers), advisoryLocks.counters]).toEqual([[2], { granted: 1, expired: 0, denied: 0 }]);
   });
 
   test("that is requested again replaces the earlier one, which is released", async () => {
@@ -107,42 +107,42 @@ describe("an advisory lock", () => {
 
 describe("a transaction that waits", () => {
   test("can be overtaken while others hold some of its keys, but only for a limited time", async () => {
-    const { answers, runtime, take, turns } = setUp({ leaseMs: 1000 });
+    const { answers, runtime, take, advisoryLocks } = setUp({ leaseMs: 1000 });
     take(wanting(1, ["a"]));
     take(wanting(2, ["a", "b"]));
     take(wanting(3, ["b"]));
     await runtime.pass(LIMITS.overtakenMs);
     expect(granted(answers)).toEqual([1, 3]);
     take(wanting(4, ["b"]));
-    turns.end(3);
+    advisoryLocks.end(3);
     await runtime.pass(0);
     expect(granted(answers)).toEqual([1, 3]);
-    turns.end(1);
+    advisoryLocks.end(1);
     await runtime.pass(0);
     expect(granted(answers)).toEqual([1, 3, 2]);
   });
 
   test("is eventually denied the lock", async () => {
-    const { answers, runtime, take, turns } = setUp({ leaseMs: 1000 });
+    const { answers, runtime, take, advisoryLocks } = setUp({ leaseMs: 1000 });
     take(wanting(1, ["a"]));
     take(wanting(2, ["a"]));
     await runtime.pass(LIMITS.waitMs);
     expect(answers.get(2)).toBe("denied");
-    expect([turns.waiting, turns.held]).toEqual([0, 1]);
+    expect([advisoryLocks.waiting, advisoryLocks.held]).toEqual([0, 1]);
   });
 
   test("is denied immediately if the queue is full", async () => {
-    const { answers, take, settled } = setUp({ placesMax: 2 });
+    const { answers, take, settled } = setUp({ requestsMax: 2 });
     for (const token of [1, 2, 3]) take(wanting(token, ["a"]));
     await settled();
     expect(answers.get(3)).toBe("denied");
   });
 
   test("and gives up leaves the queue", async () => {
-    const { answers, take, turns, settled } = setUp();
+    const { answers, take, advisoryLocks, settled } = setUp();
     for (const token of [1, 2, 3]) take(wanting(token, ["a"]));
-    turns.end(2);
-    turns.end(1);
+    advisoryLocks.end(2);
+    advisoryLocks.end(1);
     await settled();
     expect([...answers]).toEqual([
       [1, "granted"],
@@ -164,7 +164,7 @@ test("advisory locks are mutually exclusive and bounded, and every request gets 
   );
   await fc.assert(
     fc.asyncProperty(fc.array(event, { maxLength: 60 }), async (events) => {
-      const { runtime, turns } = setUp();
+      const { runtime, advisoryLocks } = setUp();
       const holding = new Map<number, { readonly request: AdvisoryLockRequest; readonly until: number }>();
       let [asked, answered] = [0, 0];
       const onResponse = (request: AdvisoryLockRequest, at: number) => (isGranted: boolean) => {
@@ -179,17 +179,17 @@ test("advisory locks are mutually exclusive and bounded, and every request gets 
       for (const each of events) {
         if (each.kind === "pass") await runtime.pass(each.milliseconds);
         else holding.delete(each.token);
-        if (each.kind === "end") turns.end(each.token);
+        if (each.kind === "end") advisoryLocks.end(each.token);
         if (each.kind === "take") {
           const request = { ...each, since: each.since as CommitTimestamp };
           asked++;
-          void turns.take(request).then(onResponse(request, runtime.now()));
+          void advisoryLocks.take(request).then(onResponse(request, runtime.now()));
         }
         await runtime.pass(0);
-        expect(turns.waiting + turns.held).toBeLessThanOrEqual(LIMITS.placesMax);
+        expect(advisoryLocks.waiting + advisoryLocks.held).toBeLessThanOrEqual(LIMITS.requestsMax);
       }
       await runtime.pass(LIMITS.waitMs + LIMITS.leaseMs + 1);
-      expect([answered, turns.waiting, turns.held]).toEqual([asked, 0, 0]);
+      expect([answered, advisoryLocks.waiting, advisoryLocks.held]).toEqual([asked, 0, 0]);
     }),
   );
 });

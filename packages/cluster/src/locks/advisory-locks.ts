@@ -48,14 +48,14 @@ export interface AdvisoryLockLimits {
   /** After this time no younger transaction overtakes one that waits, in milliseconds. Default 250. */
   readonly overtakenMs: number;
   /** How many transactions may await or hold a lock. Default 512. */
-  readonly placesMax: number;
+  readonly requestsMax: number;
 }
 
 export const DEFAULT_LOCK_LIMITS: AdvisoryLockLimits = Object.freeze({
   leaseMs: 1000,
   waitMs: 1000,
   overtakenMs: 250,
-  placesMax: 512,
+  requestsMax: 512,
 });
 
 /** Since the replica was opened. @internal */
@@ -74,7 +74,7 @@ interface WaitingRequest {
   readonly deadline: Deadline;
   /** Younger transactions may overtake until this time, by the runtime's clock. */
   readonly overtakenUntil: number;
-  readonly answer: (isGranted: boolean) => void;
+  readonly respond: (isGranted: boolean) => void;
 }
 
 interface Holding {
@@ -124,7 +124,7 @@ export class AdvisoryLocks {
     }
     this.#forget(request.token);
     return new Promise((resolve) => {
-      if (this.waiting + this.held < this.#limits.placesMax) this.#enqueue(request, resolve);
+      if (this.waiting + this.held < this.#limits.requestsMax) this.#enqueue(request, resolve);
       else this.#deny(resolve);
       this.#grant();
     });
@@ -135,19 +135,19 @@ export class AdvisoryLocks {
     if (this.#forget(token)) this.#grant();
   }
 
-  #enqueue(request: AdvisoryLockRequest, answer: WaitingRequest["answer"]): void {
+  #enqueue(request: AdvisoryLockRequest, respond: WaitingRequest["respond"]): void {
     const deadline = this.#waits.add(() => {
       this.#waiting.splice(this.#waiting.indexOf(waiting), 1);
-      this.#deny(answer);
+      this.#deny(respond);
       this.#grant();
     });
     const overtakenUntil = this.#runtime.now() + this.#limits.overtakenMs;
-    const waiting: WaitingRequest = { request, deadline, overtakenUntil, answer };
+    const waiting: WaitingRequest = { request, deadline, overtakenUntil, respond };
     const at = this.#waiting.findIndex((other) => isOlder(request, other.request));
     this.#waiting.splice(at < 0 ? this.#waiting.length : at, 0, waiting);
   }
 
-  #deny(respond: WaitingRequest["answer"]): void {
+  #deny(respond: WaitingRequest["respond"]): void {
     this.counters.denied++;
     respond(false);
   }
@@ -158,9 +158,9 @@ export class AdvisoryLocks {
     if (holding !== undefined) this.#leases.cancel(holding.lease);
     const at = this.#waiting.findIndex(({ request }) => request.token === token);
     if (at >= 0) {
-      const [{ deadline, answer }] = this.#waiting.splice(at, 1) as [WaitingRequest];
+      const [{ deadline, respond }] = this.#waiting.splice(at, 1) as [WaitingRequest];
       this.#waits.cancel(deadline);
-      this.#deny(answer);
+      this.#deny(respond);
     }
     return this.#holding.delete(token) || at >= 0;
   }
@@ -182,12 +182,12 @@ export class AdvisoryLocks {
   }
 
   #give(waiting: WaitingRequest): void {
-    const { request, deadline, answer } = waiting;
+    const { request, deadline, respond } = waiting;
     this.#waiting.splice(this.#waiting.indexOf(waiting), 1);
     this.#waits.cancel(deadline);
     this.#hold(request);
     this.counters.granted++;
-    answer(true);
+    respond(true);
   }
 
   #hold(request: AdvisoryLockRequest): void {

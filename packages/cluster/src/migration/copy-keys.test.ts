@@ -114,13 +114,13 @@ describe("keys move between shards while transactions, scans and watches continu
       })();
       const guarded = [...workers, visits].map((worker) => worker.catch((error) => failures.push(error)));
       for (let migration = 0; migration < 6; migration++) {
-        await world.shift();
+        await world.migrate();
         await world.pause(100 * world.random());
       }
       isOver = true;
       await Promise.all(guarded);
       expect(await total(session)).toEqual([ACCOUNTS.length, START * ACCOUNTS.length]);
-      expect(world.shifts.length).toBeGreaterThan(1);
+      expect(world.migrations.length).toBeGreaterThan(1);
       expect(commits).toBeGreaterThan(20);
       // The watch has reported the newest value of each account.
       await world.pause(12_000);
@@ -155,7 +155,7 @@ describe("keys move between shards while transactions, scans and watches continu
 /** All keys go to a new shard. */
 const layout = {
   ...BOOTSTRAPPED,
-  shifts: [{ number: 1, giver: 0, taker: 1, spans: [{ from: 0, to: 2 ** 32 }] }],
+  migrations: [{ number: 1, source: 0, target: 1, spans: [{ from: 0, to: 2 ** 32 }] }],
 };
 const amount = (value: number) => tableFromArrays({ amount: [value] });
 
@@ -174,18 +174,26 @@ test("SH-5: a replica that lags behind the target shard's position sends nothing
   withGuest(async (world) => {
     const target = world.node.replicaOf(1)!;
     const upTo = (world.node.replicaOf(0)!.log.machine.clock + 1) as never;
-    await target.shift({ kind: "receive", shift: 1, attempt: 1, piece: 1, layout, versions: [], upTo });
+    await target.migrate({
+      kind: "receive",
+      migrationNumber: 1,
+      attempt: 1,
+      piece: 1,
+      layout,
+      versions: [],
+      upTo,
+    });
     const until = world.time.now() + 500;
     expect(await world.copy(layout, () => world.time.now() > until)).toBe(false);
-    expect(target.log.machine.shifting.state.coming).toMatchObject({ pieces: 1, upTo });
+    expect(target.log.machine.migration.state.incoming).toMatchObject({ pieces: 1, upTo });
   }));
 
 test("SH-7: a copier detects that another copier's late piece has replaced its own", () =>
   withGuest(async (world, session) => {
     const target = world.node.replicaOf(1)!;
-    const migration = target.shift.bind(target);
-    target.shift = async (command) => {
-      target.shift = migration;
+    const migration = target.migrate.bind(target);
+    target.migrate = async (command) => {
+      target.migrate = migration;
       // The former leader had not seen the commit yet.
       if (command.kind === "receive") await migration({ ...command, versions: [] });
       await migration(command);
@@ -197,16 +205,16 @@ test("SH-7: a copier detects that another copier's late piece has replaced its o
 test("SH-11: a copier that is unaware of the cancellation hands over nothing", () =>
   withGuest(async (world) => {
     const source = world.node.replicaOf(0)!;
-    await source.shift({ kind: "withdraw", shift: 1, round: 2 ** 32 - 1 });
+    await source.migrate({ kind: "withdraw", migrationNumber: 1, round: 2 ** 32 - 1 });
     expect(await world.copy(layout, () => false)).toBe(false);
-    expect(source.log.machine.shifting.edition).toBe(0);
+    expect(source.log.machine.migration.epoch).toBe(0);
   }));
 
 test("a step that no replica could decode is not proposed", () =>
   withGuest(async (world) => {
     const source = world.node.replicaOf(0)!;
     const propose = vi.spyOn(source.consensus, "propose");
-    await expect(source.shift({ kind: "give", layout, round: 2 ** 32 })).rejects.toThrow(/32 bits/);
+    await expect(source.migrate({ kind: "give", layout, round: 2 ** 32 })).rejects.toThrow(/32 bits/);
     expect(propose).not.toHaveBeenCalled();
   }));
 
@@ -218,21 +226,21 @@ test("a migration completes although the target shard's digest takes longer than
     const { schedule } = world.runtime;
     // Each slice of the digest takes as long as a whole digest over millions of keys would.
     world.runtime.schedule = (milliseconds, run) => schedule(milliseconds === 0 ? 4000 : milliseconds, run);
-    for (const shard of [0, 1]) world.node.replicaOf(shard)!.raiseFloors = async () => {};
+    for (const shard of [0, 1]) world.node.replicaOf(shard)!.raiseThresholds = async () => {};
     expect(await world.copy(layout, () => false)).toBe(true);
   }));
 
 test("SH-12: a target shard that has passed keys on has no digest for a late copier", () =>
   withGuest(async (world) => {
     await world.copy(layout, () => false);
-    const next = { ...layout.shifts[0]!, number: 2, giver: 1, taker: 2 };
-    await world.copy({ ...layout, shifts: [...layout.shifts, next] }, () => false);
+    const next = { ...layout.migrations[0]!, number: 2, source: 1, target: 2 };
+    await world.copy({ ...layout, migrations: [...layout.migrations, next] }, () => false);
     const response = await world.node.router.ask(1, {
-      kind: "shift",
+      kind: "migration",
       command: undefined,
-      digest: { shift: 1 },
+      digest: { migrationNumber: 1 },
     });
-    expect(response).toMatchObject({ kind: "shifting", digest: undefined });
+    expect(response).toMatchObject({ kind: "migrationState", digest: undefined });
   }));
 
 test("a migration completes although clients write faster than pieces can be copied one at a time", () =>
@@ -245,8 +253,8 @@ test("a migration completes although clients write faster than pieces can be cop
     });
     await world.pause(100);
     const target = world.node.replicaOf(1)!;
-    const migration = target.shift.bind(target);
-    target.shift = (command) => world.pause(10).then(() => migration(command));
+    const migration = target.migrate.bind(target);
+    target.migrate = (command) => world.pause(10).then(() => migration(command));
     const until = world.time.now() + 2000;
     const isDone = await world.copy(layout, () => world.time.now() > until, 30);
     isOver = true;
@@ -288,8 +296,8 @@ test("a lost digest request is retried", () =>
 test("SH-12: the source shard keeps keys that the target shard has lost", () =>
   withGuest(async (world) => {
     const target = world.node.replicaOf(1)!;
-    const migration = target.shift.bind(target);
-    target.shift = (command) => {
+    const migration = target.migrate.bind(target);
+    target.migrate = (command) => {
       // The memory of the target shard is corrupted.
       if (command.kind === "take") target.log.machine.versions.newest("guest")!.value = undefined;
       return migration(command);
@@ -331,7 +339,7 @@ test("SH-1: a read of one shard needs no validation after a migration", () =>
       time,
       isFresh: true,
       request,
-      edition: 1,
+      epoch: 1,
     });
     expect(response).toMatchObject({ kind: "read", isNewest: true });
   }));
@@ -344,7 +352,7 @@ test("SH-9: a first read that waits for the keys reads at the clock that arrives
     await world.pause(5000);
     const time = { kind: "at-least", timestamp: 0 as never } as const;
     const request = { keys: ["guest"], ranges: [] };
-    const response = world.node.router.ask(1, { kind: "read", time, isFresh: true, request, edition: 1 });
+    const response = world.node.router.ask(1, { kind: "read", time, isFresh: true, request, epoch: 1 });
     await world.move(0, 1);
     expect(await response).toMatchObject({ kind: "read", entries: [{ key: "guest" }] });
   }));
@@ -374,7 +382,7 @@ test("SH-6: a key that was deleted long before copying resumes stays deleted", a
       }
     });
     const { machine } = world.node.replicaOf(1)!.log;
-    await world.copy(layout, () => (machine.shifting.state.coming?.upTo ?? 0) > 0, 30);
+    await world.copy(layout, () => (machine.migration.state.incoming?.upTo ?? 0) > 0, 30);
     expect(machine.versions.newest("guest")).toBeDefined();
     await session.transact((tx) => tx.delete("guest"));
     // The copier's snapshot lease expires, and the deletion is purged.
@@ -398,7 +406,7 @@ test("a migration completes even if each entry is slow and its keys are being wr
           for (const key of ACCOUNTS) tx.write(key, amount(round));
         });
     })();
-    while (world.shifts.length === 0) await world.shift();
+    while (world.migrations.length === 0) await world.migrate();
     isOver = true;
     await writing;
   });

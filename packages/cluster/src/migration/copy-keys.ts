@@ -30,7 +30,7 @@ import { TargetVersion } from "./target-version.ts";
 
 export interface CopyOptions {
   /** The replica of the source shard on this node, which is the leader. */
-  readonly giver: ShardReplica;
+  readonly source: ShardReplica;
   /** The layout after the migration, which is the last one in it. */
   readonly layout: KeyLayout;
   readonly shards: Pick<ShardAccess, "ask">;
@@ -65,7 +65,7 @@ const DIGEST_REQUESTS = 6;
 /** The number of attempts to end a pass. Each fails after ten seconds, which is shorter than a lease. */
 const BUILD_REQUESTS = 60;
 
-type MigrationResponse = Extract<ShardResponse, { kind: "shifting" }>;
+type MigrationResponse = Extract<ShardResponse, { kind: "migrationState" }>;
 
 /**
  * Resolves with whether the target shard owns the keys, and both shards had the same data. Rejects if a shard
@@ -91,44 +91,51 @@ class Copy {
     this.#options = options;
     this.#keys = new KeyMap(options.layout);
     this.#migration = migrationOf(options);
-    this.#target = new TargetVersion(options.shards, this.#migration.taker);
+    this.#target = new TargetVersion(options.shards, this.#migration.target);
     this.#pieceBytes = options.pieceBytes ?? PIECE_BYTES;
   }
 
   /** The source shard's log may show a cancellation before the directory on this node does. */
   get isGivenUp(): boolean {
-    return this.#options.giver.log.machine.shifting.isWithdrawn(this.#migration.number, LAST_ROUND);
+    return this.#options.source.log.machine.migration.isWithdrawn(this.#migration.number, LAST_ROUND);
   }
 
   /** Runs one pass. Resolves with whether the migration is done. */
   async advance(): Promise<boolean> {
-    const { giver, runtime } = this.#options;
+    const { source, runtime } = this.#options;
     const { number } = this.#migration;
     await this.#outwaitPrepared();
     const target = await this.#tell(undefined);
-    if (target.edition >= number) {
+    if (target.epoch >= number) {
       this.#options.onProgress?.({ stage: "taken", after: 0, piece: 0 });
       return this.#finish();
     }
-    const { machine } = giver.log;
-    const isGiven = machine.shifting.edition >= number;
+    const { machine } = source.log;
+    const isGiven = machine.migration.epoch >= number;
     const begun = runtime.now();
     const sent = await this.#pass(target.state, isGiven);
     if (sent === undefined) return false;
     if (isGiven) {
-      const { clock, versions } = giver.log.machine;
+      const { clock, versions } = source.log.machine;
       const { attempt, pieces } = sent;
-      await this.#tell({ kind: "take", shift: number, attempt, pieces, clock, gcFloor: versions.floor });
+      await this.#tell({
+        kind: "take",
+        migrationNumber: number,
+        attempt,
+        pieces,
+        clock,
+        gcFloor: versions.gcThreshold,
+      });
     } else if (sent.now <= FEW_PIECES || runtime.now() - begun < SHORT_PASS_MS) await this.#give();
     return false;
   }
 
   /** A transaction in doubt would keep the keys closed until recovery has decided it. */
   async #outwaitPrepared(): Promise<void> {
-    const { giver, runtime } = this.#options;
-    const { clock, shifting } = giver.log.machine;
-    if (shifting.edition >= this.#migration.number || shifting.state.closing !== undefined) return;
-    await giver.log.until(() => giver.log.machine.watermark >= clock, runtime, IN_DOUBT_MS);
+    const { source, runtime } = this.#options;
+    const { clock, migration } = source.log.machine;
+    if (migration.epoch >= this.#migration.number || migration.state.closing !== undefined) return;
+    await source.log.until(() => source.log.machine.watermark >= clock, runtime, IN_DOUBT_MS);
   }
 
   /**
@@ -138,15 +145,15 @@ class Copy {
    * another copier has sent something meanwhile
    */
   async #pass(
-    { coming }: ShardMigrationState,
+    { incoming }: ShardMigrationState,
     isGiven: boolean,
   ): Promise<{ attempt: number; pieces: number; now: number } | undefined> {
-    const { giver, layout, pieceMs = 30, runtime } = this.#options;
-    const { machine } = giver.log;
+    const { source, layout, pieceMs = 30, runtime } = this.#options;
+    const { machine } = source.log;
     const { number } = this.#migration;
-    const known = coming !== undefined && migrationOf(coming).number === number ? coming : undefined;
+    const known = incoming !== undefined && migrationOf(incoming).number === number ? incoming : undefined;
     // SH-6: a deletion below the GC threshold is purged and would not be sent.
-    const isContinued = known !== undefined && known.upTo > 0 && known.upTo >= machine.versions.floor;
+    const isContinued = known !== undefined && known.upTo > 0 && known.upTo >= machine.versions.gcThreshold;
     const after = isContinued ? known.upTo : undefined;
     const attempt = isContinued ? known.attempt : (known?.attempt ?? 0) + 1;
     // SH-4: a commit that is decided late may still land above the watermark, but not below it.
@@ -158,14 +165,14 @@ class Copy {
     }
     const before = isContinued ? known.pieces : 0;
     let pieces = before;
-    const renew = () => giver.leases.renew(after ?? upTo, runtime.now());
+    const renew = () => source.leases.renew(after ?? upTo, runtime.now());
     const send = async (piece: Piece, isLast: boolean): Promise<boolean> => {
       renew();
-      await this.#target.inherit(giver.log.machine.rules);
+      await this.#target.inherit(source.log.machine.featureVersion);
       pieces++;
       const command: MigrationCommand = {
         kind: "receive",
-        shift: number,
+        migrationNumber: number,
         attempt,
         piece: pieces,
         layout: pieces === 1 ? layout : undefined,
@@ -178,12 +185,12 @@ class Copy {
         renew();
         return this.#tell(command);
       });
-      if (!isGiven) giver.brake.copied(encoded.length, this.#isWanted);
+      if (!isGiven) source.throttle.copied(encoded.length, this.#isWanted);
       // SH-7: a former leader may have sent other versions under the same number.
       return digest === xxHash32(encoded, 0);
     };
     // SH-6: a GC threshold that was proposed before the lease may have been applied meanwhile.
-    const isPassed = () => after !== undefined && after < machine.versions.floor;
+    const isPassed = () => after !== undefined && after < machine.versions.gcThreshold;
     for (const versions of this.#versionsAfter(after, upTo)) {
       // TX-49: their chunks may no longer be those that another leader has begun to send.
       if (isPassed()) return undefined;
@@ -191,9 +198,9 @@ class Copy {
         if (this.#options.isOver() || !(await send(piece, false))) return undefined;
         // SH-21: while the keys cannot be handed over, clients may write enough for any number of passes.
         const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
-        if (stage !== "later pass" || !machine.shifting.isWithdrawn(number, 1))
+        if (stage !== "later pass" || !machine.migration.isWithdrawn(number, 1))
           this.#options.onProgress?.({ stage, after: after ?? 0, piece: pieces - before });
-        if (!isGiven && !giver.brake.isCopierBehind) await pause(runtime, pieceMs);
+        if (!isGiven && !source.throttle.isCopierLagging) await pause(runtime, pieceMs);
       }
     }
     if (isPassed()) return undefined;
@@ -213,7 +220,7 @@ class Copy {
     after: CommitTimestamp | undefined,
     upTo: CommitTimestamp,
   ): Generator<ReceivedVersion[], void> {
-    const { versions } = this.#options.giver.log.machine;
+    const { versions } = this.#options.source.log.machine;
     if (after !== undefined) {
       yield* toPieces(versions.everythingAfter(after, this.#isWanted), after, upTo, this.#pieceBytes);
       return;
@@ -235,18 +242,18 @@ class Copy {
   /** SH-11: the source shard's log decides whether the keys are handed over or the attempt is withdrawn. */
   async #give(): Promise<void> {
     if (this.isGivenUp) return;
-    const { giver, layout, runtime } = this.#options;
+    const { source, layout, runtime } = this.#options;
     const { number } = this.#migration;
-    const { shifting } = giver.log.machine;
-    const { withdrawn } = shifting.state;
+    const { migration } = source.log.machine;
+    const { withdrawn } = migration.state;
     await this.#catchUpWithTarget();
-    const round = (withdrawn?.shift === number ? withdrawn.round : 0) + 1;
-    await giver.shift({ kind: "give", layout, round });
-    giver.brake.release();
-    const isGiven = () => giver.log.machine.shifting.edition >= number;
-    await giver.log.until(isGiven, runtime, CLOSING_MS);
+    const round = (withdrawn?.migrationNumber === number ? withdrawn.round : 0) + 1;
+    await source.migrate({ kind: "give", layout, round });
+    source.throttle.release();
+    const isGiven = () => source.log.machine.migration.epoch >= number;
+    await source.log.until(isGiven, runtime, CLOSING_MS);
     if (isGiven()) return;
-    await giver.shift({ kind: "withdraw", shift: number, round });
+    await source.migrate({ kind: "withdraw", migrationNumber: number, round });
     if (!isGiven()) await pause(runtime, WITHDRAWN_MS);
   }
 
@@ -255,56 +262,60 @@ class Copy {
    * threshold.
    */
   async #catchUpWithTarget(): Promise<void> {
-    const { giver, shards } = this.#options;
+    const { source, shards } = this.#options;
     const time = { kind: "at-least", timestamp: BEFORE_ANY } as const;
     const request = { kind: "read", time, isFresh: false, request: { keys: [], ranges: [] } } as const;
-    const response = await shards.ask(this.#migration.taker, request);
-    if (response.kind === "read") await giver.comeTo(response.at);
+    const response = await shards.ask(this.#migration.target, request);
+    if (response.kind === "read") await source.comeTo(response.at);
   }
 
   /** SH-12: the source shard deletes the keys once both shards are verified to have the same data. */
   async #finish(): Promise<boolean> {
-    const { giver, runtime } = this.#options;
-    const { number, taker } = this.#migration;
-    const { machine } = giver.log;
+    const { source, runtime } = this.#options;
+    const { number, target } = this.#migration;
+    const { machine } = source.log;
     // The `forget` of a former leader may arrive at any time.
-    const isKept = () => machine.shifting.state.given.includes(number);
+    const isKept = () => machine.migration.state.given.includes(number);
     if (isKept()) {
       // The target shard goes first, because its GC threshold keeps rising.
       const digest = await this.#digestOfTarget();
       const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
       if (digest !== undefined && digest !== mine && isKept()) {
-        const message = `SH-12 violated: shards ${giver.log.shard} and ${taker} differ in the keys of migration ${number}`;
+        const message = `SH-12 violated: shards ${source.log.shard} and ${target} differ in the keys of migration ${number}`;
         throw new ClusterError("KHONSU_INVARIANT_VIOLATED", message, { detail: { invariant: "SH-12" } });
       }
-      await giver.shift({ kind: "forget", shift: number });
+      await source.migrate({ kind: "forget", migrationNumber: number });
     }
     return true;
   }
 
   async #digestOfTarget(): Promise<number | undefined> {
-    const request = { kind: "shift", command: undefined, digest: { shift: this.#migration.number } } as const;
+    const request = {
+      kind: "migration",
+      command: undefined,
+      digest: { migrationNumber: this.#migration.number },
+    } as const;
     return (await this.#retrying(DIGEST_REQUESTS, () => this.#callTarget(request, DIGEST_MS))).digest;
   }
 
   /** Repeats a request whose work may take longer than its timeout. */
   async #retrying(attempts: number, call: () => Promise<MigrationResponse>): Promise<MigrationResponse> {
-    for (let asked = 1; ; asked++) {
+    for (let calls = 1; ; calls++) {
       try {
         return await call();
       } catch (error) {
-        if (asked === attempts || this.#options.isOver()) throw error;
+        if (calls === attempts || this.#options.isOver()) throw error;
       }
     }
   }
 
   async #tell(command: MigrationCommand | undefined): Promise<MigrationResponse> {
-    return this.#callTarget({ kind: "shift", command });
+    return this.#callTarget({ kind: "migration", command });
   }
 
-  async #callTarget(request: Extract<ShardRequest, { kind: "shift" }>, timeoutMs?: number) {
-    const response = await this.#options.shards.ask(this.#migration.taker, request, timeoutMs);
-    if (response.kind !== "shifting")
+  async #callTarget(request: Extract<ShardRequest, { kind: "migration" }>, timeoutMs?: number) {
+    const response = await this.#options.shards.ask(this.#migration.target, request, timeoutMs);
+    if (response.kind !== "migrationState")
       throw new Error(`Invariant: unexpected response ${response.kind} to a migration step`);
     return response;
   }

@@ -29,7 +29,7 @@ export interface StalledMigration {
 export const STALLED_MS = 20_000;
 
 export class MigrationProgress {
-  readonly shift: KeyMigration;
+  readonly migrationNumber: KeyMigration;
   readonly #runtime: Pick<Runtime, "now">;
   #since: number;
   #cause: string | undefined;
@@ -37,7 +37,7 @@ export class MigrationProgress {
   readonly #reached = new Map<MigrationStage, MigrationStep>();
 
   constructor(migration: KeyMigration, runtime: Pick<Runtime, "now">) {
-    this.shift = migration;
+    this.migrationNumber = migration;
     this.#runtime = runtime;
     this.#since = runtime.now();
   }
@@ -57,7 +57,7 @@ export class MigrationProgress {
   get stalled(): StalledMigration | undefined {
     const stalledMs = Math.round(this.#runtime.now() - this.#since);
     if (stalledMs < STALLED_MS) return undefined;
-    const { giver: source, number, taker: target } = this.shift;
+    const { source, number, target } = this.migrationNumber;
     return { number, source, target, stalledMs, cause: this.#cause };
   }
 }

@@ -54,12 +54,13 @@ export class MigrationRunner {
   /** The migration that this node runs, if it makes no progress. */
   get stalled(): StalledMigration | undefined {
     const progress = this.#progress;
-    if (progress === undefined || progress.shift.number !== this.#inProgress()?.number) return undefined;
-    return this.#isLeading(progress.shift) ? progress.stalled : undefined;
+    if (progress === undefined || progress.migrationNumber.number !== this.#inProgress()?.number)
+      return undefined;
+    return this.#isLeading(progress.migrationNumber) ? progress.stalled : undefined;
   }
 
   #progressOf(migration: KeyMigration): MigrationProgress {
-    if (this.#progress?.shift.number !== migration.number) {
+    if (this.#progress?.migrationNumber.number !== migration.number) {
       this.#progress = new MigrationProgress(migration, this.#options.runtime);
       this.#reportStalls();
     }
@@ -102,53 +103,53 @@ export class MigrationRunner {
       this.#progress?.fail(error);
       // Another leader may have ended the migration meanwhile, and its target shard may be removed.
       const isOpen = !this.#isClosed && this.#inProgress()?.number === migration.number;
-      if (isOpen && this.#isLeading(migration)) this.#options.onProblem(migration.giver, error);
+      if (isOpen && this.#isLeading(migration)) this.#options.onProblem(migration.source, error);
     }
   }
 
   #inProgress(): KeyMigration | undefined {
     const { state } = this.#options.directory;
-    return state === undefined ? undefined : migrationsOf(state).underWay;
+    return state === undefined ? undefined : migrationsOf(state).inFlight;
   }
 
   async #advance(migration: KeyMigration): Promise<void> {
     const { directory, node, runtime } = this.#options;
-    const { giver, number } = migration;
+    const { source, number } = migration;
     const { delimiter, shardCount } = directory.state!;
     const { done } = migrationsOf(directory.state!);
-    const replica = node.replicaOf(giver);
+    const replica = node.replicaOf(source);
     if (replica === undefined || !this.#isLeading(migration)) {
       this.#progress = undefined;
       return;
     }
     const progress = this.#progressOf(migration);
     const onProgress = progress.reach.bind(progress);
-    const layout: KeyLayout = { shardCount, delimiter, shifts: [...done, migration] };
-    const isGiven = () => replica.log.machine.shifting.edition >= number;
+    const layout: KeyLayout = { shardCount, delimiter, migrations: [...done, migration] };
+    const isGiven = () => replica.log.machine.migration.epoch >= number;
     const isCancelled = () => {
-      const { isCancelled: is, underWay } = migrationsOf(directory.state!);
-      return underWay?.number !== number || (is && !isGiven());
+      const { isCancelled: is, inFlight } = migrationsOf(directory.state!);
+      return inFlight?.number !== number || (is && !isGiven());
     };
     const isOver = () => this.#isClosed || !this.#isLeading(migration) || isCancelled();
     const { pieceBytes } = this.#options;
-    const options = { giver: replica, layout, shards: node.router, runtime, pieceBytes, isOver, onProgress };
+    const options = { source: replica, layout, shards: node.router, runtime, pieceBytes, isOver, onProgress };
     if (await copyKeys(options)) {
-      await directory.change({ kind: "endShift", shift: number, isDone: true });
+      await directory.change({ kind: "endMigration", migrationNumber: number, isDone: true });
     } else if (isCancelled() && this.#isLeading(migration)) await this.#withdraw(migration, isGiven);
   }
 
   /** SH-11: the source shard's log determines whether the cancellation arrived in time. */
-  async #withdraw({ giver, number, taker }: KeyMigration, isGiven: () => boolean): Promise<void> {
+  async #withdraw({ source, number, target }: KeyMigration, isGiven: () => boolean): Promise<void> {
     const { directory, node } = this.#options;
-    if (migrationsOf(directory.state!).underWay?.number !== number) return;
-    const command = { kind: "withdraw", shift: number, round: LAST_ROUND } as const;
-    await node.replicaOf(giver)!.shift(command);
+    if (migrationsOf(directory.state!).inFlight?.number !== number) return;
+    const command = { kind: "withdraw", migrationNumber: number, round: LAST_ROUND } as const;
+    await node.replicaOf(source)!.migrate(command);
     if (isGiven()) return;
-    await node.router.ask(taker, { kind: "shift", command });
-    await directory.change({ kind: "endShift", shift: number, isDone: false });
+    await node.router.ask(target, { kind: "migration", command });
+    await directory.change({ kind: "endMigration", migrationNumber: number, isDone: false });
   }
 
-  #isLeading({ giver }: KeyMigration): boolean {
-    return this.#options.node.replicaOf(giver)?.consensus.status().isLeader === true;
+  #isLeading({ source }: KeyMigration): boolean {
+    return this.#options.node.replicaOf(source)?.consensus.status().isLeader === true;
   }
 }

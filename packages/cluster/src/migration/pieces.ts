@@ -90,23 +90,23 @@ function* toParts(
   bytesMax: number,
 ): Generator<ReceivedVersion, void> {
   if (value === undefined) {
-    yield { key, timestamp, behind: 0, chunks: undefined };
+    yield { key, timestamp, chunksBefore: 0, chunks: undefined };
     return;
   }
   const base = hasBase && older?.overwrittenAt === timestamp ? older.value : undefined;
   const added = base === undefined ? undefined : value.chunksBehind(base);
-  let behind = added === undefined ? 0 : base!.chunkCount;
-  let [chunks, count, bytes] = [[] as Uint8Array[], behind, 0];
+  let chunksBefore = added === undefined ? 0 : base!.chunkCount;
+  let [chunks, count, bytes] = [[] as Uint8Array[], chunksBefore, 0];
   for (const chunk of added ?? value.eachChunk()) {
     if (chunks.length > 0 && bytes + CHUNK_BYTES + chunk.length > bytesMax) {
-      yield { key, timestamp, behind, chunks };
-      [behind, chunks, bytes] = [count, [], 0];
+      yield { key, timestamp, chunksBefore, chunks };
+      [chunksBefore, chunks, bytes] = [count, [], 0];
     }
     chunks.push(chunk);
     count = countWith(count, readTableChunk(chunk));
     bytes += CHUNK_BYTES + chunk.length;
   }
-  yield { key, timestamp, behind, chunks };
+  yield { key, timestamp, chunksBefore, chunks };
 }
 
 function sizeOf({ chunks = [], key }: ReceivedVersion): number {

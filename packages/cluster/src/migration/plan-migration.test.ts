@@ -12,10 +12,10 @@ const END = 2 ** 32;
 describe("dividing", () => {
   test("moves the upper half of the hashes to a new shard on separate nodes", () => {
     const state = done(bootstrapped(5, 1), planMigration(bootstrapped(5, 1), { kind: "split", shard: 0 })!);
-    expect(migrationsOf(state).underWay).toEqual({
+    expect(migrationsOf(state).inFlight).toEqual({
       number: 1,
-      giver: 0,
-      taker: 1,
+      source: 0,
+      target: 1,
       spans: [{ from: END / 2, to: END }],
     });
     expect(state.groups.get(1)!.replicas).toHaveLength(3);
@@ -26,7 +26,7 @@ describe("dividing", () => {
     const merged = migrated(two, { kind: "merge", shard: 0, into: 1 });
     const again = migrated(merged, { kind: "split", shard: 1 });
     expect(shardsOf(again)).toEqual([0, 1]);
-    expect(migrationsOf(again).done.at(-1)).toMatchObject({ giver: 1, taker: 0 });
+    expect(migrationsOf(again).done.at(-1)).toMatchObject({ source: 1, target: 0 });
   });
 
   test("makes equal parts", () => {
@@ -41,14 +41,14 @@ describe("dividing", () => {
   });
 
   test("happens once, however often and late it is requested", () => {
-    const change = { kind: "split", shard: 0, edition: 0 } as const;
+    const change = { kind: "split", shard: 0, epoch: 0 } as const;
     const command = planMigration(bootstrapped(3, 1), change)!;
     const begun = done(bootstrapped(3, 1), command);
     expect(done(begun, planMigration(begun, change)!)).toBe(begun);
-    const ended = done(begun, { kind: "endShift", shift: 1, isDone: true });
+    const ended = done(begun, { kind: "endMigration", migrationNumber: 1, isDone: true });
     expect(done(ended, command)).toBe(ended);
     expect(planMigration(ended, change)).toBeUndefined();
-    expect(() => planMigration(begun, { ...change, edition: 1 })).toThrow(/does not know yet/);
+    expect(() => planMigration(begun, { ...change, epoch: 1 })).toThrow(/does not know yet/);
   });
 
   test("rejects a shard without keys, and a second concurrent migration", () => {
@@ -71,7 +71,7 @@ test("merging a shard without keys, or cancelling without a migration, is a no-o
 
 describe("SH-15: removing", () => {
   const merged = migrated(bootstrapped(3, 2), { kind: "merge", shard: 1, into: 0 });
-  const removal = { kind: "removeShard", shard: 1, edition: 1, idFloor: 2 ** 52 } as const;
+  const removal = { kind: "removeShard", shard: 1, epoch: 1, idFloor: 2 ** 52 } as const;
   const split = { kind: "split", shard: 0 } as const;
 
   test("dissolves the group, and its number is not reused", () => {
@@ -84,7 +84,7 @@ describe("SH-15: removing", () => {
   });
 
   test.each([
-    ["has keys", bootstrapped(3, 2), { edition: 0 }],
+    ["has keys", bootstrapped(3, 2), { epoch: 0 }],
     ["is about to get keys", done(merged, planMigration(merged, split)!), {}],
     ["has had keys again", migrated(migrated(merged, split), { kind: "merge", shard: 1, into: 0 }), {}],
     [
@@ -107,7 +107,7 @@ test("a stored state with a removed shard and growth settings can be read", () =
   const stored =
     "CAUSB2NsdXN0ZXIYAigDMAE6JwgBEgxob3N0LTE6NTAwNTEhAAAAAAAA8D8oATIIZGlzay0xLTE4AUIGEgQIARABQgoIgIBAEgQIARABShwIARISCAEQASIMCICAgIAIEICAgIAQKgQIARBNUggIABCAgICAIA==";
   expect(decodeState(Buffer.from(stored, "base64"))).toMatchObject({
-    shifts: { removed: [{ shard: 1, idFloor: 77 }] },
+    migrations: { removed: [{ shard: 1, idFloor: 77 }] },
     growth: { isAutomatic: false, bytesMax: 2 ** 33 },
   });
 });

@@ -16,7 +16,7 @@ export type ShardChange =
       /** Default 2. */
       readonly parts?: number | undefined;
       /** The expected shard epoch, so that a repeated request does not split the shard again. */
-      readonly edition?: number | undefined;
+      readonly epoch?: number | undefined;
     }
   /** Moves all keys of a shard to another one. */
   | { readonly kind: "merge"; readonly shard: number; readonly into: number }
@@ -28,32 +28,32 @@ export type ShardChange =
 /** @returns the command for the directory; undefined if there is nothing to do */
 export function planMigration(state: DirectoryState, change: ShardChange): DirectoryCommand | undefined {
   if (change.kind === "setGrowth") return change;
-  const { underWay } = migrationsOf(state);
+  const { inFlight } = migrationsOf(state);
   if (change.kind === "cancel") {
-    return underWay === undefined ? undefined : { kind: "cancelShift", shift: underWay.number };
+    return inFlight === undefined ? undefined : { kind: "cancelMigration", migrationNumber: inFlight.number };
   }
   const keys = keysOf(state);
   const spans = keys.spansOf(change.shard);
   if (change.kind === "merge") {
     if (spans.length === 0) return undefined;
-    return { kind: "beginShift", giver: change.shard, taker: change.into, spans, founders: [] };
+    return { kind: "beginMigration", source: change.shard, target: change.into, spans, founders: [] };
   }
-  const known = keys.editionOf(change.shard);
-  const { edition = known, parts = 2 } = change;
-  if (edition < known) return undefined;
-  if (edition > known) {
+  const known = keys.epochOf(change.shard);
+  const { epoch = known, parts = 2 } = change;
+  if (epoch < known) return undefined;
+  if (epoch > known) {
     const message = `This node does not know yet which keys shard ${change.shard} has now`;
     throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
   }
   if (spans.length === 0) {
     throw new ClusterError("KHONSU_SHIFT_REFUSED", `Shard ${change.shard} cannot be split: it has no keys`);
   }
-  const taker = shardsOf(state).find((shard) => !keys.shards.includes(shard));
-  const founders = taker === undefined ? nodesForOneMore(state) : [];
+  const target = shardsOf(state).find((shard) => !keys.shards.includes(shard));
+  const founders = target === undefined ? nodesForOneMore(state) : [];
   return {
-    kind: "beginShift",
-    giver: change.shard,
-    taker,
+    kind: "beginMigration",
+    source: change.shard,
+    target,
     spans: change.spans ?? upperPart(spans, parts),
     founders,
   };

@@ -12,28 +12,31 @@ import { digestOf } from "./digest.ts";
 
 export class TakenDigest {
   readonly #runtime: Runtime;
-  #made: { readonly shift: number; readonly digest: Promise<number | undefined> } | undefined;
+  #made: { readonly migrationNumber: number; readonly digest: Promise<number | undefined> } | undefined;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
   /** Resolves with undefined if the versions of that time are purged, or after a later migration. */
-  async of(machine: ShardStateMachine, shift: number): Promise<number | undefined> {
-    const { edition } = machine.shifting;
-    if (edition < shift) throw new Error(`Key migration ${shift} is not known here`);
-    if (edition > shift) return undefined;
-    if (this.#made?.shift !== shift) this.#made = { shift, digest: this.#make(machine, shift) };
+  async of(machine: ShardStateMachine, migrationNumber: number): Promise<number | undefined> {
+    const { epoch } = machine.migration;
+    if (epoch < migrationNumber) throw new Error(`Key migration ${migrationNumber} is not known here`);
+    if (epoch > migrationNumber) return undefined;
+    if (this.#made?.migrationNumber !== migrationNumber)
+      this.#made = { migrationNumber, digest: this.#make(machine, migrationNumber) };
     return this.#made.digest;
   }
 
   async #make(machine: ShardStateMachine, migration: number): Promise<number | undefined> {
-    const { layout, taken } = machine.shifting.state;
-    if (layout === undefined || taken?.shift !== migration) return undefined;
+    const { layout, taken } = machine.migration.state;
+    if (layout === undefined || taken?.migrationNumber !== migration) return undefined;
     const keys = new KeyMap(layout);
-    const { spans } = layout.shifts.find(({ number }) => number === migration)!;
+    const { spans } = layout.migrations.find(({ number }) => number === migration)!;
     const isWanted = (key: string) => isWithin(spans, keys.hashOf(key));
     const digest = await digestOf(machine, isWanted, taken.clock, () => pause(this.#runtime, 0));
-    return taken.clock < machine.versions.floor || machine.shifting.edition > migration ? undefined : digest;
+    return taken.clock < machine.versions.gcThreshold || machine.migration.epoch > migration
+      ? undefined
+      : digest;
   }
 }

@@ -39,14 +39,15 @@ export class TargetVersion {
 
   async #request(atLeast: number): Promise<void> {
     this.#requested = Math.max(this.#requested, atLeast);
-    const isAnswered = await this.#ask({ kind: "rules", isOfNode: false, atLeast });
+    const hasResponded = await this.#call({ kind: "featureVersion", isOfNode: false, atLeast });
     // Earlier releases reject `atLeast`.
-    if (!isAnswered && atLeast === ROWS_VERSION) await this.#ask({ kind: "rules", isOfNode: false });
+    if (!hasResponded && atLeast === ROWS_VERSION)
+      await this.#call({ kind: "featureVersion", isOfNode: false });
   }
 
-  async #ask(request: ShardRequest): Promise<boolean> {
+  async #call(request: ShardRequest): Promise<boolean> {
     const response = await this.#shards.ask(this.#shard, request).catch(() => undefined);
-    if (response?.kind === "rules") this.#known = Math.max(this.#known, response.version);
-    return response?.kind === "rules";
+    if (response?.kind === "featureVersion") this.#known = Math.max(this.#known, response.version);
+    return response?.kind === "featureVersion";
   }
 }

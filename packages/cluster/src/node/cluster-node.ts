@@ -24,7 +24,7 @@ import {
   keepClock,
   purgeSome,
   type Retention,
-  Tenure,
+  ThresholdKeeper,
 } from "../replica/threshold-keeper.ts";
 import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
@@ -42,6 +42,8 @@ export interface ClusterNodeOptions {
   readonly runtime: Runtime;
   /** Milliseconds since 1970 by this node's clock. */
   readonly wallClock: () => number;
+  readonly timeouts?: Partial<SessionTimeouts>;
+  /** @deprecated Use `timeouts`. */
   readonly patience?: Partial<SessionTimeouts>;
   readonly retention?: Partial<Retention>;
   /** The default of `timeoutMs` is `retention.snapshotMs`. */
@@ -52,7 +54,7 @@ export interface ClusterNodeOptions {
    * The highest feature version that the node knows. Default: the highest of this code. Upgrade tests set a
    * lower one.
    */
-  readonly rules?: number;
+  readonly featureVersion?: number;
   /** The length of a tick, in milliseconds. Recovery checks for work every ten ticks. Default 10. */
   readonly tickMs?: number;
 }
@@ -60,7 +62,7 @@ export interface ClusterNodeOptions {
 interface Hosted {
   readonly replica: ShardReplica;
   readonly history: ClockHistory;
-  tenure: Tenure;
+  thresholds: ThresholdKeeper;
   recovery: { readonly machine: object; readonly watch: Recovery } | undefined;
 }
 
@@ -83,7 +85,9 @@ export class ClusterNode {
   /** @internal */
   readonly clock: HybridClock;
   /** @internal */
-  readonly turnBoard = new AdvisoryLockTable();
+  readonly advisoryLocks = new AdvisoryLockTable();
+  /** @deprecated Use `advisoryLocks`. */
+  readonly turnBoard: AdvisoryLockTable = this.advisoryLocks;
   readonly #options: ClusterNodeOptions;
   readonly #retention: Retention;
   readonly #hosted = new Map<number, Hosted>();
@@ -157,18 +161,19 @@ export class ClusterNode {
 
   /** Serves a request from another node, or from a client through that node, to a shard on this node. */
   serve(shard: number, request: ShardRequest): Promise<ShardResponse> {
-    const { placement, rules = LATEST_VERSION } = this.#options;
+    const { placement, featureVersion = LATEST_VERSION } = this.#options;
     const isUnknown =
-      request.kind === "rules" &&
-      (rules < ROWS_VERSION ||
-        (rules === ROWS_VERSION && (request.edition ?? request.atLeast ?? request.isPassive) !== undefined));
+      request.kind === "featureVersion" &&
+      (featureVersion < ROWS_VERSION ||
+        (featureVersion === ROWS_VERSION &&
+          (request.epoch ?? request.atLeast ?? request.isPassive) !== undefined));
     if (isUnknown) {
       return Promise.reject(
         new ClusterError("KHONSU_REQUEST_MALFORMED", "This version does not support the request"),
       );
     }
-    if (request.kind === "rules" && request.isOfNode)
-      return Promise.resolve({ kind: "rules", version: rules });
+    if (request.kind === "featureVersion" && request.isOfNode)
+      return Promise.resolve({ kind: "featureVersion", version: featureVersion });
     const hosted = this.#isClosed ? undefined : this.#hosted.get(shard);
     if (hosted !== undefined) return hosted.replica.serve(request);
     const removed = placement.removed?.(shard);
@@ -186,7 +191,7 @@ export class ClusterNode {
       coordinator: this.coordinators,
       clock: this.clock,
       runtime,
-      turnBoard: this.turnBoard,
+      advisoryLocks: this.advisoryLocks,
     });
   }
 
@@ -213,7 +218,7 @@ export class ClusterNode {
    * be opened.
    */
   async openReplica(shard: number, how: ReplicaStart): Promise<void> {
-    const { openConsensus, runtime, patience } = this.#options;
+    const { openConsensus, runtime, patience, timeouts = patience } = this.#options;
     if (this.#hosted.has(shard)) throw new Error(`Invariant: shard ${shard} has one replica on a node`);
     const log = new ShardLog(
       shard,
@@ -227,32 +232,37 @@ export class ClusterNode {
       consensus,
       runtime,
       clock: this.clock,
-      askHome: (id, request) => this.router.askHome(id, request),
+      callHome: (id, request) => this.router.callHome(id, request),
       commonVersion: () => this.#commonVersion(shard),
-      patience: { ...DEFAULT_TIMEOUTS, ...patience },
+      timeouts: { ...DEFAULT_TIMEOUTS, ...timeouts },
       positionMs: Math.max(POSITION_MIN_MS, this.#retention.snapshotMs / 4),
       uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
       hasMemoryFor: this.#options.hasMemoryFor,
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
     const history = new ClockHistory(Math.max(snapshotMs, snapshotMaxMs, outcomeMs));
-    this.#hosted.set(shard, { replica, history, tenure: new Tenure(this.#retention), recovery: undefined });
+    this.#hosted.set(shard, {
+      replica,
+      history,
+      thresholds: new ThresholdKeeper(this.#retention),
+      recovery: undefined,
+    });
   }
 
   /** TX-38: the highest feature version that all nodes with replicas confirm. */
   async #commonVersion(shard: number): Promise<number> {
-    const { placement, rules = LATEST_VERSION, self, transport } = this.#options;
+    const { placement, featureVersion = LATEST_VERSION, self, transport } = this.#options;
     // A node that has just started may not know the other nodes yet.
     if (placement.replicasOf(shard).length === 0) return MERGE_VERSION;
     const nodes = new Set<number>();
     for (let each = 0; each < placement.shardCount; each++) {
       for (const node of placement.replicasOf(each)) if (node !== self) nodes.add(node);
     }
-    const asked = Array.from(nodes, async (node) => {
-      const response = await transport.ask(node, shard, { kind: "rules", isOfNode: true });
-      return response.kind === "rules" ? response.version : MERGE_VERSION;
+    const versions = Array.from(nodes, async (node) => {
+      const response = await transport.ask(node, shard, { kind: "featureVersion", isOfNode: true });
+      return response.kind === "featureVersion" ? response.version : MERGE_VERSION;
     });
-    return Math.min(rules, ...(await Promise.all(asked)));
+    return Math.min(featureVersion, ...(await Promise.all(versions)));
   }
 
   /** Keys of a shard have moved. */
@@ -260,7 +270,7 @@ export class ClusterNode {
     this.#options.placement.learn?.(layout);
     // SH-13: clients may hold snapshot leases that only the source shard knows, as after an election.
     const hosted = this.#hosted.get(shard);
-    if (hosted !== undefined) hosted.tenure = new Tenure(this.#retention);
+    if (hosted !== undefined) hosted.thresholds = new ThresholdKeeper(this.#retention);
   }
 
   /** Stops serving a shard. The caller closes the log. */
@@ -300,9 +310,9 @@ export class ClusterNode {
       const now = runtime.now();
       const clocks = this.replicas.map(({ log }) => log.machine.clock);
       const latest = Math.max(0, ...clocks) as CommitTimestamp;
-      for (const { history, replica, tenure } of this.#hosted.values()) {
+      for (const { history, replica, thresholds } of this.#hosted.values()) {
         history.note(replica.log.machine.clock, now);
-        const ledMs = tenure.ledMs(now);
+        const ledMs = thresholds.ledMs(now);
         advanceThresholds(replica, history, retention, ledMs, now);
         keepClock(replica, latest, ledMs);
         replica.uploads.dropAbandoned();
@@ -316,7 +326,7 @@ export class ClusterNode {
   #recover(hosted: Hosted): void {
     const { replica } = hosted;
     const { isLeader } = replica.consensus.status();
-    hosted.tenure.note(isLeader, this.#options.runtime.now());
+    hosted.thresholds.note(isLeader, this.#options.runtime.now());
     if (!isLeader) {
       hosted.recovery = undefined;
       return;
@@ -326,8 +336,8 @@ export class ClusterNode {
     const { machine } = replica.log;
     if (hosted.recovery?.machine !== machine) {
       const seed = Math.floor(this.#options.runtime.random() * 2 ** 32);
-      const patienceTicks = DEFAULT_PACE.patienceTicks / LOOK_TICKS;
-      hosted.recovery = { machine, watch: new Recovery(machine, { seed, patienceTicks }) };
+      const recoveryDelayTicks = DEFAULT_PACE.patienceTicks / LOOK_TICKS;
+      hosted.recovery = { machine, watch: new Recovery(machine, { seed, recoveryDelayTicks }) };
     }
     for (const { id, participants } of hosted.recovery.watch.tick())
       void this.coordinators.recover(id, participants);

@@ -7,7 +7,7 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 
 export function responseOfRemovedShard(
   removed: RemovedShard,
-  { delimiter, shardCount, shifts }: KeyLayout,
+  { delimiter, shardCount, migrations }: KeyLayout,
   request: ShardRequest,
 ): ShardResponse {
   switch (request.kind) {
@@ -15,11 +15,11 @@ export function responseOfRemovedShard(
       return { kind: "status", status: statusAt(removed, request.request.id), clock: BEFORE_ANY };
     case "awaitChange":
       return { kind: "outdated", clock: BEFORE_ANY };
-    case "shift":
+    case "migration":
     case "turn":
       return { kind: "unavailable", message: `shard ${removed.shard} was removed` };
     default:
-      return { kind: "moved", layout: { shardCount, delimiter, shifts } };
+      return { kind: "moved", layout: { shardCount, delimiter, migrations } };
   }
 }
 

@@ -30,7 +30,7 @@ export interface RouterOptions {
   /** Called when a shard has rejected a timestamp as too far ahead. */
   readonly onClockSkew?: () => void;
   /** The timeout for one node, in milliseconds. Default 2,000. */
-  readonly askMs?: number;
+  readonly callMs?: number;
   /** How long all nodes together may take, in milliseconds. Default 10,000. */
   readonly totalMs?: number;
 }
@@ -57,7 +57,7 @@ interface PendingCall {
 /** @internal */
 export class Router implements ShardAccess {
   readonly #options: RouterOptions;
-  readonly #askMs: number;
+  readonly #callMs: number;
   readonly #totalMs: number;
   /** The node that responded last, by shard. */
   readonly #preferred = new Map<number, number>();
@@ -69,7 +69,7 @@ export class Router implements ShardAccess {
   constructor(options: RouterOptions) {
     this.#options = options;
     this.#timer = new EarliestTimer(options.runtime, (now) => this.#giveUp(now));
-    this.#askMs = options.askMs ?? 2000;
+    this.#callMs = options.callMs ?? 2000;
     this.#totalMs = options.totalMs ?? 10_000;
   }
 
@@ -80,21 +80,21 @@ export class Router implements ShardAccess {
   /**
    * Sends a request to a shard.
    *
-   * @param timeoutMs the timeout of one attempt, in milliseconds. Default: `askMs`
+   * @param timeoutMs the timeout of one attempt, in milliseconds. Default: `callMs`
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
-  async ask(shard: number, request: ShardRequest, timeoutMs = this.#askMs): Promise<ServedResponse> {
+  async ask(shard: number, request: ShardRequest, timeoutMs = this.#callMs): Promise<ServedResponse> {
     const { runtime } = this.#options;
     // The safe timestamp is requested when other nodes may be down, and the feature version when they may not
     // support the request. Both go to each replica only once.
-    const isOnce = request.kind === "reach" || request.kind === "rules";
-    const askMs = request.kind === "reach" ? Math.min(timeoutMs, REACH_MS) : timeoutMs;
+    const isOnce = request.kind === "reach" || request.kind === "featureVersion";
+    const callMs = request.kind === "reach" ? Math.min(timeoutMs, REACH_MS) : timeoutMs;
     const deadline = isOnce ? 0 : runtime.now() + Math.max(this.#totalMs, timeoutMs);
     /** Why the nodes have not responded, by node. */
     const reasons = new Map<number, string>();
     for (let round = 0; ; round++) {
       for (const node of this.#candidates(shard, request)) {
-        const response = await this.#askNode(node, shard, request, askMs);
+        const response = await this.#callNode(node, shard, request, callMs);
         if (response.kind === "clock-skew") {
           this.#options.onClockSkew?.();
           throw skewed(response.clock);
@@ -105,7 +105,7 @@ export class Router implements ShardAccess {
         }
         reasons.set(node, response.message);
         this.#preferred.delete(shard);
-        this.#avoided.set(shard, { node, until: runtime.now() + this.#askMs });
+        this.#avoided.set(shard, { node, until: runtime.now() + this.#callMs });
         if (!isOnce && runtime.now() > deadline) throw unavailable(shard, reasons);
       }
       if (isOnce) throw unavailable(shard, reasons);
@@ -115,22 +115,27 @@ export class Router implements ShardAccess {
   }
 
   /** Sends a request to a participant of a transaction. */
-  async askParticipant(shard: number, request: CommitRequest): Promise<ShardStatus> {
+  async callParticipant(shard: number, request: CommitRequest): Promise<ShardStatus> {
     const response = await this.ask(shard, { kind: "commit", request });
     if (response.kind !== "status")
       throw new Error(`Invariant: a commit request is answered with a status, not ${response.kind}`);
     return response.status;
   }
 
-  askHome(id: TransactionId, request: CommitRequest): Promise<ShardStatus> {
-    return this.askParticipant(id.home, request);
+  /** @deprecated Use `callParticipant`. */
+  askParticipant(shard: number, request: CommitRequest): Promise<ShardStatus> {
+    return this.callParticipant(shard, request);
+  }
+
+  callHome(id: TransactionId, request: CommitRequest): Promise<ShardStatus> {
+    return this.callParticipant(id.home, request);
   }
 
   /**
    * Calls one node. If another node becomes the leader meanwhile, the router stops waiting, because the old
    * leader may have stopped. Every request may be resent, so a late response is harmless.
    */
-  #askNode(node: number, shard: number, request: ShardRequest, timeoutMs: number): Promise<ShardResponse> {
+  #callNode(node: number, shard: number, request: ShardRequest, timeoutMs: number): Promise<ShardResponse> {
     const { leaderOf, runtime, self, transport } = this.#options;
     const isLeader = node !== self && leaderOf?.(shard) === node;
     return new Promise((resolve) => {

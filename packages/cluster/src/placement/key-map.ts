@@ -19,14 +19,14 @@ export interface KeyMapOptions {
    */
   readonly delimiter?: string | undefined;
   /** The key migrations since bootstrap. Default: none. */
-  readonly shifts?: readonly KeyMigration[] | undefined;
+  readonly migrations?: readonly KeyMigration[] | undefined;
 }
 
 const EVERYTHING: readonly Span[] = [{ from: 0, to: TOKEN_COUNT }];
 
 export class KeyMap implements KeyPlacement {
   readonly delimiter: string | undefined;
-  readonly shifts: readonly KeyMigration[];
+  readonly migrations: readonly KeyMigration[];
   readonly #map: ShardMap;
   /** Undefined without migrations. Then `#map` alone determines the shard of a key. */
   readonly #table: SpanTable | undefined;
@@ -36,7 +36,7 @@ export class KeyMap implements KeyPlacement {
   readonly #scratch = new Uint8Array(256);
 
   /** @throws RangeError if `shardCount` or `delimiter` is out of range */
-  constructor({ shardCount, delimiter, shifts = [] }: KeyMapOptions) {
+  constructor({ shardCount, delimiter, migrations = [] }: KeyMapOptions) {
     if (delimiter !== undefined && !(delimiter.length === 1 && delimiter <= "\x7f")) {
       throw new RangeError(
         `The delimiter must be one character of U+0000 to U+007F: it is ${JSON.stringify(delimiter)}`,
@@ -47,8 +47,8 @@ export class KeyMap implements KeyPlacement {
       ...(delimiter === undefined ? {} : { delimiter: delimiter.charCodeAt(0) }),
     });
     this.delimiter = delimiter;
-    this.shifts = shifts;
-    this.#table = shifts.length === 0 ? undefined : new SpanTable({ shardCount, shifts });
+    this.migrations = migrations;
+    this.#table = migrations.length === 0 ? undefined : new SpanTable({ shardCount, migrations });
     this.#all = this.#table?.owners() ?? Array.from({ length: shardCount }, (_, shard) => shard);
   }
 
@@ -78,8 +78,8 @@ export class KeyMap implements KeyPlacement {
     return this.#all;
   }
 
-  editionOf(shard: number): number {
-    return epochIn(this.shifts, shard);
+  epochOf(shard: number): number {
+    return epochIn(this.migrations, shard);
   }
 
   spansOf(shard: number): readonly Span[] {

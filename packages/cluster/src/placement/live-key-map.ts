@@ -36,11 +36,11 @@ export class LiveKeyMap implements KeyPlacement {
 }
 
 /** How many shard numbers have been used. Migrations may have added shards to the initial ones. */
-export function shardsEver({ shardCount, shifts }: Pick<KeyLayout, "shardCount" | "shifts">): number {
-  return shifts.reduce((count, { taker }) => Math.max(count, taker + 1), shardCount);
+export function shardsEver({ shardCount, migrations }: Pick<KeyLayout, "shardCount" | "migrations">): number {
+  return migrations.reduce((count, { target }) => Math.max(count, target + 1), shardCount);
 }
 
 /** Migrations are numbered, and each layout includes all migrations up to its last one. */
-export function isNewer(layout: Pick<KeyLayout, "shifts">, than: Pick<KeyLayout, "shifts">): boolean {
-  return (layout.shifts.at(-1)?.number ?? 0) > (than.shifts.at(-1)?.number ?? 0);
+export function isNewer(layout: Pick<KeyLayout, "migrations">, than: Pick<KeyLayout, "migrations">): boolean {
+  return (layout.migrations.at(-1)?.number ?? 0) > (than.migrations.at(-1)?.number ?? 0);
 }

@@ -9,13 +9,13 @@ export class SpanTable {
   #starts: number[] = [];
   #owners: number[] = [];
 
-  constructor({ shardCount, shifts }: Pick<KeyLayout, "shardCount" | "shifts">) {
+  constructor({ shardCount, migrations }: Pick<KeyLayout, "shardCount" | "migrations">) {
     for (let shard = 0; shard < shardCount; shard++) {
       // The first hash that `ShardMap` scales to the shard.
       this.#starts.push(Math.ceil((shard * TOKEN_COUNT) / shardCount));
       this.#owners.push(shard);
     }
-    for (const migration of shifts) this.#apply(migration);
+    for (const migration of migrations) this.#apply(migration);
   }
 
   ownerOf(hash: number): number {
@@ -44,7 +44,7 @@ export class SpanTable {
     return found;
   }
 
-  #apply({ spans, taker }: KeyMigration): void {
+  #apply({ spans, target }: KeyMigration): void {
     const starts: number[] = [];
     const owners: number[] = [];
     const add = (start: number, owner: number): void => {
@@ -60,7 +60,7 @@ export class SpanTable {
         while (next < spans.length && spans[next]!.to <= from) next++;
         const span = spans[next];
         const isMoved = span !== undefined && span.from <= from;
-        add(from, isMoved ? taker : this.#owners[at]!);
+        add(from, isMoved ? target : this.#owners[at]!);
         const until = isMoved ? span.to : (span?.from ?? end);
         from = Math.min(end, until);
       }

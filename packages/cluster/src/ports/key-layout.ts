@@ -12,8 +12,8 @@ export interface Span {
 /** A move of keys from one shard to another. The directory numbers migrations starting at 1. */
 export interface KeyMigration {
   readonly number: number;
-  readonly giver: number;
-  readonly taker: number;
+  readonly source: number;
+  readonly target: number;
   /** In ascending order; at least one. */
   readonly spans: readonly Span[];
 }
@@ -30,7 +30,7 @@ export interface KeyLayout {
   readonly shardCount: number;
   readonly delimiter: string | undefined;
   /** All migrations so far, in order. */
-  readonly shifts: readonly KeyMigration[];
+  readonly migrations: readonly KeyMigration[];
 }
 
 /**
@@ -38,5 +38,5 @@ export interface KeyLayout {
  * layouts with the same epoch for a shard agree on that shard's keys.
  */
 export function epochIn(migrations: readonly KeyMigration[], shard: number): number {
-  return migrations.findLast(({ giver, taker }) => giver === shard || taker === shard)?.number ?? 0;
+  return migrations.findLast(({ source, target }) => source === shard || target === shard)?.number ?? 0;
 }

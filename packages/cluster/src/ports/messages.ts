@@ -80,7 +80,7 @@ export type ShardRequest =
       /** Whether the replica first applies everything that was decided before the request. */
       readonly isFresh: boolean;
       readonly request: ReadRequest;
-      readonly edition?: ShardEpoch;
+      readonly epoch?: ShardEpoch;
     }
   /**
    * Requests the safe timestamp, up to which the replica can be read without other replicas, so that a read
@@ -94,10 +94,10 @@ export type ShardRequest =
       /** The timestamps at which the shards are read, by shard. Empty in the first request. */
       readonly cut: readonly CommitTimestamp[];
       readonly rescue?: RescueRequest | undefined;
-      readonly edition?: ShardEpoch;
+      readonly epoch?: ShardEpoch;
     }
   /** Requests the newest versions of keys that a transaction writes and has not read. */
-  | { readonly kind: "identities"; readonly keys: readonly string[]; readonly edition?: ShardEpoch }
+  | { readonly kind: "identities"; readonly keys: readonly string[]; readonly epoch?: ShardEpoch }
   /** Asks whether everything that a transaction has read is still the newest, after a read index. */
   | { readonly kind: "validate"; readonly validation: Validation }
   /**
@@ -108,11 +108,11 @@ export type ShardRequest =
       readonly kind: "changes";
       readonly after: CommitTimestamp | undefined;
       readonly range: KeyRange;
-      readonly edition?: ShardEpoch;
+      readonly epoch?: ShardEpoch;
       /** The timestamp from which the watch has received changes, if it accepts row-level changes. */
       readonly toldFrom?: CommitTimestamp | undefined;
       /** Whether the watch can apply every row-level change. Only from `TABLES_VERSION` on. */
-      readonly knowsTables?: boolean | undefined;
+      readonly supportsTables?: boolean | undefined;
     }
   /** The response is sent once something that was read has changed, or after a timeout. */
   | { readonly kind: "awaitChange"; readonly validation: Validation }
@@ -126,10 +126,10 @@ export type ShardRequest =
    * earlier releases reject the request.
    */
   | {
-      readonly kind: "rules";
+      readonly kind: "featureVersion";
       readonly isOfNode: boolean;
       /** The shard epoch in the client's map (SH-1). Undefined: it is not compared. */
-      readonly edition?: number | undefined;
+      readonly epoch?: number | undefined;
       /** From the source shard of a key migration: its own version, to which the shard has to switch. */
       readonly atLeast?: number | undefined;
       /** Whether the shard only reports its version, and does not try to raise it. */
@@ -156,7 +156,7 @@ export type ShardRequest =
    * migrations, and may request a digest of a migration's keys.
    */
   | {
-      readonly kind: "shift";
+      readonly kind: "migration";
       readonly command: MigrationCommand | undefined;
       readonly digest?: DigestRequest | undefined;
     };
@@ -166,7 +166,7 @@ export type ShardRequest =
  * the source shard's.
  */
 export interface DigestRequest {
-  readonly shift: number;
+  readonly migrationNumber: number;
 }
 
 /**
@@ -203,8 +203,8 @@ export type ShardResponse =
   /** The requester's key map is older than the shard's last migration. The request had no effect. */
   | Moved
   | {
-      readonly kind: "shifting";
-      readonly edition: number;
+      readonly kind: "migrationState";
+      readonly epoch: number;
       readonly state: ShardMigrationState;
       /**
        * The requested digest, unless the versions of that time are purged. After a `receive`, the hash of the
@@ -212,7 +212,7 @@ export type ShardResponse =
        */
       readonly digest?: number | undefined;
     }
-  | { readonly kind: "rules"; readonly version: number }
+  | { readonly kind: "featureVersion"; readonly version: number }
   | {
       readonly kind: "upload";
       /** The number of pieces that the shard has. */

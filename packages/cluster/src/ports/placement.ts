@@ -6,13 +6,13 @@ import type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.t
 export interface KeyTable {
   readonly shardCount: number;
   readonly delimiter: string | undefined;
-  readonly shifts: readonly KeyMigration[];
+  readonly migrations: readonly KeyMigration[];
   /** The shards that own keys, in ascending order. */
   readonly shards: readonly number[];
   shardOf(key: string): number;
   shardsOf(range: KeyRange): readonly number[];
   hashOf(key: string): number;
-  editionOf(shard: number): number;
+  epochOf(shard: number): number;
   spansOf(shard: number): readonly Span[];
   ownersOf(spans: readonly Span[]): ReadonlyMap<number, readonly Span[]>;
 }

@@ -32,7 +32,7 @@ export interface CertificationsOptions {
   readonly runtime: Runtime;
   /** How long a transaction waits for the holders of its keys, in milliseconds. */
   readonly lockMs: number;
-  readonly brake?: WriteThrottle;
+  readonly throttle?: WriteThrottle;
   readonly hasMemoryFor?: ((estimate: MemoryEstimate) => boolean) | undefined;
 }
 
@@ -143,9 +143,9 @@ export class Certifications {
   }
 
   #send(request: Certification): Promise<unknown> {
-    const { brake, consensus } = this.#options;
+    const { throttle, consensus } = this.#options;
     const command = encodeCommand(request);
-    const admitted = brake?.admit(request.request.writes, command.length);
+    const admitted = throttle?.admit(request.request.writes, command.length);
     return admitted === undefined
       ? consensus.propose(command)
       : admitted.then(() => consensus.propose(command));
@@ -157,7 +157,7 @@ export class Certifications {
    */
   #isToWait({ id, participants, request }: Certification): boolean {
     const { machine } = this.#options.log;
-    if (machine.shifting.isUnsettledFor(request)) return machine.statusOf(id).kind === "unknown";
+    if (machine.migration.isUnsettledFor(request)) return machine.statusOf(id).kind === "unknown";
     if (machine.preparedCount === 0) return false;
     const obstacle = machine.obstacleTo(request);
     if (obstacle === undefined || machine.statusOf(id).kind !== "unknown") return false;

@@ -34,7 +34,7 @@ export class FeatureSwitch {
 
   /** Switches to the highest version that all nodes know. Never rejects; the log shows the result. */
   attempt(): Promise<void> {
-    if (this.#options.log.machine.rules >= LATEST_VERSION) return Promise.resolve();
+    if (this.#options.log.machine.featureVersion >= LATEST_VERSION) return Promise.resolve();
     this.#attempt ??= this.#run();
     return this.#attempt;
   }
@@ -46,9 +46,9 @@ export class FeatureSwitch {
    */
   attemptFor(transaction: ShardTransaction): Promise<void> | undefined {
     const { log, runtime } = this.#options;
-    const { rules } = log.machine;
-    if (rules >= LATEST_VERSION) return undefined;
-    if (requiredVersion(transaction) > rules) return this.attempt();
+    const { featureVersion } = log.machine;
+    if (featureVersion >= LATEST_VERSION) return undefined;
+    if (requiredVersion(transaction) > featureVersion) return this.attempt();
     if (!mergesRows(transaction) || runtime.now() < this.#notBefore) return undefined;
     const attempt = this.attempt();
     // A node that does not respond must not delay commits more than once.
@@ -59,7 +59,8 @@ export class FeatureSwitch {
   async raiseTo(version: number): Promise<void> {
     const { consensus, log } = this.#options;
     if (version > LATEST_VERSION) throw new Error(`This node does not know feature version ${version}`);
-    if (version > log.machine.rules) await consensus.propose(encodeCommand({ kind: "rules", version }));
+    if (version > log.machine.featureVersion)
+      await consensus.propose(encodeCommand({ kind: "featureVersion", version }));
   }
 
   async #run(): Promise<void> {

@@ -30,7 +30,7 @@ interface Build {
 
 /** The writes to announce before the transaction is proposed, without their rows. */
 export function writesToBuild({ writes }: ShardTransaction, machine: ShardStateMachine): Write[] {
-  if (machine.rules < BUILDS_VERSION) return [];
+  if (machine.featureVersion < BUILDS_VERSION) return [];
   return writes
     .filter(changesDefinition)
     .filter(({ key }) => (machine.versions.newest(key)?.value?.byteLength ?? 0) >= LARGE_BYTES)

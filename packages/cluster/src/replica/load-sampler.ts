@@ -35,17 +35,17 @@ export class LoadSampler {
     this.#count++;
     if (request === undefined) return;
     const offered = ++this.#offered;
-    const place = offered <= SAMPLE_MAX ? offered - 1 : Math.floor(((offered * GOLDEN) % 1) * offered);
-    if (place < SAMPLE_MAX) this.#sample[place] = rangesOf(request);
+    const position = offered <= SAMPLE_MAX ? offered - 1 : Math.floor(((offered * GOLDEN) % 1) * offered);
+    if (position < SAMPLE_MAX) this.#sample[position] = rangesOf(request);
   }
 
   /** Returns the recorded sample and starts a new one. */
   take(): SampledRequest {
-    const asked = { count: this.#count, sample: this.#sample.filter((ranges) => ranges.length > 0) };
+    const sampled = { count: this.#count, sample: this.#sample.filter((ranges) => ranges.length > 0) };
     this.#count = 0;
     this.#offered = 0;
     this.#sample = [];
-    return asked;
+    return sampled;
   }
 }
 

@@ -34,13 +34,13 @@ function setUp() {
     return applied;
   };
   const consensus = { propose, readBarrier: async () => {}, status: () => ({ isLeader: true }) };
-  const askHome = async (id: TransactionId) => {
+  const callHome = async (id: TransactionId) => {
     const value = { timestamp: log.machine.preparedAs(id)!.timestamp, ignored: [] };
     return { kind: "committed", value } as const;
   };
   const clock = new HybridClock(() => 1);
-  const services = { askHome, clock, consensus: consensus as unknown as Consensus, log, runtime };
-  return { replica: new ShardReplica({ ...services, patience: DEFAULT_TIMEOUTS }), runtime };
+  const services = { callHome, clock, consensus: consensus as unknown as Consensus, log, runtime };
+  return { replica: new ShardReplica({ ...services, timeouts: DEFAULT_TIMEOUTS }), runtime };
 }
 
 test("read committed ends although a writer of the table is always prepared", async () => {

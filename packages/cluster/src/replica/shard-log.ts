@@ -27,7 +27,7 @@ const RECORD_BYTES = 32;
 /** @internal */
 export class ShardLog implements LogApplication {
   readonly shard: number;
-  readonly demand = new LoadSampler();
+  readonly loadSampler = new LoadSampler();
   /** Undefined if nothing is done in slices. */
   readonly builds: IndexBuilds | undefined;
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
@@ -115,19 +115,21 @@ export class ShardLog implements LogApplication {
   apply(_index: number, command: Uint8Array): Applied {
     const decoded = command === this.#nextBytes ? this.#next! : decodeCommand(command);
     this.#next = this.#nextBytes = undefined;
-    const { shifting, versions } = this.#machine;
-    const { edition, state: before } = shifting;
+    const { migration, versions } = this.#machine;
+    const { epoch, state: before } = migration;
     // Afterwards the commits of the source shard are among them, and a higher GC threshold hides some.
     const ownCommits = decoded.kind === "take" ? versions.recentCommits() : undefined;
     const applied = this.#machine.apply(decoded);
-    if (shifting.edition !== edition) {
+    if (migration.epoch !== epoch) {
       const commits = ownCommits ?? versions.recentCommits();
-      this.#previousEpoch = new PreviousEpoch(edition, commits, this.#machine.watermark);
+      this.#previousEpoch = new PreviousEpoch(epoch, commits, this.#machine.watermark);
     }
     if (decoded.kind === "build") this.builds?.start(decoded.write, versions);
     if ("request" in decoded && applied.status?.kind !== "aborted") this.builds?.drop(decoded.request.writes);
-    if (decoded.kind === "receive" && shifting.state !== before) this.#lastPiece = xxHash32(command, 0);
-    this.demand.note(decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined);
+    if (decoded.kind === "receive" && migration.state !== before) this.#lastPiece = xxHash32(command, 0);
+    this.loadSampler.note(
+      decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined,
+    );
     const { participants = [], timestamp = BEFORE_ANY } = applied.installed ?? {};
     if (participants.length > 1) {
       const others = participants.filter((shard) => shard !== this.shard);
@@ -196,12 +198,12 @@ export class ShardLog implements LogApplication {
   }
 
   #changed(): void {
-    const { clock, idFloor, shifting } = this.#machine;
-    const { edition } = shifting;
-    if (edition !== this.#epoch) {
-      this.#epoch = edition;
-      if (shifting.state.taken !== undefined) this.#takenUpTo = clock;
-      this.#onLayout(shifting.state.layout!);
+    const { clock, idFloor, migration } = this.#machine;
+    const { epoch } = migration;
+    if (epoch !== this.#epoch) {
+      this.#epoch = epoch;
+      if (migration.state.taken !== undefined) this.#takenUpTo = clock;
+      this.#onLayout(migration.state.layout!);
     }
     this.#onTimestamp(Math.max(clock, idFloor) as CommitTimestamp);
     for (const listener of this.#listeners) listener();

@@ -28,8 +28,8 @@ function replicaAt(wallClock: number, isLeader = true) {
     consensus,
     runtime: { now: () => 0, random: () => 0, schedule: () => () => {} },
     clock: new HybridClock(() => wallClock),
-    askHome: async () => ({ kind: "unknown" }),
-    patience: DEFAULT_TIMEOUTS,
+    callHome: async () => ({ kind: "unknown" }),
+    timeouts: DEFAULT_TIMEOUTS,
   });
   return { replica, proposed, barriers };
 }
@@ -126,8 +126,8 @@ test("TX-22: a read is not the newest if a transaction committed above it while 
     },
     runtime,
     clock: new HybridClock(() => NOW_MS),
-    askHome: async () => ({ kind: "prepared", value: { timestamp: 1 as CommitTimestamp, ignored: [] } }),
-    patience: DEFAULT_TIMEOUTS,
+    callHome: async () => ({ kind: "prepared", value: { timestamp: 1 as CommitTimestamp, ignored: [] } }),
+    timeouts: DEFAULT_TIMEOUTS,
   });
   const responding = replica.serve({
     kind: "read",

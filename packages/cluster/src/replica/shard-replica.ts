@@ -44,12 +44,12 @@ export interface ShardReplicaOptions {
   readonly runtime: Runtime;
   readonly clock: HybridClock;
   /** Queries the home shard of a transaction, on whichever node leads it. */
-  readonly askHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
+  readonly callHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
   /** The highest feature version that all nodes know. Default: the shard never switches. */
   readonly commonVersion?: () => Promise<number>;
   /** Whether all nodes support row-level transactions. It is used only without `commonVersion`. */
   readonly doAllTakeRows?: () => Promise<boolean>;
-  readonly patience: SessionTimeouts;
+  readonly timeouts: SessionTimeouts;
   /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
   readonly positionMs?: number;
   readonly uploads?: Partial<UploadLimits> | undefined;
@@ -102,34 +102,34 @@ class PendingResponses {
 export class ShardReplica {
   /** The snapshot leases of long transactions. */
   readonly leases = new SnapshotLeases();
-  readonly turns: AdvisoryLocks;
-  readonly brake: WriteThrottle;
+  readonly advisoryLocks: AdvisoryLocks;
+  readonly throttle: WriteThrottle;
   /** @internal */
   readonly uploads: UploadService;
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;
   readonly #certifications: Certifications;
   readonly #features: FeatureSwitch;
-  readonly #nearby: StaleReads;
+  readonly #staleReads: StaleReads;
   readonly #digest: TakenDigest;
   #advancing: { readonly to: CommitTimestamp; readonly done: Promise<void> } | undefined = undefined;
 
   constructor(options: ShardReplicaOptions) {
     this.#options = options;
     this.#digest = new TakenDigest(options.runtime);
-    this.brake = new WriteThrottle(options.runtime);
+    this.throttle = new WriteThrottle(options.runtime);
     this.uploads = new UploadService(options);
-    this.turns = new AdvisoryLocks(options.runtime);
+    this.advisoryLocks = new AdvisoryLocks(options.runtime);
     const { doAllTakeRows, commonVersion = async () => ((await doAllTakeRows?.()) ? ROWS_VERSION : 0) } =
       options;
     this.#features = new FeatureSwitch({ ...options, commonVersion });
     this.#acknowledgements = new Acknowledgements(options);
     this.#certifications = new Certifications({
       ...options,
-      brake: this.brake,
-      lockMs: options.patience.lockMs,
+      throttle: this.throttle,
+      lockMs: options.timeouts.lockMs,
     });
-    this.#nearby = new StaleReads({ ...options, advance: (timestamp) => this.comeTo(timestamp) });
+    this.#staleReads = new StaleReads({ ...options, advance: (timestamp) => this.comeTo(timestamp) });
   }
 
   get log(): ShardLog {
@@ -149,7 +149,7 @@ export class ShardReplica {
         case "read":
           return await this.#read(request);
         case "reach":
-          return await this.#nearby.reach(request);
+          return await this.#staleReads.reach(request);
         case "identities":
           return await this.#identities(request);
         case "validate":
@@ -159,11 +159,11 @@ export class ShardReplica {
         case "awaitChange":
           return await this.#awaitChange(request);
         case "turn":
-          return await this.#turn(request.request);
-        case "shift":
+          return await this.#lock(request.request);
+        case "migration":
           return await this.#migration(request);
-        case "rules":
-          return await this.#rules(request);
+        case "featureVersion":
+          return await this.#reportVersion(request);
         case "upload":
           return await this.uploads.serve(request);
       }
@@ -215,7 +215,7 @@ export class ShardReplica {
     return switching.then(() => {
       // Clients check the feature version before they send rows, so this replica lags, or an earlier release
       // has moved the keys.
-      if (requiredVersion(request.request) > log.machine.rules) {
+      if (requiredVersion(request.request) > log.machine.featureVersion) {
         throw new Error(
           `Shard ${log.shard} accepts row-level changes only once all nodes have confirmed that they support them`,
         );
@@ -233,80 +233,80 @@ export class ShardReplica {
     return this.#options.consensus.propose(encodeCommand(command));
   }
 
-  async #identities({
-    keys,
-    edition,
-  }: Extract<ShardRequest, { kind: "identities" }>): Promise<ShardResponse> {
+  async #identities({ keys, epoch }: Extract<ShardRequest, { kind: "identities" }>): Promise<ShardResponse> {
     await this.#options.consensus.readBarrier();
     const deadline = this.#deadline();
     for (;;) {
-      const identities = newestIdentities(this.#options.log.machine, keys, edition);
+      const identities = newestIdentities(this.#options.log.machine, keys, epoch);
       if (!("kind" in identities)) return { kind: "identities", identities };
       if (identities.kind === "moved") return identities;
-      await this.#awaitEpoch(edition, deadline);
+      await this.#awaitEpoch(epoch, deadline);
     }
   }
 
   /** TX-38: responds with the feature version. A shard without row-level changes first tries to switch. */
-  async #rules({
+  async #reportVersion({
     atLeast,
-    edition,
+    epoch,
     isPassive,
-  }: Extract<ShardRequest, { kind: "rules" }>): Promise<ShardResponse> {
+  }: Extract<ShardRequest, { kind: "featureVersion" }>): Promise<ShardResponse> {
     const { consensus, log } = this.#options;
     if (atLeast !== undefined) {
       await this.#features.raiseTo(atLeast);
       await this.#features.attempt();
-      return { kind: "rules", version: log.machine.rules };
+      return { kind: "featureVersion", version: log.machine.featureVersion };
     }
     if (isPassive === true) {
       await consensus.readBarrier();
-      return { kind: "rules", version: log.machine.rules };
+      return { kind: "featureVersion", version: log.machine.featureVersion };
     }
     // At the start of a cluster this waits for a leader.
-    if (log.machine.rules < ROWS_VERSION) await consensus.readBarrier();
-    const refusal = edition === undefined ? undefined : log.machine.shifting.refuse(edition);
+    if (log.machine.featureVersion < ROWS_VERSION) await consensus.readBarrier();
+    const refusal = epoch === undefined ? undefined : log.machine.migration.refuse(epoch);
     if (refusal?.kind === "moved") return refusal;
-    if (log.machine.rules < ROWS_VERSION) {
+    if (log.machine.featureVersion < ROWS_VERSION) {
       if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
       await this.#features.attempt();
-    } else if (edition !== undefined && consensus.status().isLeader) {
+    } else if (epoch !== undefined && consensus.status().isLeader) {
       await this.#features.attempt();
     }
-    return { kind: "rules", version: log.machine.rules };
+    return { kind: "featureVersion", version: log.machine.featureVersion };
   }
 
   /** Runs a step of a key migration. */
-  async shift(command: MigrationCommand): Promise<void> {
+  async migrate(command: MigrationCommand): Promise<void> {
     const encoded = encodeCommand(command);
     // An entry that replicas cannot decode would stop all of them.
     decodeCommand(encoded);
     await this.#options.consensus.propose(encoded);
   }
 
-  async #migration({ command, digest }: Extract<ShardRequest, { kind: "shift" }>): Promise<ShardResponse> {
+  async #migration({
+    command,
+    digest,
+  }: Extract<ShardRequest, { kind: "migration" }>): Promise<ShardResponse> {
     const { consensus, log } = this.#options;
     if (command === undefined) await consensus.readBarrier();
-    else await this.shift(command);
-    const { edition, state } = log.machine.shifting;
-    if (command?.kind === "receive") return { kind: "shifting", edition, state, digest: log.lastPiece };
+    else await this.migrate(command);
+    const { epoch, state } = log.machine.migration;
+    if (command?.kind === "receive") return { kind: "migrationState", epoch, state, digest: log.lastPiece };
     return {
-      kind: "shifting",
-      edition,
+      kind: "migrationState",
+      epoch,
       state,
-      digest: digest && (await this.#digest.of(log.machine, digest.shift)),
+      digest: digest && (await this.#digest.of(log.machine, digest.migrationNumber)),
     };
   }
 
   #deadline(): number {
-    const { patience, runtime } = this.#options;
-    return runtime.now() + patience.readMs;
+    const { timeouts, runtime } = this.#options;
+    return runtime.now() + timeouts.readMs;
   }
 
   /** SH-1: waits until this replica has applied the migration that the requester knows of. */
   async #awaitEpoch(epoch = 0, deadline: number): Promise<void> {
     const { consensus, log, runtime } = this.#options;
-    const isReached = () => log.machine.shifting.edition >= epoch;
+    const isReached = () => log.machine.migration.epoch >= epoch;
     if (isReached()) return;
     await consensus.readBarrier();
     await log.until(isReached, runtime, Math.max(0, deadline - runtime.now()));
@@ -317,41 +317,41 @@ export class ShardReplica {
     time,
     isFresh,
     request,
-    edition,
+    epoch,
   }: Extract<ShardRequest, { kind: "read" }>): Promise<ShardResponse> {
-    const { log, consensus, runtime, patience } = this.#options;
-    log.demand.note(request);
-    let isBehindIndex = isFresh || time.kind === "newest";
-    if (isBehindIndex) await consensus.readBarrier();
+    const { log, consensus, runtime, timeouts } = this.#options;
+    log.loadSampler.note(request);
+    let isAfterBarrier = isFresh || time.kind === "newest";
+    if (isAfterBarrier) await consensus.readBarrier();
     let at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
     if (!this.#admits(at)) return { kind: "clock-skew", clock: log.machine.clock };
     // A client that reads at a snapshot after a read index renews its lease (`session/lease-renewal.ts`).
-    if (isFresh && time.kind === "exact" && at >= log.machine.versions.floor)
+    if (isFresh && time.kind === "exact" && at >= log.machine.versions.gcThreshold)
       this.leases.renew(at, runtime.now());
     const begunAt = log.machine.clock;
     let wantsNewest = time.kind === "newest";
-    const deadline = runtime.now() + patience.readMs;
+    const deadline = runtime.now() + timeouts.readMs;
     const responses = new PendingResponses();
     for (;;) {
       const { machine } = log;
       const isAtClock = wantsNewest && machine.clock >= at;
       const result = isAtClock
-        ? readNewest(machine, request, responses.of, edition)
-        : readAt(machine, at, request, responses.of, edition);
+        ? readNewest(machine, request, responses.of, epoch)
+        : readAt(machine, at, request, responses.of, epoch);
       if (result.kind === "read")
-        return { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, edition) };
+        return { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, epoch) };
       if (result.kind === "snapshot-too-old" || result.kind === "moved") return result;
       if (runtime.now() > deadline) throw new Error("The read timed out waiting for other transactions");
       if (result.kind === "early") {
-        await this.#awaitEpoch(edition, deadline);
+        await this.#awaitEpoch(epoch, deadline);
         // SH-9: the GC threshold has risen to that of the source shard, which can be above the previous
         // clock.
         if (time.kind !== "exact") at = maximum(at, log.machine.clock);
-      } else if (result.kind === "behind" && !isBehindIndex && !consensus.status().isLeader) {
+      } else if (result.kind === "behind" && !isAfterBarrier && !consensus.status().isLeader) {
         // A follower may merely be lagging. Catching up needs no entry, while an advance does. The leader
         // never lags.
         await consensus.readBarrier();
-        isBehindIndex = true;
+        isAfterBarrier = true;
       } else if (result.kind === "behind") await this.#advance(at);
       else {
         const holders = result.holders.map((id) => machine.preparedAs(id)!);
@@ -386,15 +386,15 @@ export class ShardReplica {
     responses: PendingResponses,
     deadline: number,
   ): Promise<void> {
-    const { log, runtime, patience, askHome } = this.#options;
+    const { log, runtime, timeouts, callHome } = this.#options;
     const doubtedFrom = runtime.now();
     for (;;) {
-      let status = await askHome(id, { kind: "inquire", id });
+      let status = await callHome(id, { kind: "inquire", id });
       const isOpen = status.kind === "prepared" || status.kind === "unknown";
       if (isOpen && isNewest) return responses.note(id, status);
-      if (isOpen && runtime.now() - doubtedFrom > patience.inDoubtMs) {
+      if (isOpen && runtime.now() - doubtedFrom > timeouts.inDoubtMs) {
         const outcome = { kind: "aborted", reason: { kind: "recovery" } } as const;
-        status = await askHome(id, { kind: "decide", id, outcome });
+        status = await callHome(id, { kind: "decide", id, outcome });
       }
       if (status.kind === "aborted") this.#tell(id, status);
       if (status.kind === "aborted" || (status.kind === "committed" && status.value.timestamp > at)) {
@@ -406,7 +406,7 @@ export class ShardReplica {
       }
       if (runtime.now() > deadline) throw new Error(`${formatTransactionId(id)} is not decided`);
       const isDecided = () => log.machine.preparedAs(id) === undefined;
-      await log.until(isDecided, runtime, jittered(runtime, patience.askAgainMs));
+      await log.until(isDecided, runtime, jittered(runtime, timeouts.askAgainMs));
       if (isDecided()) return;
     }
   }
@@ -437,16 +437,16 @@ export class ShardReplica {
   }
 
   async #validate({ validation }: Extract<ShardRequest, { kind: "validate" }>): Promise<ShardResponse> {
-    const { log, consensus, runtime, patience } = this.#options;
-    log.demand.note(validation);
+    const { log, consensus, runtime, timeouts } = this.#options;
+    log.loadSampler.note(validation);
     await consensus.readBarrier();
     const begunAt = maximum(log.machine.clock, validation.snapshot);
-    const deadline = runtime.now() + patience.readMs;
+    const deadline = runtime.now() + timeouts.readMs;
     const responses = new PendingResponses();
     for (;;) {
       const result = validate(log.machine, validation, responses.of);
       if (result.kind === "early") {
-        await this.#awaitEpoch(validation.edition, deadline);
+        await this.#awaitEpoch(validation.epoch, deadline);
         continue;
       }
       if (result.kind !== "blocked") return result;
@@ -459,7 +459,7 @@ export class ShardReplica {
         }
         // The home shard is queried after the validation began. If it has not committed the transaction by
         // then, the reader can be ordered before it.
-        const status = await this.#options.askHome(id, { kind: "inquire", id });
+        const status = await this.#options.callHome(id, { kind: "inquire", id });
         responses.note(id, status);
         if (status.kind === "committed") {
           return { kind: "outdated", clock: maximum(log.machine.clock, status.value.timestamp) };
@@ -481,35 +481,35 @@ export class ShardReplica {
   }
 
   /** Raises the shard's GC and id expiry thresholds. They never decrease. */
-  async raiseFloors(gcFloor: CommitTimestamp, idFloor: CommitTimestamp): Promise<void> {
+  async raiseThresholds(gcFloor: CommitTimestamp, idFloor: CommitTimestamp): Promise<void> {
     await this.#propose({ kind: "floors", gcFloor, idFloor });
   }
 
   async #changes({
     after,
     range,
-    edition,
+    epoch,
     toldFrom,
-    knowsTables,
+    supportsTables,
   }: Extract<ShardRequest, { kind: "changes" }>): Promise<ShardResponse> {
-    const { log, consensus, runtime, patience } = this.#options;
+    const { log, consensus, runtime, timeouts } = this.#options;
     if (after === undefined) {
       // The watch reports no commit that was acknowledged before now, and every commit that begins later.
       await consensus.readBarrier();
-      await this.#awaitEpoch(edition, this.#deadline());
-      const refusal = log.machine.shifting.refuse(edition);
+      await this.#awaitEpoch(epoch, this.#deadline());
+      const refusal = log.machine.migration.refuse(epoch);
       return refusal?.kind === "moved"
         ? refusal
         : { kind: "changes", commits: [], upTo: log.machine.watermark };
     }
-    await this.#awaitEpoch(edition, this.#deadline());
-    let result = changesAfter(log.machine, after, range, edition, toldFrom, knowsTables);
+    await this.#awaitEpoch(epoch, this.#deadline());
+    let result = changesAfter(log.machine, after, range, epoch, toldFrom, supportsTables);
     let checked = after;
     const isTelling = () => {
       // TX-28: no further commit can be installed at or below `upTo`, so each commit is examined once.
       if (result.kind === "changes" && result.commits.length === 0) {
         checked = result.upTo;
-        result = changesAfter(log.machine, checked, range, edition, toldFrom, knowsTables);
+        result = changesAfter(log.machine, checked, range, epoch, toldFrom, supportsTables);
       }
       return result.kind !== "changes" || result.commits.length > 0;
     };
@@ -517,22 +517,22 @@ export class ShardReplica {
     // new one at once, because it may resume again before this request ends.
     const isResumed = toldFrom === after;
     const isDone = () => isTelling() || (isResumed && checked > after);
-    const { positionMs = patience.changeMs } = this.#options;
-    for (let leftMs = patience.changeMs; leftMs > 0; leftMs -= positionMs) {
+    const { positionMs = timeouts.changeMs } = this.#options;
+    for (let leftMs = timeouts.changeMs; leftMs > 0; leftMs -= positionMs) {
       await log.until(isDone, runtime, Math.min(leftMs, positionMs));
       if (isTelling() || checked > after) break;
     }
     if (result.kind === "early") throw new Error("The shard does not have its keys yet");
     if (result.kind !== "moved") return result;
     // SH-17: the next request gets `moved`, and the watch continues at the new owner from `upTo`.
-    const upTo = log.previousEpoch?.idleUntil(checked, edition) ?? checked;
+    const upTo = log.previousEpoch?.idleUntil(checked, epoch) ?? checked;
     return upTo > after ? { kind: "changes", commits: [], upTo } : result;
   }
 
   async #awaitChange({ validation }: Extract<ShardRequest, { kind: "awaitChange" }>): Promise<ShardResponse> {
-    const { log, runtime, patience } = this.#options;
+    const { log, runtime, timeouts } = this.#options;
     const isOutdated = () => ["moved", "outdated"].includes(validate(log.machine, validation).kind);
-    await log.until(isOutdated, runtime, patience.changeMs);
+    await log.until(isOutdated, runtime, timeouts.changeMs);
     // LQ-6: a replica that is partitioned from its group must not confirm that nothing has changed.
     if (!isOutdated()) await this.#options.consensus.readBarrier();
     const { clock } = log.machine;
@@ -542,11 +542,11 @@ export class ShardReplica {
   }
 
   /** Only the leader grants advisory locks, because other transactions would not wait for a follower's. */
-  async #turn(request: AdvisoryLockRequest): Promise<ShardResponse> {
+  async #lock(request: AdvisoryLockRequest): Promise<ShardResponse> {
     const { consensus } = this.#options;
     let isGranted = false;
-    if (request.written.length + request.read.length === 0) this.turns.end(request.token);
-    else isGranted = consensus.status().isLeader && (await this.turns.take(request));
+    if (request.written.length + request.read.length === 0) this.advisoryLocks.end(request.token);
+    else isGranted = consensus.status().isLeader && (await this.advisoryLocks.take(request));
     return { kind: "turn", isGranted };
   }
 
@@ -564,11 +564,11 @@ function isCurrent(
   machine: ShardStateMachine,
   read: Extract<ReadResult, { kind: "read" }>,
   rows: ReadRequest["rows"],
-  edition: number | undefined,
+  epoch: number | undefined,
 ): boolean {
   const { at: snapshot, entries } = read;
   const ranges = read.ranges.map(({ covered }) => covered);
-  return validate(machine, { snapshot, reads: entries, ranges, rows, edition }).kind === "valid";
+  return validate(machine, { snapshot, reads: entries, ranges, rows, epoch }).kind === "valid";
 }
 
 function maximum(a: CommitTimestamp, b: CommitTimestamp): CommitTimestamp {

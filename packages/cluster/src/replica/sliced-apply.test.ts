@@ -53,7 +53,7 @@ const DEFINE: Operation = {
 
 /** One replica that never pauses, and one that prepares each entry. */
 class Replicas {
-  readonly direct = new TableLog(LATEST_VERSION, { knowsTables: true });
+  readonly direct = new TableLog(LATEST_VERSION, { supportsTables: true });
   readonly runtime = new SteppingRuntime();
   sliced = this.#newLog();
   #applied = 0;
@@ -112,7 +112,7 @@ test("an index, a write, an append and an upsert are computed before their entry
 });
 
 test("TB-7: an upsert is checked as a whole although it is applied in steps", () => {
-  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  const log = new TableLog(LATEST_VERSION, { supportsTables: true });
   log.commit(put(seats(0, ROWS)));
   log.commit(DEFINE);
   const twice = seats(0, 9000);
@@ -153,7 +153,7 @@ test("SH-22: the target of a migration builds indexes at the end of a pass, and 
   const layout = {
     shardCount: 2,
     delimiter: undefined,
-    shifts: [{ number: 1, giver: 1, taker: 0, spans: new KeyMap({ shardCount: 2 }).spansOf(1) }],
+    migrations: [{ number: 1, source: 1, target: 0, spans: new KeyMap({ shardCount: 2 }).spansOf(1) }],
   };
   let piece = 0;
   const pausesOfPass = async (after: CommitTimestamp | undefined) => {
@@ -161,7 +161,12 @@ test("SH-22: the target of a migration builds indexes at the end of a pass, and 
     const sent = [...versions.everythingAfter(after ?? BEFORE_ANY, () => true)];
     runtime.pauses = 0;
     for (const each of [...toPieces(sent, after, clock, 2 ** 20), []]) {
-      const ids = { shift: 1, attempt: 1, piece: ++piece, layout: piece === 1 ? layout : undefined };
+      const ids = {
+        migrationNumber: 1,
+        attempt: 1,
+        piece: ++piece,
+        layout: piece === 1 ? layout : undefined,
+      };
       const entry = encodeCommand({
         kind: "receive",
         ...ids,
@@ -258,7 +263,7 @@ test("TB-15: no table is kept under the empty rows that all decoded alterations 
 });
 
 test("large new rows are not kept in the undo log, which is in the heap", () => {
-  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  const log = new TableLog(LATEST_VERSION, { supportsTables: true });
   for (const id of [-1, 0]) log.commit(change(pictures([id], 1)));
   const isLogged = (ids: readonly number[]) => {
     const before = log.value.decode() as Rows;

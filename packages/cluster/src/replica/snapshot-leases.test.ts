@@ -96,7 +96,7 @@ async function longReader(
 
 test("a snapshot that stays in use is kept beyond the retention time", async () => {
   const { node, read, reader, runtime } = await longReader();
-  const floors = () => [0, 1].map((shard) => node.replicaOf(shard)!.log.machine.versions.floor);
+  const floors = () => [0, 1].map((shard) => node.replicaOf(shard)!.log.machine.versions.gcThreshold);
   await runtime.pass(4 * MINUTE_MS);
   for (const key of ["c", "d", "e", "f"]) expect(await read(key), key).toBe(1);
   for (const floor of floors()) expect(floor).toBeLessThanOrEqual(reader.snapshot!);
@@ -127,7 +127,7 @@ test("a lost reader holds its snapshot until its lease expires", async () => {
   });
   isGone = true;
   await runtime.pass(2 * MINUTE_MS);
-  const { floor } = node.replicaOf(0)!.log.machine.versions;
+  const { gcThreshold: floor } = node.replicaOf(0)!.log.machine.versions;
   expect(floor).toBeGreaterThan(reader.snapshot!);
 });
 
@@ -139,7 +139,7 @@ test("the snapshot of an idle transaction, which may have been forgotten, is not
   expect(replica.leases.lowest(runtime.now())).toBeUndefined();
   advanceThresholds(replica, node.clock, options, MINUTE_MS, runtime.now());
   await runtime.pass(1000);
-  expect(replica.log.machine.versions.floor).toBeGreaterThan(reader.snapshot!);
+  expect(replica.log.machine.versions.gcThreshold).toBeGreaterThan(reader.snapshot!);
 });
 
 test("a new leader purges no version until lease holders can have renewed, but does expire outcomes", async () => {
@@ -148,16 +148,16 @@ test("a new leader purges no version until lease holders can have renewed, but d
   const options = { snapshotMs: MINUTE_MS, snapshotMaxMs: 1e9, outcomeMs: 1e9, everyMs: 5000 };
   const replica = node.replicaOf(0)!;
   const later = { ago: () => (reader.snapshot! + 1000) as CommitTimestamp };
-  const before = replica.log.machine.versions.floor;
+  const before = replica.log.machine.versions.gcThreshold;
   for (const ledMs of [undefined, 0, LEASE_MS - 1]) {
     advanceThresholds(replica, later, options, ledMs, runtime.now() + LEASE_MS);
     await runtime.pass(1);
-    expect(replica.log.machine.versions.floor, `${ledMs}`).toBe(before);
+    expect(replica.log.machine.versions.gcThreshold, `${ledMs}`).toBe(before);
     expect(replica.log.machine.idFloor >= reader.snapshot!).toBe(ledMs !== undefined);
   }
   advanceThresholds(replica, later, options, LEASE_MS, runtime.now() + LEASE_MS);
   await runtime.pass(1);
-  expect(replica.log.machine.versions.floor).toBe(reader.snapshot! + 1000);
+  expect(replica.log.machine.versions.gcThreshold).toBe(reader.snapshot! + 1000);
 });
 
 test.each([
@@ -182,7 +182,7 @@ test.each([
       isLeader = false;
       await runtime.pass(awayMs);
     }
-    expect([0, 1].some((shard) => node.replicaOf(shard)!.log.machine.versions.floor > 0)).toBe(isMoved);
+    expect([0, 1].some((shard) => node.replicaOf(shard)!.log.machine.versions.gcThreshold > 0)).toBe(isMoved);
   },
 );
 

@@ -45,17 +45,17 @@ export class StaleReads {
   async reach({
     since,
     cut,
-    edition = 0,
+    epoch = 0,
     rescue,
   }: Extract<ShardRequest, { kind: "reach" }>): Promise<ShardResponse> {
     const { consensus, log, clock } = this.#options;
     const isReplaying = () => consensus.status().isReplaying === true;
     // A transaction's later requests only reconcile the timestamps with each other.
-    if (cut.length === 0 && !isReplaying()) await this.#meetOthers(since, edition);
+    if (cut.length === 0 && !isReplaying()) await this.#meetOthers(since, epoch);
     // TX-46: the state may be far older than the data that this replica holds.
     if (isReplaying()) return { kind: "unavailable", message: "this replica is still replaying its log" };
     const { machine, shared, takenUpTo } = log;
-    const refusal = machine.shifting.refuse(edition);
+    const refusal = machine.migration.refuse(epoch);
     if (refusal?.kind === "moved") return refusal;
     if (refusal !== undefined)
       return { kind: "unavailable", message: "this replica has not applied a key migration yet" };
@@ -115,8 +115,8 @@ export class StaleReads {
   }
 
   #hasReached(since: CommitTimestamp, epoch: number): boolean {
-    const { shifting, watermark } = this.#options.log.machine;
-    return watermark >= since && shifting.edition >= epoch;
+    const { migration, watermark } = this.#options.log.machine;
+    return watermark >= since && migration.epoch >= epoch;
   }
 
   /**

@@ -48,7 +48,7 @@ export function purgeSome({ log }: ShardReplica): void {
  * How far the clock of an idle shard may be behind the latest one on its leader's node: a second, in
  * timestamps.
  */
-const BEHIND_MAX = 1000 * 2048;
+const LAG_MAX = 1000 * 2048;
 
 /**
  * Makes the clock of an idle shard follow those of the other shards. A replica without a quorum may show a
@@ -57,7 +57,7 @@ const BEHIND_MAX = 1000 * 2048;
  * @param latest the latest clock of the shards on this node
  */
 export function keepClock(replica: ShardReplica, latest: CommitTimestamp, ledMs: number | undefined): void {
-  if (ledMs === undefined || latest - replica.log.machine.clock <= BEHIND_MAX) return;
+  if (ledMs === undefined || latest - replica.log.machine.clock <= LAG_MAX) return;
   // If this fails, the next round advances the clock.
   replica.comeTo(latest).catch(() => {});
 }
@@ -67,7 +67,7 @@ export function keepClock(replica: ShardReplica, latest: CommitTimestamp, ledMs:
  * short absence, so that does not restart the count. Otherwise a leader that pauses occasionally would never
  * purge, and its pauses would grow with its memory.
  */
-export class Tenure {
+export class ThresholdKeeper {
   readonly #absenceMaxMs: number;
   #since = 0;
   #seenAt = Number.NEGATIVE_INFINITY;
@@ -108,14 +108,14 @@ export function advanceThresholds(
   if (ledMs === undefined) return;
   if (!machine.versions.hasSuperseded && machine.outcomeCount === 0) return;
   // SH-13: an incoming version may be under a lease that only the source shard knows.
-  const isTaking = machine.shifting.state.coming !== undefined;
+  const isTaking = machine.migration.state.incoming !== undefined;
   const leased = isTaking ? 0 : (replica.leases.lowest(now) ?? Number.POSITIVE_INFINITY);
   const highest = Math.max(leased, clock.ago(snapshotMaxMs, now));
   const mayMiss = ledMs < Math.min(LEASE_MS, snapshotMs / 2);
-  const wanted = mayMiss ? machine.versions.floor : Math.min(clock.ago(snapshotMs, now), highest);
+  const wanted = mayMiss ? machine.versions.gcThreshold : Math.min(clock.ago(snapshotMs, now), highest);
   const gcFloor = wanted as CommitTimestamp;
   const idFloor = clock.ago(outcomeMs, now);
-  if (gcFloor <= machine.versions.floor && idFloor <= machine.idFloor) return;
+  if (gcFloor <= machine.versions.gcThreshold && idFloor <= machine.idFloor) return;
   // If this fails, the next round advances the thresholds.
-  replica.raiseFloors(gcFloor, idFloor).catch(() => {});
+  replica.raiseThresholds(gcFloor, idFloor).catch(() => {});
 }

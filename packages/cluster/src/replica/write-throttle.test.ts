@@ -7,34 +7,34 @@ const isMoving = (key: string) => key === "moves";
 /** A throttle whose allowance is used up, with three commits of 1,000 bytes waiting. */
 function braking() {
   const runtime = new ManualRuntime();
-  const brake = new WriteThrottle(runtime);
-  brake.copied(0, isMoving);
-  expect(brake.admit([{ key: "moves" }], 2 ** 20)).toBeUndefined();
+  const throttle = new WriteThrottle(runtime);
+  throttle.copied(0, isMoving);
+  expect(throttle.admit([{ key: "moves" }], 2 ** 20)).toBeUndefined();
   const admitted: number[] = [];
-  for (const n of [1, 2, 3]) void brake.admit([{ key: "moves" }], 1000)!.then(() => admitted.push(n));
-  return { admitted, brake, runtime };
+  for (const n of [1, 2, 3]) void throttle.admit([{ key: "moves" }], 1000)!.then(() => admitted.push(n));
+  return { admitted, throttle, runtime };
 }
 
 test("commits of migrating keys get two thirds of the copy rate, in order, and other commits do not wait", async () => {
-  const { admitted, brake, runtime } = braking();
-  expect(brake.admit([{ key: "stays" }], 2 ** 30)).toBeUndefined();
-  brake.copied(3000, isMoving);
+  const { admitted, throttle, runtime } = braking();
+  expect(throttle.admit([{ key: "stays" }], 2 ** 30)).toBeUndefined();
+  throttle.copied(3000, isMoving);
   await runtime.pass(100);
-  expect([admitted, brake.isCopierBehind]).toEqual([[1, 2], true]);
+  expect([admitted, throttle.isCopierLagging]).toEqual([[1, 2], true]);
 });
 
 test("no commit waits for a stalled copier", async () => {
-  const { admitted, brake, runtime } = braking();
+  const { admitted, throttle, runtime } = braking();
   await runtime.pass(200);
   expect(admitted).toEqual([1, 2, 3]);
-  for (const _ of admitted) expect(brake.admit([{ key: "moves" }], 2 ** 30)).toBeUndefined();
+  for (const _ of admitted) expect(throttle.admit([{ key: "moves" }], 2 ** 30)).toBeUndefined();
 });
 
 test("no commit waits longer than a second for a slow copier", async () => {
-  const { admitted, brake, runtime } = braking();
+  const { admitted, throttle, runtime } = braking();
   for (let step = 0; step <= 10; step++) {
     expect(admitted).toEqual([]);
-    brake.copied(0, isMoving);
+    throttle.copied(0, isMoving);
     await runtime.pass(100);
   }
   expect(admitted).toEqual([1, 2, 3]);

@@ -34,7 +34,7 @@ export class WriteThrottle {
   }
 
   /** Whether clients have written more than their share, so that the copier should not pause. */
-  get isCopierBehind(): boolean {
+  get isCopierLagging(): boolean {
     return this.#allowance < BURST_BYTES;
   }
 

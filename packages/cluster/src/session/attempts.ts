@@ -47,9 +47,9 @@ export class ClusterAttempts
   #endsInOutage = true;
   #begunAt = 0;
   /** When the current series of attempts without a response began. */
-  #unansweredSince: number | undefined = undefined;
+  #unavailableSince: number | undefined = undefined;
   #last: ClusterState | undefined = undefined;
-  #turn: AdvisoryLockClient | undefined = undefined;
+  #lock: AdvisoryLockClient | undefined = undefined;
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -91,7 +91,7 @@ export class ClusterAttempts
     try {
       await (abort === undefined ? waiting : abort.race(waiting));
     } catch (error) {
-      this.#turn?.end();
+      this.#lock?.end();
       throw error;
     }
     const state = this.#begin(options);
@@ -100,8 +100,8 @@ export class ClusterAttempts
   }
 
   async #awaitLock(former: ClusterState): Promise<void> {
-    this.#turn ??= new AdvisoryLockClient(this.#host);
-    if (!(await this.#turn.take(footprintOf(former))))
+    this.#lock ??= new AdvisoryLockClient(this.#host);
+    if (!(await this.#lock.take(footprintOf(former))))
       await pause(this.runtime, this.#backoff(this.#restarts));
   }
 
@@ -110,8 +110,8 @@ export class ClusterAttempts
   }
 
   commit(state: ClusterState, abort: AbortScope | undefined): Promise<CommitTimestamp> {
-    if (this.#turn !== undefined) return this.#commitWithLock(state, this.#turn, abort);
-    if (!this.#mayYield || this.#host.turnBoard.isEmpty || !this.#isBlocking(state))
+    if (this.#lock !== undefined) return this.#commitWithLock(state, this.#lock, abort);
+    if (!this.#mayYield || this.#host.advisoryLocks.isEmpty || !this.#isBlocking(state))
       return this.#host.commit(state, abort);
     state.hasConflicted = true;
     return Promise.reject(new ClusterError("KHONSU_WRITE_CONFLICT", YIELDED, { retryable: true }));
@@ -119,16 +119,16 @@ export class ClusterAttempts
 
   /** Whether other transactions of this client hold or await an advisory lock on the keys to commit. */
   #isBlocking(state: ClusterState): boolean {
-    return state.writes.size > 0 && this.#host.turnBoard.meets(footprintOf(state));
+    return state.writes.size > 0 && this.#host.advisoryLocks.meets(footprintOf(state));
   }
 
   async #commitWithLock(
     state: ClusterState,
-    turn: AdvisoryLockClient,
+    lock: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
     const timestamp = await this.#host.commit(state, abort);
-    turn.end();
+    lock.end();
     return timestamp;
   }
 
@@ -154,7 +154,7 @@ export class ClusterAttempts
   isConflict(error: unknown): boolean {
     const isRetried = error instanceof ClusterError && error.retryable && this.#isStrict;
     if (!isRetried || this.#isOutage(error)) {
-      this.#turn?.end();
+      this.#lock?.end();
       return false;
     }
     // An idle shard has an old clock, and its snapshot may be too old for a busy shard.
@@ -166,26 +166,26 @@ export class ClusterAttempts
   #isOutage({ code, detail }: ClusterError): boolean {
     // TB-15: recovery also aborts an attempt that waits for an index. The next one finds the index built.
     const since = detail.reason === "recovery" ? this.runtime.now() : this.#begunAt;
-    this.#unansweredSince = code === "KHONSU_UNAVAILABLE" ? (this.#unansweredSince ?? since) : undefined;
-    if (this.#unansweredSince === undefined || !this.#endsInOutage) return false;
-    return this.runtime.now() - this.#unansweredSince >= OUTAGE_MAX_MS;
+    this.#unavailableSince = code === "KHONSU_UNAVAILABLE" ? (this.#unavailableSince ?? since) : undefined;
+    if (this.#unavailableSince === undefined || !this.#endsInOutage) return false;
+    return this.runtime.now() - this.#unavailableSince >= OUTAGE_MAX_MS;
   }
 
   toConflict(error: unknown): Conflict {
-    this.#turn?.end();
+    this.#lock?.end();
     return error as ClusterError;
   }
 
   /** Called when no further attempt follows. */
   end(): void {
-    this.#turn?.end();
+    this.#lock?.end();
   }
 
   pauseBefore(retry: number): number {
-    const isTurnNext = this.#last?.hasConflicted === true;
-    if (isTurnNext && retry <= UNPAUSED_SLICES) return 0;
-    this.#turn?.end();
-    return this.#backoff(isTurnNext ? retry - UNPAUSED_SLICES : retry);
+    const isLockNext = this.#last?.hasConflicted === true;
+    if (isLockNext && retry <= UNPAUSED_SLICES) return 0;
+    this.#lock?.end();
+    return this.#backoff(isLockNext ? retry - UNPAUSED_SLICES : retry);
   }
 
   #backoff(retry: number): number {
@@ -198,7 +198,7 @@ export class ClusterAttempts
 
   async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
     state.rollback(undefined);
-    this.#turn?.end();
+    this.#lock?.end();
     if (state.reads.shards().length === 0) {
       throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
     }
@@ -213,13 +213,13 @@ export class ClusterAttempts
    */
   async #change(state: ClusterState): Promise<void> {
     const { shards, runtime } = this.#host;
-    const asked = Array.from(state.validations(), async ([shard, validation]) => {
+    const validations = Array.from(state.validations(), async ([shard, validation]) => {
       return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_TIMEOUT_MS);
     });
     // Later responses are ignored.
-    for (const response of asked) response.catch(() => {});
+    for (const response of validations) response.catch(() => {});
     try {
-      const response = await Promise.race(asked);
+      const response = await Promise.race(validations);
       if (response.kind === "outdated") this.#host.observe(response.clock);
     } catch {
       await pause(runtime, jittered(runtime, BACKOFF_CAP_MS));

@@ -6,7 +6,7 @@ import { ClusterSession } from "./cluster-session.ts";
 
 test("a session that catches up records the timestamp of each shard, even if one in between has no keys", async () => {
   const shards = {
-    placement: { shardCount: 3, keys: { shards: [0, 2], editionOf: () => 1 } },
+    placement: { shardCount: 3, keys: { shards: [0, 2], epochOf: () => 1 } },
     ask: async (shard: number) => ({ kind: "read", at: 10 + shard }),
   } as unknown as ShardAccess;
   const session = new ClusterSession({

@@ -20,13 +20,13 @@ import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
+import { reportedVersion, versionOfOwner } from "./feature-versions.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
 import { type Part, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./rescue-snapshot.ts";
 import type { SeenRow } from "./row-reads.ts";
-import { reportedVersion, versionOfOwner } from "./row-rules.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
 import { TableReads } from "./tables/table-reads.ts";
@@ -157,7 +157,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (intent.kind === "put" || intent.kind === "delete") return applyIntent(intent, undefined, key);
     const { value } = await this.committed(key);
     // The definition decides how the rows are merged.
-    const mayBeDeclared = value !== undefined && (await this.takesRows(key)) && this.knowsTables(key);
+    const mayBeDeclared = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
     if (!mayBeDeclared) return applyIntent(intent, value, key);
     const table = await this.tables.declared(key, value);
     return applyIntent(withSettledKey(intent, ownKeyOf(this.tables.known(key))), table, key);
@@ -180,9 +180,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const ahead = new Map<string, Promise<SeenKey>>();
     for (const key of keys) {
       if (ahead.size === READ_AHEAD_MAX) break;
-      const asked = this.#fetchKey(key);
-      asked.catch(() => {});
-      ahead.set(key, asked);
+      const sent = this.#fetchKey(key);
+      sent.catch(() => {});
+      ahead.set(key, sent);
     }
     this.#ahead = ahead;
   }
@@ -195,12 +195,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** Sends a request to the shard of a key, and to its new shard if the key has moved. */
-  async #atOwner<T>(key: string, ask: (part: Part) => Promise<T>): Promise<T> {
+  async #atOwner<T>(key: string, call: (part: Part) => Promise<T>): Promise<T> {
     const { placement } = this.host.shards;
     for (;;) {
       const { keys } = placement;
       try {
-        return await ask(partOf(keys, (keys ?? placement).shardOf(key), undefined));
+        return await call(partOf(keys, (keys ?? placement).shardOf(key), undefined));
       } catch (error) {
         if (!(error instanceof KeysMoved)) throw error;
       }
@@ -216,13 +216,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.#checkAlive();
     if (this.consistency === "available") return this.#fetchStale(part, request);
     this.#noteRead();
-    if (this.snapshot !== undefined || this.isolation === "read-committed") return this.#ask(part, request);
+    if (this.snapshot !== undefined || this.isolation === "read-committed") return this.#call(part, request);
     this.#firstReads ??= new FirstReads();
     const first = this.#firstReads;
-    const response = await first.join(this.#ask(part, request));
+    const response = await first.join(this.#call(part, request));
     // If all first reads failed before this one, it takes a snapshot of its own.
     this.snapshot ??= (await first.snapshot) ?? response.at;
-    return standsAt(response, this.snapshot) ? response : this.#ask(part, request);
+    return standsAt(response, this.snapshot) ? response : this.#call(part, request);
   }
 
   /** Regroups the reads by the current key map, which it returns. */
@@ -235,12 +235,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Asks shards that have refused the transaction whether their keys have moved. */
   async refreshKeys(shards: Iterable<number>): Promise<void> {
     const { keys } = this.host.shards.placement;
-    const asked = Array.from(shards, (shard) =>
+    const sent = Array.from(shards, (shard) =>
       this.#fetchIdentities(partOf(keys, shard, undefined), []).catch((error: unknown) => {
         if (!(error instanceof KeysMoved)) throw error;
       }),
     );
-    await Promise.all(asked);
+    await Promise.all(sent);
   }
 
   async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
@@ -250,13 +250,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
       : takeStaleSnapshot(this.host.shards, this.host.seen, this.#maxAgeMs);
     this.cut = await this.#taking;
     // The client may have learned of a key migration while it took the snapshot.
-    if ((part.edition ?? 0) < (this.cut.keys?.editionOf(part.shard) ?? 0)) throw new KeysMoved();
+    if ((part.epoch ?? 0) < (this.cut.keys?.epochOf(part.shard) ?? 0)) throw new KeysMoved();
     try {
       const time = { kind: "exact", timestamp: timeIn(this.cut, part) } as const;
       const { rescue } = this;
-      if (rescue === undefined) return await this.#ask(part, request, time);
-      const response = await this.#ask(part, { ...request, assumed: rescue.assumed.get(part.shard) }, time);
-      rescue.report.noteAnswer(part.shard, response);
+      if (rescue === undefined) return await this.#call(part, request, time);
+      const response = await this.#call(part, { ...request, assumed: rescue.assumed.get(part.shard) }, time);
+      rescue.report.noteResponse(part.shard, response);
       return response;
     } catch (error) {
       // The keys may be in a shard that the snapshot does not cover. If nothing has been read yet, a new
@@ -358,7 +358,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (known !== undefined) return known;
     if ((!isNewest && this.reads.get(table) !== undefined) || !(await this.takesRows(table)))
       return undefined;
-    const query = this.knowsTables(table) ? "" : undefined;
+    const query = this.supportsTables(table) ? "" : undefined;
     const response = await this.fetchRows({ key: table, keyColumn, rows: [row], query });
     const { found, version } = response;
     // The table has no such column, or a key is duplicated. Reading the whole table shows which.
@@ -380,13 +380,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Whether the shard of `key` accepts row-level changes. */
   async takesRows(key: string): Promise<boolean> {
     const { runtime, shards } = this.host;
-    const request = { wanted: TABLES_VERSION, mayAsk: this.consistency !== "available" };
+    const request = { wanted: TABLES_VERSION, mayCall: this.consistency !== "available" };
     const version = await versionOfOwner(shards, runtime, key, request);
     return (version ?? this.#reportedVersion(key)) >= ROWS_VERSION;
   }
 
   /** Whether the shard of `key` has reported that it stores table definitions and matches columns by name. */
-  knowsTables(key: string): boolean {
+  supportsTables(key: string): boolean {
     return this.#reportedVersion(key) >= TABLES_VERSION;
   }
 
@@ -403,7 +403,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The newest committed version of a key, for a resolver function. */
   readNewest(key: string): Promise<SeenKey> {
     return this.#atOwner(key, async (part) => {
-      const { entries } = await this.#askNewest(part, { keys: [key], ranges: [] });
+      const { entries } = await this.#readNewest(part, { keys: [key], ranges: [] });
       return toSeen(part.shard, entries[0]!);
     });
   }
@@ -411,14 +411,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Like `fetchRows` for the newest version, without taking the snapshot. */
   async fetchNewestRows(read: RowsRead): Promise<FoundRows> {
     const request = { keys: [], ranges: [], rows: [read] };
-    const response = await this.#atOwner(read.key, (part) => this.#askNewest(part, request));
+    const response = await this.#atOwner(read.key, (part) => this.#readNewest(part, request));
     return response.rows![0]!;
   }
 
-  async #askNewest({ edition, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
+  async #readNewest({ epoch, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
     const time: ReadTime = { kind: "newest", timestamp: this.observed };
-    const asked = { kind: "read", time, isFresh: true, request, edition } as const;
-    const response = this.#settled(await this.host.shards.ask(shard, asked));
+    const sent = { kind: "read", time, isFresh: true, request, epoch } as const;
+    const response = this.#settled(await this.host.shards.ask(shard, sent));
     if (response.kind !== "read") throw unexpected("a read", response.kind);
     return response;
   }
@@ -429,8 +429,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return found!.version;
   }
 
-  async #fetchIdentities({ edition, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
-    const response = this.#settled(await this.host.shards.ask(shard, { kind: "identities", keys, edition }));
+  async #fetchIdentities({ epoch, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
+    const response = this.#settled(await this.host.shards.ask(shard, { kind: "identities", keys, epoch }));
     if (response.kind !== "identities") throw unexpected("a request for identities", response.kind);
     return response.identities;
   }
@@ -477,11 +477,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return this.status === "open" || this.status === "committing" ? this.#lastReadAt : undefined;
   }
 
-  async #ask({ edition, shard }: Part, request: ReadRequest, time = this.#time()): Promise<ReadResponse> {
+  async #call({ epoch, shard }: Part, request: ReadRequest, time = this.#time()): Promise<ReadResponse> {
     const isFresh = this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0;
     this.reads.requests++;
-    const asked = { kind: "read", time, isFresh, request, edition } as const;
-    const response = this.#settled(await this.host.shards.ask(shard, asked));
+    const sent = { kind: "read", time, isFresh, request, epoch } as const;
+    const response = this.#settled(await this.host.shards.ask(shard, sent));
     if (response.kind === "snapshot-too-old") {
       this.observe(response.floor);
       const message = `The snapshot is below the GC threshold ${response.floor}, so its versions are purged`;
@@ -490,7 +490,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (response.kind !== "read") throw unexpected("a read", response.kind);
     this.isFresh = response.isNewest;
     this.observe(response.at);
-    this.host.seen.noteAnswer(shard, response);
+    this.host.seen.noteResponse(shard, response);
     this.host.clock.merge(response.at);
     return response;
   }

@@ -416,7 +416,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       defaultKey: rows.defaultKey,
       isLocal: false,
       isWritten: () => state.writes.get(key) !== undefined,
-      keepsInferredKeys: () => state.knowsTables(key),
+      keepsInferredKeys: () => state.supportsTables(key),
       head: () =>
         state.operations.modify(
           () => rows.head(),

@@ -32,7 +32,7 @@ const MOVED_MS = 10_000;
 /** The services that a commit needs from the session. */
 export interface CommitHost extends UploadHost {
   readonly coordinator: CommitCoordinator;
-  readonly turnBoard: AdvisoryLockTable;
+  readonly advisoryLocks: AdvisoryLockTable;
 }
 
 /** The progress of a commit. */
@@ -209,7 +209,7 @@ function homeOf(
   if (indexing !== undefined) return indexing;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const { key } of tx.writes.values()) {
-    const wanted = session.turnBoard.wanted(key);
+    const wanted = session.advisoryLocks.wanted(key);
     if (wanted <= most) continue;
     for (const [shard, { writes }] of requests) {
       if (writes.some((write) => write.key === key)) [home, most] = [shard, wanted];

@@ -11,8 +11,8 @@ export async function readNothing(
   shard: number,
   time: ReadTime,
 ): Promise<ServedResponse> {
-  const edition = shards.placement.keys?.editionOf(shard);
-  let response = await shards.ask(shard, { kind: "identities", keys: [], edition });
+  const epoch = shards.placement.keys?.epochOf(shard);
+  let response = await shards.ask(shard, { kind: "identities", keys: [], epoch });
   if (response.kind !== "moved") {
     response = await shards.ask(shard, {
       kind: "read",

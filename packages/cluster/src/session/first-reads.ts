@@ -31,11 +31,11 @@ export class FirstReads {
     });
   }
 
-  /** Resolves with the response. Rejects if `asked` does. */
-  async join(asked: Promise<ReadResponse>): Promise<ReadResponse> {
+  /** Resolves with the response. Rejects if `pending` does. */
+  async join(pending: Promise<ReadResponse>): Promise<ReadResponse> {
     this.#pending++;
     try {
-      const response = await asked;
+      const response = await pending;
       this.#times.push(response.at);
       for (const { version } of response.entries) this.#newest = Math.max(this.#newest, version);
       for (const { since, version } of response.rows ?? []) {

@@ -11,7 +11,7 @@ import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
 export interface Part {
   readonly shard: number;
   /** The shard epoch for which the part was created (SH-1). */
-  readonly edition: number | undefined;
+  readonly epoch: number | undefined;
   /** The hashes of its keys. Undefined: all keys of the shard. */
   readonly spans: readonly Span[] | undefined;
   /** The key map at that time. Undefined: keys never change their shard. */
@@ -24,7 +24,7 @@ export function partsOf(placement: KeyPlacement, range: KeyRange): Part[] {
 }
 
 export function partOf(keys: KeyTable | undefined, shard: number, spans: readonly Span[] | undefined): Part {
-  return { shard, edition: keys?.editionOf(shard), spans, keys };
+  return { shard, epoch: keys?.epochOf(shard), spans, keys };
 }
 
 /** The parts that replace `part` according to the current key map. */

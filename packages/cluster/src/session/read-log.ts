@@ -67,7 +67,7 @@ export class ReadLog {
 
   addKey(key: string, seen: SeenKey): void {
     const table = this.#table;
-    const hasMoved = table !== undefined && table.shifts.length > 0;
+    const hasMoved = table !== undefined && table.migrations.length > 0;
     this.#keys.set(key, hasMoved ? { ...seen, shard: table.shardOf(key) } : seen);
   }
 
@@ -106,9 +106,9 @@ export class ReadLog {
   }
 
   validationOf(shard: number, snapshot: CommitTimestamp): Validation {
-    const edition = this.#table?.editionOf(shard);
+    const epoch = this.#table?.epochOf(shard);
     const [reads, ranges, rows] = [this.readsOf(shard), this.rangesOf(shard), this.rowsOf(shard)];
-    return { snapshot, reads, ranges, rows, edition };
+    return { snapshot, reads, ranges, rows, epoch };
   }
 
   #shardOf(key: string): number {

@@ -63,27 +63,27 @@ export class RescueReport {
   }
 
   /** Finds the keys of partial commits in a response. */
-  noteAnswer(shard: number, { entries, ranges }: ReadResponse): void {
+  noteResponse(shard: number, { entries, ranges }: ReadResponse): void {
     for (const { key, version } of entries.concat(...ranges.map((range) => range.entries))) {
       const commit = this.#partial.get(version);
       if (commit?.presentIn.has(shard)) commit.keys.add(key);
     }
   }
 
-  /** A commit above the timestamp of `behind` is there only if it is prepared and counts as committed. */
-  #compare(ahead: RescuedShard, behind: RescuedShard, { commits, knownFrom }: SharedWith): void {
-    if (knownFrom > behind.readAt) {
+  /** A commit above the timestamp of `lagging` is there only if it is prepared and counts as committed. */
+  #compare(ahead: RescuedShard, lagging: RescuedShard, { commits, knownFrom }: SharedWith): void {
+    if (knownFrom > lagging.readAt) {
       const upTo = Math.min(knownFrom, ahead.readAt) as CommitTimestamp;
-      this.unchecked.push({ shard: behind.shard, other: ahead.shard, after: behind.readAt, upTo });
+      this.unchecked.push({ shard: lagging.shard, other: ahead.shard, after: lagging.readAt, upTo });
     }
-    const completed = behind.prepared
+    const completed = lagging.prepared
       .filter(({ participants }) => participants.includes(ahead.shard))
       .map(({ committedAt }) => committedAt);
     for (const timestamp of commits) {
       // Two commits may have the same timestamp, so each completed one is matched once.
       const match = completed.indexOf(timestamp);
       if (match >= 0) completed.splice(match, 1);
-      else this.#notePartial(timestamp, ahead.shard, behind.shard);
+      else this.#notePartial(timestamp, ahead.shard, lagging.shard);
     }
   }
 

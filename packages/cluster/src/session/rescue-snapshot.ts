@@ -20,7 +20,7 @@ export interface RescueSnapshot extends StaleSnapshot {
   readonly report: RescueReport;
 }
 
-type Answer = RescueFacts & { readonly shard: number; readonly ageMs: number };
+type ShardFacts = RescueFacts & { readonly shard: number; readonly ageMs: number };
 
 /** How often a shard with a majority is asked to advance its clock. After that it is read as it is. */
 const ADVANCES_MAX = 8;
@@ -30,34 +30,34 @@ const ADVANCES_MAX = 8;
  */
 export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number): Promise<RescueSnapshot> {
   const { keys, shardCount } = shards.placement;
-  let answers = await ask(shards, shardsWithKeys(shards.placement), BEFORE_ANY, []);
-  const reached = () => answers.map(({ shard }) => shard);
-  const latest = Math.max(0, ...answers.map(({ clock }) => clock)) as CommitTimestamp;
-  const isBehind = ({ clock, hasMajority }: Answer) => hasMajority && clock < latest;
-  for (let round = 0; round < ADVANCES_MAX && answers.some(isBehind); round++)
-    answers = await ask(shards, reached(), latest, []);
+  let responses = await call(shards, shardsWithKeys(shards.placement), BEFORE_ANY, []);
+  const reached = () => responses.map(({ shard }) => shard);
+  const latest = Math.max(0, ...responses.map(({ clock }) => clock)) as CommitTimestamp;
+  const isLagging = ({ clock, hasMajority }: ShardFacts) => hasMajority && clock < latest;
+  for (let round = 0; round < ADVANCES_MAX && responses.some(isLagging); round++)
+    responses = await call(shards, reached(), latest, []);
   const times = Array.from<CommitTimestamp | undefined>({ length: shardCount });
-  for (const { shard, clock } of answers) times[shard] = Math.min(clock, latest) as CommitTimestamp;
+  for (const { shard, clock } of responses) times[shard] = Math.min(clock, latest) as CommitTimestamp;
 
   // The outcomes are looked up last. A home that has reached `latest` commits nothing more at or below it.
-  const undecided = ({ prepared, shard }: Answer) =>
+  const undecided = ({ prepared, shard }: ShardFacts) =>
     prepared.filter((each) => each.timestamp <= times[shard]!);
   const cut = times.map((time) => time ?? TIMESTAMP_MAX);
-  const details = await ask(shards, reached(), latest, cut, answers.flatMap(undecided));
+  const details = await call(shards, reached(), latest, cut, responses.flatMap(undecided));
   if (shards.placement.keys !== keys) return takeRescueSnapshot(shards, maxAgeMs);
-  const ageMs = checkedAge(answers, maxAgeMs);
-  if (details.length < answers.length || details.some(({ clock, shard }) => clock < times[shard]!)) {
+  const ageMs = checkedAge(responses, maxAgeMs);
+  if (details.length < responses.length || details.some(({ clock, shard }) => clock < times[shard]!)) {
     const message = "Cannot read: a replica stopped responding while the snapshot was taken";
     throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
   }
 
   const outcomes = bestOutcomes(details);
-  const rescued = answers.map(
-    (answer, i): RescuedShard => ({
-      ...answer,
-      readAt: times[answer.shard]!,
+  const rescued = responses.map(
+    (facts, i): RescuedShard => ({
+      ...facts,
+      readAt: times[facts.shard]!,
       shared: details[i]!.shared,
-      prepared: undecided(answer).map((each) => {
+      prepared: undecided(facts).map((each) => {
         const outcome = outcomes.get(each.id);
         const isIncluded = outcome?.kind === "committed" && outcome.timestamp <= latest;
         const committedAt = isIncluded ? outcome.timestamp : undefined;
@@ -70,27 +70,27 @@ export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number)
 }
 
 /** A participant that remembers the outcome outranks one that has forgotten it. */
-function bestOutcomes(answers: readonly Answer[]): TransactionMap<KnownOutcome> {
+function bestOutcomes(responses: readonly ShardFacts[]): TransactionMap<KnownOutcome> {
   const best = new TransactionMap<KnownOutcome>();
-  for (const outcome of answers.flatMap(({ outcomes }) => outcomes))
+  for (const outcome of responses.flatMap(({ outcomes }) => outcomes))
     if ((best.get(outcome.id)?.kind ?? "expired") === "expired") best.set(outcome.id, outcome);
   return best;
 }
 
-/** The responses of those `asked` that can be reached, in order. */
-async function ask(
+/** The responses of those `called` that can be reached, in order. */
+async function call(
   shards: ShardAccess,
-  asked: readonly number[],
+  called: readonly number[],
   since: CommitTimestamp,
   cut: readonly CommitTimestamp[],
   undecided: readonly PreparedSummary[] = [],
-): Promise<Answer[]> {
-  const answers = asked.map(async (shard) => {
+): Promise<ShardFacts[]> {
+  const responses = called.map(async (shard) => {
     const ids: TransactionId[] = undecided
       .filter((each) => each.participants.includes(shard))
       .map(({ id }) => id);
     const response = await fetchSafeTimestamp(shards, shard, { since, cut, rescue: { ids } });
     return response?.rescue === undefined ? [] : [{ ...response.rescue, shard, ageMs: response.ageMs }];
   });
-  return (await Promise.all(answers)).flat();
+  return (await Promise.all(responses)).flat();
 }

@@ -12,14 +12,14 @@ const keySchemas = new WeakMap<Schema, Map<string, Schema>>();
 /**
  * @param baseline the baseline of rows that have none of their own
  * @param isReadBack whether the transaction has read the whole table after it changed rows
- * @param knowsTables whether the shard matches columns by name
+ * @param supportsTables whether the shard matches columns by name
  * @param takesRecords whether it has `RECORDS_VERSION`
  */
 export function toRowsOperation(
   rows: RowsOperation,
   baseline: Baseline,
   isReadBack: boolean,
-  knowsTables = false,
+  supportsTables = false,
   takesRecords = false,
 ): Operation {
   const groups = new Map<string, RowChange[]>();
@@ -43,8 +43,8 @@ export function toRowsOperation(
       onConflict: namedResolution(first.policy.onConflict),
       baseline: first.baselines?.row ?? baseline,
       isReadBack: isReadBack || first.isReadBack,
-      isPartial: (knowsTables && isOfRowType(changes)) || undefined,
-      isNew: (knowsTables && !isDeletion && first.isNew) || undefined,
+      isPartial: (supportsTables && isOfRowType(changes)) || undefined,
+      isNew: (supportsTables && !isDeletion && first.isNew) || undefined,
     };
   });
   return { kind: "rows", keyColumn, steps };

@@ -31,11 +31,11 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
     const schema = (await committedSchema(tx, key, intent)) ?? written[0]?.rows.schema;
     const isDeclared = tx.tables.known(key)?.definition !== undefined;
     for (const { rows, isPartial } of written) {
-      if (!tx.knowsTables(key)) assertSchemaFits(schema!, rows.schema, key);
+      if (!tx.supportsTables(key)) assertSchemaFits(schema!, rows.schema, key);
       else conformRows(emptyBatchOf(schema!), rows, undefined, key, isPartial || isDeclared);
     }
     // A change of the definition, or the key column, does not match.
-    if (tx.knowsTables(key)) await tx.applied(intent, key);
+    if (tx.supportsTables(key)) await tx.applied(intent, key);
     return undefined;
   } catch (error) {
     return isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH") ? error.message : undefined;
@@ -44,7 +44,7 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
 
 /** Reads a single row if the write names one, because the table may be large. */
 async function committedSchema(tx: ClusterState, key: string, intent: Intent): Promise<Schema | undefined> {
-  if (tx.knowsTables(key)) return (await tx.tables.head(key))?.schema;
+  if (tx.supportsTables(key)) return (await tx.tables.head(key))?.schema;
   const [step] = stepsOf(intent);
   if (step !== undefined && !("change" in step) && step.keyColumn !== undefined) {
     const row =

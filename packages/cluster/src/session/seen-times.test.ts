@@ -22,7 +22,7 @@ test.each([
   ["the contents of a range are known only as of the read timestamp", respond([7], [range]), 100],
 ])("%s", (_, read, expected) => {
   const seen = new SeenTimes();
-  seen.noteAnswer(1, read);
+  seen.noteResponse(1, read);
   expect([seen.of(0), seen.of(1)]).toEqual([0, expected]);
 });
 

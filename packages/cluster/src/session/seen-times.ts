@@ -34,7 +34,7 @@ export class SeenTimes {
    * Records what a response shows. Versions that were read are visible from their own timestamps. The absence
    * of a key, the contents of a range and the set of rows are known only as of the read timestamp.
    */
-  noteAnswer(shard: number, { at, entries, ranges, rows = [] }: ReadResponse): void {
+  noteResponse(shard: number, { at, entries, ranges, rows = [] }: ReadResponse): void {
     const isVersions = ranges.length + rows.length === 0 && entries.every(({ version }) => version > 0);
     const newest = entries.reduce((latest, { version }) => later(latest, version), BEGINNING);
     this.note(shard, isVersions ? newest : at);

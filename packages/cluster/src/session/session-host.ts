@@ -30,6 +30,8 @@ export interface ClusterSessionOptions {
   readonly clock: HybridClock;
   readonly runtime: Runtime;
   /** Shared by the sessions of a client or of a node. Default: a table for this session alone. @internal */
+  readonly advisoryLocks?: AdvisoryLockTable;
+  /** @deprecated Use `advisoryLocks`. @internal */
   readonly turnBoard?: AdvisoryLockTable;
   /** Lets live queries report an outage before their requests time out. */
   readonly connection?: ConnectionState;
@@ -79,7 +81,7 @@ export class SessionHost implements ClusterHost, CommitHost {
   readonly coordinator: CommitCoordinator;
   readonly clock: HybridClock;
   readonly runtime: Runtime;
-  readonly turnBoard: AdvisoryLockTable;
+  readonly advisoryLocks: AdvisoryLockTable;
   readonly connection: ConnectionState | undefined;
   /** The largest timestamp that this session has seen. */
   observed = BEGINNING;
@@ -87,13 +89,14 @@ export class SessionHost implements ClusterHost, CommitHost {
   readonly #name: string;
   #transactions = 0;
 
-  constructor({ shards, coordinator, clock, runtime, turnBoard, connection }: ClusterSessionOptions) {
+  constructor(options: ClusterSessionOptions) {
+    const { shards, coordinator, clock, runtime, turnBoard, advisoryLocks = turnBoard, connection } = options;
     this.connection = connection;
     this.shards = shards;
     this.coordinator = coordinator;
     this.clock = clock;
     this.runtime = runtime;
-    this.turnBoard = turnBoard ?? new AdvisoryLockTable();
+    this.advisoryLocks = advisoryLocks ?? new AdvisoryLockTable();
     this.#name = this.randomId().toString(36);
   }
 

@@ -12,7 +12,7 @@ import {
   type Write,
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { reportedVersion } from "./row-rules.ts";
+import { reportedVersion } from "./feature-versions.ts";
 import { toRowsOperation } from "./row-steps.ts";
 import {
   defaultKeyStep,
@@ -85,8 +85,8 @@ export async function shardTransactions(
         .filter(({ isReadBack }) => isReadBack)
         .map(({ key }) => key)
         .sort(),
-      edition: keys?.editionOf(shard),
-      knowsTables: reportedVersion(shards, shard) >= TABLES_VERSION && !isPlain ? true : undefined,
+      epoch: keys?.epochOf(shard),
+      supportsTables: reportedVersion(shards, shard) >= TABLES_VERSION && !isPlain ? true : undefined,
     });
   }
   return requests;
@@ -153,11 +153,11 @@ async function toWriteOfRows(tx: ClusterState, made: WriteIntent, shard: number)
     const takesRecords = reportedVersion(tx.host.shards, shard) >= RECORDS_VERSION;
     const operation =
       intent.kind === "rows"
-        ? toRowsOperation(intent.rows, baseline, isReadBack, tx.knowsTables(key), takesRecords)
+        ? toRowsOperation(intent.rows, baseline, isReadBack, tx.supportsTables(key), takesRecords)
         : upsertedRows(intent, { onConflict: namedResolution(policy.onConflict), baseline, isReadBack });
     return writeOf(write, operation, undefined);
   }
-  const operation = toOperation(intent, tx.knowsTables(key));
+  const operation = toOperation(intent, tx.supportsTables(key));
   if (operation !== undefined)
     return writeOf(write, operation, expected ?? (await baselineOf(tx, write, shard)));
   // This reads the key, on which the baseline then depends.
@@ -173,7 +173,7 @@ async function toWriteOfRows(tx: ClusterState, made: WriteIntent, shard: number)
 async function withClientKey(tx: ClusterState, write: WriteIntent): Promise<WriteIntent> {
   const { intent, key } = write;
   // Asking for the version again would delay commits while a node is down for its upgrade.
-  if (tx.knowsTables(key)) await tx.tables.peek(key);
+  if (tx.supportsTables(key)) await tx.tables.peek(key);
   return { ...write, intent: withSettledKey(intent, ownKeyOf(tx.tables.seen(key))) };
 }
 
@@ -190,7 +190,7 @@ async function withOwnMergeKey(
   await tx.takesRows(key);
   if (reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION)
     return { ...write, mergeBy: { ...by, isDefaultKey: true } };
-  if (tx.knowsTables(key)) await tx.tables.peek(key);
+  if (tx.supportsTables(key)) await tx.tables.peek(key);
   return { ...write, mergeBy: { ...by, keyColumn: ownKeyOf(tx.tables.seen(key)) ?? by.keyColumn } };
 }
 

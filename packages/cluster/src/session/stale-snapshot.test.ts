@@ -48,8 +48,8 @@ test("the search for timestamps ends although a shard cannot be reached", async 
 });
 
 test("SH-14: a target shard is not read below the timestamp that the session has seen at the source shard", async () => {
-  const merged = { number: 1, giver: 1, taker: 0, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
-  const placement = new KeyMap({ shardCount: 2, shifts: [merged] });
+  const merged = { number: 1, source: 1, target: 0, spans: [{ from: 2 ** 31, to: 2 ** 32 }] };
+  const placement = new KeyMap({ shardCount: 2, migrations: [merged] });
   const ask = async () => ({ kind: "reach", upTo: at(50), ageMs: 0, takenUpTo: at(70) }) as const;
   const seen = new SeenTimes();
   expect((await takeStaleSnapshot({ placement, ask }, seen)).times).toEqual([50, undefined]);

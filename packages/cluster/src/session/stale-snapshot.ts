@@ -41,11 +41,11 @@ export async function takeStaleSnapshot(
   const all = Array.from({ length: shardCount }, (_, shard) => seen.of(shard));
   const lastSeen = Math.max(...all);
   // The session may have seen keys of a target shard while another shard owned them.
-  const isBehind = (response: SafeTimestampResponse | undefined, shard: number) =>
+  const isLagging = (response: SafeTimestampResponse | undefined, shard: number) =>
     response !== undefined &&
     response.upTo < Math.max(all[shard]!, Math.min(lastSeen, response.takenUpTo ?? 0));
   let responses = await commonSafeTimestamp(shards, all);
-  if (responses.some(isBehind) || lowestIn(responses) < takenIn(responses)) {
+  if (responses.some(isLagging) || lowestIn(responses) < takenIn(responses)) {
     // The client cannot read a restarted replica or a target shard later than the shards whose clocks are
     // behind. With a quorum, those can advance to a later timestamp.
     const latest = Math.max(lastSeen, takenIn(responses)) as CommitTimestamp;
@@ -56,7 +56,7 @@ export async function takeStaleSnapshot(
   }
   if (shards.placement.keys !== keys) return takeStaleSnapshot(shards, seen, maxAgeMs);
   const ageMs = checkedAge(responses, maxAgeMs);
-  const shard = responses.findIndex(isBehind);
+  const shard = responses.findIndex(isLagging);
   if (shard !== -1)
     throw tooOld(`is older than what this session has seen of shard ${shard}`, { ageMs, shard });
   return { times: responses.map((response) => response?.upTo), ageMs, keys };
@@ -84,10 +84,10 @@ async function commonSafeTimestamp(
   let cut: readonly CommitTimestamp[] = [];
   let responses: SafeTimestamps = [];
   for (let round = 1; ; round++) {
-    const isAsked = (shard: number) => (round === 1 ? owners.has(shard) : responses[shard] !== undefined);
+    const isCalled = (shard: number) => (round === 1 ? owners.has(shard) : responses[shard] !== undefined);
     responses = await Promise.all(
       since.map((each, shard) =>
-        isAsked(shard) ? fetchSafeTimestamp(shards, shard, { since: each, cut }) : undefined,
+        isCalled(shard) ? fetchSafeTimestamp(shards, shard, { since: each, cut }) : undefined,
       ),
     );
     const next = responses.map((response) => response?.upTo ?? TIMESTAMP_MAX);
@@ -110,8 +110,8 @@ function takenIn(responses: SafeTimestamps): number {
 }
 
 /** The timestamp at which `part` is read. @throws ClusterError `KHONSU_UNAVAILABLE` */
-export function timeIn({ keys, times }: StaleSnapshot, { edition, shard }: Part): CommitTimestamp {
-  if ((edition ?? 0) > (keys?.editionOf(shard) ?? 0)) {
+export function timeIn({ keys, times }: StaleSnapshot, { epoch, shard }: Part): CommitTimestamp {
+  if ((epoch ?? 0) > (keys?.epochOf(shard) ?? 0)) {
     const message = "Cannot read: keys have moved to another shard since the first read";
     throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
   }
@@ -124,11 +124,11 @@ export function timeIn({ keys, times }: StaleSnapshot, { edition, shard }: Part)
 export async function fetchSafeTimestamp(
   shards: ShardAccess,
   shard: number,
-  request: Omit<Extract<ShardRequest, { kind: "reach" }>, "kind" | "edition">,
+  request: Omit<Extract<ShardRequest, { kind: "reach" }>, "kind" | "epoch">,
 ): Promise<SafeTimestampResponse | undefined> {
   try {
-    const edition = shards.placement.keys?.editionOf(shard);
-    const response = await shards.ask(shard, { kind: "reach", ...request, edition });
+    const epoch = shards.placement.keys?.epochOf(shard);
+    const response = await shards.ask(shard, { kind: "reach", ...request, epoch });
     if (response.kind === "reach") return response;
     if (response.kind === "moved") {
       shards.placement.learn?.(response.layout);

@@ -225,13 +225,13 @@ export function replacesRows(intent: Intent): boolean {
  * The intent as the shard receives it. Undefined if it deletes individual rows in a way that only the client
  * can apply, on the whole value.
  */
-export function toOperation(intent: Intent, knowsTables = false): Operation | undefined {
+export function toOperation(intent: Intent, supportsTables = false): Operation | undefined {
   switch (intent.kind) {
     case "put":
       return { kind: "put", value: encode(intent.value) };
     case "rows":
     case "merge": {
-      const steps = stepsOf(intent).map((step) => toMerge(step, knowsTables));
+      const steps = stepsOf(intent).map((step) => toMerge(step, supportsTables));
       return steps.includes(undefined) ? undefined : { kind: "merge", steps: steps as MergeRowsSent[] };
     }
     default:
@@ -279,13 +279,17 @@ export function onlyUpsert(intent: Intent): MergeRows {
 
 type MergeRowsSent = Extract<Operation, { kind: "merge" }>["steps"][number];
 
-function toMerge(step: MergeStep, knowsTables: boolean): MergeRowsSent | undefined {
+function toMerge(step: MergeStep, supportsTables: boolean): MergeRowsSent | undefined {
   if ("change" in step) return { ...encodeTableChange(step.change), keyColumn: undefined };
   if (!(step instanceof RowsOperation)) return { ...step, rows: encode(step.rows) };
   const changes = step.effective();
-  if (changes.some(({ row, isNew }) => row === DELETED || (isNew && knowsTables))) return undefined;
+  if (changes.some(({ row, isNew }) => row === DELETED || (isNew && supportsTables))) return undefined;
   const rows = encode(batchOfWrites(step.schema, changes));
-  return { rows, keyColumn: step.keyColumn, isPartial: (knowsTables && isOfRowType(changes)) || undefined };
+  return {
+    rows,
+    keyColumn: step.keyColumn,
+    isPartial: (supportsTables && isOfRowType(changes)) || undefined,
+  };
 }
 
 /** Only the rows of a row type have plain keys. The others came through `tx.upsert`. */

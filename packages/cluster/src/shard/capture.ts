@@ -7,7 +7,7 @@ import { type CommitTimestamp, Version, type VersionChain } from "@khonsu/core/i
 import type { ShardValue } from "./shard-value.ts";
 
 export class Capture implements IterableIterator<Version<ShardValue>> {
-  readonly #floor: CommitTimestamp;
+  readonly #threshold: CommitTimestamp;
   #versions: Iterator<Version<ShardValue>, void>;
   readonly #onEnd: (capture: Capture) => void;
   readonly #later = new Set<Version<ShardValue>>();
@@ -17,10 +17,10 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
   /** @param chains the chains of all keys, in order. Chains may be added while they are consumed. */
   constructor(
     chains: Iterable<VersionChain<ShardValue>>,
-    floor: CommitTimestamp,
+    gcThreshold: CommitTimestamp,
     onEnd: (capture: Capture) => void,
   ) {
-    this.#floor = floor;
+    this.#threshold = gcThreshold;
     this.#versions = this.#retained(chains);
     this.#onEnd = onEnd;
   }
@@ -86,8 +86,8 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
    */
   #oldestVisible(newest: Version<ShardValue>): Version<ShardValue> | undefined {
     let version = newest;
-    const isPassed = (each: Version<ShardValue>) => each.timestamp > this.#floor || this.#later.has(each);
+    const isPassed = (each: Version<ShardValue>) => each.timestamp > this.#threshold || this.#later.has(each);
     while (isPassed(version) && version.older !== undefined) version = version.older;
-    return version.value === undefined && version.timestamp <= this.#floor ? version.newer : version;
+    return version.value === undefined && version.timestamp <= this.#threshold ? version.newer : version;
   }
 }

@@ -17,11 +17,11 @@ import type { LockTable, Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
 import type { RowsChange } from "./rows-change.ts";
-import { RowError, type RowRules, ShardValue } from "./shard-value.ts";
+import { type ChangeMode, RowError, ShardValue } from "./shard-value.ts";
 import { withOwnKey } from "./tables/own-key.ts";
 import { precomputing, resultOf } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
-import { fittingChanges, merged, replaced, type WriteRules, withRows } from "./tables/table-writes.ts";
+import { fittingChanges, merged, replaced, type WriteMode, withRows } from "./tables/table-writes.ts";
 import { type ShardTransaction, TABLES_VERSION, WIDENING_VERSION, type Write } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
@@ -58,7 +58,7 @@ export interface CertifyContext {
   readonly locks: LockTable;
   readonly clock: CommitTimestamp;
   /** The feature version of the shard. */
-  readonly rules: number;
+  readonly featureVersion: number;
   /** The installs of a prepared transaction. */
   readonly installsOf: (id: TransactionId) => readonly Install[];
 }
@@ -100,8 +100,8 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
   // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
   // is missing, and may be acknowledged already. Earlier feature versions refuse the rows first.
   const resolve = () =>
-    resolveWrites(transaction, { conflicts, dropped }, context.versions, voteRules(context));
-  const early = context.rules < TABLES_VERSION ? resolve() : undefined;
+    resolveWrites(transaction, { conflicts, dropped }, context.versions, voteMode(context));
+  const early = context.featureVersion < TABLES_VERSION ? resolve() : undefined;
   if (early !== undefined && early.kind !== "certified") return early;
   const obstacle = obstacleTo(transaction, context);
   if (obstacle !== undefined) return { kind: "busy", ...obstacle };
@@ -116,33 +116,33 @@ function obstacleTo(
   return locks.isEmpty ? undefined : locks.obstacleTo(footprintOf(transaction, versions));
 }
 
-function voteRules({ rules }: CertifyContext): RowRules {
-  return { version: rules, isVote: true };
+function voteMode({ featureVersion }: CertifyContext): ChangeMode {
+  return { version: featureVersion, isVote: true };
 }
 
 /**
  * TB-13: computes the values that `certify` will need for the writes of whole tables. It changes no state.
  */
 export function* precomputeWrites(transaction: ShardTransaction, context: CertifyContext): Steps<void> {
-  const { isolation, knowsTables = false, snapshot, writes } = transaction;
+  const { isolation, supportsTables = false, snapshot, writes } = transaction;
   if (isolation === "serializable" && outdatedRead(transaction, context) !== undefined) return;
   if (obstacleTo(transaction, context) !== undefined) return;
-  const rules = { ...voteRules(context), knowsTables };
+  const featureVersion = { ...voteMode(context), supportsTables };
   for (const write of writes) {
     if (write.operation.kind === "rows") continue;
     const isConflict = isConflicting(write, snapshot, context.versions);
     if (isConflict && refuseConflict(transaction, write, context) !== undefined) return;
     if (isConflict && write.onConflict === "ignore") continue;
     const base = context.versions.newest(write.key)?.value;
-    if (!(yield* precomputing(write, base, written(write, isConflict, base, rules)))) return;
+    if (!(yield* precomputing(write, base, written(write, isConflict, base, featureVersion)))) return;
     yield;
   }
 }
 
 /** TX-40: the refusal if a table may not hold these rows together with those of prepared transactions. */
 function refuseCrowded({ installs }: Certified, context: CertifyContext): Refusal | undefined {
-  const { installsOf, locks, rules, versions } = context;
-  if (locks.isEmpty || rules < WIDENING_VERSION) return undefined;
+  const { installsOf, locks, featureVersion, versions } = context;
+  if (locks.isEmpty || featureVersion < WIDENING_VERSION) return undefined;
   for (const { changes, key } of installs) {
     if (changes === undefined) continue;
     const holders = [...locks.writersOf(key)];
@@ -222,7 +222,7 @@ function certifyRows(
   context: CertifyContext,
 ): Refusal | undefined {
   for (const [number, step] of operation.steps.entries()) {
-    const rows = conflictingRows(context.versions, transaction, key, operation, step, context.rules);
+    const rows = conflictingRows(context.versions, transaction, key, operation, step, context.featureVersion);
     if (rows.length === 0) continue;
     const { deleted, isReadBack, onConflict } = step;
     const isSeen = isReadBack && transaction.isolation === "serializable";
@@ -239,12 +239,12 @@ function certifyRows(
  * the versions no longer show which keys conflicted.
  */
 export function resolveWrites(
-  { knowsTables = false, writes }: ShardTransaction,
+  { supportsTables = false, writes }: ShardTransaction,
   { conflicts, dropped }: Resolved,
   versions: Versions,
-  { version, isVote = false }: RowRules,
+  { version, isVote = false }: ChangeMode,
 ): Certified | Extract<Refusal, { kind: "unmergeable" }> {
-  const rules = { version, isVote, knowsTables };
+  const featureVersion = { version, isVote, supportsTables };
   let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
   for (const given of writes) {
@@ -259,17 +259,17 @@ export function resolveWrites(
     try {
       const base = versions.newest(key)?.value;
       if (operation.kind === "rows") {
-        const changes = fittingChanges(base, write, operation, dropped, rules);
+        const changes = fittingChanges(base, write, operation, dropped, featureVersion);
         if (changes.length === 0) continue;
         const isByKey = isSameKeyName(base?.keyColumn, operation.keyColumn);
-        const value = ShardValue.change(base, changes, key, rules);
+        const value = ShardValue.change(base, changes, key, featureVersion);
         installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;
       }
-      const value = resultOf(write, base, written(write, isConflict, base, rules));
+      const value = resultOf(write, base, written(write, isConflict, base, featureVersion));
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
-      return unmergeable(key, error, knowsTables);
+      return unmergeable(key, error, supportsTables);
     }
   }
   return { kind: "certified", installs, conflicts, ignored, dropped };
@@ -281,12 +281,12 @@ export function resolveWrites(
 function unmergeable(
   key: string,
   error: unknown,
-  knowsTables = false,
+  supportsTables = false,
 ): Extract<Refusal, { kind: "unmergeable" }> {
   if (!(error instanceof RowError)) throw error;
   const { code, index, value } = error.cause as KhonsuError & { index?: string; value?: string };
   const refusal = { kind: "unmergeable", key, code } as const;
-  if (!knowsTables || index === undefined) return refusal;
+  if (!supportsTables || index === undefined) return refusal;
   // Outcomes are kept for a while, and the value of a key can be long.
   return { ...refusal, index, value: value!.slice(0, SHOWN_LENGTH_MAX).toWellFormed() };
 }
@@ -295,7 +295,7 @@ function* written(
   write: Write,
   isConflict: boolean,
   base: ShardValue | undefined,
-  rules: WriteRules,
+  featureVersion: WriteMode,
 ): Steps<ShardValue | undefined> {
   const { key, operation, onConflict, mergeBy } = write;
   switch (operation.kind) {
@@ -306,13 +306,13 @@ function* written(
     case "rows":
       return base;
     case "merge":
-      return yield* merged(base, write, operation.steps, rules);
+      return yield* merged(base, write, operation.steps, featureVersion);
     case "put": {
       if (!isConflict || onConflict !== "append") return yield* replaced(base, write, operation);
       const working = mergeBy?.isDefaultKey === true ? ownKeyOf(base) : undefined;
       const own = base?.definition === undefined ? working : base.keyColumn;
       const by = own === undefined ? mergeBy : { keyColumn: own, isRequired: true };
-      return yield* withRows(base, operation.value, by, key, rules);
+      return yield* withRows(base, operation.value, by, key, featureVersion);
     }
   }
 }

@@ -63,12 +63,12 @@ export function changesAfter(
   range: KeyRange,
   epoch?: number,
   toldFrom?: CommitTimestamp,
-  knowsTables = false,
+  supportsTables = false,
 ): ChangesResult {
-  const refusal = shard.shifting.refuse(epoch);
+  const refusal = shard.migration.refuse(epoch);
   if (refusal !== undefined) return refusal;
   const { versions, watermark } = shard;
-  if (after < versions.floor) return { kind: "snapshot-too-old", floor: versions.floor };
+  if (after < versions.gcThreshold) return { kind: "snapshot-too-old", floor: versions.gcThreshold };
   const byTimestamp = new Map<CommitTimestamp, ChangedKey[]>();
   for (const version of versions.installedAfter(after, range)) {
     const { older, timestamp, value } = version;
@@ -77,7 +77,7 @@ export function changesAfter(
     if (timestamp > watermark || value === older?.value) continue;
     let change: ChangedKey =
       toldFrom === undefined ? { key: version.key, value } : describe(version, toldFrom);
-    if (!knowsTables && shard.rules >= TABLES_VERSION) change = forEarlierClient(change, value);
+    if (!supportsTables && shard.featureVersion >= TABLES_VERSION) change = forEarlierClient(change, value);
     const changes = byTimestamp.get(timestamp);
     if (changes === undefined) byTimestamp.set(timestamp, [change]);
     else changes.push(change);

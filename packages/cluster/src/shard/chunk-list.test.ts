@@ -83,7 +83,7 @@ test("a shard that may have nodes of earlier releases frees nothing until it swi
   const log = changedLog(NULLABILITY_VERSION);
   purge(log, 1);
   expect(log.value.hasHeldRows).toBe(false);
-  log.apply({ kind: "rules", version: HELD_ROWS_VERSION });
+  log.apply({ kind: "featureVersion", version: HELD_ROWS_VERSION });
   purge(log);
   expect(log.value.hasHeldRows).toBe(true);
   expect(sizesAt(restored(log.machine))).toBe(sizesAt(changedLog().machine));
@@ -193,7 +193,7 @@ test("a stored checkpoint of format 5 opens", () => {
   const stored = brotliDecompressSync(readFileSync(new URL("../../test/checkpoint-5.br", import.meta.url)));
   const machine = new ShardStateMachine(0, decodeCheckpoint([stored]));
   expectSizes(machine);
-  expect([machine.rules, machine.versions.newest("table")!.value!.chunkCount]).toEqual([5, 3]);
+  expect([machine.featureVersion, machine.versions.newest("table")!.value!.chunkCount]).toEqual([5, 3]);
 });
 
 const Note = rowType(
@@ -227,7 +227,7 @@ test.each(range(1, 1 + howMany(1, 30)))(
         const source = owner();
         while (!world.node.replicaOf(source)!.log.machine.versions.newest("notes")!.value!.hasHeldRows)
           await world.pause(200);
-        await world.shift();
+        await world.migrate();
         if (owner() !== source) moves++;
       }
       isOver = true;

@@ -65,7 +65,7 @@ export class ChunkList {
   }
 
   /** The chunks that follow those of `older`; undefined if this list does not continue it. */
-  behind(older: ChunkList): Uint8Array[] | undefined {
+  since(older: ChunkList): Uint8Array[] | undefined {
     const chunks: Uint8Array[] = [];
     let at: ChunkList | undefined = this;
     // The parts of one table have the same count.

@@ -29,7 +29,7 @@ export type Command =
    * Switches the feature version, which selects the rules for all later entries. Nodes that do not know it
    * stop here, so all of them were checked beforehand.
    */
-  | { readonly kind: "rules"; readonly version: number }
+  | { readonly kind: "featureVersion"; readonly version: number }
   /** Stores a piece of an upload. */
   | ({ readonly kind: "piece"; readonly padding?: Uint8Array | undefined } & UploadPiece)
   /** Drops an upload, unless a prepared transaction refers to it. */
@@ -46,7 +46,7 @@ export interface ReceivedVersion {
    * How many chunks the value has before these: those of the previous version if the value grew from it, or
    * those that arrived in an earlier piece.
    */
-  readonly behind: number;
+  readonly chunksBefore: number;
   /** Undefined: the key was deleted. */
   readonly chunks: readonly Uint8Array[] | undefined;
 }
@@ -64,11 +64,11 @@ export type MigrationCommand =
    * To the source shard: it continues as before unless the keys were handed over. To the target shard: it
    * drops the data it has received.
    */
-  | { readonly kind: "withdraw"; readonly shift: number; readonly round: number }
+  | { readonly kind: "withdraw"; readonly migrationNumber: number; readonly round: number }
   /** To the target shard: versions of keys that it does not own yet. */
   | {
       readonly kind: "receive";
-      readonly shift: number;
+      readonly migrationNumber: number;
       readonly attempt: number;
       /** Counts the pieces of the attempt, starting at 1. */
       readonly piece: number;
@@ -85,7 +85,7 @@ export type MigrationCommand =
   /** To the target shard: everything has arrived, and it owns the keys from now on. */
   | {
       readonly kind: "take";
-      readonly shift: number;
+      readonly migrationNumber: number;
       readonly attempt: number;
       readonly pieces: number;
       /** The clock of the source shard after it handed over the keys, and its GC threshold. */
@@ -93,4 +93,4 @@ export type MigrationCommand =
       readonly gcFloor: CommitTimestamp;
     }
   /** To the source shard: it may remove the keys. */
-  | { readonly kind: "forget"; readonly shift: number };
+  | { readonly kind: "forget"; readonly migrationNumber: number };

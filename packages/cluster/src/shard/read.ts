@@ -96,7 +96,7 @@ export function readAt(
   epoch?: number,
 ): ReadResult {
   const { versions, clock } = shard;
-  if (timestamp < versions.floor) return { kind: "snapshot-too-old", floor: versions.floor };
+  if (timestamp < versions.gcThreshold) return { kind: "snapshot-too-old", floor: versions.gcThreshold };
   if (clock < timestamp) return { kind: "behind", clock };
   const refusal = refuseEpoch(shard, request, epoch);
   if (refusal !== undefined) return refusal;
@@ -104,7 +104,7 @@ export function readAt(
     prepared.timestamp <= timestamp && !isHarmlessAt(homeResponse(prepared.id), timestamp);
   if (request.assumed === undefined) return readVisible(shard, timestamp, request, counts);
   const assumed = new AssumedOutcomes(shard, timestamp, request.assumed);
-  if (assumed.isContradicted) return { kind: "snapshot-too-old", floor: versions.floor };
+  if (assumed.isContradicted) return { kind: "snapshot-too-old", floor: versions.gcThreshold };
   return readVisible(shard, timestamp, request, (each) => !assumed.has(each.id) && counts(each), assumed);
 }
 
@@ -154,7 +154,7 @@ export function newestIdentities(
   keys: readonly string[],
   epoch?: number,
 ): PointRead[] | EpochRefusal {
-  const refusal = shard.shifting.refuse(epoch);
+  const refusal = shard.migration.refuse(epoch);
   if (refusal !== undefined) return refusal;
   return keys.map((key) => ({ key, version: shard.versions.identity(key) }));
 }
@@ -187,7 +187,7 @@ function refuseEpoch(
   { keys, ranges, rows = [] }: ReadRequest,
   epoch: number | undefined,
 ): EpochRefusal | undefined {
-  return keys.length + ranges.length + rows.length === 0 ? undefined : shard.shifting.refuse(epoch);
+  return keys.length + ranges.length + rows.length === 0 ? undefined : shard.migration.refuse(epoch);
 }
 
 function readVisible(

@@ -21,7 +21,7 @@ export class RecentChanges {
    * The versions above `since` that a key migration has delivered. They are held back until `take`, because
    * the source shard still owns their keys.
    */
-  #coming: { readonly since: CommitTimestamp; readonly versions: Version<ShardValue>[] } | undefined;
+  #incoming: { readonly since: CommitTimestamp; readonly versions: Version<ShardValue>[] } | undefined;
 
   /**
    * Inserts in timestamp order, searching from the end. Only a late decision of two-phase commit is out of
@@ -37,12 +37,12 @@ export class RecentChanges {
 
   /** Starts collecting the migrated versions above `since`. Undefined discards the collection. */
   expect(since: CommitTimestamp | undefined): void {
-    this.#coming = since === undefined ? undefined : { since, versions: [] };
+    this.#incoming = since === undefined ? undefined : { since, versions: [] };
   }
 
   /** Records a version that a key migration has delivered. */
   came(version: Version<ShardValue>): void {
-    this.#coming?.versions.push(version);
+    this.#incoming?.versions.push(version);
   }
 
   /**
@@ -52,8 +52,8 @@ export class RecentChanges {
    * @param clock at or above all of them
    */
   take(clock: CommitTimestamp): void {
-    const { since = clock, versions = [] } = this.#coming ?? {};
-    this.#coming = undefined;
+    const { since = clock, versions = [] } = this.#incoming ?? {};
+    this.#incoming = undefined;
     this.forget(since);
     // Both lists are nearly in order, so that sorting them takes one pass.
     const all = this.#versions.slice(this.#first).concat(versions);

@@ -35,7 +35,7 @@ function record(ids: readonly number[], count: number, deleted: readonly number[
 }
 
 function logOf(version = RECORDS_VERSION): TableLog {
-  const log = new TableLog(version, { knowsTables: true });
+  const log = new TableLog(version, { supportsTables: true });
   log.commit(put(items(range(0, 3), 0)));
   log.commit(change(items([0], 0)));
   return log;
@@ -57,7 +57,7 @@ afterEach(() => void vi.restoreAllMocks());
 test("TX-52: a shard below the feature version refuses a record, as the releases do", () => {
   const log = logOf(NULLABILITY_VERSION);
   expect(log.commit(record([1], 1))).toBe("KHONSU_STORAGE_CORRUPT");
-  log.apply({ kind: "rules", version: RECORDS_VERSION });
+  log.apply({ kind: "featureVersion", version: RECORDS_VERSION });
   const { id } = log.prepare(record([1], 1));
   expect(requiredVersion(log.machine.preparedAs(id)!.transaction)).toBe(RECORDS_VERSION);
 });

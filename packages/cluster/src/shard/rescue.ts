@@ -63,11 +63,12 @@ export class AssumedOutcomes {
   entry(key: string): { key: string; version: CommitTimestamp; value: ShardValue | undefined } | undefined {
     const writes = this.#completed.get(key)?.sort((a, b) => a.timestamp - b.timestamp);
     if (writes === undefined) return undefined;
-    const { rules, versions } = this.#shard;
+    const { featureVersion, versions } = this.#shard;
     let value = versions.at(key, this.#at)?.value;
     // TX-39: other rows of the table may have changed since the prepare.
     for (const { changes, value: whole } of writes)
-      value = changes === undefined ? whole : ShardValue.change(value, changes, key, { version: rules });
+      value =
+        changes === undefined ? whole : ShardValue.change(value, changes, key, { version: featureVersion });
     return { key, version: writes.at(-1)!.timestamp, value };
   }
 

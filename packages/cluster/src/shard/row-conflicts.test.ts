@@ -12,7 +12,7 @@ const appended = merge(logins({ b: 1 }));
 /** The rows after `MINE`, which is concurrent with `others`. A restored replica has to agree. */
 function rowsAfter(first: Operation | undefined, others: readonly Operation[], version: number): Logins {
   const [log, other] = [false, true].map((isRestored) => {
-    const each = new TableLog(version, { knowsTables: true });
+    const each = new TableLog(version, { supportsTables: true });
     if (first !== undefined) each.commit(first);
     const snapshot = each.machine.clock;
     for (const operation of others) expect(each.commit(operation)).toBe("committed");
@@ -75,7 +75,7 @@ test.each<Operation>([put(cities([1])), { kind: "put", value: new Uint8Array(40)
 );
 
 test("an append still conflicts with all rows that do not ignore it", () => {
-  const log = new TableLog(APPENDED_KEYS_VERSION, { knowsTables: true });
+  const log = new TableLog(APPENDED_KEYS_VERSION, { supportsTables: true });
   log.commit(keyed);
   const snapshot = log.machine.clock;
   log.commit(appended);

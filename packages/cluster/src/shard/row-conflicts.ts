@@ -9,7 +9,7 @@ import { isSameKeyName } from "@khonsu/core/tables";
 import { encodeBatches, fromChunks, type KeyValue, RowList, toBatch } from "@khonsu/core/values";
 import { firstChangedSince } from "./legacy/first-change.ts";
 import { changedRows, keysOfChange, listOf, type RowsChange } from "./rows-change.ts";
-import { aboutRows, type ShardValue } from "./shard-value.ts";
+import { type ShardValue, wrapRowErrors } from "./shard-value.ts";
 import { readTableChunk } from "./table-chunks.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
 import {
@@ -164,8 +164,8 @@ function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): 
 
 /** The chunks that follow the rows of `older`, even if the commit has compacted those first. */
 function chunksAdded(value: ShardValue, older: ShardValue): readonly Uint8Array[] | undefined {
-  const behind = value.chunksBehind(older);
-  if (behind !== undefined) return behind;
+  const added = value.chunksBehind(older);
+  if (added !== undefined) return added;
   const chunks = value.chunks();
   const compacted = chunks.findIndex((bytes) => {
     const chunk = readTableChunk(bytes);
@@ -182,7 +182,7 @@ function chunksAdded(value: ShardValue, older: ShardValue): readonly Uint8Array[
  */
 export function conflictingRows(
   versions: Versions,
-  { knowsTables, snapshot }: ShardTransaction,
+  { supportsTables, snapshot }: ShardTransaction,
   key: string,
   { keyColumn }: RowsOperation,
   step: RowsStep,
@@ -199,7 +199,7 @@ export function conflictingRows(
   let isChanged: (row: KeyValue | null) => boolean;
   if (step.onConflict === "ignore" && version >= APPENDED_KEYS_VERSION)
     isChanged = writtenSince(newest, keyColumn, since, new Set(keys));
-  else if (step.onConflict === "ignore" && knowsTables === true)
+  else if (step.onConflict === "ignore" && supportsTables === true)
     isChanged = firstChangedSince(newest!, keyColumn, since);
   else isChanged = changedSince(versions, key, keyColumn, since);
   return positions.filter((position) => isChanged(keys[position]!));
@@ -215,9 +215,9 @@ function sinceVersion(
   key: string,
   version: VersionIdentity,
 ): CommitTimestamp | undefined {
-  const { floor } = versions;
-  if (version > floor) return version;
-  return versions.identityOf(versions.at(key, floor)) === version ? floor : undefined;
+  const { gcThreshold } = versions;
+  if (version > gcThreshold) return version;
+  return versions.identityOf(versions.at(key, gcThreshold)) === version ? gcThreshold : undefined;
 }
 
 /** The operation's changes to the table, excluding the rows that were dropped. */
@@ -258,5 +258,5 @@ function without(rows: Uint8Array, positions: readonly number[]): Uint8Array | u
 
 function keysOf(rows: Uint8Array | undefined, keyColumn: string): (KeyValue | null)[] {
   if (rows === undefined) return [];
-  return aboutRows(() => listOf(rows).keys(keyColumn, ""));
+  return wrapRowErrors(() => listOf(rows).keys(keyColumn, ""));
 }

@@ -159,7 +159,7 @@ test("conflicts are resolved row by row", () => {
 
 test("a shard restored from a checkpoint has the same hash, finds the same conflicts and behaves the same", () => {
   const table = new Table();
-  table.machine.apply({ kind: "rules", version: 2 });
+  table.machine.apply({ kind: "featureVersion", version: 2 });
   table.put({ 0: 0 });
   const snapshots: CommitTimestamp[] = [];
   // Enough changes that they are compacted into a whole table several times.
@@ -172,7 +172,7 @@ test("a shard restored from a checkpoint has the same hash, finds the same confl
     }
   }
   const other = table.restored();
-  expect(other.machine.rules).toBe(2);
+  expect(other.machine.featureVersion).toBe(2);
   expect(stateHash(other.machine)).toBe(stateHash(table.machine));
   expect(other.rows()).toEqual(table.rows());
   for (const [at, snapshot] of snapshots.entries()) {
@@ -302,7 +302,7 @@ test("TX-39: prepared rows are visible from their commit timestamp on, whatever 
   let late = 0;
   const property = fc.property(fc.array(step, { minLength: 10, maxLength: 25 }), (steps) => {
     const table = new Table();
-    table.machine.apply({ kind: "rules", version: 2 });
+    table.machine.apply({ kind: "featureVersion", version: 2 });
     table.change({ put: { 9: 9 } });
     let others = [table.restored(), table.restored()];
     const commits: Committed[] = [{ timestamp: table.clock, put: { 9: 9 }, deleted: [] }];
@@ -315,7 +315,10 @@ test("TX-39: prepared rows are visible from their commit timestamp on, whatever 
     for (const [n, { choice, isDeletion, kind, onConflict, rows }] of steps.entries()) {
       const change = isDeletion ? { put: {}, deleted: rows } : { put: toPut(rows, n), deleted: [] };
       const sent = isDeletion ? { deleted: rows } : { put: change.put };
-      const snapshot = Math.max(table.machine.versions.floor, table.clock - (choice % 4)) as CommitTimestamp;
+      const snapshot = Math.max(
+        table.machine.versions.gcThreshold,
+        table.clock - (choice % 4),
+      ) as CommitTimestamp;
       const { request } = table.command({ ...sent, onConflict }, snapshot);
       const [[open, of] = []] = [...prepared].slice(choice % Math.max(1, prepared.size));
       if (kind === "commit") {
@@ -348,7 +351,7 @@ test("TX-39: prepared rows are visible from their commit timestamp on, whatever 
     }
     for (const { machine } of [table, ...others]) {
       const { clock, versions, watermark } = machine;
-      for (let at = versions.floor; at <= Math.min(clock, watermark); at++) {
+      for (let at = versions.gcThreshold; at <= Math.min(clock, watermark); at++) {
         const value = versions.at("t", at)?.value;
         expect(rowsIn(value)).toEqual(rowsAt(commits, at));
       }
@@ -398,7 +401,7 @@ test("a shard tracks the size of its newest values, of those that were replaced 
   expect(table.restored().machine.versions.supersededBytes).toBe(size + changed);
   // The late decision has added a change to a version that was already counted.
   expect(versions.supersededBytes).toBe(size + changed - changes[1]!.length);
-  versions.raiseFloor(table.clock);
+  versions.raiseThreshold(table.clock);
   versions.purge(100);
   expect(versions.supersededBytes).toBe(0);
 });

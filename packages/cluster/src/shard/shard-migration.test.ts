@@ -14,7 +14,7 @@ import { ShardStateMachine } from "./state-machine.ts";
 const BOOTSTRAPPED = { shardCount: 2, delimiter: undefined };
 const SPANS = new KeyMap(BOOTSTRAPPED).spansOf(0);
 /** All keys of shard 0 go to shard 1. */
-const layout = { ...BOOTSTRAPPED, shifts: [{ number: 1, giver: 0, taker: 1, spans: SPANS }] };
+const layout = { ...BOOTSTRAPPED, migrations: [{ number: 1, source: 0, target: 1, spans: SPANS }] };
 const KEYS = Array.from({ length: 40 }, (_, index) => `k${index}`).filter(
   (key) => new KeyMap(BOOTSTRAPPED).shardOf(key) === 0,
 );
@@ -25,14 +25,14 @@ const at = (timestamp: number) => timestamp as CommitTimestamp;
 const version = (key: string, timestamp: number): ReceivedVersion => ({
   key,
   timestamp: at(timestamp),
-  behind: 0,
+  chunksBefore: 0,
   chunks: [new TextEncoder().encode(`${key} at ${timestamp}`)],
 });
 
 function piece(number: number, versions: readonly ReceivedVersion[], attempt = 1): MigrationCommand {
   return {
     kind: "receive",
-    shift: 1,
+    migrationNumber: 1,
     attempt,
     piece: number,
     layout: number === 1 ? layout : undefined,
@@ -43,7 +43,7 @@ function piece(number: number, versions: readonly ReceivedVersion[], attempt = 1
 
 const take = (pieces: number, attempt = 1): MigrationCommand => ({
   kind: "take",
-  shift: 1,
+  migrationNumber: 1,
   attempt,
   pieces,
   clock: at(500),
@@ -52,7 +52,7 @@ const take = (pieces: number, attempt = 1): MigrationCommand => ({
 
 function keysIn({ machine }: ShardDriver): readonly string[] {
   const request = { keys: [], ranges: [{ range: everything, limit: 100 }] };
-  const result = readNewest(machine, request as never, undefined, machine.shifting.edition);
+  const result = readNewest(machine, request as never, undefined, machine.migration.epoch);
   return result.kind === "read" ? result.ranges.flatMap(({ entries }) => entries.map(({ key }) => key)) : [];
 }
 
@@ -66,9 +66,9 @@ describe("the target shard", () => {
     machine.apply(piece(2, [version(b, 25)]));
     expect(machine.versions.newest(b)?.timestamp).toBe(20);
     machine.apply(take(3));
-    expect(machine.shifting.edition).toBe(0);
+    expect(machine.migration.epoch).toBe(0);
     machine.apply(take(2));
-    expect(machine.shifting.edition).toBe(1);
+    expect(machine.migration.epoch).toBe(1);
   });
 
   test("SH-6: drops the received data when copying restarts", () => {
@@ -83,7 +83,7 @@ describe("the target shard", () => {
   test.each([true, false])("SH-19: skips an append to a key that was deleted, purged: %s", (isPurged) => {
     const shard = new ShardDriver(1);
     const { machine } = shard;
-    const append = { ...version(a, 20), behind: 1 };
+    const append = { ...version(a, 20), chunksBefore: 1 };
     const deletion = { ...version(a, 30), chunks: undefined };
     machine.apply(piece(1, [version(a, 10)]));
     machine.apply(piece(2, [append, deletion]));
@@ -94,7 +94,7 @@ describe("the target shard", () => {
     expect(machine.versions.retained().map(({ timestamp }) => timestamp)).toEqual([25]);
     machine.apply(piece(4, [deletion]));
     machine.apply(take(4));
-    expect(machine.shifting.edition).toBe(1);
+    expect(machine.migration.epoch).toBe(1);
     expect(keysIn(shard)).toEqual([]);
   });
 
@@ -103,7 +103,7 @@ describe("the target shard", () => {
     const chunks = [1, 2, 3, 4, 5].map((byte) => Uint8Array.of(byte));
     const part = (from: number, to: number) => ({
       ...version(a, 10),
-      behind: from,
+      chunksBefore: from,
       chunks: chunks.slice(from, to),
     });
     machine.apply(piece(1, [part(0, 3)]));
@@ -115,7 +115,7 @@ describe("the target shard", () => {
     const shard = new ShardDriver(1);
     shard.machine.apply(piece(1, [version(a, 450)]));
     shard.machine.apply(take(1));
-    const request = { ...shard.requestOf({ puts: { [a]: "new" } }), edition: 1 };
+    const request = { ...shard.requestOf({ puts: { [a]: "new" } }), epoch: 1 };
     const id = { birth: 9, random: 0, home: 1 };
     shard.machine.apply({ kind: "commit", id, participants: [1], request, votes: undefined });
     expect(shard.machine.versions.newest(a)!.timestamp).toBeGreaterThan(500);
@@ -140,22 +140,22 @@ describe("the source shard", () => {
     const id = { birth: 1, random: 0, home: 1 };
     shard.prepare({ puts: { [a]: "prepared" }, id });
     shard.machine.apply(give(1));
-    expect(shard.machine.shifting.edition).toBe(0);
+    expect(shard.machine.migration.epoch).toBe(0);
     expect(shard.commit({ puts: { [b]: "late" } }).kind).toBe("aborted");
     shard.decide(id, 1000);
-    expect(shard.machine.shifting.edition).toBe(1);
+    expect(shard.machine.migration.epoch).toBe(1);
     expect(shard.machine.versions.newest(a)!.timestamp).toBe(1000);
     expect(keysIn(shard)).toEqual([]);
   });
 
   test("SH-11: whichever of give and withdraw comes first wins", () => {
     const { machine } = new ShardDriver(0);
-    machine.apply({ kind: "withdraw", shift: 1, round: 1 });
+    machine.apply({ kind: "withdraw", migrationNumber: 1, round: 1 });
     machine.apply(give(1));
-    expect(machine.shifting.edition).toBe(0);
+    expect(machine.migration.epoch).toBe(0);
     machine.apply(give(2));
-    machine.apply({ kind: "withdraw", shift: 1, round: 2 });
-    expect(machine.shifting.edition).toBe(1);
+    machine.apply({ kind: "withdraw", migrationNumber: 1, round: 2 });
+    expect(machine.migration.epoch).toBe(1);
   });
 
   test("SH-1, SH-2: a commit based on an older map is refused, and one that was applied keeps its outcome", () => {
@@ -186,7 +186,7 @@ describe("a source shard without keys", () => {
   test("SH-15: commits nothing, even in its own epoch", () => {
     const source = new ShardDriver(0);
     source.machine.apply({ kind: "give", layout, round: 1 });
-    const request = { ...source.requestOf({}), edition: 1 };
+    const request = { ...source.requestOf({}), epoch: 1 };
     const { status } = source.machine.apply({
       kind: "commit",
       id,
@@ -209,7 +209,7 @@ describe("a target shard that starts from a checkpoint while keys are arriving",
 
   test("SH-10: shows none of them after the migration is cancelled", () => {
     const target = restarted();
-    target.machine.apply({ kind: "withdraw", shift: 1, round: 1 });
+    target.machine.apply({ kind: "withdraw", migrationNumber: 1, round: 1 });
     expect(keysIn(target)).toEqual([]);
   });
 
@@ -225,12 +225,12 @@ test("a checkpoint has the keys as of its start, even if the migration is cancel
   const { machine } = new ShardDriver(1);
   machine.apply(piece(1, [version(a, 10)]));
   const { entries } = machine.capture();
-  machine.apply({ kind: "withdraw", shift: 1, round: 1 });
+  machine.apply({ kind: "withdraw", migrationNumber: 1, round: 1 });
   expect([...entries].map(({ key }) => key)).toEqual([a]);
 });
 
 describe("SH-11: late steps of a cancelled migration", () => {
-  const withdrawal = (shift: number) => ({ kind: "withdraw", shift, round: 9 }) as const;
+  const withdrawal = (migrationNumber: number) => ({ kind: "withdraw", migrationNumber, round: 9 }) as const;
 
   test.each([
     [[1, 2], 1],
@@ -240,17 +240,17 @@ describe("SH-11: late steps of a cancelled migration", () => {
     for (const migration of migrations) machine.apply(withdrawal(migration));
     machine.apply({
       kind: "give",
-      layout: { ...layout, shifts: [{ ...layout.shifts[0]!, number }] },
+      layout: { ...layout, migrations: [{ ...layout.migrations[0]!, number }] },
       round: 1,
     });
-    expect(machine.shifting.edition).toBe(0);
+    expect(machine.migration.epoch).toBe(0);
   });
 
   test("bring nothing", () => {
     const { machine } = new ShardDriver(1);
     machine.apply(withdrawal(1));
     machine.apply(piece(1, [version(a, 10)]));
-    expect([machine.shifting.state.coming, machine.versions.keyCount]).toEqual([undefined, 0]);
+    expect([machine.migration.state.incoming, machine.versions.keyCount]).toEqual([undefined, 0]);
   });
 });
 
@@ -265,7 +265,7 @@ test("the last pass examines only new versions, and watches see none that were h
   expect([...versions.everythingAfter(clock, (key) => looked.push(key) > 0)]).toHaveLength(1);
   expect(looked).toEqual([a]);
   expect([...versions.installedAfter(clock, everything)]).toEqual([]);
-  machine.apply({ kind: "forget", shift: 1 });
+  machine.apply({ kind: "forget", migrationNumber: 1 });
   versions.purge(1000);
   expect([...versions.installedAfter(clock, everything)]).toEqual([]);
   expect([...versions.everythingAfter(clock, () => true)]).toEqual([]);

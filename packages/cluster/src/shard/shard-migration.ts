@@ -18,7 +18,7 @@ export interface Closing {
 }
 
 /** Keys that are migrating to this shard. @internal */
-export interface Coming {
+export interface IncomingMigration {
   /** The layout after the migration, which is the last one in it. */
   readonly layout: KeyLayout;
   readonly attempt: number;
@@ -34,16 +34,16 @@ export interface ShardMigrationState {
   /** @internal */
   readonly closing: Closing | undefined;
   /** The last handover attempt that was withdrawn. */
-  readonly withdrawn: { readonly shift: number; readonly round: number } | undefined;
+  readonly withdrawn: { readonly migrationNumber: number; readonly round: number } | undefined;
   /** The migrations whose keys were handed over but are still retained here, in ascending order. */
   readonly given: readonly number[];
   /** @internal */
-  readonly coming: Coming | undefined;
+  readonly incoming: IncomingMigration | undefined;
   /**
    * The last migration that brought keys, with the clock of the source shard. All received versions are at or
    * below it.
    */
-  readonly taken: { readonly shift: number; readonly clock: CommitTimestamp } | undefined;
+  readonly taken: { readonly migrationNumber: number; readonly clock: CommitTimestamp } | undefined;
 }
 
 /** The response to a client whose key map is older than the shard's last migration. */
@@ -53,7 +53,7 @@ export interface Moved {
 }
 
 /** The ownership status of a key that is stored in a shard. */
-export type Standing =
+export type Ownership =
   | "own"
   /** It appears in no response of the shard, but replicas that start from a checkpoint need it. */
   | "kept"
@@ -61,13 +61,13 @@ export type Standing =
   | "gone";
 
 /** The ownership status of the keys in a shard. */
-export interface Standings {
+export interface ShardOwnership {
   /** Whether keys are arriving that the shard does not own yet. */
   readonly isExpecting: boolean;
   /** Whether there are keys that were handed over but are still retained. */
   readonly hasGiven: boolean;
   /** Undefined: no key was ever migrated. */
-  readonly standing: ((key: string) => Standing) | undefined;
+  readonly ownershipOf: ((key: string) => Ownership) | undefined;
 }
 
 /** No handover attempt is later than this one. Withdrawing it ends the migration. */
@@ -78,12 +78,12 @@ export const SETTLED: ShardMigrationState = {
   closing: undefined,
   withdrawn: undefined,
   given: [],
-  coming: undefined,
+  incoming: undefined,
   taken: undefined,
 };
 
 export function migrationOf({ layout }: { readonly layout: KeyLayout }): KeyMigration {
-  return layout.shifts.at(-1)!;
+  return layout.migrations.at(-1)!;
 }
 
 export class ShardMigration {
@@ -104,7 +104,7 @@ export class ShardMigration {
   }
 
   /** The shard epoch: the number of the last migration that changed this shard's keys; 0 before the first. */
-  get edition(): number {
+  get epoch(): number {
     return this.#epoch;
   }
 
@@ -128,7 +128,7 @@ export class ShardMigration {
   /** SH-1, SH-3, SH-15: whether a transaction may be certified here. */
   serves(transaction: ShardTransaction): boolean {
     if (!this.#hasKeys) return false;
-    return (transaction.edition ?? 0) === this.#epoch && !this.isClosedTo(transaction);
+    return (transaction.epoch ?? 0) === this.#epoch && !this.isClosedTo(transaction);
   }
 
   /**
@@ -136,7 +136,7 @@ export class ShardMigration {
    * or take over its keys.
    */
   isUnsettledFor(transaction: ShardTransaction): boolean {
-    return (transaction.edition ?? 0) > this.#epoch || this.isClosedTo(transaction);
+    return (transaction.epoch ?? 0) > this.#epoch || this.isClosedTo(transaction);
   }
 
   /** Whether keys of the transaction are about to be handed over. A range may contain such keys. */
@@ -156,15 +156,17 @@ export class ShardMigration {
   isWithdrawn(migration: number, round: number): boolean {
     const { withdrawn } = this.#state;
     if (withdrawn === undefined) return false;
-    return migration === withdrawn.shift ? round <= withdrawn.round : migration < withdrawn.shift;
+    return migration === withdrawn.migrationNumber
+      ? round <= withdrawn.round
+      : migration < withdrawn.migrationNumber;
   }
 
   /** SH-11: starts handing over keys, unless that was withdrawn or done before. */
   close(closing: Closing): void {
-    const { number, giver } = migrationOf(closing);
+    const { number, source } = migrationOf(closing);
     const { closing: before } = this.#state;
     const isWithdrawn = this.isWithdrawn(number, closing.round);
-    if (giver !== this.#shard || number <= this.#epoch || before !== undefined || isWithdrawn) return;
+    if (source !== this.#shard || number <= this.#epoch || before !== undefined || isWithdrawn) return;
     this.#update({ ...this.#state, closing });
   }
 
@@ -185,16 +187,16 @@ export class ShardMigration {
    * The source shard continues as before, or the target shard drops the received data. If it comes too late,
    * it changes nothing.
    */
-  withdraw(shift: number, round: number): void {
-    const { closing, coming } = this.#state;
-    const isComing = coming !== undefined && migrationOf(coming).number === shift;
-    if (isComing) this.#update({ ...this.#state, coming: undefined });
-    if (shift <= this.#epoch || this.isWithdrawn(shift, round)) return;
+  withdraw(migrationNumber: number, round: number): void {
+    const { closing, incoming } = this.#state;
+    const isIncoming = incoming !== undefined && migrationOf(incoming).number === migrationNumber;
+    if (isIncoming) this.#update({ ...this.#state, incoming: undefined });
+    if (migrationNumber <= this.#epoch || this.isWithdrawn(migrationNumber, round)) return;
     const isClosing =
-      closing !== undefined && migrationOf(closing).number === shift && closing.round <= round;
+      closing !== undefined && migrationOf(closing).number === migrationNumber && closing.round <= round;
     this.#update({
       ...this.#state,
-      withdrawn: { shift, round },
+      withdrawn: { migrationNumber, round },
       closing: isClosing ? undefined : closing,
     });
   }
@@ -212,38 +214,38 @@ export class ShardMigration {
     layout: KeyLayout | undefined,
     upTo: CommitTimestamp | undefined,
   ): boolean {
-    const { coming } = this.#state;
+    const { incoming } = this.#state;
     if (migration <= this.#epoch || this.isWithdrawn(migration, 0)) return false;
     if (piece === 1) {
       const isLater =
-        coming === undefined || migrationOf(coming).number < migration || coming.attempt < attempt;
-      if (!isLater || layout?.shifts.at(-1)?.number !== migration) return false;
-      const before = { ...layout, shifts: layout.shifts.slice(0, -1) };
+        incoming === undefined || migrationOf(incoming).number < migration || incoming.attempt < attempt;
+      if (!isLater || layout?.migrations.at(-1)?.number !== migration) return false;
+      const before = { ...layout, migrations: layout.migrations.slice(0, -1) };
       const next = { layout, attempt, pieces: 1, upTo: upTo ?? START };
-      this.#update({ ...this.#state, layout: before, coming: next });
+      this.#update({ ...this.#state, layout: before, incoming: next });
       return true;
     }
     const isNext =
-      coming !== undefined &&
-      migrationOf(coming).number === migration &&
-      coming.attempt === attempt &&
-      coming.pieces + 1 === piece;
+      incoming !== undefined &&
+      migrationOf(incoming).number === migration &&
+      incoming.attempt === attempt &&
+      incoming.pieces + 1 === piece;
     if (!isNext) return false;
-    this.#update({ ...this.#state, coming: { ...coming, pieces: piece, upTo: upTo ?? coming.upTo } });
+    this.#update({ ...this.#state, incoming: { ...incoming, pieces: piece, upTo: upTo ?? incoming.upTo } });
     return true;
   }
 
   /** The received keys belong to this shard from now on. @returns false if this is not the next step */
-  take({ attempt, clock, pieces, shift }: Extract<MigrationCommand, { kind: "take" }>): boolean {
-    const { coming } = this.#state;
+  take({ attempt, clock, pieces, migrationNumber }: Extract<MigrationCommand, { kind: "take" }>): boolean {
+    const { incoming } = this.#state;
     const isWhole =
-      coming !== undefined &&
-      migrationOf(coming).number === shift &&
-      coming.attempt === attempt &&
-      coming.pieces === pieces;
+      incoming !== undefined &&
+      migrationOf(incoming).number === migrationNumber &&
+      incoming.attempt === attempt &&
+      incoming.pieces === pieces;
     if (!isWhole) return false;
-    const taken = { shift, clock };
-    this.#update({ ...this.#state, layout: coming.layout, coming: undefined, taken });
+    const taken = { migrationNumber, clock };
+    this.#update({ ...this.#state, layout: incoming.layout, incoming: undefined, taken });
     return true;
   }
 
@@ -253,17 +255,23 @@ export class ShardMigration {
     if (given.length < this.#state.given.length) this.#update({ ...this.#state, given });
   }
 
-  standings(): Standings {
-    const { coming, given } = this.#state;
-    return { isExpecting: coming !== undefined, hasGiven: given.length > 0, standing: this.#standing() };
+  ownership(): ShardOwnership {
+    const { incoming, given } = this.#state;
+    return {
+      isExpecting: incoming !== undefined,
+      hasGiven: given.length > 0,
+      ownershipOf: this.#ownershipOf(),
+    };
   }
 
-  #standing(): Standings["standing"] {
-    const { coming, given, layout } = this.#state;
+  #ownershipOf(): ShardOwnership["ownershipOf"] {
+    const { incoming, given, layout } = this.#state;
     if (layout === undefined) return undefined;
     const keys = new KeyMap(layout);
-    const kept = layout.shifts.filter(({ number }) => given.includes(number)).flatMap(({ spans }) => spans);
-    if (coming !== undefined) kept.push(...migrationOf(coming).spans);
+    const kept = layout.migrations
+      .filter(({ number }) => given.includes(number))
+      .flatMap(({ spans }) => spans);
+    if (incoming !== undefined) kept.push(...migrationOf(incoming).spans);
     return (key) => {
       if (keys.shardOf(key) === this.#shard) return "own";
       return kept.length > 0 && isWithin(kept, keys.hashOf(key)) ? "kept" : "gone";
@@ -274,7 +282,7 @@ export class ShardMigration {
     const { layout } = state;
     if (layout !== this.#state.layout) this.#hasKeys = new KeyMap(layout!).shards.includes(this.#shard);
     this.#state = state;
-    this.#epoch = epochIn(state.layout?.shifts ?? [], this.#shard);
+    this.#epoch = epochIn(state.layout?.migrations ?? [], this.#shard);
     const { closing } = state;
     this.#closed =
       closing === undefined

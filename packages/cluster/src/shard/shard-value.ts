@@ -66,7 +66,7 @@ import {
 } from "./transaction.ts";
 
 /** The rules by which rows are combined. */
-export interface RowRules {
+export interface ChangeMode {
   /** The feature version of the shard. */
   readonly version: number;
   /** Whether the shard is about to vote. Rows that it has accepted before are never refused (TX-40). */
@@ -189,10 +189,10 @@ export class ShardValue {
     rows: Uint8Array,
     by: MergeBy | undefined,
     key: string,
-    rules: RowRules = { version: ROWS_VERSION },
+    mode: ChangeMode = { version: ROWS_VERSION },
     origin?: Origin,
   ): ShardValue {
-    return finish(ShardValue.merging(base, rows, by, key, rules, origin));
+    return finish(ShardValue.merging(base, rows, by, key, mode, origin));
   }
 
   /** Like `merge`, in steps. @internal */
@@ -201,36 +201,36 @@ export class ShardValue {
     rows: Uint8Array,
     by: MergeBy | undefined,
     key: string,
-    rules: RowRules,
+    mode: ChangeMode,
     origin?: Origin,
   ): Steps<ShardValue> {
-    const added = aboutRows(() => decodeRows(rows));
+    const added = wrapRowErrors(() => decodeRows(rows));
     yield;
     if (base === undefined) {
       const column = keyColumnFor(by, added, undefined);
       return new ShardValue(
         undefined,
         rows,
-        aboutRows(() => appendRows(undefined, toBatch(added), column, key)),
+        wrapRowErrors(() => appendRows(undefined, toBatch(added), column, key)),
       );
     }
     const before = yield* base.decoding();
     const column = keyColumnFor(by, added, before);
-    const batch = aboutRows(() => toBatch(added));
-    const after = yield* stepsAboutRows(mergeInSteps(before, batch, column, key));
+    const batch = wrapRowErrors(() => toBatch(added));
+    const after = yield* wrapRowErrorsInSteps(mergeInSteps(before, batch, column, key));
     yield;
     const isAppended = rowCount(after) === rowCount(before) + batch.numRows;
-    const released = base.#releasedBy(rules)?.put(before, batch, column);
-    if (released !== undefined && rules.isVote === true)
-      aboutRows(() => assertReleasedAccepts(released, batch, key));
+    const released = base.#releasedBy(mode)?.put(before, batch, column);
+    if (released !== undefined && mode.isVote === true)
+      wrapRowErrors(() => assertReleasedAccepts(released, batch, key));
     if (column === undefined || (isAppended && origin === undefined))
       return new ShardValue(base, rows, after).#following(released);
-    if (rules.version >= WIDENING_VERSION) {
+    if (mode.version >= WIDENING_VERSION) {
       const chunk = mergeChunk({ keyColumn: column, put: rows, deleted: undefined, origin });
-      return new ShardValue(base.#withoutManyChanges(rules), chunk, after);
+      return new ShardValue(base.#withoutManyChanges(mode), chunk, after);
     }
-    if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), rules, released);
-    const merged = aboutRows(() => mergeToBatch(base.#decodeAfresh(), batch, column, key));
+    if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), mode, released);
+    const merged = wrapRowErrors(() => mergeToBatch(base.#decodeAfresh(), batch, column, key));
     return new ShardValue(undefined, encodeBatches([merged]));
   }
 
@@ -262,9 +262,9 @@ export class ShardValue {
     base: ShardValue | undefined,
     changes: readonly RowsChange[],
     key: string,
-    rules: RowRules = { version: LATEST_VERSION },
+    mode: ChangeMode = { version: LATEST_VERSION },
   ): ShardValue | undefined {
-    return ShardValue.#version(base, changes, key, rules, undefined);
+    return ShardValue.#version(base, changes, key, mode, undefined);
   }
 
   /**
@@ -281,35 +281,35 @@ export class ShardValue {
     later: readonly ShardValue[],
     changes: readonly RowsChange[],
     key: string,
-    rules: RowRules,
+    mode: ChangeMode,
     isSameVersion: boolean,
   ): ShardValue[] {
-    const tables = this.#tablesAfter(later, changes, key, rules);
+    const tables = this.#tablesAfter(later, changes, key, mode);
     let value = isSameVersion
-      ? ShardValue.#changed(this, changes, key, rules, tables?.[0])!
-      : ShardValue.#version(this, changes, key, rules, tables?.[0])!;
+      ? ShardValue.#changed(this, changes, key, mode, tables?.[0])!
+      : ShardValue.#version(this, changes, key, mode, tables?.[0])!;
     if (isSameVersion) value.#changedFrom = this.#changedFrom;
     const values = [value];
     for (const [i, each] of later.entries()) {
       value = tables
-        ? each.#onto(value, rules, tables[i + 1]!)
-        : ShardValue.change(value, each.changes()!, key, rules)!;
+        ? each.#onto(value, mode, tables[i + 1]!)
+        : ShardValue.change(value, each.changes()!, key, mode)!;
       values.push(value);
     }
     return values;
   }
 
   /** The rows of the results of `changeBefore`; undefined if the later changes have to be applied again. */
-  #tablesAfter(later: readonly ShardValue[], changes: readonly RowsChange[], key: string, rules: RowRules) {
-    if (later.length === 0 || this.#releasedBy(rules) !== undefined) return undefined;
+  #tablesAfter(later: readonly ShardValue[], changes: readonly RowsChange[], key: string, mode: ChangeMode) {
+    if (later.length === 0 || this.#releasedBy(mode) !== undefined) return undefined;
     const table = keyedBy(this.decode(), changes[0]!.keyColumn);
     const tables = later.map((value) => value.decode() as Rows);
-    return aboutRows(() => table?.changeBefore(tables, partsOf(changes), key));
+    return wrapRowErrors(() => table?.changeBefore(tables, partsOf(changes), key));
   }
 
   /** The changes of this version after another value. @param rows their result */
-  #onto(base: ShardValue, rules: RowRules, rows: Rows): ShardValue {
-    const start = base.#withoutManyChanges(rules);
+  #onto(base: ShardValue, mode: ChangeMode, rows: Rows): ShardValue {
+    const start = base.#withoutManyChanges(mode);
     const chunks = this.#chunks.after(this.#changedFrom!);
     let value = start;
     for (const chunk of chunks)
@@ -327,9 +327,9 @@ export class ShardValue {
   with(
     changes: readonly RowsChange[],
     key: string,
-    rules: RowRules = { version: LATEST_VERSION },
+    mode: ChangeMode = { version: LATEST_VERSION },
   ): ShardValue {
-    return this.changeBefore([], changes, key, rules, true)[0]!;
+    return this.changeBefore([], changes, key, mode, true)[0]!;
   }
 
   /** @param known the resulting rows, if they are computed already */
@@ -337,12 +337,12 @@ export class ShardValue {
     base: ShardValue | undefined,
     changes: readonly RowsChange[],
     key: string,
-    rules: RowRules,
+    mode: ChangeMode,
     known: Rows | undefined,
   ): ShardValue | undefined {
     const isByKey = base !== undefined && isSameKeyName(base.keyColumn, changes[0]?.keyColumn);
-    const start = isByKey ? base.#withoutManyChanges(rules) : base;
-    const value = ShardValue.#changed(start, changes, key, rules, known);
+    const start = isByKey ? base.#withoutManyChanges(mode) : base;
+    const value = ShardValue.#changed(start, changes, key, mode, known);
     if (isByKey) value!.#changedFrom = start!.chunkCount;
     return value;
   }
@@ -351,19 +351,19 @@ export class ShardValue {
     base: ShardValue | undefined,
     changes: readonly RowsChange[],
     key: string,
-    rules: RowRules,
+    mode: ChangeMode,
     known?: Rows,
   ): ShardValue | undefined {
     const before = base?.decode();
-    const earlier = base === undefined ? undefined : base.#releasedBy(rules);
+    const earlier = base === undefined ? undefined : base.#releasedBy(mode);
     if (changes.length !== 1 && (changes.length === 0 || base === undefined || earlier !== undefined))
-      return changes.reduce((value, change) => ShardValue.#changed(value, [change], key, rules), base);
-    const rows = known ?? aboutRows(() => withChanges(before, changes, key));
+      return changes.reduce((value, change) => ShardValue.#changed(value, [change], key, mode), base);
+    const rows = known ?? wrapRowErrors(() => withChanges(before, changes, key));
     if (rows === undefined) return undefined;
     const { put } = changes[0]!;
-    const released = earlier && aboutRows(() => releasedAfterChange(earlier, before!, changes[0]!));
-    if (released !== undefined && rules.isVote === true && put !== undefined)
-      aboutRows(() => assertReleasedAccepts(released, changedRows(put), key));
+    const released = earlier && wrapRowErrors(() => releasedAfterChange(earlier, before!, changes[0]!));
+    if (released !== undefined && mode.isVote === true && put !== undefined)
+      wrapRowErrors(() => assertReleasedAccepts(released, changedRows(put), key));
     let value = base;
     for (const [i, change] of changes.entries()) {
       const decoded = i === changes.length - 1 ? rows : undefined;
@@ -378,7 +378,9 @@ export class ShardValue {
    * @throws RowError as thrown by `merge`
    */
   find(keys: readonly KeyValue[], keyColumn: string, key: string): Uint8Array {
-    return aboutRows(() => encodeFound(findRows(this.decode(), keys, keyColumn, key), this.decode().schema));
+    return wrapRowErrors(() =>
+      encodeFound(findRows(this.decode(), keys, keyColumn, key), this.decode().schema),
+    );
   }
 
   /** The size of the chunks, or of the rows of a table that was decoded when this value was made. */
@@ -478,7 +480,7 @@ export class ShardValue {
 
   /** The chunks that follow those of `older`, if appends or changes produced this value from it. */
   chunksBehind(older: ShardValue): readonly Uint8Array[] | undefined {
-    return this.#chunks.behind(older.#chunks);
+    return this.#chunks.since(older.#chunks);
   }
 
   /**
@@ -594,9 +596,9 @@ export class ShardValue {
   }
 
   /** Undefined if these rules refuse nothing because of dictionaries. */
-  #releasedBy({ version }: RowRules): ReleasedDictionaries | undefined {
+  #releasedBy({ version }: ChangeMode): ReleasedDictionaries | undefined {
     if (version >= WIDENING_VERSION || !this.#usesDictionaries()) return undefined;
-    this.#released ??= aboutRows(() => releasedAfter(this.chunks()));
+    this.#released ??= wrapRowErrors(() => releasedAfter(this.chunks()));
     return this.#released;
   }
 
@@ -606,17 +608,17 @@ export class ShardValue {
   }
 
   /** This value, or before `HELD_ROWS_VERSION` its compaction if there are many changes. */
-  #withoutManyChanges(rules: RowRules): ShardValue {
-    const { version } = rules;
+  #withoutManyChanges(mode: ChangeMode): ShardValue {
+    const { version } = mode;
     const isDue =
       version < HELD_ROWS_VERSION && isCompactionDue(this.#chunks, () => rowCount(this.decode()), version);
-    return isDue ? this.#asTable(this.decode(), this.hash, rules, this.#releasedBy(rules)) : this;
+    return isDue ? this.#asTable(this.decode(), this.hash, mode, this.#releasedBy(mode)) : this;
   }
 
   #asTable(
     rows: StoredValue,
     hash: number,
-    { version }: RowRules,
+    { version }: ChangeMode,
     released: ReleasedDictionaries | undefined,
   ): ShardValue {
     const { definition, keyColumn } = this;
@@ -679,7 +681,7 @@ function keyColumnFor(
 }
 
 /** Runs an action on rows that came from a client. @throws RowError if they are invalid */
-export function aboutRows<T>(action: () => T): T {
+export function wrapRowErrors<T>(action: () => T): T {
   try {
     return action();
   } catch (error) {
@@ -687,8 +689,8 @@ export function aboutRows<T>(action: () => T): T {
   }
 }
 
-/** Like `aboutRows`, in steps. */
-export function* stepsAboutRows<T>(steps: Steps<T>): Steps<T> {
+/** Like `wrapRowErrors`, in steps. */
+export function* wrapRowErrorsInSteps<T>(steps: Steps<T>): Steps<T> {
   try {
     return yield* steps;
   } catch (error) {

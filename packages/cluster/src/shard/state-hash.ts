@@ -17,13 +17,22 @@ import type { ShardStateMachine } from "./state-machine.ts";
  * size of values.
  */
 export function stateHash(shard: ShardStateMachine): number {
-  const { clock, gcFloor, table, resolved, rules, shifting, fragments = [], entries } = shard.checkpoint();
+  const {
+    clock,
+    gcFloor,
+    table,
+    resolved,
+    featureVersion,
+    migration,
+    fragments = [],
+    entries,
+  } = shard.checkpoint();
   const digest = new Digest();
   digest.numbers(shard.shard, clock, gcFloor, table.floor);
-  if (rules !== undefined) digest.numbers(rules);
+  if (featureVersion !== undefined) digest.numbers(featureVersion);
   for (const fragment of fragments) digest.bytes(fragment);
   for (const number of shard.uploads.digest()) digest.numbers(number);
-  if (shifting !== undefined) digest.bytes(encode(migrationState, shifting));
+  if (migration !== undefined) digest.bytes(encode(migrationState, migration));
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));
   for (const entry of table.entries) {
     digest.bytes(encodeOutcomeEntry(entry, conflicts.get(formatTransactionId(entry.id))));

@@ -107,9 +107,9 @@ export interface ShardCheckpoint {
   /** The resolved conflicts of prepared transactions that have any, in the order of the table. */
   readonly resolved: readonly ResolvedConflicts[];
   /** Undefined: `MERGE_VERSION`. */
-  readonly rules?: number | undefined;
+  readonly featureVersion?: number | undefined;
   /** Undefined: no key of the shard was ever migrated. @internal */
-  readonly shifting?: ShardMigrationState | undefined;
+  readonly migration?: ShardMigrationState | undefined;
   /** The leading bytes of a chunk that is arriving. Undefined: none. */
   readonly fragments?: readonly Uint8Array[] | undefined;
   /** The pieces of uploads, in ascending order. Undefined: none. */
@@ -147,14 +147,14 @@ export class ShardStateMachine {
   readonly versions: Versions;
   /** @internal */
   readonly locks = new LockTable();
-  readonly shifting: ShardMigration;
+  readonly migration: ShardMigration;
   /** @internal */
   readonly uploads: Uploads;
   readonly #table: OutcomeTable<ShardTransaction, Commitment, Refusal>;
   readonly #prepared = new TransactionMap<Prepared>();
   readonly #fragments: Fragments;
   #clock: CommitTimestamp;
-  #rules: number;
+  #featureVersion: number;
   /** The result of certifying the entry that is being applied. */
   #certified: Certified | undefined = undefined;
 
@@ -169,14 +169,14 @@ export class ShardStateMachine {
     }
     this.shard = shard;
     this.#clock = checkpoint?.clock ?? START;
-    this.#rules = checkpoint?.rules ?? MERGE_VERSION;
+    this.#featureVersion = checkpoint?.featureVersion ?? MERGE_VERSION;
     this.#fragments = new Fragments(checkpoint?.fragments);
     this.uploads = new Uploads(checkpoint?.uploads);
     this.versions = versions ?? new Versions(START);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
-    this.versions.freesChunks = this.#rules >= HELD_ROWS_VERSION;
-    this.shifting = new ShardMigration(shard, checkpoint?.shifting);
-    this.versions.restored(checkpoint?.gcFloor ?? START, this.#clock, this.shifting.standings());
+    this.versions.freesChunks = this.#featureVersion >= HELD_ROWS_VERSION;
+    this.migration = new ShardMigration(shard, checkpoint?.migration);
+    this.versions.restored(checkpoint?.gcFloor ?? START, this.#clock, this.migration.ownership());
     this.#table = new OutcomeTable(
       shard,
       (request, _, votes) => this.#certify(request, votes),
@@ -195,8 +195,8 @@ export class ShardStateMachine {
    * The feature version, which selects the merge rules and the entries that the log may hold (TX-38). It
    * never decreases.
    */
-  get rules(): number {
-    return this.#rules;
+  get featureVersion(): number {
+    return this.#featureVersion;
   }
 
   /**
@@ -244,7 +244,7 @@ export class ShardStateMachine {
   /**
    * No transaction with a later start timestamp has committed here. Computing it scans all recorded outcomes.
    */
-  lastCommittedBirth(): number {
+  lastCommittedStart(): number {
     let birth = Math.max(0, this.#table.floor);
     for (const { id, state } of this.#table.snapshot().entries) {
       if (state === "committed") birth = Math.max(birth, id.birth);
@@ -283,7 +283,7 @@ export class ShardStateMachine {
     if (command.kind !== "commit" && command.kind !== "prepare") return undefined;
     const { id, request } = command;
     if (!isExpensive(request, versions) || this.statusOf(id).kind !== "unknown") return undefined;
-    if (!this.shifting.serves(request) || request.snapshot < versions.floor) return undefined;
+    if (!this.migration.serves(request) || request.snapshot < versions.gcThreshold) return undefined;
     return this.#precomputing(request);
   }
 
@@ -307,13 +307,13 @@ export class ShardStateMachine {
       case "floors":
         // A GC threshold above the clock could pass a version before it is installed. Only prepared
         // transactions may install below the threshold.
-        this.versions.raiseFloor(Math.min(command.gcFloor, this.#clock) as CommitTimestamp);
+        this.versions.raiseThreshold(Math.min(command.gcFloor, this.#clock) as CommitTimestamp);
         this.#table.raiseFloor(command.idFloor);
         return NOTHING;
       case "acknowledgements":
         for (const item of command.items) this.#table.apply({ kind: "acknowledge", ...item });
         return NOTHING;
-      case "rules":
+      case "featureVersion":
         this.#switchFeatureVersion(command.version);
         return NOTHING;
       case "piece":
@@ -354,11 +354,11 @@ export class ShardStateMachine {
     }
     resolved.sort((a, b) => compareTransactionIds(a.id, b.id));
     const { shard, clock, versions } = this;
-    const { state } = this.shifting;
-    const shifting = state === SETTLED ? undefined : state;
+    const { state } = this.migration;
+    const migration = state === SETTLED ? undefined : state;
     const table = this.#table.snapshot();
-    const rules = this.#rules === MERGE_VERSION ? undefined : this.#rules;
-    const gcFloor = versions.floor;
+    const featureVersion = this.#featureVersion === MERGE_VERSION ? undefined : this.#featureVersion;
+    const gcFloor = versions.gcThreshold;
     const fragments = this.#fragments.parts.length === 0 ? undefined : this.#fragments.parts;
     const pieces = this.uploads.pieces();
     return {
@@ -367,8 +367,8 @@ export class ShardStateMachine {
       gcFloor,
       table,
       resolved,
-      rules,
-      shifting,
+      featureVersion,
+      migration,
       fragments,
       uploads: pieces.length === 0 ? undefined : pieces,
       entries: versions.capture(),
@@ -380,12 +380,12 @@ export class ShardStateMachine {
    * replica creates when it restores them from a later checkpoint (TX-41).
    */
   #switchFeatureVersion(version: number): void {
-    if (version <= this.#rules) return;
+    if (version <= this.#featureVersion) return;
     if (version > LATEST_VERSION) {
       const message = `Cannot apply: the shard switches to feature version ${version}, but this node knows only ${LATEST_VERSION}`;
       throw new ClusterError("KHONSU_ENTRY_UNSUPPORTED", message);
     }
-    this.#rules = version;
+    this.#featureVersion = version;
     this.versions.freesChunks = version >= HELD_ROWS_VERSION;
     for (const prepared of [...this.#prepared.values()]) {
       const certified = resolveWrites(prepared.transaction, prepared, this.versions, { version });
@@ -400,58 +400,58 @@ export class ShardStateMachine {
   }
 
   #migration(command: MigrationCommand): void {
-    const { shifting, versions } = this;
+    const { migration, versions } = this;
     switch (command.kind) {
       case "give":
-        shifting.close(command);
+        migration.close(command);
         this.#giveIfFree();
         break;
       case "withdraw":
-        shifting.withdraw(command.shift, command.round);
-        if (shifting.state.coming === undefined) this.#fragments.clear();
-        versions.sort(shifting.standings());
+        migration.withdraw(command.migrationNumber, command.round);
+        if (migration.state.incoming === undefined) this.#fragments.clear();
+        versions.sort(migration.ownership());
         break;
       case "receive":
         this.#receive(command);
         break;
       case "take":
-        if (!shifting.take(command)) break;
+        if (!migration.take(command)) break;
         // SH-9: commits are above everything that the source shard has served, and reads above everything
         // that it purged.
         this.#raiseClock(command.clock);
-        versions.raiseFloor(command.gcFloor);
-        versions.takeNews(this.#clock);
-        versions.sort(shifting.standings());
+        versions.raiseThreshold(command.gcFloor);
+        versions.takeChanges(this.#clock);
+        versions.sort(migration.ownership());
         break;
       case "forget":
-        shifting.forget(command.shift);
-        versions.sort(shifting.standings());
+        migration.forget(command.migrationNumber);
+        versions.sort(migration.ownership());
         break;
     }
   }
 
   /** SH-3: the keys of a `give` change their owner once no prepared transaction touches them. */
   #giveIfFree(): void {
-    const { shifting, versions } = this;
-    if (shifting.state.closing === undefined) return;
-    for (const { transaction } of this.#prepared.values()) if (shifting.isClosedTo(transaction)) return;
-    shifting.give();
-    versions.sort(shifting.standings());
+    const { migration, versions } = this;
+    if (migration.state.closing === undefined) return;
+    for (const { transaction } of this.#prepared.values()) if (migration.isClosedTo(transaction)) return;
+    migration.give();
+    versions.sort(migration.ownership());
   }
 
   #receive(command: Extract<MigrationCommand, { kind: "receive" }>): void {
-    const { shifting, versions } = this;
-    const { attempt, layout, piece, shift, upTo } = command;
-    const isFirstPass = piece === 1 || shifting.state.coming?.upTo === 0;
+    const { migration, versions } = this;
+    const { attempt, layout, piece, migrationNumber, upTo } = command;
+    const isFirstPass = piece === 1 || migration.state.incoming?.upTo === 0;
     if (!this.#fragments.isContinuedBy(command)) return;
-    if (!shifting.receive(shift, attempt, piece, layout, upTo)) return;
+    if (!migration.receive(migrationNumber, attempt, piece, layout, upTo)) return;
     if (piece === 1) {
-      versions.sort(shifting.standings());
+      versions.sort(migration.ownership());
       // SH-6: nothing may remain from an earlier attempt, or of the time when the shard owned these keys.
       versions.removeOthers();
     }
     for (const version of this.#fragments.take(command)) versions.receive(version);
-    if (isFirstPass && upTo !== undefined) versions.expectNews(upTo);
+    if (isFirstPass && upTo !== undefined) versions.expectChanges(upTo);
   }
 
   #applyRecord(record: ShardRecord): Applied {
@@ -529,7 +529,7 @@ export class ShardStateMachine {
 
   #change(key: string, timestamp: CommitTimestamp, changes: readonly RowsChange[]): ShardValue | undefined {
     try {
-      return this.versions.change(key, timestamp, changes, { version: this.#rules });
+      return this.versions.change(key, timestamp, changes, { version: this.#featureVersion });
     } catch (error) {
       throw error instanceof RowError ? cannotApply(key, error.message) : error;
     }
@@ -541,16 +541,16 @@ export class ShardStateMachine {
    */
   #certify(transaction: ShardTransaction, votes: Commitment | undefined): Vote<Commitment, Refusal> {
     // SH-2: the outcome table has already looked up the id, so a resent commit keeps its outcome.
-    if (!this.shifting.serves(transaction)) return { kind: "no", reason: { kind: "moved" } };
-    if (transaction.snapshot < this.versions.floor) {
-      return { kind: "no", reason: { kind: "snapshot-too-old", floor: this.versions.floor } };
+    if (!this.migration.serves(transaction)) return { kind: "no", reason: { kind: "moved" } };
+    if (transaction.snapshot < this.versions.gcThreshold) {
+      return { kind: "no", reason: { kind: "snapshot-too-old", floor: this.versions.gcThreshold } };
     }
     const timestamp = assignTimestamp(transaction, this.#clock);
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
     const resolved = this.uploads.resolve(transaction);
     if ("kind" in resolved) return { kind: "no", reason: resolved };
     const verdict = certify(
-      this.#rules < RECORDS_VERSION ? withoutRecords(resolved) : resolved,
+      this.#featureVersion < RECORDS_VERSION ? withoutRecords(resolved) : resolved,
       this.#context(),
     );
     if (verdict.kind !== "certified") return { kind: "no", reason: verdict };
@@ -562,8 +562,8 @@ export class ShardStateMachine {
   }
 
   #context(): CertifyContext {
-    const { clock, locks, rules, versions } = this;
-    return { versions, locks, clock, rules, installsOf: this.#installsOf };
+    const { clock, locks, featureVersion, versions } = this;
+    return { versions, locks, clock, featureVersion, installsOf: this.#installsOf };
   }
 
   readonly #installsOf = (id: TransactionId): readonly Install[] => this.#prepared.get(id)!.installs;
@@ -597,7 +597,7 @@ export class ShardStateMachine {
         { conflicts, dropped },
         this.versions,
         {
-          version: this.#rules,
+          version: this.#featureVersion,
         },
       );
       this.#hold(entry, certified.kind === "certified" ? certified : undefined);

@@ -40,9 +40,9 @@ export class Superseded {
     for (const version of versions) this.add(version);
   }
 
-  /** Whether no read at or above `floor` needs the first version. */
-  hasPassed(floor: CommitTimestamp): boolean {
-    return !this.isEmpty && supersededAt(this.#versions[this.#next]!) <= floor;
+  /** Whether no read at or above `gcThreshold` needs the first version. */
+  hasPassed(gcThreshold: CommitTimestamp): boolean {
+    return !this.isEmpty && supersededAt(this.#versions[this.#next]!) <= gcThreshold;
   }
 
   /** Removes and returns the first version, which must exist. */

@@ -210,8 +210,8 @@ function hasStrictChange({ operation }: Write): boolean {
 }
 
 /** The version in the encoding of the transaction. */
-export function versionOf({ knowsTables, rows, writes }: ShardTransaction): number {
-  if (knowsTables === true) return TABLES_VERSION;
+export function versionOf({ supportsTables, rows, writes }: ShardTransaction): number {
+  if (supportsTables === true) return TABLES_VERSION;
   return rows !== undefined || writes.some(({ operation }) => operation.kind === "rows")
     ? ROWS_VERSION
     : MERGE_VERSION;
@@ -253,10 +253,10 @@ export interface ShardTransaction {
    */
   readonly readBack: readonly string[];
   /** The shard epoch in the client's map (SH-1). Default: 0. */
-  readonly edition?: number | undefined;
+  readonly epoch?: number | undefined;
   /** Whether the client knows that the shard has `TABLES_VERSION` and expects its rules. */
-  readonly knowsTables?: boolean | undefined;
-  /** Only with `knowsTables`. The payloads that they carry are empty in `writes`. Undefined: none. */
+  readonly supportsTables?: boolean | undefined;
+  /** Only with `supportsTables`. The payloads that they carry are empty in `writes`. Undefined: none. */
   readonly uploads?: readonly UploadReference[] | undefined;
 }
 

@@ -21,7 +21,7 @@ export interface Validation {
   /** Undefined: no individual rows. */
   readonly rows?: readonly RowsRead[] | undefined;
   /** The shard epoch in the client's map (SH-1). Default: 0. */
-  readonly edition?: number | undefined;
+  readonly epoch?: number | undefined;
 }
 
 /** @internal */
@@ -46,14 +46,14 @@ export type ValidationResult =
  */
 export function validate(
   shard: ShardStateMachine,
-  { snapshot, reads, ranges, rows, edition }: Validation,
+  { snapshot, reads, ranges, rows, epoch }: Validation,
   homeResponse: HomeResponse = () => undefined,
 ): ValidationResult {
-  const refusal = shard.shifting.refuse(edition);
+  const refusal = shard.migration.refuse(epoch);
   if (refusal !== undefined) return refusal;
   const { versions, clock } = shard;
   const isCurrent =
-    snapshot >= versions.floor &&
+    snapshot >= versions.gcThreshold &&
     reads.every(({ key, version }) => versions.identity(key) === version) &&
     ranges.every((range) => versions.newerIn(range, snapshot) === undefined) &&
     (rows === undefined || !rows.some((read) => isOutdated(versions, read, snapshot)));

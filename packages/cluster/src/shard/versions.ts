@@ -19,8 +19,8 @@ import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
 import { RecentChanges, type RecentCommits } from "./recent-changes.ts";
 import type { RowsChange } from "./rows-change.ts";
-import type { Standing, Standings } from "./shard-migration.ts";
-import { type RowRules, ShardValue } from "./shard-value.ts";
+import type { Ownership, ShardOwnership } from "./shard-migration.ts";
+import { type ChangeMode, ShardValue } from "./shard-value.ts";
 import { Superseded } from "./superseded.ts";
 import { LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
 
@@ -35,12 +35,12 @@ const EVERYTHING: KeyRange = { low: "", high: undefined, isHighIncluded: false }
 export class Versions {
   readonly #store = new MemoryVersionStore<ShardValue>();
   readonly #superseded = new Superseded();
-  #floor: CommitTimestamp;
-  readonly #news = new RecentChanges();
+  #threshold: CommitTimestamp;
+  readonly #recent = new RecentChanges();
   /** The captures in progress. */
   readonly #captures = new Set<Capture>();
   /** The ownership status of a key during and after a key migration; undefined if the shard owns all keys. */
-  #standing: ((key: string) => Standing) | undefined;
+  #ownershipOf: ((key: string) => Ownership) | undefined;
   /** Whether a migration to this shard is in progress. `#standing` is then needed for keys that arrive. */
   #isExpecting = false;
   /** Whether there may be keys that the shard does not own. */
@@ -55,13 +55,13 @@ export class Versions {
    */
   #removing: { readonly cursor: KeyCursor<ShardValue>; hasKept: boolean } | undefined;
 
-  constructor(floor: CommitTimestamp) {
-    this.#floor = floor;
+  constructor(gcThreshold: CommitTimestamp) {
+    this.#threshold = gcThreshold;
   }
 
   /** The GC threshold. Reads below it are rejected. Invariant: it never decreases. */
-  get floor(): CommitTimestamp {
-    return this.#floor;
+  get gcThreshold(): CommitTimestamp {
+    return this.#threshold;
   }
 
   get keyCount(): number {
@@ -78,10 +78,10 @@ export class Versions {
     return this.#superseded.byteLength;
   }
 
-  raiseFloor(floor: CommitTimestamp): void {
-    if (floor <= this.#floor) return;
-    this.#floor = floor;
-    this.#news.forget(floor);
+  raiseThreshold(gcThreshold: CommitTimestamp): void {
+    if (gcThreshold <= this.#threshold) return;
+    this.#threshold = gcThreshold;
+    this.#recent.forget(gcThreshold);
   }
 
   /** Whether a higher GC threshold would release a version. */
@@ -107,7 +107,7 @@ export class Versions {
   /** The identity of a version. It is 0 for no version, and for a deletion at or below the GC threshold. */
   identityOf(version: Version<ShardValue> | undefined): VersionIdentity {
     if (version === undefined) return BEFORE_ANY;
-    const isPassedTombstone = version.value === undefined && version.timestamp <= this.#floor;
+    const isPassedTombstone = version.value === undefined && version.timestamp <= this.#threshold;
     return isPassedTombstone ? BEFORE_ANY : version.timestamp;
   }
 
@@ -120,7 +120,7 @@ export class Versions {
 
   /** The recent changes may still have versions of a key that was migrated away and removed. */
   #isOwn({ isForgotten, key }: VersionChain<ShardValue>): boolean {
-    return !isForgotten && (this.#standing === undefined || this.#standing(key) === "own");
+    return !isForgotten && (this.#ownershipOf === undefined || this.#ownershipOf(key) === "own");
   }
 
   *#allIn(range: KeyRange, isReverse: boolean): Generator<VersionChain<ShardValue>> {
@@ -145,9 +145,9 @@ export class Versions {
    * versions installed since, unless `timestamp` is from before a restart or before keys began to arrive.
    */
   *installedAfter(timestamp: CommitTimestamp, range: KeyRange): Generator<Version<ShardValue>> {
-    const news = this.#news.after(timestamp);
-    if (news !== undefined) {
-      for (const version of news)
+    const recent = this.#recent.after(timestamp);
+    if (recent !== undefined) {
+      for (const version of recent)
         if (contains(range, version.key) && this.#isOwn(version.chain)) yield version;
       return;
     }
@@ -170,9 +170,9 @@ export class Versions {
     after: CommitTimestamp,
     isWanted: (key: string) => boolean,
   ): Generator<Version<ShardValue>, void> {
-    const news = this.#news.after(after);
-    if (news !== undefined) {
-      for (const version of news) if (!version.chain.isForgotten && isWanted(version.key)) yield version;
+    const recent = this.#recent.after(after);
+    if (recent !== undefined) {
+      for (const version of recent) if (!version.chain.isForgotten && isWanted(version.key)) yield version;
       return;
     }
     for (const { key, newest } of this.#allIn(EVERYTHING, false)) {
@@ -185,7 +185,7 @@ export class Versions {
   }
 
   recentCommits(): RecentCommits {
-    return this.#news.commits();
+    return this.#recent.commits();
   }
 
   /** All keys, regardless of ownership. Keys may be added and removed meanwhile. */
@@ -196,11 +196,11 @@ export class Versions {
   /**
    * Sets the ownership status of the keys after a migration step, and restarts the scan for keys to remove.
    */
-  sort({ isExpecting, hasGiven, standing }: Standings): void {
+  sort({ isExpecting, hasGiven, ownershipOf }: ShardOwnership): void {
     this.#isExpecting = isExpecting;
-    if (!isExpecting) this.#news.expect(undefined);
+    if (!isExpecting) this.#recent.expect(undefined);
     this.#hasOthers ||= hasGiven;
-    this.#standing = isExpecting || this.#hasOthers ? standing : undefined;
+    this.#ownershipOf = isExpecting || this.#hasOthers ? ownershipOf : undefined;
     this.#removing = this.#hasOthers ? { cursor: this.#store.ascend(""), hasKept: false } : undefined;
   }
 
@@ -208,8 +208,8 @@ export class Versions {
    * Called on the target of a migration once the bulk copy up to `after` has arrived. Later versions are
    * recorded as they arrive, because watches that move here from the source shard will request them.
    */
-  expectNews(after: CommitTimestamp): void {
-    this.#news.expect(after);
+  expectChanges(after: CommitTimestamp): void {
+    this.#recent.expect(after);
   }
 
   /**
@@ -217,8 +217,8 @@ export class Versions {
    *
    * @param clock at or above their timestamps
    */
-  takeNews(clock: CommitTimestamp): void {
-    this.#news.take(clock);
+  takeChanges(clock: CommitTimestamp): void {
+    this.#recent.take(clock);
   }
 
   get hasArrivedTables(): boolean {
@@ -237,12 +237,12 @@ export class Versions {
   }
 
   /** Stores a version from another shard, or more chunks of it. A duplicate changes nothing. */
-  receive({ behind, chunks, key, timestamp }: ReceivedVersion): void {
+  receive({ chunksBefore, chunks, key, timestamp }: ReceivedVersion): void {
     const newest = this.#newestReceived(key, timestamp);
     if (newest !== undefined && newest.timestamp > timestamp) return;
     if (newest?.timestamp === timestamp) {
       // SH-20: another leader may have grouped the chunks into other pieces.
-      const known = (newest.value?.chunkCount ?? -1) - behind;
+      const known = (newest.value?.chunkCount ?? -1) - chunksBefore;
       if (chunks === undefined || known < 0 || known >= chunks.length) return;
       for (const capture of this.#captures) capture.finish();
       const before = sizeOf(newest);
@@ -252,14 +252,15 @@ export class Versions {
       return;
     }
     // SH-19: the key was deleted after this version, and both are purged. The deletion is resent too.
-    if (behind > 0 && newest?.value === undefined && timestamp <= this.#floor) return;
-    const base = behind === 0 ? undefined : newest?.value;
-    if ((base?.chunkCount ?? 0) !== behind) throw violated("SH-7", `the value before ${key} has not arrived`);
+    if (chunksBefore > 0 && newest?.value === undefined && timestamp <= this.#threshold) return;
+    const base = chunksBefore === 0 ? undefined : newest?.value;
+    if ((base?.chunkCount ?? 0) !== chunksBefore)
+      throw violated("SH-7", `the value before ${key} has not arrived`);
     const value = chunks === undefined ? undefined : ShardValue.ofChunks(chunks, base);
     this.#hasOthers = true;
     const version = this.#install(key, timestamp, value);
     this.#arrived(version);
-    this.#news.came(version);
+    this.#recent.came(version);
     for (const capture of this.#captures) capture.installed(version);
   }
 
@@ -270,7 +271,7 @@ export class Versions {
   #newestReceived(key: string, timestamp: CommitTimestamp): Version<ShardValue> | undefined {
     const newest = this.newest(key);
     if (newest === undefined || newest.value !== undefined) return newest;
-    if (newest.timestamp <= timestamp || newest.timestamp > this.#floor) return newest;
+    if (newest.timestamp <= timestamp || newest.timestamp > this.#threshold) return newest;
     for (const capture of this.#captures) capture.finish();
     this.#removeChain(newest.chain);
     return undefined;
@@ -278,12 +279,12 @@ export class Versions {
 
   /** Immediately removes all keys that the shard does not own. */
   removeOthers(): void {
-    this.#news.expect(undefined);
+    this.#recent.expect(undefined);
     if (!this.#hasOthers) return;
     for (const capture of this.#captures) capture.finish();
     const cursor = this.#store.ascend("");
     for (let chain = cursor.next(); chain !== undefined; chain = cursor.next()) {
-      if (this.#standing?.(chain.key) !== "own") this.#removeChain(chain);
+      if (this.#ownershipOf?.(chain.key) !== "own") this.#removeChain(chain);
     }
     this.#hasOthers = false;
     this.#removing = undefined;
@@ -292,7 +293,7 @@ export class Versions {
   /** Invariant TX-8: the timestamps of a key are strictly increasing. */
   install(key: string, timestamp: CommitTimestamp, value: ShardValue | undefined): void {
     const version = this.#install(key, timestamp, value);
-    this.#news.add(version);
+    this.#recent.add(version);
     for (const capture of this.#captures) capture.installed(version);
   }
 
@@ -305,15 +306,15 @@ export class Versions {
    * To be called once all versions of a checkpoint are restored.
    *
    * @param clock at or above the timestamps of the shard's own keys
-   * @param standings the ownership status in the checkpoint
+   * @param ownership the ownership status in the checkpoint
    */
-  restored(floor: CommitTimestamp, clock: CommitTimestamp, standings: Standings): void {
+  restored(gcThreshold: CommitTimestamp, clock: CommitTimestamp, ownership: ShardOwnership): void {
     // Some of the keys that are expected may have arrived before the checkpoint.
-    this.#hasOthers = standings.isExpecting;
-    this.sort(standings);
+    this.#hasOthers = ownership.isExpecting;
+    this.sort(ownership);
     this.#superseded.sort();
-    this.raiseFloor(floor);
-    this.#news.forget(clock);
+    this.raiseThreshold(gcThreshold);
+    this.#recent.forget(clock);
   }
 
   /**
@@ -327,26 +328,32 @@ export class Versions {
     key: string,
     timestamp: CommitTimestamp,
     changes: readonly RowsChange[],
-    rules: RowRules = { version: LATEST_VERSION },
+    featureVersion: ChangeMode = { version: LATEST_VERSION },
   ): ShardValue | undefined {
     const chain = this.#store.obtain(key);
     let below: Version<ShardValue> | undefined = chain.newest;
     if (below.timestamp < timestamp) {
-      const value = ShardValue.change(below.value, changes, key, rules);
+      const value = ShardValue.change(below.value, changes, key, featureVersion);
       this.install(key, timestamp, value);
       return value;
     }
     const above: Version<ShardValue>[] = [];
     for (; below !== undefined && below.timestamp > timestamp; below = below.older) above.push(below);
     // No read sees a version that was overwritten below the GC threshold, and replicas may have purged it.
-    const oldest = above.findIndex(({ timestamp: at }) => at <= this.#floor);
+    const oldest = above.findIndex(({ timestamp: at }) => at <= this.#threshold);
     const base = oldest >= 0 ? above[oldest]! : below;
     const isSameVersion = oldest >= 0 || below?.timestamp === timestamp;
     const later = above.slice(0, oldest < 0 ? undefined : oldest).reverse();
     if (base?.value === undefined || later.some(({ value }) => value?.isByRow !== true))
       throw violated("TX-39", `${key} was written while rows of it were prepared`);
     const laterValues = later.map(({ value }) => value!);
-    const [value, ...rebuilt] = base.value.changeBefore(laterValues, changes, key, rules, isSameVersion);
+    const [value, ...rebuilt] = base.value.changeBefore(
+      laterValues,
+      changes,
+      key,
+      featureVersion,
+      isSameVersion,
+    );
     if (isSameVersion) this.#replace(base, value);
     else this.#insert(base, later[0]!, timestamp, value);
     for (const [i, version] of later.entries()) this.#replace(version, rebuilt[i]);
@@ -366,7 +373,7 @@ export class Versions {
     older.newer = version;
     older.overwrittenAt = timestamp;
     this.#superseded.add(version);
-    this.#news.add(version);
+    this.#recent.add(version);
     for (const capture of this.#captures) capture.installed(version);
   }
 
@@ -400,7 +407,7 @@ export class Versions {
 
   /** Whether `purge` has nothing to do until the GC threshold advances. */
   get isPurged(): boolean {
-    return this.#removing === undefined && !this.#superseded.hasPassed(this.#floor);
+    return this.#removing === undefined && !this.#superseded.hasPassed(this.#threshold);
   }
 
   /**
@@ -411,7 +418,7 @@ export class Versions {
     if (this.#captures.size > 0) return;
     this.#removeGone(versionsMax);
     const superseded = this.#superseded;
-    for (let left = versionsMax; left > 0 && superseded.hasPassed(this.#floor); left--) {
+    for (let left = versionsMax; left > 0 && superseded.hasPassed(this.#threshold); left--) {
       this.#purge(superseded.take());
     }
   }
@@ -422,7 +429,7 @@ export class Versions {
    * finish or close the iteration. Until then nothing is purged.
    */
   capture(): Capture {
-    const capture = new Capture(this.#remaining(this.#standing), this.#floor, () =>
+    const capture = new Capture(this.#remaining(this.#ownershipOf), this.#threshold, () =>
       this.#captures.delete(capture),
     );
     this.#captures.add(capture);
@@ -434,9 +441,11 @@ export class Versions {
     return [...this.capture()];
   }
 
-  /** The chains that are not gone, by `standing`. Ownership may change before the first chain is consumed. */
-  *#remaining(standing: Standings["standing"]): Generator<VersionChain<ShardValue>> {
-    for (const chain of this.#allIn(EVERYTHING, false)) if (standing?.(chain.key) !== "gone") yield chain;
+  /**
+   * The chains that are not gone, by `ownershipOf`. Ownership may change before the first chain is consumed.
+   */
+  *#remaining(ownershipOf: ShardOwnership["ownershipOf"]): Generator<VersionChain<ShardValue>> {
+    for (const chain of this.#allIn(EVERYTHING, false)) if (ownershipOf?.(chain.key) !== "gone") yield chain;
   }
 
   /** Examines up to `keysMax` keys, and removes those that are gone. */
@@ -449,9 +458,9 @@ export class Versions {
         this.#endRemoving(removing.hasKept);
         return;
       }
-      const standing = this.#standing?.(chain.key);
-      if (standing === "gone") this.#removeChain(chain);
-      else if (standing === "kept") removing.hasKept = true;
+      const ownershipOf = this.#ownershipOf?.(chain.key);
+      if (ownershipOf === "gone") this.#removeChain(chain);
+      else if (ownershipOf === "kept") removing.hasKept = true;
     }
   }
 
@@ -459,7 +468,7 @@ export class Versions {
     this.#removing = undefined;
     if (hasKept || this.#isExpecting) return;
     this.#hasOthers = false;
-    this.#standing = undefined;
+    this.#ownershipOf = undefined;
   }
 
   #removeChain(chain: VersionChain<ShardValue>): void {

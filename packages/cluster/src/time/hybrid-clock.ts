@@ -7,7 +7,7 @@
  * is accepted everywhere, and a node whose clock is rejected continues from the timestamps of the logs.
  */
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
-import { CredibleDate } from "./credible-date.ts";
+import { BoundedClock } from "./bounded-clock.ts";
 
 const UNITS_PER_MILLISECOND = 2048;
 
@@ -37,7 +37,7 @@ export class HybridClock {
   readonly #maxAhead: number;
   readonly #elapsed: () => number;
   /** Undefined for a client, whose clock follows that of a node. */
-  readonly #date: CredibleDate | undefined;
+  readonly #date: BoundedClock | undefined;
   /** The highest timestamp of a log that this node knows of. */
   #merged = 0;
   #given = 0;
@@ -59,7 +59,7 @@ export class HybridClock {
     this.#milliseconds = milliseconds;
     this.#maxAhead = maxAheadMs * UNITS_PER_MILLISECOND;
     this.#elapsed = elapsed ?? (() => 0);
-    this.#date = elapsed && new CredibleDate(elapsed, UNITS_PER_MILLISECOND, NODE_MAX_AHEAD_MS);
+    this.#date = elapsed && new BoundedClock(elapsed, UNITS_PER_MILLISECOND, NODE_MAX_AHEAD_MS);
   }
 
   /**

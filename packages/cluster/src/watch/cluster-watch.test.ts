@@ -179,7 +179,7 @@ test.each(Array.from({ length: howMany(3, 60) }, (_, index) => index + 1))(
       reading.catch(() => {});
       let isMoving = true;
       const moving = (async () => {
-        for (let count = 0; count < 4; count++) await world.shift();
+        for (let count = 0; count < 4; count++) await world.migrate();
         isMoving = false;
       })();
       for (let n = 0; isMoving; n++) {

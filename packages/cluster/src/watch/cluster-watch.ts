@@ -130,12 +130,12 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   async #beginNow(): Promise<void> {
     const range = this.#range;
     for (;;) {
-      const asked = partsOf(this.#access.placement, range).map(async (part) => {
-        const { edition, shard } = part;
-        const now = await requestChanges(this.#access, shard, { after: undefined, range, edition });
+      const pending = partsOf(this.#access.placement, range).map(async (part) => {
+        const { epoch, shard } = part;
+        const now = await requestChanges(this.#access, shard, { after: undefined, range, epoch });
         return now && { part, after: now.upTo };
       });
-      const cursors = await Promise.all(asked);
+      const cursors = await Promise.all(pending);
       if (!cursors.every((cursor) => cursor !== undefined)) continue;
       for (const shard of this.#open(cursors)) {
         this.#shards.add(shard);
@@ -181,9 +181,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     const { placement } = this.#access;
     const relocate = (cursor: Cursor) => relocated(placement, this.#range, cursor);
     this.#shards.delete(moved);
-    const outdated = [...this.#shards].filter(
-      ({ edition, shard }) => edition !== placement.keys?.editionOf(shard),
-    );
+    const outdated = [...this.#shards].filter(({ epoch, shard }) => epoch !== placement.keys?.epochOf(shard));
     const incomplete = new Set(
       outdated.flatMap(({ cursors }) => cursors.flatMap(relocate)).map(({ part }) => part.shard),
     );

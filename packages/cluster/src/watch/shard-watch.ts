@@ -8,8 +8,8 @@ import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
 import { WATCH_TIMEOUT_MS } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
+import { versionOfShard } from "../session/feature-versions.ts";
 import { holds } from "../session/parts.ts";
-import { versionOfShard } from "../session/row-rules.ts";
 import type { ChangeSet, ChangesResult } from "../shard/changes.ts";
 import { ROWS_VERSION, TABLES_VERSION } from "../shard/transaction.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
@@ -19,7 +19,7 @@ export type Changes = Extract<ChangesResult, { kind: "changes" }>;
 
 export class ShardWatch {
   readonly shard: number;
-  readonly edition: number | undefined;
+  readonly epoch: number | undefined;
   readonly #access: ShardAccess;
   readonly #range: KeyRange;
   readonly #runtime: Runtime | undefined;
@@ -36,7 +36,7 @@ export class ShardWatch {
     runtime: Runtime | undefined,
   ) {
     this.shard = cursors[0]!.part.shard;
-    this.edition = cursors[0]!.part.edition;
+    this.epoch = cursors[0]!.part.epoch;
     this.#access = access;
     this.#cursors = cursors;
     this.#range = range;
@@ -61,16 +61,16 @@ export class ShardWatch {
   /** The next commits; undefined if keys of the shard have moved. Call `advance` before the next call. */
   async next(): Promise<Changes | undefined> {
     const runtime = this.#runtime;
-    const request = { wanted: TABLES_VERSION, mayAsk: true };
+    const request = { wanted: TABLES_VERSION, mayCall: true };
     const version = (runtime && (await versionOfShard(this.#access, runtime, this.shard, request))) ?? 0;
-    let changes = await this.#ask(
+    let changes = await this.#call(
       version >= ROWS_VERSION ? this.#followedFrom : undefined,
       version >= TABLES_VERSION || undefined,
     );
     if (changes !== undefined && !this.#tables.canFollow(changes.commits)) {
       // The response has changed rows of a table that this watch lacks. Whole values are larger, so their
       // response can end at an earlier commit.
-      changes = await this.#ask(undefined);
+      changes = await this.#call(undefined);
       if (changes !== undefined) this.#followedFrom = changes.upTo;
     }
     return changes && { ...changes, commits: this.#unreported(this.#tables.follow(changes.commits)) };
@@ -80,14 +80,14 @@ export class ShardWatch {
     return Math.min(...this.#cursors.map(({ after }) => after)) as CommitTimestamp;
   }
 
-  #ask(toldFrom: CommitTimestamp | undefined, knowsTables?: boolean): Promise<Changes | undefined> {
-    const { edition, shard } = this;
+  #call(toldFrom: CommitTimestamp | undefined, supportsTables?: boolean): Promise<Changes | undefined> {
+    const { epoch, shard } = this;
     return requestChanges(this.#access, shard, {
       after: this.#after,
       range: this.#range,
-      edition,
+      epoch,
       toldFrom,
-      knowsTables,
+      supportsTables,
     });
   }
 
@@ -109,9 +109,9 @@ interface ChangesRequest {
   /** Undefined: the response has no commits, and its `upTo` is the current timestamp. */
   readonly after: CommitTimestamp | undefined;
   readonly range: KeyRange;
-  readonly edition: number | undefined;
+  readonly epoch: number | undefined;
   readonly toldFrom?: CommitTimestamp | undefined;
-  readonly knowsTables?: boolean | undefined;
+  readonly supportsTables?: boolean | undefined;
 }
 
 /**

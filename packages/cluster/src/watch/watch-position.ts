@@ -44,7 +44,7 @@ export function cursorsOf(
   if (fromTimestamp !== undefined) throw invalid("resume and fromTimestamp cannot be combined");
   const { keys } = placement;
   const names = Object.keys(resume);
-  if (keys === undefined || (keys.shifts.length === 0 && names.every(isShardNumber))) {
+  if (keys === undefined || (keys.migrations.length === 0 && names.every(isShardNumber))) {
     return parts.map((part) => ({ part, after: timestampIn(resume, String(part.shard)) }));
   }
   const cursors = names.flatMap((name) =>
@@ -116,7 +116,7 @@ function lengthOf(spans: readonly Span[]): number {
 
 /** Names a shard as of bootstrap by its number, and other keys by their hashes. */
 function nameOf({ keys, shard, spans }: Part): string {
-  if (keys === undefined || (keys.shifts.length === 0 && spans === undefined)) return String(shard);
+  if (keys === undefined || (keys.migrations.length === 0 && spans === undefined)) return String(shard);
   const each = (spans ?? keys.spansOf(shard)).map(
     ({ from, to }) => `${from.toString(16)}-${to.toString(16)}`,
   );

@@ -90,6 +90,6 @@ test("an empty shard and its thresholds are restored", () => {
   machine.apply({ kind: "advance", timestamp: 9 as CommitTimestamp });
   machine.apply({ kind: "floors", gcFloor: 5 as CommitTimestamp, idFloor: 7 });
   const restored = new ShardStateMachine(3, decodeCheckpoint(bytesOf(machine)));
-  expect([restored.clock, restored.versions.floor, restored.idFloor]).toEqual([9, 5, 7]);
+  expect([restored.clock, restored.versions.gcThreshold, restored.idFloor]).toEqual([9, 5, 7]);
   expect(new ShardStateMachine(3, decodeCheckpoint(bytesOf(new ShardStateMachine(3)))).idFloor).toBe(-1);
 });

@@ -72,17 +72,27 @@ function* records(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
 }
 
 function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
-  const { shard, clock, gcFloor, table, resolved, rules, shifting, fragments = [], entries } = checkpoint;
+  const {
+    shard,
+    clock,
+    gcFloor,
+    table,
+    resolved,
+    featureVersion,
+    migration,
+    fragments = [],
+    entries,
+  } = checkpoint;
   const writer = new WireWriter(2 * PIECE_BYTES);
   const idFloor = table.floor < 0 ? undefined : table.floor;
   writeRecord(writer, {
     kind: "header",
-    format: rules ?? MERGE_VERSION,
+    format: featureVersion ?? MERGE_VERSION,
     shard,
     clock,
     gcFloor,
     idFloor,
-    shifting,
+    migration,
     fragments,
   });
 
@@ -101,7 +111,7 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
     if (writer.length >= PIECE_BYTES) yield* piece(writer);
   }
 
-  const hasSizes = (rules ?? MERGE_VERSION) >= HELD_ROWS_VERSION;
+  const hasSizes = (featureVersion ?? MERGE_VERSION) >= HELD_ROWS_VERSION;
   let versions = 0;
   let older: CheckpointEntry | undefined;
   for (const { key, timestamp, value } of entries) {
@@ -170,14 +180,14 @@ function announce(
   writer: WireWriter,
   { key, size, timestamp }: SizedEntry,
   chunks: readonly Uint8Array[],
-  isBehindOlder: boolean,
+  extendsOlder: boolean,
 ): readonly Uint8Array[] {
   const lengths = chunks.map(({ length }) => length);
   writeRecord(writer, {
     kind: "version",
     key,
     timestamp,
-    value: { kind: "chunks", isBehindOlder, lengths, size },
+    value: { kind: "chunks", extendsOlder, lengths, size },
   });
   return chunks;
 }

@@ -52,7 +52,7 @@ function seal(frame: Uint8Array, index: number): Uint8Array {
 /** Reassembles the stream from its frames, whose bytes arrive incrementally and are split anywhere. */
 export class FrameReader {
   /** The bytes of the next frame received so far. */
-  readonly #coming = new ByteQueue();
+  readonly #incoming = new ByteQueue();
   /** The payloads of complete frames that have not been consumed yet. */
   readonly #stream = new ByteQueue();
   /** The length and the checksum of the next frame, once its header has arrived. */
@@ -61,7 +61,7 @@ export class FrameReader {
 
   /** @param bytes the next bytes. They must not change afterwards, since `take` may return a view of them. */
   push(bytes: Uint8Array): void {
-    this.#coming.push(bytes);
+    this.#incoming.push(bytes);
     while (this.#nextFrame());
   }
 
@@ -72,17 +72,17 @@ export class FrameReader {
 
   /** Whether all received bytes were consumed. */
   get isEmpty(): boolean {
-    return this.#stream.length + this.#coming.length === 0 && this.#header === undefined;
+    return this.#stream.length + this.#incoming.length === 0 && this.#header === undefined;
   }
 
   /** Moves the payload of the next frame to the stream. @returns false if the frame is incomplete */
   #nextFrame(): boolean {
     if (this.#header === undefined) {
-      const header = this.#coming.take(HEADER_BYTES);
+      const header = this.#incoming.take(HEADER_BYTES);
       if (header === undefined) return false;
       this.#header = new DataView(header.buffer, header.byteOffset);
     }
-    const payload = this.#coming.take(this.#header.getUint32(0, true));
+    const payload = this.#incoming.take(this.#header.getUint32(0, true));
     if (payload === undefined) return false;
     if (payload.length === 0 || xxHash32(payload, this.#index) !== this.#header.getUint32(4, true)) {
       throw corrupt(`frame ${this.#index} fails its checksum`);

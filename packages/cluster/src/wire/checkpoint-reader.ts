@@ -68,15 +68,15 @@ export class CheckpointReader {
   end(): CheckpointRest {
     if (this.#header === undefined || !this.#isComplete) throw corrupt("it is cut short");
     if (!this.#bytes.isEmpty) throw corrupt("there is data after its end");
-    const { format, shard, clock, gcFloor, idFloor = -1, shifting, fragments } = this.#header;
+    const { format, shard, clock, gcFloor, idFloor = -1, migration, fragments } = this.#header;
     return {
       shard,
       clock,
       gcFloor,
       table: { floor: idFloor, entries: this.#outcomes },
       resolved: this.#resolved,
-      rules: format === MERGE_VERSION ? undefined : format,
-      shifting,
+      featureVersion: format === MERGE_VERSION ? undefined : format,
+      migration,
       fragments: fragments.length === 0 ? undefined : fragments,
       uploads: this.#pieces.length === 0 ? undefined : this.#pieces,
     };
@@ -149,7 +149,7 @@ export class CheckpointReader {
       last?.key === key &&
       last.timestamp === timestamp &&
       value.kind === "chunks" &&
-      value.isBehindOlder;
+      value.extendsOlder;
     if (!isRising && !isContinued) throw corrupt("versions are not ascending");
     if (value.kind === "tombstone") this.#hand({ key, timestamp, value: undefined });
     else this.#waiting = { kind: "version", key, timestamp, value };
@@ -159,8 +159,8 @@ export class CheckpointReader {
     const bytes = this.#bytes.take(value.lengths.reduce((sum, length) => sum + length, 0));
     if (bytes === undefined) return false;
     this.#waiting = undefined;
-    const base = value.isBehindOlder && this.#last?.key === key ? this.#last.value : undefined;
-    if (value.isBehindOlder && base === undefined) throw corrupt("a value extends nothing");
+    const base = value.extendsOlder && this.#last?.key === key ? this.#last.value : undefined;
+    if (value.extendsOlder && base === undefined) throw corrupt("a value extends nothing");
     let at = 0;
     const chunks = value.lengths.map((length) => {
       at += length;

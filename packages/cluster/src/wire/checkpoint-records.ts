@@ -47,7 +47,7 @@ export interface HeaderRecord {
   readonly gcFloor: CommitTimestamp;
   /** Undefined: no id is expired. */
   readonly idFloor: number | undefined;
-  readonly shifting: ShardMigrationState | undefined;
+  readonly migration: ShardMigrationState | undefined;
   readonly fragments: readonly Uint8Array[];
 }
 
@@ -82,7 +82,7 @@ export interface VersionRecord {
     /** The value is that of the previous version with these chunks added, or these chunks alone. */
     | {
         readonly kind: "chunks";
-        readonly isBehindOlder: boolean;
+        readonly extendsOlder: boolean;
         readonly lengths: readonly number[];
         /** From format 5 on, the `byteLength` of a table. */
         readonly size?: number | undefined;
@@ -111,7 +111,7 @@ const header: Codec<HeaderRecord> = record("a header", {
   clock: uint(3),
   gcFloor: uint(4),
   idFloor: optional(presentUint(5)),
-  shifting: optional(nested(6, migrationState)),
+  migration: optional(nested(6, migrationState)),
   fragments: repeated(presentBytes(7)),
 } as { [K in keyof HeaderRecord]: Field<HeaderRecord[K]> });
 
@@ -161,7 +161,7 @@ export const outcomeRecord: Codec<OutcomeRecord> = record("an outcome", {
 
 const chunks: Codec<Chunks> = record("a value", {
   kind: constant("chunks"),
-  isBehindOlder: bool(1),
+  extendsOlder: bool(1),
   lengths: uint32s(2),
   size: optional(presentUint(3)),
 });

@@ -166,10 +166,13 @@ const floors: Codec<Kind<"floors">> = record("floors", {
  * Nodes whose highest feature is rows accept any version and would continue with their own rules. They stop
  * at a field that they do not know.
  */
-const rules: Codec<Kind<"rules">> = mapped(
-  record<{ version: number; isMandatory: boolean }>("rules", { version: uint(1), isMandatory: bool(2) }),
+const featureVersion: Codec<Kind<"featureVersion">> = mapped(
+  record<{ version: number; isMandatory: boolean }>("featureVersion", {
+    version: uint(1),
+    isMandatory: bool(2),
+  }),
   ({ version }) => ({ version, isMandatory: version > ROWS_VERSION }),
-  ({ version }) => ({ kind: "rules", version }),
+  ({ version }) => ({ kind: "featureVersion", version }),
 );
 
 const build: Codec<Kind<"build">> = record("a build", { kind: constant("build"), write: nested(1, write) });
@@ -187,7 +190,7 @@ export const commandCodec: Codec<Command> = oneOf<Command>("an entry", {
   receive: nested(10, receive),
   take: nested(11, take),
   forget: nested(12, forget),
-  rules: nested(13, rules),
+  featureVersion: nested(13, featureVersion),
   piece: nested(14, uploadPiece),
   dropUpload: nested(15, dropUpload),
   build: nested(16, build),

@@ -41,8 +41,8 @@ export type CoordinatorRequest =
  * strings
  * @internal
  */
-export function encodeCoordinatorRequest(asked: CoordinatorRequest): Uint8Array {
-  return encode(request, asked);
+export function encodeCoordinatorRequest(value: CoordinatorRequest): Uint8Array {
+  return encode(request, value);
 }
 
 /**
@@ -128,10 +128,10 @@ const parts: Codec<ReadonlyMap<number, ShardTransaction>> = {
 const recovery = record<{ participants: readonly number[] }>("a recovery", { participants: uint32s(1) });
 
 const request: Codec<CoordinatorRequest> = {
-  write: (writer, asked) => {
-    writeNested(writer, 1, transactionId, asked.id);
-    if (asked.kind === "commit") writeWithRows(writer, 2, parts, asked.requests);
-    else writeNested(writer, 3, recovery, asked);
+  write: (writer, value) => {
+    writeNested(writer, 1, transactionId, value.id);
+    if (value.kind === "commit") writeWithRows(writer, 2, parts, value.requests);
+    else writeNested(writer, 3, recovery, value);
   },
   read: (reader) => {
     let seen = 0;

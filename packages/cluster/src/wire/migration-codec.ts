@@ -1,7 +1,9 @@
-/** Encodes and decodes key layouts and the steps of key migrations (proto/khonsu/shard/v1/shift.proto). */
+/**
+ * Encodes and decodes key layouts and the steps of key migrations (proto/khonsu/shard/v1/migration.proto).
+ */
 import type { KeyLayout, KeyMigration, Span } from "../ports/key-layout.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
-import type { Closing, Coming, ShardMigrationState } from "../shard/shard-migration.ts";
+import type { Closing, IncomingMigration, ShardMigrationState } from "../shard/shard-migration.ts";
 import {
   bool,
   type Codec,
@@ -31,8 +33,8 @@ export const span: Codec<Span> = checked(record<Span>("a span", { from: uint(1),
 export const migration: Codec<KeyMigration> = checked(
   record<KeyMigration>("a key migration", {
     number: uint32(1),
-    giver: uint32(2),
-    taker: uint32(3),
+    source: uint32(2),
+    target: uint32(3),
     spans: list(4, span),
   }),
   (value) => {
@@ -46,10 +48,10 @@ export const keyLayout: Codec<KeyLayout> = checked(
   record<KeyLayout>("a layout", {
     shardCount: uint32(1),
     delimiter: optional(text(2)),
-    shifts: list(3, migration),
+    migrations: list(3, migration),
   }),
   (value) => {
-    rising(value.shifts, ({ number }) => number, "shifts");
+    rising(value.migrations, ({ number }) => number, "migrations");
     if (value.shardCount === 0 || value.shardCount > 16_384)
       throw malformed("a layout has an invalid number of shards");
     return value;
@@ -57,8 +59,8 @@ export const keyLayout: Codec<KeyLayout> = checked(
 );
 
 /** @internal */
-export function encodeKeyLayout({ delimiter, shardCount, shifts }: KeyLayout): Uint8Array {
-  return encode(keyLayout, { delimiter, shardCount, shifts });
+export function encodeKeyLayout({ delimiter, shardCount, migrations }: KeyLayout): Uint8Array {
+  return encode(keyLayout, { delimiter, shardCount, migrations });
 }
 
 /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` @internal */
@@ -68,7 +70,7 @@ export function decodeKeyLayout(bytes: Uint8Array): KeyLayout {
 
 /** The layout after a migration, which is the last one in it. */
 const migratedLayout: Codec<KeyLayout> = checked(keyLayout, (value) => {
-  if (value.shifts.length === 0) throw malformed("a layout has no key migration");
+  if (value.migrations.length === 0) throw malformed("a layout has no key migration");
   return value;
 });
 
@@ -80,14 +82,14 @@ export const give: Codec<Kind<"give">> = record<Kind<"give">>("a give", {
 
 export const withdraw: Codec<Kind<"withdraw">> = record<Kind<"withdraw">>("a withdrawal", {
   kind: constant("withdraw"),
-  shift: uint32(1),
+  migrationNumber: uint32(1),
   round: uint32(2),
 });
 
 interface VersionMessage {
   readonly key: string;
   readonly timestamp: ReceivedVersion["timestamp"];
-  readonly behind: number;
+  readonly chunksBefore: number;
   readonly isDeleted: boolean;
   readonly chunks: readonly Uint8Array[];
 }
@@ -96,27 +98,27 @@ const received: Codec<ReceivedVersion> = mapped(
   record<VersionMessage>("a version", {
     key: key(1),
     timestamp: uint(2),
-    behind: uint32(3),
+    chunksBefore: uint32(3),
     isDeleted: bool(4),
     chunks: repeated(presentBytes(5)),
   }),
-  ({ behind, chunks, key: name, timestamp }) => ({
+  ({ chunksBefore, chunks, key: name, timestamp }) => ({
     key: name,
     timestamp,
-    behind,
+    chunksBefore,
     isDeleted: chunks === undefined,
     chunks: chunks ?? [],
   }),
-  ({ behind, chunks, isDeleted, key: name, timestamp }) => {
+  ({ chunksBefore, chunks, isDeleted, key: name, timestamp }) => {
     if (isDeleted && chunks.length > 0) throw malformed("a version is both a value and a deletion");
-    if (!isDeleted && behind + chunks.length === 0) throw malformed("a value has no chunks");
-    return { key: name, timestamp, behind, chunks: isDeleted ? undefined : chunks };
+    if (!isDeleted && chunksBefore + chunks.length === 0) throw malformed("a value has no chunks");
+    return { key: name, timestamp, chunksBefore, chunks: isDeleted ? undefined : chunks };
   },
 );
 
 export const receive: Codec<Kind<"receive">> = record<Kind<"receive">>("keys that are received", {
   kind: constant("receive"),
-  shift: uint32(1),
+  migrationNumber: uint32(1),
   attempt: uint32(2),
   piece: uint32(3),
   layout: optional(nested(4, migratedLayout)),
@@ -128,7 +130,7 @@ export const receive: Codec<Kind<"receive">> = record<Kind<"receive">>("keys tha
 
 export const take: Codec<Kind<"take">> = record<Kind<"take">>("a take", {
   kind: constant("take"),
-  shift: uint32(1),
+  migrationNumber: uint32(1),
   attempt: uint32(2),
   pieces: uint32(3),
   clock: uint(4),
@@ -137,7 +139,7 @@ export const take: Codec<Kind<"take">> = record<Kind<"take">>("a take", {
 
 export const forget: Codec<Kind<"forget">> = record<Kind<"forget">>("a forget", {
   kind: constant("forget"),
-  shift: uint32(1),
+  migrationNumber: uint32(1),
 });
 
 const closing: Codec<Closing> = record<Closing>("a give", {
@@ -146,16 +148,16 @@ const closing: Codec<Closing> = record<Closing>("a give", {
 });
 
 const taken: Codec<NonNullable<ShardMigrationState["taken"]>> = record("keys that were taken", {
-  shift: uint32(1),
+  migrationNumber: uint32(1),
   clock: uint(2),
 });
 
 const withdrawn: Codec<NonNullable<ShardMigrationState["withdrawn"]>> = record("a withdrawal", {
-  shift: uint32(1),
+  migrationNumber: uint32(1),
   round: uint32(2),
 });
 
-const coming: Codec<Coming> = record<Coming>("keys that are coming", {
+const incoming: Codec<IncomingMigration> = record<IncomingMigration>("keys that are coming", {
   layout: nested(1, migratedLayout),
   attempt: uint32(2),
   pieces: uint32(3),
@@ -168,7 +170,7 @@ export const migrationState: Codec<ShardMigrationState> = checked(
     closing: optional(nested(2, closing)),
     withdrawn: optional(nested(3, withdrawn)),
     given: uint32s(4),
-    coming: optional(nested(5, coming)),
+    incoming: optional(nested(5, incoming)),
     taken: optional(nested(6, taken)),
   }),
   (value) => {

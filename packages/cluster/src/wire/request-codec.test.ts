@@ -5,7 +5,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { assertNothingElse, damage, damaged, plain } from "../../test/damage.ts";
-import { ShardAnswerSchema, ShardRequestSchema } from "../../test/gen/khonsu/shard/v1/request_pb.ts";
+import { ShardRequestSchema, ShardResponseSchema } from "../../test/gen/khonsu/shard/v1/request_pb.ts";
 import { shardRequest, shardResponse } from "../../test/message-arbitraries.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { ShardValue } from "../shard/shard-value.ts";
@@ -75,9 +75,9 @@ test("content added by a later version is rejected", () => {
   const request = create(ShardRequestSchema, { request: { case: "identities", value: { keys: [] } } });
   request.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
   expect(() => decodeShardRequest(toBinary(ShardRequestSchema, request))).toThrow(MALFORMED);
-  const response = create(ShardAnswerSchema, { answer: { case: "valid", value: {} } });
+  const response = create(ShardResponseSchema, { response: { case: "valid", value: {} } });
   response.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
-  expect(() => decodeShardResponse(toBinary(ShardAnswerSchema, response))).toThrow(MALFORMED);
+  expect(() => decodeShardResponse(toBinary(ShardResponseSchema, response))).toThrow(MALFORMED);
 });
 
 test.each([

@@ -111,7 +111,7 @@ const commit: Field<CommitRequest> = {
       case "receive":
       case "take":
       case "forget":
-      case "rules":
+      case "featureVersion":
       case "piece":
       case "dropUpload":
       case "build":
@@ -141,13 +141,13 @@ const TIMES: readonly (ReadTime["kind"] | undefined)[] = [undefined, "exact", "a
 
 /** Hand-written, because most requests are reads. */
 const read: Codec<Kind<"read">> = {
-  write: (writer, { time, isFresh, request, edition }) => {
+  write: (writer, { time, isFresh, request, epoch }) => {
     writer.uint(1, TIMES.indexOf(time.kind));
     writer.uint(2, time.timestamp);
     writer.bool(3, isFresh);
     writeTexts(writer, 4, request.keys);
     for (const each of request.ranges) writeNested(writer, 5, rangeRequest, each);
-    writer.uint(6, edition ?? 0);
+    writer.uint(6, epoch ?? 0);
     for (const each of request.rows ?? []) writeNested(writer, 7, rowsRead, each);
     for (const each of request.assumed ?? []) writeNested(writer, 8, assumedOutcome, each);
   },
@@ -156,7 +156,7 @@ const read: Codec<Kind<"read">> = {
     let time = 0;
     let timestamp = 0;
     let isFresh = false;
-    let edition = 0;
+    let epoch = 0;
     const keys: string[] = [];
     const ranges: RangeRequest[] = [];
     const rows: RowsRead[] = [];
@@ -173,7 +173,7 @@ const read: Codec<Kind<"read">> = {
         if (field === 1) time = reader.uint();
         else if (field === 2) timestamp = reader.uint();
         else if (field === 3) isFresh = reader.bool();
-        else if (field === 6) edition = reader.uint32();
+        else if (field === 6) epoch = reader.uint32();
         else throw reader.unsupported(`a read has field ${field}`);
       }
     }
@@ -185,21 +185,21 @@ const read: Codec<Kind<"read">> = {
     const plain = rows.length === 0 ? { keys, ranges } : { keys, ranges, rows };
     const request = assumed === undefined ? plain : { keys, ranges, assumed };
     const message = { kind: "read", time: at, isFresh, request } as const;
-    return edition === 0 ? message : { ...message, edition };
+    return epoch === 0 ? message : { ...message, epoch };
   },
 };
 
 const identities: Codec<Kind<"identities">> = record("identities", {
   kind: constant("identities"),
   keys: keys(1),
-  edition: optional(uint32(2)),
+  epoch: optional(uint32(2)),
 } as Fields<Kind<"identities">>);
 
 const reach: Codec<Kind<"reach">> = record("a safe timestamp request", {
   kind: constant("reach"),
   since: uint(1),
   cut: uints(2),
-  edition: optional(uint32(3)),
+  epoch: optional(uint32(3)),
   rescue: omitted(optional(nested(4, rescueRequest))),
 } as Fields<Kind<"reach">>);
 
@@ -207,9 +207,9 @@ const changes: Codec<Kind<"changes">> = record("a request for changes", {
   kind: constant("changes"),
   after: optional(presentTimestamp(1)),
   range: nested(2, range),
-  edition: optional(uint32(3)),
+  epoch: optional(uint32(3)),
   toldFrom: optional(presentTimestamp(4)),
-  knowsTables: omitted(flag(5)),
+  supportsTables: omitted(flag(5)),
 } as Fields<Kind<"changes">>);
 
 const validation: Codec<Validation> = checked(
@@ -217,7 +217,7 @@ const validation: Codec<Validation> = checked(
     snapshot: uint(1),
     reads: list(2, pointRead),
     ranges: list(3, range),
-    edition: optional(uint32(4)),
+    epoch: optional(uint32(4)),
     rows: some(list(5, rowsRead)),
   } as Fields<Validation>),
   (value) => {
@@ -234,21 +234,21 @@ const turn: Codec<AdvisoryLockRequest> = record("an advisory lock request", {
 });
 
 const digest: Codec<DigestRequest> = record<DigestRequest>("a digest request", {
-  shift: uint32(1),
+  migrationNumber: uint32(1),
 });
 
-const rules: Codec<Kind<"rules">> = record("a feature version request", {
-  kind: constant("rules"),
+const featureVersion: Codec<Kind<"featureVersion">> = record("a feature version request", {
+  kind: constant("featureVersion"),
   isOfNode: bool(1),
-  edition: optional(presentUint(2)),
+  epoch: optional(presentUint(2)),
   atLeast: optional(presentUint(3)),
   isPassive: flag(4),
 });
 
 const migrationEntry = optional(nested(1, commandCodec));
 
-const migration: Codec<Kind<"shift">> = record("a key migration step", {
-  kind: constant("shift"),
+const migration: Codec<Kind<"migration">> = record("a key migration step", {
+  kind: constant("migration"),
   command: {
     ...migrationEntry,
     read: (reader) => {
@@ -266,7 +266,7 @@ const migration: Codec<Kind<"shift">> = record("a key migration step", {
     },
   } as Field<MigrationCommand | undefined>,
   digest: optional(nested(2, digest)),
-} as Fields<Kind<"shift">>);
+} as Fields<Kind<"migration">>);
 
 const shardRequest: Codec<ShardRequest> = oneOf<ShardRequest>("a request", {
   commit: single("commit", "request", commit),
@@ -277,7 +277,7 @@ const shardRequest: Codec<ShardRequest> = oneOf<ShardRequest>("a request", {
   awaitChange: single("awaitChange", "validation", nested(7, validation)),
   turn: single("turn", "request", nested(8, turn)),
   reach: nested(10, reach),
-  shift: nested(11, migration),
-  rules: nested(12, rules),
+  migration: nested(11, migration),
+  featureVersion: nested(12, featureVersion),
   upload: nested(20, uploadRequest),
 });

@@ -203,14 +203,17 @@ const reach: Codec<Kind<"reach">> = record("a safe timestamp", {
   rescue: omitted(optional(nested(4, rescueFacts))),
 });
 
-const migration: Codec<Kind<"shifting">> = record("the progress of key migrations", {
-  kind: constant("shifting"),
-  edition: uint32(1),
+const migration: Codec<Kind<"migrationState">> = record("the progress of key migrations", {
+  kind: constant("migrationState"),
+  epoch: uint32(1),
   state: nested(2, migrationState),
   digest: optional({ ...presentUint(3), read: (reader) => reader.uint32() }),
-} as Fields<Kind<"shifting">>);
+} as Fields<Kind<"migrationState">>);
 
-const rules: Codec<Kind<"rules">> = record("rules", { kind: constant("rules"), version: uint(1) });
+const featureVersion: Codec<Kind<"featureVersion">> = record("featureVersion", {
+  kind: constant("featureVersion"),
+  version: uint(1),
+});
 
 const message = presentString(8);
 
@@ -235,7 +238,7 @@ export const response: Codec<ShardResponse> = oneOf<ShardResponse>("a response",
   turn: nested(10, turn),
   reach: nested(13, reach),
   moved: single("moved", "layout", nested(14, keyLayout)),
-  shifting: nested(15, migration),
-  rules: nested(16, rules),
+  migrationState: nested(15, migration),
+  featureVersion: nested(16, featureVersion),
   upload: nested(20, uploadResponse),
 });

@@ -115,8 +115,7 @@ export const pointRead: Codec<PointRead> = {
 
 export const transaction: Codec<ShardTransaction> = {
   write: (writer, request) => {
-    const { isolation, snapshot, proposed, observed, reads, ranges, rows, writes, readBack, edition } =
-      request;
+    const { isolation, snapshot, proposed, observed, reads, ranges, rows, writes, readBack, epoch } = request;
     writer.uint(1, ISOLATIONS.indexOf(isolation));
     writer.uint(2, snapshot);
     writer.uint(3, proposed);
@@ -126,7 +125,7 @@ export const transaction: Codec<ShardTransaction> = {
     for (const each of writes) writeWithRows(writer, 7, write, each);
     writeTexts(writer, 8, readBack);
     writer.uint(9, versionOf(request));
-    writer.uint(10, edition ?? 0);
+    writer.uint(10, epoch ?? 0);
     for (const each of rows ?? []) writeNested(writer, 11, rowsRead, each);
     for (const each of request.uploads ?? NO_ITEMS) writeNested(writer, 12, uploadReference, each);
   },
@@ -175,10 +174,10 @@ export const transaction: Codec<ShardTransaction> = {
       writes,
       readBack,
     };
-    if (epoch !== 0) request.edition = epoch;
+    if (epoch !== 0) request.epoch = epoch;
     if (rows.length > 0) request.rows = rows;
     if (uploads.length > 0) request.uploads = uploads;
-    if (mergeVersion === TABLES_VERSION) request.knowsTables = true;
+    if (mergeVersion === TABLES_VERSION) request.supportsTables = true;
     else if (usesTables(request)) throw malformed(`a transaction has version ${mergeVersion}`);
     checkTransaction(request);
     if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);

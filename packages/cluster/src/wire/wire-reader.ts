@@ -205,15 +205,15 @@ export class WireReader {
     let byte = first;
     // The lower 28 bits, then the upper 25. An integer with more is not safe.
     let low = byte & 0x7f;
-    for (let shift = 7; shift < 28; shift += 7) {
+    for (let bits = 7; bits < 28; bits += 7) {
       byte = this.#byte();
-      low |= (byte & 0x7f) << shift;
+      low |= (byte & 0x7f) << bits;
       if (byte < 0x80) return low;
     }
     let high = 0;
-    for (let shift = 0; shift < 28; shift += 7) {
+    for (let bits = 0; bits < 28; bits += 7) {
       byte = this.#byte();
-      high |= (byte & 0x7f) << shift;
+      high |= (byte & 0x7f) << bits;
       if (byte < 0x80) {
         if (high >= TWO_21 * 16) break;
         return high * 0x1000_0000 + low;

@@ -37,15 +37,25 @@ export function encodeOutcomeEntry(entry: TableEntry, resolved?: ResolvedConflic
 }
 
 function* records(checkpoint: ShardCheckpoint): Generator<Uint8Array, undefined> {
-  const { shard, clock, gcFloor, table, resolved, rules = 1, shifting, fragments = [], entries } = checkpoint;
+  const {
+    shard,
+    clock,
+    gcFloor,
+    table,
+    resolved,
+    featureVersion = 1,
+    migration,
+    fragments = [],
+    entries,
+  } = checkpoint;
   const header = create(pb.CheckpointHeaderSchema, {
-    format: rules,
+    format: featureVersion,
     fragments: [...fragments],
     shard,
     clock: BigInt(clock),
     gcFloor: BigInt(gcFloor),
   });
-  if (shifting !== undefined) header.shifting = fromMigrationState(shifting);
+  if (migration !== undefined) header.migration = fromMigrationState(migration);
   if (table.floor >= 0) header.idFloor = BigInt(table.floor);
   yield* record({ case: "header", value: header });
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));

@@ -45,7 +45,7 @@ export function fromCommand(command: Command): pb.Entry["command"] {
       return { case: "advance", value: create(pb.AdvanceSchema, { timestamp: BigInt(command.timestamp) }) };
     case "floors": {
       const fields = { gcFloor: BigInt(command.gcFloor), idFloor: BigInt(command.idFloor) };
-      return { case: "floors", value: create(pb.FloorsSchema, fields) };
+      return { case: "floors", value: create(pb.ThresholdsSchema, fields) };
     }
     case "piece":
       return { case: "piece", value: fromPiece(command) };
@@ -53,10 +53,13 @@ export function fromCommand(command: Command): pb.Entry["command"] {
       return { case: "dropUpload", value: fromDrop(command.upload) };
     case "build":
       return { case: "build", value: create(pb.BuildSchema, { write: fromWrite(command.write) }) };
-    case "rules":
+    case "featureVersion":
       return {
-        case: "rules",
-        value: create(pb.RulesSchema, { version: BigInt(command.version), mandatory: command.version > 2 }),
+        case: "featureVersion",
+        value: create(pb.FeatureVersionSchema, {
+          version: BigInt(command.version),
+          mandatory: command.version > 2,
+        }),
       };
     default:
       return fromMigrationCommand(command);

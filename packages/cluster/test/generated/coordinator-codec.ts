@@ -34,11 +34,11 @@ export function encodeCoordinatorRequest(asked: CoordinatorRequest): Uint8Array 
 }
 
 export function encodeCommitResult(result: CommitResult): Uint8Array {
-  const response: pb.CoordinatorAnswer["result"] =
+  const response: pb.CoordinatorResponse["result"] =
     result.kind === "inDoubt"
       ? { case: "inDoubt", value: create(pb.InDoubtSchema) }
       : { case: "outcome", value: fromOutcome(result) };
-  return toBinary(pb.CoordinatorAnswerSchema, create(pb.CoordinatorAnswerSchema, { result: response }));
+  return toBinary(pb.CoordinatorResponseSchema, create(pb.CoordinatorResponseSchema, { result: response }));
 }
 
 function fromRequest(asked: CoordinatorRequest): pb.CoordinatorRequest["request"] {

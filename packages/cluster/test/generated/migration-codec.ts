@@ -5,12 +5,12 @@ import type { MigrationCommand } from "../../src/shard/command.ts";
 import type { ShardMigrationState } from "../../src/shard/shard-migration.ts";
 import { fromText } from "../../src/wire/generated-messages.ts";
 import type * as entry from "../gen/khonsu/shard/v1/entry_pb.ts";
-import * as pb from "../gen/khonsu/shard/v1/shift_pb.ts";
+import * as pb from "../gen/khonsu/shard/v1/migration_pb.ts";
 
-export function fromLayout({ delimiter, shardCount, shifts }: KeyLayout): pb.KeyLayout {
+export function fromLayout({ delimiter, shardCount, migrations }: KeyLayout): pb.KeyLayout {
   const message = create(pb.KeyLayoutSchema, {
     shardCount,
-    shifts: shifts.map(({ spans, ...rest }) => ({
+    migrations: migrations.map(({ spans, ...rest }) => ({
       ...rest,
       spans: spans.map(({ from, to }) => ({ from: BigInt(from), to: BigInt(to) })),
     })),
@@ -28,17 +28,17 @@ export function fromMigrationCommand(command: MigrationCommand): entry.Entry["co
     case "withdraw":
       return { case: "withdraw", value: create(pb.WithdrawSchema, command) };
     case "receive": {
-      const { attempt, layout, piece, shift, upTo, versions } = command;
-      const message = create(pb.ReceiveSchema, { shift, attempt, piece });
+      const { attempt, layout, piece, migrationNumber, upTo, versions } = command;
+      const message = create(pb.ReceiveSchema, { migrationNumber, attempt, piece });
       if (layout !== undefined) message.layout = fromLayout(layout);
       if (upTo !== undefined) message.upTo = BigInt(upTo);
       if (command.fragment !== undefined) message.fragment = command.fragment;
       if (command.afterBytes !== undefined) message.afterBytes = BigInt(command.afterBytes);
-      message.versions = versions.map(({ behind, chunks, key, timestamp }) =>
+      message.versions = versions.map(({ chunksBefore, chunks, key, timestamp }) =>
         create(pb.ReceivedVersionSchema, {
           key: fromText(key),
           timestamp: BigInt(timestamp),
-          behind,
+          chunksBefore,
           deleted: chunks === undefined,
           chunks: [...(chunks ?? [])],
         }),
@@ -46,8 +46,8 @@ export function fromMigrationCommand(command: MigrationCommand): entry.Entry["co
       return { case: "receive", value: message };
     }
     case "take": {
-      const { attempt, clock, gcFloor, pieces, shift } = command;
-      const fields = { shift, attempt, pieces, clock: BigInt(clock), gcFloor: BigInt(gcFloor) };
+      const { attempt, clock, gcFloor, pieces, migrationNumber } = command;
+      const fields = { migrationNumber, attempt, pieces, clock: BigInt(clock), gcFloor: BigInt(gcFloor) };
       return { case: "take", value: create(pb.TakeSchema, fields) };
     }
     case "forget":
@@ -55,21 +55,24 @@ export function fromMigrationCommand(command: MigrationCommand): entry.Entry["co
   }
 }
 
-export function fromMigrationState(state: ShardMigrationState): pb.ShiftingState {
-  const { closing, coming, given, layout, taken, withdrawn } = state;
-  const message = create(pb.ShiftingStateSchema, { given: [...given] });
+export function fromMigrationState(state: ShardMigrationState): pb.MigrationState {
+  const { closing, incoming, given, layout, taken, withdrawn } = state;
+  const message = create(pb.MigrationStateSchema, { given: [...given] });
   if (layout !== undefined) message.layout = fromLayout(layout);
   if (withdrawn !== undefined) message.withdrawn = create(pb.WithdrawSchema, withdrawn);
   if (closing !== undefined) {
     message.closing = create(pb.GiveSchema, { layout: fromLayout(closing.layout), round: closing.round });
   }
-  if (coming !== undefined) {
-    const { attempt, pieces, upTo } = coming;
-    const fields = { layout: fromLayout(coming.layout), attempt, pieces, upTo: BigInt(upTo) };
-    message.coming = create(pb.ComingSchema, fields);
+  if (incoming !== undefined) {
+    const { attempt, pieces, upTo } = incoming;
+    const fields = { layout: fromLayout(incoming.layout), attempt, pieces, upTo: BigInt(upTo) };
+    message.incoming = create(pb.IncomingMigrationSchema, fields);
   }
   if (taken !== undefined) {
-    message.taken = create(pb.TakenSchema, { shift: taken.shift, clock: BigInt(taken.clock) });
+    message.taken = create(pb.TakenSchema, {
+      migrationNumber: taken.migrationNumber,
+      clock: BigInt(taken.clock),
+    });
   }
   return message;
 }

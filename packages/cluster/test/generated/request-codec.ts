@@ -26,7 +26,10 @@ export function encodeShardRequest(request: ShardRequest): Uint8Array {
 }
 
 export function encodeShardResponse(response: ShardResponse): Uint8Array {
-  return toBinary(pb.ShardAnswerSchema, create(pb.ShardAnswerSchema, { answer: fromResponse(response) }));
+  return toBinary(
+    pb.ShardResponseSchema,
+    create(pb.ShardResponseSchema, { response: fromResponse(response) }),
+  );
 }
 
 function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
@@ -34,14 +37,14 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
     case "commit":
       return fromCommitRequest(request.request);
     case "read": {
-      const { time, isFresh, request: what, edition = 0 } = request;
+      const { time, isFresh, request: what, epoch = 0 } = request;
       const fields = {
         time: TIME[time.kind],
         timestamp: BigInt(time.timestamp),
         fresh: isFresh,
         keys: what.keys.map(fromText),
         ranges: what.ranges.map(fromRangeRequest),
-        edition,
+        epoch,
         rows: what.rows?.map(fromRowsRead) ?? [],
         assumed: (what.assumed ?? []).map(({ id, committedAt = 0 }) => ({
           id: fromId(id),
@@ -51,7 +54,7 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
       return { case: "read", value: create(pb.ReadRequestSchema, fields) };
     }
     case "identities": {
-      const fields = { keys: request.keys.map(fromText), edition: request.edition ?? 0 };
+      const fields = { keys: request.keys.map(fromText), epoch: request.epoch ?? 0 };
       return { case: "identities", value: create(pb.IdentitiesRequestSchema, fields) };
     }
     case "reach": {
@@ -59,15 +62,15 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
         since: BigInt(request.since),
         cut: request.cut.map(BigInt),
         ...(request.rescue && { rescue: { ids: request.rescue.ids.map(fromId) } }),
-        edition: request.edition ?? 0,
+        epoch: request.epoch ?? 0,
       };
       return { case: "reach", value: create(pb.ReachRequestSchema, fields) };
     }
     case "changes": {
       const message = create(pb.ChangesRequestSchema, {
         range: fromRange(request.range),
-        edition: request.edition ?? 0,
-        knowsTables: request.knowsTables ?? false,
+        epoch: request.epoch ?? 0,
+        supportsTables: request.supportsTables ?? false,
       });
       if (request.after !== undefined) message.after = BigInt(request.after);
       if (request.toldFrom !== undefined) message.toldFrom = BigInt(request.toldFrom);
@@ -77,22 +80,22 @@ function fromRequest(request: ShardRequest): pb.ShardRequest["request"] {
       const { token, since, written, read } = request.request;
       const keys = { written: written.map(fromText), read: read.map(fromText) };
       const fields = { token: BigInt(token), since: BigInt(since), ...keys };
-      return { case: "turn", value: create(pb.TurnRequestSchema, fields) };
+      return { case: "turn", value: create(pb.LockRequestSchema, fields) };
     }
-    case "shift": {
+    case "migration": {
       const { command, digest } = request;
-      const message = create(pb.ShiftRequestSchema);
+      const message = create(pb.MigrationRequestSchema);
       if (command !== undefined) message.command = create(EntrySchema, { command: fromCommand(command) });
       if (digest !== undefined) message.digest = create(pb.DigestRequestSchema, digest);
-      return { case: "shift", value: message };
+      return { case: "migration", value: message };
     }
     case "upload":
       return { case: "upload", value: fromUploadRequest(request) };
-    case "rules": {
-      const value = create(pb.RulesRequestSchema, { ofNode: request.isOfNode });
-      if (request.edition !== undefined) value.edition = BigInt(request.edition);
+    case "featureVersion": {
+      const value = create(pb.FeatureVersionRequestSchema, { ofNode: request.isOfNode });
+      if (request.epoch !== undefined) value.epoch = BigInt(request.epoch);
       if (request.atLeast !== undefined) value.atLeast = BigInt(request.atLeast);
-      return { case: "rules", value };
+      return { case: "featureVersion", value };
     }
     case "validate":
     case "awaitChange":
@@ -110,12 +113,12 @@ function fromRangeRequest({ range, isReverse, limit, bytesMax }: RangeRequest): 
   return create(pb.RangeRequestSchema, fields);
 }
 
-function fromValidation({ snapshot, reads, ranges, rows = [], edition = 0 }: Validation): pb.Validation {
+function fromValidation({ snapshot, reads, ranges, rows = [], epoch = 0 }: Validation): pb.Validation {
   const fields = {
     snapshot: BigInt(snapshot),
     reads: reads.map(fromRead),
     ranges: ranges.map(fromRange),
-    edition,
+    epoch,
     rows: rows.map(fromRowsRead),
   };
   return create(pb.ValidationSchema, fields);

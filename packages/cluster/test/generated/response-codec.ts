@@ -18,11 +18,11 @@ import { fromUploadResponse } from "./upload-codec.ts";
 
 type Kind<K extends ShardResponse["kind"]> = Extract<ShardResponse, { kind: K }>;
 
-export function fromResponse(response: ShardResponse): pb.ShardAnswer["answer"] {
+export function fromResponse(response: ShardResponse): pb.ShardResponse["response"] {
   switch (response.kind) {
     case "status": {
       const fields = { clock: BigInt(response.clock), status: fromStatus(response.status) };
-      return { case: "status", value: create(pb.StatusAnswerSchema, fields) };
+      return { case: "status", value: create(pb.StatusResponseSchema, fields) };
     }
     case "read":
       return { case: "read", value: fromRows(response) };
@@ -30,11 +30,11 @@ export function fromResponse(response: ShardResponse): pb.ShardAnswer["answer"] 
       return { case: "snapshotTooOld", value: BigInt(response.floor) };
     case "changes": {
       const fields = { commits: response.commits.map(fromChangeSet), upTo: BigInt(response.upTo) };
-      return { case: "changes", value: create(pb.ChangesAnswerSchema, fields) };
+      return { case: "changes", value: create(pb.ChangesResponseSchema, fields) };
     }
     case "identities": {
       const fields = { identities: response.identities.map(fromRead) };
-      return { case: "identities", value: create(pb.IdentitiesAnswerSchema, fields) };
+      return { case: "identities", value: create(pb.IdentitiesResponseSchema, fields) };
     }
     case "valid":
       return {
@@ -54,29 +54,29 @@ export function fromResponse(response: ShardResponse): pb.ShardAnswer["answer"] 
         takenUpTo: BigInt(response.takenUpTo ?? 0),
         ...(response.rescue && { rescue: fromRescueFacts(response.rescue) }),
       };
-      return { case: "reach", value: create(pb.ReachAnswerSchema, fields) };
+      return { case: "reach", value: create(pb.ReachResponseSchema, fields) };
     }
     case "turn":
-      return { case: "turn", value: create(pb.TurnAnswerSchema, { granted: response.isGranted }) };
+      return { case: "turn", value: create(pb.LockResponseSchema, { granted: response.isGranted }) };
     case "moved":
       return { case: "moved", value: fromLayout(response.layout) };
-    case "shifting": {
-      const fields = { edition: response.edition, state: fromMigrationState(response.state) };
-      const message = create(pb.ShiftingAnswerSchema, fields);
+    case "migrationState": {
+      const fields = { epoch: response.epoch, state: fromMigrationState(response.state) };
+      const message = create(pb.MigrationResponseSchema, fields);
       if (response.digest !== undefined) message.digest = response.digest;
-      return { case: "shifting", value: message };
+      return { case: "migrationState", value: message };
     }
     case "upload":
       return { case: "upload", value: fromUploadResponse(response) };
-    case "rules":
+    case "featureVersion":
       return {
-        case: "rules",
-        value: create(pb.RulesAnswerSchema, { version: BigInt(response.version) }),
+        case: "featureVersion",
+        value: create(pb.FeatureVersionResponseSchema, { version: BigInt(response.version) }),
       };
   }
 }
 
-function fromStatus(status: ShardStatus): pb.StatusAnswer["status"] {
+function fromStatus(status: ShardStatus): pb.StatusResponse["status"] {
   switch (status.kind) {
     case "unknown":
       return { case: "unknown", value: create(pb.UnknownSchema) };
@@ -91,8 +91,8 @@ function fromStatus(status: ShardStatus): pb.StatusAnswer["status"] {
   }
 }
 
-function fromRows({ at, isNewest, entries, ranges, rows = [] }: Kind<"read">): pb.ReadAnswer {
-  return create(pb.ReadAnswerSchema, {
+function fromRows({ at, isNewest, entries, ranges, rows = [] }: Kind<"read">): pb.ReadResponse {
+  return create(pb.ReadResponseSchema, {
     at: BigInt(at),
     newest: isNewest,
     entries: entries.map(fromReadEntry),

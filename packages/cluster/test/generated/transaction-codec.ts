@@ -53,7 +53,7 @@ export function fromRange({ low, high, isHighIncluded }: KeyRange): pb.KeyRange 
 
 export function fromTransaction(transaction: ShardTransaction): pb.Transaction {
   const { isolation, snapshot, proposed, observed, reads, ranges, rows, writes } = transaction;
-  const { readBack, edition } = transaction;
+  const { readBack, epoch } = transaction;
   return create(pb.TransactionSchema, {
     isolation: ISOLATION[isolation],
     snapshot: BigInt(snapshot),
@@ -64,7 +64,7 @@ export function fromTransaction(transaction: ShardTransaction): pb.Transaction {
     writes: writes.map(fromWrite),
     readBack: readBack.map(fromText),
     mergeVersion: versionOf(transaction),
-    edition: edition ?? 0,
+    epoch: epoch ?? 0,
     rows: rows?.map(fromRowsRead) ?? [],
   });
 }

@@ -30,8 +30,8 @@ export function fromUploadRequest(request: Extract<ShardRequest, { kind: "upload
   });
 }
 
-export function fromUploadResponse(response: Extract<ShardResponse, { kind: "upload" }>): pb.UploadAnswer {
-  return create(pb.UploadAnswerSchema, {
+export function fromUploadResponse(response: Extract<ShardResponse, { kind: "upload" }>): pb.UploadResponse {
+  return create(pb.UploadResponseSchema, {
     pieces: response.pieces,
     pieceBytesMax: BigInt(response.pieceBytesMax),
     timeoutMs: BigInt(response.timeoutMs),

@@ -102,7 +102,7 @@ class History {
     const random = this.#random;
     const world = this.#world;
     if (random.chance(12)) random.pick(world.shards).catchUp(random);
-    if (random.chance(6)) world.raiseFloors();
+    if (random.chance(6)) world.raiseThresholds();
     if (random.chance(4)) world.repeatLate();
     if (random.chance(2)) random.pick(world.shards).restart(random);
     if (random.chance(4)) this.#running.push({ steps: recoverOne(world), session: -1 });

@@ -131,7 +131,7 @@ export class World {
   /**
    * Advances the thresholds and removes the outcomes and versions below them, the latter on one replica only.
    */
-  raiseFloors(): void {
+  raiseThresholds(): void {
     const { random } = this;
     const shard = random.pick(this.shards);
     const gcFloor = Math.max(0, shard.leader.clock - random.below(6)) as CommitTimestamp;

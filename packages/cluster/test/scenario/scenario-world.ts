@@ -189,7 +189,7 @@ export class ScenarioWorld {
   }
 
   #state(machine: ShardStateMachine): string[] {
-    const floors = `gc=${machine.versions.floor} id=${machine.idFloor}`;
+    const floors = `gc=${machine.versions.gcThreshold} id=${machine.idFloor}`;
     const lines = [
       `clock=${machine.clock} watermark=${machine.watermark} ${floors} prepared=${machine.preparedCount}`,
     ];

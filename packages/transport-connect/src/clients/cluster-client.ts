@@ -165,7 +165,7 @@ export class ClusterClient {
       coordinator: this.#remote,
       clock: this.#clock,
       runtime: this.#runtime,
-      turnBoard: this.#advisoryLocks,
+      advisoryLocks: this.#advisoryLocks,
       connection: this.#connections,
     });
   }

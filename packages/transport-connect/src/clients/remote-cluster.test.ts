@@ -178,7 +178,7 @@ test("a change of a definition is resent for longer, because the shard may be bu
   const never = 0 as CommitTimestamp;
   const request: ShardTransaction = {
     ...{ isolation: "serializable", snapshot: never, proposed: never, observed: never },
-    ...{ reads: [], ranges: [], readBack: [], knowsTables: true },
+    ...{ reads: [], ranges: [], readBack: [], supportsTables: true },
     writes: [
       {
         ...{ key: "t", operation: { kind: "merge", steps }, onConflict: "replace" },

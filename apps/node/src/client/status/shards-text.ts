@@ -1,12 +1,12 @@
 /** Prints the shards of a cluster as a table, the migration in progress, and planned changes. */
-import type { Outlook } from "@khonsu/cluster";
+import type { PlannedAction } from "@khonsu/cluster";
 import type Table from "cli-table3";
 import colors from "picocolors";
 import type { NodeStatus } from "../../node/node-status.ts";
 import { newestOf, type StatusResponse } from "./fetch-status.ts";
 import { bytes as bytesText, tableOf } from "./status-text.ts";
 
-const OUTLOOKS: Readonly<Record<Outlook, string>> = {
+const OUTLOOKS: Readonly<Record<PlannedAction, string>> = {
   large: "is large, and will be split after the cooldown between migrations",
   busy: "is busy, and will be split if that continues",
   small: "is small and quiet, and will be merged if that continues",

@@ -89,7 +89,8 @@ async function serve(
   try {
     if (command.kind === "remove" || command.kind === "update" || command.kind === "setReplicas") {
       await member.directory.change(command);
-    } else await member.changeShards(command);
+    } else if (command.kind === "split") await member.changeShards({ ...command, epoch: command.edition });
+    else await member.changeShards(command);
     respond(response, 200, {});
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

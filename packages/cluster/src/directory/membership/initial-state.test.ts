@@ -26,7 +26,7 @@ function setUp(nodes: readonly number[]) {
         directory.state = state;
       },
     },
-    ask: async (node: number) => {
+    call: async (node: number) => {
       asked.push(node);
       const clusterId = known.get(node);
       if (clusterId === undefined) throw new Error("unreachable");

@@ -17,17 +17,17 @@ export interface InitialStateOptions {
   readonly clusterId: string;
   readonly directory: Pick<Directory, "learn" | "state">;
   readonly runtime: Runtime;
-  readonly ask: CallNode;
+  readonly call: CallNode;
   readonly isClosed: () => boolean;
 }
 
 /** Resolves once the directory has a state or the node is closed. */
 export async function fetchInitialState(options: InitialStateOptions): Promise<void> {
-  const { ask, clusterId, directory, isClosed, runtime, self } = options;
+  const { call, clusterId, directory, isClosed, runtime, self } = options;
   const nodes = [...new Set(options.nodes)].filter((node) => node !== self);
   while (directory.state === undefined && !isClosed()) {
     for (const node of nodes) {
-      const response = await ask(node, { kind: "fetch", after: 0 }).catch(() => undefined);
+      const response = await call(node, { kind: "fetch", after: 0 }).catch(() => undefined);
       if (response?.kind === "state" && response.state.clusterId === clusterId)
         directory.learn(response.state);
     }

@@ -15,14 +15,14 @@ function surveyOf(shards: number) {
   const { state } = applyCommand(bootstrapped(3, shards), { kind: "admit", admission: admissionOf(4) });
   const runtime = new ManualRuntime();
   const world = { asked: 0, leader: 2, isDown: false };
-  const ask: CallNode = async (node, request) => {
+  const call: CallNode = async (node, request) => {
     world.asked++;
     if (world.isDown) throw new Error("down");
     expect(request).toMatchObject({ kind: "inspect" });
     expect(request.kind === "inspect" && request.group).not.toBe(DIRECTORY_GROUP);
     return { kind: "group", isLeader: node === world.leader, isStopping: false, voters: [], learners: [] };
   };
-  const survey = new LeaderSurvey({ self: 4, directory: { state }, runtime, ask });
+  const survey = new LeaderSurvey({ self: 4, directory: { state }, runtime, call });
   return { runtime, survey, world };
 }
 

@@ -14,7 +14,7 @@ export interface LeaderSurveyOptions {
   readonly self: number;
   readonly directory: Pick<Directory, "state">;
   readonly runtime: Runtime;
-  readonly ask: CallNode;
+  readonly call: CallNode;
 }
 
 /** How long the survey continues after it was last used, and the time between two rounds, in milliseconds. */
@@ -39,7 +39,7 @@ export class LeaderSurvey {
   constructor(options: LeaderSurveyOptions) {
     this.#options = options;
     this.#timer = new BackgroundTimer(options.runtime);
-    this.#groups = new GroupAccess(options.ask);
+    this.#groups = new GroupAccess(options.call);
   }
 
   /** The leader of a shard without a replica here; undefined until it is known. */
@@ -60,13 +60,13 @@ export class LeaderSurvey {
 
   async #round(): Promise<void> {
     const { directory, runtime } = this.#options;
-    if (directory.state !== undefined) await this.#ask(directory.state);
+    if (directory.state !== undefined) await this.#call(directory.state);
     this.#isRunning = !this.#isClosed && runtime.now() - this.#lookedAt < LOOKED_AT_MS;
     if (this.#isRunning) this.#timer.set(EVERY_MS, () => void this.#round());
     else this.#leaders.clear();
   }
 
-  async #ask(state: DirectoryState): Promise<void> {
+  async #call(state: DirectoryState): Promise<void> {
     const { self } = this.#options;
     const elsewhere = [...state.groups.values()].filter(
       ({ group, replicas }) => group !== DIRECTORY_GROUP && !replicas.some(({ node }) => node === self),

@@ -13,10 +13,10 @@ export interface Led {
 }
 
 export class GroupAccess {
-  readonly #ask: CallNode;
+  readonly #call: CallNode;
 
-  constructor(ask: CallNode) {
-    this.#ask = ask;
+  constructor(call: CallNode) {
+    this.#call = call;
   }
 
   /**
@@ -36,7 +36,7 @@ export class GroupAccess {
    */
   async view(node: number, group: number): Promise<GroupView | undefined> {
     try {
-      const response = await this.#ask(node, { kind: "inspect", group });
+      const response = await this.#call(node, { kind: "inspect", group });
       return response.kind === "group" ? response : undefined;
     } catch {
       return undefined;
@@ -49,7 +49,7 @@ export class GroupAccess {
    */
   async change(group: number, leader: number, change: GroupChange): Promise<boolean> {
     try {
-      return (await this.#ask(leader, { kind: "changeGroup", group, change })).kind === "groupChanged";
+      return (await this.#call(leader, { kind: "changeGroup", group, change })).kind === "groupChanged";
     } catch {
       return false;
     }

@@ -27,7 +27,7 @@ export interface MoverOptions {
   readonly directory: Directory;
   readonly runtime: Runtime;
   /** Calls any node, including this one. */
-  readonly ask: CallNode;
+  readonly call: CallNode;
   /** The maximum number of groups that change at a time. Default 4. */
   readonly movesMax?: number | undefined;
   /** The time between two rounds, in milliseconds. Default 100. */
@@ -69,7 +69,7 @@ export class Mover {
   constructor(options: MoverOptions) {
     this.#options = options;
     this.#timer = new BackgroundTimer(options.runtime);
-    this.#groups = new GroupAccess(options.ask);
+    this.#groups = new GroupAccess(options.call);
     this.#sweep = new GroupSweep({
       groups: this.#groups,
       state: () => options.directory.state,
@@ -181,7 +181,7 @@ export class Mover {
   }
 
   #targetOf(state: DirectoryState): ReadonlyMap<number, readonly number[]> {
-    const key = [state.members, state.replicas, state.groups.size, state.shifts?.removed.length];
+    const key = [state.members, state.replicas, state.groups.size, state.migrations?.removed.length];
     if (this.#target === undefined || key.some((part, index) => part !== this.#target?.key[index])) {
       this.#target = { key, nodes: targetNodes(state) };
     }

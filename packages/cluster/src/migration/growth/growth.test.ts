@@ -26,7 +26,7 @@ class Leader {
   others = { load: 0, bytes: MIB, isDown: false };
   questions = 0;
   readonly #runtime = new ManualRuntime();
-  readonly #demand = new LoadSampler();
+  readonly #loadSampler = new LoadSampler();
   readonly #growth: Growth;
   readonly #shard: number;
   readonly #targets = new Map<DirectoryState, ReturnType<typeof targetNodes>>();
@@ -37,7 +37,7 @@ class Leader {
     this.#shard = shard;
     Object.assign(this, values);
     const versions = { byteLength: this.bytes, allKeys: () => this.keys, newest: () => undefined };
-    const log = { shard, demand: this.#demand, machine: { versions } };
+    const log = { shard, loadSampler: this.#loadSampler, machine: { versions } };
     const replica = { log, consensus: { status: () => ({ isLeader: true }) } } as never;
     this.#growth = new Growth({
       self: targetNodes(state).get(shard)![0]!,
@@ -46,7 +46,7 @@ class Leader {
       runtime: this.#runtime,
       bytesMax: 1024 * MIB,
       processorMs: () => this.#usedMs,
-      ask: async (node) => this.#usageOf(node),
+      call: async (node) => this.#usageOf(node),
       changeShards: async (change) => void this.changes.push(change),
       onProblem: (_, error) => expect.unreachable(String(error)),
     });
@@ -73,10 +73,10 @@ class Leader {
   async after(minutes: number) {
     for (let step = 0; step < 12 * minutes; step++) {
       this.#usedMs += 5000 * this.load;
-      for (let n = 0; this.request && n < 1000 * this.load; n++) this.#demand.note(this.request(n));
+      for (let n = 0; this.request && n < 1000 * this.load; n++) this.#loadSampler.note(this.request(n));
       await this.#runtime.pass(5000);
     }
-    return this.changes[0]?.kind ?? this.#growth.report().outlooks.get(this.#shard);
+    return this.changes[0]?.kind ?? this.#growth.report().plannedActions.get(this.#shard);
   }
 }
 

@@ -14,7 +14,7 @@ import { BackgroundTimer } from "../../time/background-timer.ts";
 import { ConditionTimer } from "../../time/lasting.ts";
 import { pause } from "../../time/pause.ts";
 import type { ShardChange } from "../plan-migration.ts";
-import { busyCut, fairCut } from "./fair-cut.ts";
+import { busyCut, splitPoint } from "./split-point.ts";
 import { mayTrigger, type Situation, type Trigger, triggersOf } from "./triggers.ts";
 import { type NodeUsage, type ReplicaUsage, UsageMeter, type UsageMeterOptions } from "./usage.ts";
 
@@ -23,20 +23,20 @@ export interface GrowthOptions extends UsageMeterOptions {
   readonly directory: Pick<Directory, "state">;
   readonly node: Pick<ClusterNode, "replicaOf" | "replicas">;
   readonly runtime: Runtime;
-  readonly ask: CallNode;
+  readonly call: CallNode;
   /**
    * The size limit of a shard unless the directory sets one. Undefined: nothing happens until an operator
    * requests it.
    */
   readonly bytesMax: number | undefined;
   /** The cooldown after a key migration before another one starts, in milliseconds. Default: ten minutes. */
-  readonly restMs?: number | undefined;
+  readonly cooldownMs?: number | undefined;
   readonly changeShards: (change: ShardChange) => Promise<void>;
   readonly onProblem: (shard: number, error: unknown) => void;
 }
 
 /** The leader's plan for its shard, or the reason why it takes no action. */
-export type Outlook =
+export type PlannedAction =
   /** The shard is split after the cooldown. */
   | "large"
   /** The shard is split if the load persists. */
@@ -55,7 +55,7 @@ export interface GrowthReport {
   readonly bytesMax: number;
   readonly usage: NodeUsage;
   /** By shard, for those that this node leads and that are outside the limits. */
-  readonly outlooks: ReadonlyMap<number, Outlook>;
+  readonly plannedActions: ReadonlyMap<number, PlannedAction>;
 }
 
 /** A trigger that can be acted on. */
@@ -75,12 +75,12 @@ export class Growth {
   readonly #options: GrowthOptions;
   readonly #timer: BackgroundTimer;
   readonly #meter: UsageMeter;
-  readonly #restMs: number;
+  readonly #cooldownMs: number;
   readonly #rest = new ConditionTimer();
   #triggers = new ConditionTimer();
   /** The shards with keys in the last round. */
   #shards: readonly number[] = [];
-  #outlooks = new Map<number, Outlook>();
+  #plannedActions = new Map<number, PlannedAction>();
   /** Shards that no split would make smaller, with their bytes at that time. */
   readonly #indivisible = new Map<number, number>();
 
@@ -88,7 +88,7 @@ export class Growth {
     this.#options = options;
     this.#timer = new BackgroundTimer(options.runtime);
     this.#meter = new UsageMeter(options);
-    this.#restMs = options.restMs ?? COOLDOWN_MS_DEFAULT;
+    this.#cooldownMs = options.cooldownMs ?? COOLDOWN_MS_DEFAULT;
     this.#schedule();
   }
 
@@ -99,12 +99,17 @@ export class Growth {
   report(): GrowthReport {
     const { bytesMax: configured, directory } = this.#options;
     const { bytesMax = configured, isAutomatic = bytesMax !== undefined } = directory.state?.growth ?? {};
-    const outlooks = isAutomatic ? this.#outlooks : new Map();
-    return { isAutomatic, bytesMax: bytesMax ?? SHARD_BYTES_DEFAULT, usage: this.#meter.usage(), outlooks };
+    const plannedActions = isAutomatic ? this.#plannedActions : new Map();
+    return {
+      isAutomatic,
+      bytesMax: bytesMax ?? SHARD_BYTES_DEFAULT,
+      usage: this.#meter.usage(),
+      plannedActions,
+    };
   }
 
   #schedule(): void {
-    this.#timer.set(this.#restMs / ROUNDS_PER_COOLDOWN, () => {
+    this.#timer.set(this.#cooldownMs / ROUNDS_PER_COOLDOWN, () => {
       void this.#round().finally(() => this.#schedule());
     });
   }
@@ -113,11 +118,11 @@ export class Growth {
     const { directory, onProblem, runtime } = this.#options;
     this.#meter.measure();
     const { state } = directory;
-    if (state === undefined || migrationsOf(state).underWay !== undefined) return;
+    if (state === undefined || migrationsOf(state).inFlight !== undefined) return;
     this.#rest.beginRound(runtime.now());
     const restedMs = this.#rest.note(`after shift ${migrationsOf(state).last}`);
     const [due] = await this.#survey(state);
-    if (due === undefined || restedMs < this.#restMs) return;
+    if (due === undefined || restedMs < this.#cooldownMs) return;
     await this.#begin(due, state).catch((error) => onProblem(due.replica.shard, error));
   }
 
@@ -134,7 +139,7 @@ export class Growth {
     const led = usage.replicas.filter(({ isLeader, shard }) => isLeader && shards.includes(shard));
     const candidates = isAutomatic ? led.filter((replica) => mayTrigger(replica, situation)) : [];
     if (candidates.length > 0) await this.#queryOthers(state, situation.usage);
-    this.#outlooks = new Map();
+    this.#plannedActions = new Map();
     // Large shards come first.
     return candidates.sort((a, b) => b.bytes - a.bytes).flatMap((each) => this.#dueFor(each, situation));
   }
@@ -143,7 +148,7 @@ export class Growth {
     const others = activeMembers(state).filter(({ node }) => !usage.has(node));
     await Promise.allSettled(
       others.map(async ({ node }) => {
-        const response = await this.#options.ask(node, { kind: "usage" });
+        const response = await this.#options.call(node, { kind: "usage" });
         if (response.kind === "usage") usage.set(node, response);
       }),
     );
@@ -154,16 +159,21 @@ export class Growth {
     const due: Due[] = [];
     for (const trigger of triggersOf(replica, situation)) {
       const obstacle = this.#obstacleTo(trigger, replica, situation.state);
-      if (obstacle !== undefined && !this.#outlooks.has(shard)) this.#outlooks.set(shard, obstacle);
+      if (obstacle !== undefined && !this.#plannedActions.has(shard))
+        this.#plannedActions.set(shard, obstacle);
       if (obstacle !== undefined || trigger.kind === "held") continue;
-      this.#outlooks.set(shard, OUTLOOKS[trigger.kind]);
+      this.#plannedActions.set(shard, OUTLOOKS[trigger.kind]);
       const lastedMs = this.#triggers.note(JSON.stringify([shard, trigger]));
-      if (lastedMs >= COOLDOWNS[trigger.kind] * this.#restMs) due.push({ replica, trigger });
+      if (lastedMs >= COOLDOWNS[trigger.kind] * this.#cooldownMs) due.push({ replica, trigger });
     }
     return due;
   }
 
-  #obstacleTo(trigger: Trigger, { bytes, shard }: ReplicaUsage, state: DirectoryState): Outlook | undefined {
+  #obstacleTo(
+    trigger: Trigger,
+    { bytes, shard }: ReplicaUsage,
+    state: DirectoryState,
+  ): PlannedAction | undefined {
     switch (trigger.kind) {
       case "held":
         return trigger.why;
@@ -205,7 +215,7 @@ export class Growth {
     const { node, runtime } = this.#options;
     const keys = keysOf(state);
     const { versions } = node.replicaOf(shard)!.log.machine;
-    const spans = await fairCut(versions, keys, keys.spansOf(shard), () => pause(runtime, 0));
+    const spans = await splitPoint(versions, keys, keys.spansOf(shard), () => pause(runtime, 0));
     if (spans === undefined) this.#indivisible.set(shard, bytes);
     else this.#indivisible.delete(shard);
     return spans;

@@ -5,5 +5,5 @@
  * `growth.ts` starts the migration once a trigger has persisted. `shard-removal.ts` removes shards without
  * keys.
  */
-export type { GrowthReport, Outlook } from "./growth.ts";
+export type { GrowthReport, PlannedAction } from "./growth.ts";
 export type { NodeUsage, ReplicaUsage } from "./usage.ts";

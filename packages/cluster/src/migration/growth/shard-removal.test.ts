@@ -33,7 +33,7 @@ test("SH-15: outcomes are kept for their retention time, and the expiry threshol
   await runtime.pass(119_000);
   expect(commands).toEqual([]);
   await runtime.pass(40_000);
-  expect(commands[0]).toEqual({ kind: "removeShard", shard: 1, edition: 1, idFloor: 40 });
+  expect(commands[0]).toEqual({ kind: "removeShard", shard: 1, epoch: 1, idFloor: 40 });
 });
 
 test("SH-15: a home shard is kept until all participants have applied its commits", async () => {

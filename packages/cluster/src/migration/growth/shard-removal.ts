@@ -45,7 +45,7 @@ export class ShardRemoval {
   #schedule(): void {
     const { directory, outcomeMs } = this.#options;
     const { state } = directory;
-    if (this.#isRunning || state?.shifts === undefined || spareShards(state).length === 0) return;
+    if (this.#isRunning || state?.migrations === undefined || spareShards(state).length === 0) return;
     this.#isRunning = true;
     this.#timer.set(Math.max(ROUND_MIN_MS, outcomeMs / 8), () => {
       void this.#round().finally(() => {
@@ -61,26 +61,26 @@ export class ShardRemoval {
     const keys = keysOf(state);
     this.#spare.beginRound(runtime.now());
     for (const shard of spareShards(state)) {
-      const epoch = keys.editionOf(shard);
+      const epoch = keys.epochOf(shard);
       if (this.#spare.note(`${shard} in ${epoch}`) < outcomeMs) continue;
       await this.#remove(shard, epoch).catch((error) => onProblem(shard, error));
     }
   }
 
   /**
-   * A shard without keys prepares and commits nothing, so any applied state of the epoch `edition` is
+   * A shard without keys prepares and commits nothing, so any applied state of the epoch `epoch` is
    * sufficient.
    */
-  async #remove(shard: number, edition: number): Promise<void> {
+  async #remove(shard: number, epoch: number): Promise<void> {
     const { change, node } = this.#options;
     const replica = node.replicaOf(shard);
     if (replica?.consensus.status().isLeader !== true) return;
     const { machine } = replica.log;
-    if (machine.shifting.edition !== edition) return;
+    if (machine.migration.epoch !== epoch) return;
     // A participant that has not applied a commit would abort it once its home responds `expired`.
     if (!machine.unfinished().next().done) return;
     // UP-8: clients copy their pieces from here when they commit.
     if (machine.uploads.ids().length > 0) return;
-    await change({ kind: "removeShard", shard, edition, idFloor: machine.lastCommittedBirth() });
+    await change({ kind: "removeShard", shard, epoch, idFloor: machine.lastCommittedStart() });
   }
 }

@@ -97,10 +97,10 @@ function findsIdleLeader({ shard }: ReplicaUsage, { state, usage }: Situation): 
 /** The nodes that would have the two halves of a shard, each list with the leader first. */
 function nodesOfHalves(state: DirectoryState, shard: number): readonly (readonly number[])[] {
   const after = applyCommand(state, planMigration(state, { kind: "split", shard })!).state!;
-  const { underWay } = migrationsOf(after);
-  if (underWay === undefined) return [];
+  const { inFlight } = migrationsOf(after);
+  if (inFlight === undefined) return [];
   const targets = targetNodes(after);
-  return [targets.get(shard)!, targets.get(underWay.taker)!];
+  return [targets.get(shard)!, targets.get(inFlight.target)!];
 }
 
 /**

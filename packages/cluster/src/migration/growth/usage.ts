@@ -36,8 +36,8 @@ export class UsageMeter {
   #measuredAt: number;
   #usedMs: number;
   #load = 0;
-  #loadOfRequest = 0;
-  #asked = new Map<number, SampledRequest>();
+  #requestLoad = 0;
+  #sampled = new Map<number, SampledRequest>();
 
   constructor(options: UsageMeterOptions) {
     this.#options = options;
@@ -50,10 +50,10 @@ export class UsageMeter {
     const { node, processorMs, runtime } = this.#options;
     const [now, usedMs] = [runtime.now(), processorMs?.() ?? 0];
     const periodMs = Math.max(1, now - this.#measuredAt);
-    this.#asked = new Map(node.replicas.map(({ log }) => [log.shard, log.demand.take()]));
-    const requests = [...this.#asked.values()].reduce((sum, { count }) => sum + count, 0);
+    this.#sampled = new Map(node.replicas.map(({ log }) => [log.shard, log.loadSampler.take()]));
+    const requests = [...this.#sampled.values()].reduce((sum, { count }) => sum + count, 0);
     this.#load = (usedMs - this.#usedMs) / periodMs;
-    this.#loadOfRequest = Math.min(this.#load / Math.max(1, requests), REQUEST_MAX_MS / periodMs);
+    this.#requestLoad = Math.min(this.#load / Math.max(1, requests), REQUEST_MAX_MS / periodMs);
     this.#measuredAt = now;
     this.#usedMs = usedMs;
   }
@@ -63,12 +63,12 @@ export class UsageMeter {
       shard: log.shard,
       isLeader: consensus.status().isLeader,
       bytes: log.machine.versions.byteLength,
-      load: (this.#asked.get(log.shard)?.count ?? 0) * this.#loadOfRequest,
+      load: (this.#sampled.get(log.shard)?.count ?? 0) * this.#requestLoad,
     }));
     return { load: this.#load, replicas };
   }
 
   sampleOf(shard: number): SampledRequest["sample"] {
-    return this.#asked.get(shard)?.sample ?? [];
+    return this.#sampled.get(shard)?.sample ?? [];
   }
 }

@@ -55,13 +55,14 @@ export class UploadService {
     const { upload, step, piece, parts, expectedBytes } = request;
     if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
     // A new leader may not have applied all entries yet.
-    if (step === "fetch" || log.machine.rules < UPLOADS_VERSION) await consensus.readBarrier();
+    if (step === "fetch" || log.machine.featureVersion < UPLOADS_VERSION) await consensus.readBarrier();
     // UP-6: nodes of earlier releases stop at an entry that they do not know.
-    if (log.machine.rules < UPLOADS_VERSION) throw new Error("Not all nodes are known to support uploads");
+    if (log.machine.featureVersion < UPLOADS_VERSION)
+      throw new Error("Not all nodes are known to support uploads");
     if (this.#isNewInEmptyShard(upload)) {
       await consensus.readBarrier();
       if (this.#isNewInEmptyShard(upload))
-        return { kind: "moved", layout: log.machine.shifting.state.layout! };
+        return { kind: "moved", layout: log.machine.migration.state.layout! };
     }
     this.#renewedAt.set(upload, runtime.now());
     const bytes = parts.reduce((sum, { length }) => sum + length, 0);
@@ -89,8 +90,8 @@ export class UploadService {
 
   /** UP-8: a shard without keys is removed once it has no uploads, so it must not begin another. */
   #isNewInEmptyShard(upload: number): boolean {
-    const { shifting, uploads } = this.#options.log.machine;
-    return !shifting.hasKeys && uploads.countOf(upload) === 0;
+    const { migration, uploads } = this.#options.log.machine;
+    return !migration.hasKeys && uploads.countOf(upload) === 0;
   }
 
   /** UP-4: called regularly on every replica. */

@@ -20,7 +20,7 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
    */
   #waits = new Map<number, ShardWait>();
   #hasRead = false;
-  #isAnswered = true;
+  #hasResponded = true;
   #report: () => void = () => {};
 
   constructor(host: SessionHost) {
@@ -51,7 +51,7 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
   }
 
   override pauseBefore(retry: number): number {
-    return backoff(this.runtime, retry, this.#isAnswered ? 1 : RECONNECT_MIN_MS, RECONNECT_MAX_MS);
+    return backoff(this.runtime, retry, this.#hasResponded ? 1 : RECONNECT_MIN_MS, RECONNECT_MAX_MS);
   }
 
   override waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
@@ -78,7 +78,7 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
     const { connection } = this.#host;
     this.#report = () => {
       const areReachable = [...this.#waits.values()].every((wait) => wait.isReachable || wait.isOver);
-      listener(this.#isAnswered && areReachable && connection?.isConnected !== false);
+      listener(this.#hasResponded && areReachable && connection?.isConnected !== false);
     };
     const unwatch = connection?.watch(() => this.#report());
     this.#report();
@@ -88,8 +88,8 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
     };
   }
 
-  #setResponded(isAnswered: boolean): void {
-    this.#isAnswered = isAnswered;
+  #setResponded(hasResponded: boolean): void {
+    this.#hasResponded = hasResponded;
     this.#report();
   }
 }

@@ -44,13 +44,13 @@ export class ShardWait {
     let failures = 0;
     do {
       try {
-        const asked = this.#validation;
-        const response = await this.#ask(failures > 0);
+        const sent = this.#validation;
+        const response = await this.#call(failures > 0);
         failures = 0;
         this.#setReachable(true);
         if (response.kind === "outdated") {
           // A run that has adopted the request meanwhile may have seen this change.
-          if (asked !== this.#validation && response.clock <= this.#validation.snapshot) continue;
+          if (sent !== this.#validation && response.clock <= this.#validation.snapshot) continue;
           this.#host.observe(response.clock);
         }
         if (response.kind !== "valid") break;
@@ -68,7 +68,7 @@ export class ShardWait {
   }
 
   /** @param isProbe whether the shard should respond immediately, which shows that it is back */
-  async #ask(isProbe: boolean): Promise<ServedResponse> {
+  async #call(isProbe: boolean): Promise<ServedResponse> {
     const { shards } = this.#host;
     const validation = this.#validation;
     if (isProbe) return shards.ask(this.#shard, { kind: "validate", validation });

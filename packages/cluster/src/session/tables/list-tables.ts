@@ -8,8 +8,8 @@ import type { RangeResult } from "../../shard/read.ts";
 import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
+import { reportedVersion, versionOfShard } from "../feature-versions.ts";
 import { holds, type Part, partitionedBy, partsOf } from "../parts.ts";
-import { reportedVersion, versionOfShard } from "../row-rules.ts";
 
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;
@@ -72,14 +72,14 @@ async function makesSummaries(state: ClusterState, part: Part): Promise<boolean>
   // The snapshot is taken first, so that it contains no table that was declared after the response.
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
   // A list or a backup must not switch the feature version, which would prevent older nodes from rejoining.
-  const request = { kind: "rules", isOfNode: false, isPassive: true } as const;
+  const request = { kind: "featureVersion", isOfNode: false, isPassive: true } as const;
   const response = await shards.ask(part.shard, request).catch(() => undefined);
   const version =
-    response?.kind === "rules"
+    response?.kind === "featureVersion"
       ? response.version
       : await versionOfShard(shards, runtime, part.shard, {
           wanted: TABLES_VERSION,
-          mayAsk: true,
+          mayCall: true,
           isExact: true,
         });
   // If the shard was removed or cannot be reached, the read reports that.

@@ -18,8 +18,8 @@ import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
+import { versionOfOwner } from "../feature-versions.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
-import { versionOfOwner } from "../row-rules.ts";
 
 /** The rows that a shard has selected in a declared table. */
 export interface FoundRange {
@@ -95,7 +95,7 @@ export class TableReads {
       this.#state.isolation !== "read-committed" || this.#heads.get(key)?.definition !== undefined;
     if (isKept && this.#heads.has(key)) return this.#heads.get(key);
     const found = (await this.keepsDefinitions(key))
-      ? await this.#ask({ key, keyColumn: "", rows: [], query: "" })
+      ? await this.#call({ key, keyColumn: "", rows: [], query: "" })
       : undefined;
     this.#rowCounts.set(key, found?.count ?? 0);
     if (found?.found !== undefined) return this.note(found, toBatch(decodeRows(found.found)));
@@ -161,7 +161,7 @@ export class TableReads {
       query: encodeQuery(query),
       isCountOnly: isCountOnly || undefined,
     };
-    const response = await this.#ask(read);
+    const response = await this.#call(read);
     const { found, count = 0, version } = response;
     if (found === undefined) return undefined;
     const rows = toBatch(decodeRows(found));
@@ -181,7 +181,7 @@ export class TableReads {
   async changesSince(key: string, since: number | undefined): Promise<TableVersion | undefined> {
     if (!(await this.keepsDefinitions(key))) return undefined;
     const query = WHOLE_TABLE_QUERY;
-    const { found, positions, version } = await this.#ask({
+    const { found, positions, version } = await this.#call({
       key,
       keyColumn: "",
       rows: [],
@@ -208,14 +208,14 @@ export class TableReads {
    */
   async hasVersion(key: string, wanted: number, isExact: boolean): Promise<boolean> {
     const { runtime, shards } = this.#state.host;
-    const version = await versionOfOwner(shards, runtime, key, { wanted, mayAsk: true, isExact });
+    const version = await versionOfOwner(shards, runtime, key, { wanted, mayCall: true, isExact });
     if (version !== undefined) return version >= wanted;
     throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach the shard of ${JSON.stringify(key)}`, {
       retryable: true,
     });
   }
 
-  async #ask(read: RowsRead): Promise<FoundRows> {
+  async #call(read: RowsRead): Promise<FoundRows> {
     const found = await this.#state.fetchRows(read);
     this.#state.followKeys();
     return found;

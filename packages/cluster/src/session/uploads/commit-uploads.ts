@@ -128,7 +128,7 @@ export class CommitUploads {
     const writes = mapPayloads(request.writes, (bytes, position) =>
       positions.has(position) ? NO_BYTES : bytes,
     );
-    return { ...request, writes, uploads, knowsTables: true };
+    return { ...request, writes, uploads, supportsTables: true };
   }
 
   async #upload(payloads: readonly Payload[]): Promise<Uploaded> {

@@ -4,7 +4,7 @@ import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/ta
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
-import { versionOfOwner } from "../row-rules.ts";
+import { versionOfOwner } from "../feature-versions.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";
 
 export interface UploadOptions {
@@ -113,6 +113,6 @@ const BATCH_BYTES = 1024;
 
 /** UP-6. A shard that cannot be reached is assumed to support uploads, and the upload reports the outage. */
 export async function takesUploads({ runtime, shards }: UploadHost, key: string): Promise<boolean> {
-  const request = { wanted: UPLOADS_VERSION, mayAsk: true, isExact: true };
+  const request = { wanted: UPLOADS_VERSION, mayCall: true, isExact: true };
   return ((await versionOfOwner(shards, runtime, key, request)) ?? UPLOADS_VERSION) >= UPLOADS_VERSION;
 }

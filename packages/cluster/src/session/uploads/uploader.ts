@@ -72,7 +72,7 @@ export class Uploader {
     onPiece: () => void = () => {},
   ): Promise<Uploader> {
     const uploader = new Uploader(host, key, onPiece);
-    const { pieceBytesMax, timeoutMs } = await uploader.#askOwner("renew", { expectedBytes });
+    const { pieceBytesMax, timeoutMs } = await uploader.#callOwner("renew", { expectedBytes });
     uploader.#pieceBytesMax = pieceBytesMax;
     uploader.#renewEvery(Math.min(timeoutMs / 4, 5000));
     return uploader;
@@ -149,7 +149,7 @@ export class Uploader {
     this.end();
     // A piece that arrives after the drop would start the upload again.
     await Promise.allSettled(this.#sending.splice(0));
-    await this.#ask(this.#shard, "drop").catch(() => {});
+    await this.#call(this.#shard, "drop").catch(() => {});
   }
 
   async #flush(): Promise<void> {
@@ -169,8 +169,8 @@ export class Uploader {
   async #send(piece: number, parts: readonly Uint8Array[]): Promise<void> {
     const before = this.#acknowledged;
     const { pieces } = await (piece === 0
-      ? this.#askOwner("add", { piece, parts })
-      : this.#ask(this.#shard, "add", { piece, parts }));
+      ? this.#callOwner("add", { piece, parts })
+      : this.#call(this.#shard, "add", { piece, parts }));
     if (pieces <= before) throw uploadLost(true);
     this.#acknowledged++;
   }
@@ -178,13 +178,13 @@ export class Uploader {
   async #moveTo(target: number): Promise<void> {
     const source = this.#shard;
     for (let piece = 0; piece < this.#hashes.length; piece++) {
-      const { parts } = await this.#ask(source, "fetch", { piece });
+      const { parts } = await this.#call(source, "fetch", { piece });
       if (parts.length === 0) throw uploadLost(true);
       // The keys have moved again. The commit is refused for that reason, and its next round continues here.
-      if ((await this.#tryAsk(target, "add", { piece, parts })) === undefined) return;
+      if ((await this.#tryCall(target, "add", { piece, parts })) === undefined) return;
     }
     this.#shard = target;
-    await this.#ask(source, "drop").catch(() => {});
+    await this.#call(source, "drop").catch(() => {});
   }
 
   #renewEvery(intervalMs: number): void {
@@ -192,7 +192,7 @@ export class Uploader {
     this.#cancelRenewal = runtime.schedule(intervalMs, () => {
       if (runtime.now() - this.#finishedAt > IDLE_MS) return;
       this.#renewEvery(intervalMs);
-      this.#ask(this.#shard, "renew").catch((error: unknown) => {
+      this.#call(this.#shard, "renew").catch((error: unknown) => {
         if (error instanceof ClusterError && error.code === "KHONSU_STORE_CLOSED") this.end();
       });
     });
@@ -204,10 +204,10 @@ export class Uploader {
   }
 
   /** UP-8: until a shard has a piece, the upload follows its key out of a shard that was merged. */
-  async #askOwner(step: UploadRequest["step"], fields: Partial<UploadRequest>): Promise<UploadResponse> {
+  async #callOwner(step: UploadRequest["step"], fields: Partial<UploadRequest>): Promise<UploadResponse> {
     const { runtime } = this.#host;
     for (const deadline = runtime.now() + REQUEST_TIMEOUT_MS; runtime.now() < deadline; ) {
-      const response = await this.#tryAsk(this.#shard, step, fields);
+      const response = await this.#tryCall(this.#shard, step, fields);
       if (response !== undefined) return response;
       await pause(runtime, jittered(runtime, MOVING_MS));
       this.#shard = this.#owner();
@@ -215,18 +215,18 @@ export class Uploader {
     throw uploadLost(true);
   }
 
-  async #ask(
+  async #call(
     shard: number,
     step: UploadRequest["step"],
     fields?: Partial<UploadRequest>,
   ): Promise<UploadResponse> {
-    const response = await this.#tryAsk(shard, step, fields);
+    const response = await this.#tryCall(shard, step, fields);
     if (response === undefined) throw uploadLost(true);
     return response;
   }
 
   /** Undefined: the shard has neither keys nor pieces of this upload. */
-  async #tryAsk(
+  async #tryCall(
     shard: number,
     step: UploadRequest["step"],
     { piece = 0, parts = [], expectedBytes = 0 }: Partial<UploadRequest> = {},

@@ -49,7 +49,7 @@ function tickets(id: readonly number[], seat: readonly number[]): RecordBatch {
 }
 
 function declaredLog(schema: Schema): TableLog {
-  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  const log = new TableLog(LATEST_VERSION, { supportsTables: true });
   log.commit(redefine({ kind: "define", schema, key: ["id"], indexes: [BY_SEAT] }));
   return log;
 }
@@ -63,7 +63,7 @@ test("TB-14: a strict definition needs the feature version that knows it", () =>
       indexes: [],
       isStrict,
     });
-    const request: Partial<ShardTransaction> = { knowsTables: true, writes: [writeOf(operation)] };
+    const request: Partial<ShardTransaction> = { supportsTables: true, writes: [writeOf(operation)] };
     return requiredVersion(request as ShardTransaction);
   });
   expect(versions).toEqual([NULLABILITY_VERSION, TABLES_VERSION]);
@@ -109,14 +109,14 @@ class RandomWrites {
   /** Rows that may lack columns. Long notes lead to compactions, and many cities to wider indices. */
   rows(isWhole = false): RecordBatch {
     const length = 1 + this.below(this.#keys > 100 ? 40 : 4);
-    const [first, shift] = [this.below(this.#keys), this.below(3)];
+    const [first, migrationNumber] = [this.below(this.#keys), this.below(3)];
     const ids = Array.from({ length }, (_, i) => (this.#keys > 100 ? first + i : this.below(this.#keys)));
     const columns = {
       seat: vectorFromArray(
         ids.map((id) =>
-          shift === 0
+          migrationNumber === 0
             ? null
-            : id + 1000 * this.below(2) + (shift === 1 ? 0 : this.below(length) === 0 ? 1 : 0),
+            : id + 1000 * this.below(2) + (migrationNumber === 1 ? 0 : this.below(length) === 0 ? 1 : 0),
         ),
         new Int32(),
       ),
@@ -185,7 +185,7 @@ test.each(Array.from({ length: howMany(2, 60) }, (_, index) => index + 1))(
       const { clock, versions } = log.machine;
       const read = { key: "table", keyColumn: "id", rows: [], query: random.query() };
       const more: Partial<ShardTransaction> = {
-        snapshot: Math.max(versions.floor, clock - random.below(3)) as CommitTimestamp,
+        snapshot: Math.max(versions.gcThreshold, clock - random.below(3)) as CommitTimestamp,
         rows: random.below(4) === 0 ? [read] : undefined,
       };
       const action = random.below(20);

@@ -21,7 +21,7 @@ const mergedByDefault = (rows: Logins): Operation => ({
 });
 
 function logAfter(first: Operation, version = OWN_KEY_VERSION): TableLog {
-  const log = new TableLog(version, { knowsTables: true });
+  const log = new TableLog(version, { supportsTables: true });
   log.commit(first);
   return log;
 }
@@ -63,14 +63,14 @@ test("an entry of an earlier client keeps its key, even if the shard switches wh
   const mergeBy = { keyColumn: "id", isRequired: false };
   const operation = byRow({ b: 7 }, "fail", "id");
   const { id } = log.prepare(operation, { writes: [{ ...writeOf(operation), mergeBy }] });
-  log.apply({ kind: "rules", version: OWN_KEY_VERSION });
+  log.apply({ kind: "featureVersion", version: OWN_KEY_VERSION });
   log.decide(id);
   expect(loginsIn(log)).toEqual({ b: 7 });
 });
 
 test("an entry that leaves the key to the shard needs the feature version that defines it", () => {
   const versions = [byDefault, mergedByDefault, byRow].map((upsert) => {
-    const request: Partial<ShardTransaction> = { knowsTables: true, writes: [writeOf(upsert({ a: 7 }))] };
+    const request: Partial<ShardTransaction> = { supportsTables: true, writes: [writeOf(upsert({ a: 7 }))] };
     return requiredVersion(request as ShardTransaction);
   });
   expect(versions).toEqual([OWN_KEY_VERSION, OWN_KEY_VERSION, TABLES_VERSION]);
@@ -90,6 +90,6 @@ test.each([
   log.machine = restored(log.machine);
   log.decide(id);
   expect(loginsIn(log)).toEqual(expected);
-  const request: Partial<ShardTransaction> = { knowsTables: true, writes };
+  const request: Partial<ShardTransaction> = { supportsTables: true, writes };
   expect(requiredVersion(request as ShardTransaction)).toBe(isDefaultKey ? OWN_KEY_VERSION : TABLES_VERSION);
 });

@@ -17,7 +17,7 @@ const seats = (ids: readonly number[], seat: number) =>
   }).batches[0]!;
 
 test("TB-8: a row that has passed through a range outdates it, also across a copy of the table", () => {
-  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  const log = new TableLog(LATEST_VERSION, { supportsTables: true });
   const indexes = [{ name: "bySeat", on: ["seat"], unique: false }];
   const define = encodeTableChange({ kind: "define", schema: seats([0], 0).schema, key: ["id"], indexes });
   log.commit({ kind: "merge", steps: [{ ...define, keyColumn: undefined }] });

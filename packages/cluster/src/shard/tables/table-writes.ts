@@ -32,7 +32,7 @@ import {
 import type { RecordBatch, Schema } from "apache-arrow";
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
 import { changedRows, decodeRows, listOf, type Origin, type RowsChange } from "../rows-change.ts";
-import { aboutRows, type RowRules, ShardValue, stepsAboutRows } from "../shard-value.ts";
+import { type ChangeMode, ShardValue, wrapRowErrors, wrapRowErrorsInSteps } from "../shard-value.ts";
 import {
   type MergeBy,
   type MergeStep,
@@ -46,9 +46,9 @@ import { takingIndexes } from "./precomputed.ts";
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
 
-export interface WriteRules extends RowRules {
+export interface WriteMode extends ChangeMode {
   /** As in `ShardTransaction`. Rows from other clients must match an undeclared table without conversion. */
-  readonly knowsTables: boolean;
+  readonly supportsTables: boolean;
 }
 
 /** The result of a put: the rows under the definition that the write gives, or else under that of `base`. */
@@ -68,15 +68,15 @@ export function* replaced(
   let stored = before === undefined ? given : undefined;
   // The rows of the table are views of the stored bytes, so that the replica holds them only once (UP-7).
   for (const part of [value, ...further]) {
-    const { bytes, rows } = aboutRows(() => conformedPart(part, before?.schema, key));
+    const { bytes, rows } = wrapRowErrors(() => conformedPart(part, before?.schema, key));
     batches.push(rows);
     if (before !== undefined) stored = stored?.continuedBy([bytes]) ?? ShardValue.ofChunks([bytes]);
     yield;
   }
-  const table = aboutRows(() =>
+  const table = wrapRowErrors(() =>
     tableOfChunks(batches, definitionOf(before) ?? decodeDefinition(definition!), key),
   );
-  yield* stepsAboutRows(table.verifying(key));
+  yield* wrapRowErrorsInSteps(table.verifying(key));
   return ShardValue.declared(stored!, table);
 }
 
@@ -97,7 +97,7 @@ export function* merged(
   base: ShardValue | undefined,
   { key, mergeBy }: Write,
   steps: readonly MergeStep[],
-  rules: WriteRules,
+  mode: WriteMode,
 ): Steps<ShardValue | undefined> {
   let value = base;
   for (const step of steps) {
@@ -110,7 +110,7 @@ export function* merged(
     const given = step.isDefaultKey === true ? (ownKeyOf(value) ?? step.keyColumn) : step.keyColumn;
     const keyColumn = given !== undefined && isDefault ? keyOf(value, given) : given;
     const by = keyColumn === undefined ? undefined : { keyColumn, isRequired: true };
-    value = yield* withRows(value, rows, by, key, rules, { isPartial, isOnlyStep: steps.length === 1 });
+    value = yield* withRows(value, rows, by, key, mode, { isPartial, isOnlyStep: steps.length === 1 });
   }
   return value;
 }
@@ -126,40 +126,40 @@ export function* withRows(
   bytes: Uint8Array,
   by: MergeBy | undefined,
   key: string,
-  rules: WriteRules,
+  mode: WriteMode,
   {
     isPartial,
     isOnlyStep = true,
   }: { readonly isPartial?: boolean | undefined; readonly isOnlyStep?: boolean } = {},
 ): Steps<ShardValue> {
   // Only a row-level write may be a change record.
-  if (base === undefined || rules.version < TABLES_VERSION || RowList.isRecord(bytes))
-    return yield* ShardValue.merging(base, bytes, by, key, rules);
-  if (rules.knowsTables) yield* base.decoding();
+  if (base === undefined || mode.version < TABLES_VERSION || RowList.isRecord(bytes))
+    return yield* ShardValue.merging(base, bytes, by, key, mode);
+  if (mode.supportsTables) yield* base.decoding();
   const isDeclared = base.definition !== undefined;
   const keyColumn = by?.isRequired === true ? by.keyColumn : undefined;
-  const rows = fitting(base, bytes, keyColumn, key, rules, { isPartial });
+  const rows = fitting(base, bytes, keyColumn, key, mode, { isPartial });
   const origin = rows === bytes || keyColumn === undefined ? undefined : originOf([bytes], rows);
   yield;
   if (isDeclared && isOnlyStep) {
-    const batch = aboutRows(() => changedRows(rows));
+    const batch = wrapRowErrors(() => changedRows(rows));
     if (batch.numRows > 0 && batch.numRows <= ROWS_BY_KEY_MAX) {
       // The change by key below would replace a row whose key is taken.
-      if (keyColumn === undefined) aboutRows(() => mergeRows(base.decode(), batch, undefined, key));
+      if (keyColumn === undefined) wrapRowErrors(() => mergeRows(base.decode(), batch, undefined, key));
       return ShardValue.change(
         base,
         [{ keyColumn: base.keyColumn!, put: rows, deleted: undefined, origin }],
         key,
-        rules,
+        mode,
       )!;
     }
   }
-  const value = yield* ShardValue.merging(base, rows, by, key, rules, origin);
+  const value = yield* ShardValue.merging(base, rows, by, key, mode, origin);
   // Rows that an earlier feature version has voted for are not refused later (TX-40).
   const hasKey = base.keyColumn !== undefined && !isInferredKey(base.keyColumn);
-  if (by === undefined && rules.isVote === true && !isDeclared && hasKey) {
-    const table = aboutRows(() => tableBy(value.decode(), base.keyColumn!, key));
-    yield* stepsAboutRows(table.indexingKeys(key));
+  if (by === undefined && mode.isVote === true && !isDeclared && hasKey) {
+    const table = wrapRowErrors(() => tableBy(value.decode(), base.keyColumn!, key));
+    yield* wrapRowErrorsInSteps(table.indexingKeys(key));
   }
   return value;
 }
@@ -175,15 +175,15 @@ export function fittingChanges(
   { key, mergeBy }: Write,
   given: RowsOperation,
   dropped: readonly DroppedRows[],
-  rules: WriteRules,
+  mode: WriteMode,
 ): RowsChange[] {
-  if (base === undefined || (base.definition === undefined && !rules.knowsTables))
+  if (base === undefined || (base.definition === undefined && !mode.supportsTables))
     return changesOf(key, given, dropped);
   const isDefault = mergeBy?.isRequired === false && given.steps.every(({ isPartial }) => isPartial !== true);
-  const keyColumn = isDefault && rules.knowsTables ? keyOf(base, given.keyColumn) : given.keyColumn;
+  const keyColumn = isDefault && mode.supportsTables ? keyOf(base, given.keyColumn) : given.keyColumn;
   const sent = new Map<Uint8Array | undefined, Uint8Array>();
   const changes = changesOf(key, { ...given, keyColumn }, dropped, (put, step) => {
-    const rows = fitting(base, put, keyColumn, key, rules, step);
+    const rows = fitting(base, put, keyColumn, key, mode, step);
     sent.set(rows, put);
     return rows;
   });
@@ -197,10 +197,10 @@ export function fittingChanges(
   if (base.definition === undefined) {
     return changes.map((change) => ({ ...change, origin: change.put && originIn([change.put], change.put) }));
   }
-  aboutRows(() => checkKeyColumn(base.decode(), keyColumn, key));
+  wrapRowErrors(() => checkKeyColumn(base.decode(), keyColumn, key));
   const puts = changes.flatMap(({ put }) => put ?? []);
   const put =
-    puts.length <= 1 ? puts[0] : aboutRows(() => encodeBatches([concatWidening(puts.map(changedRows))]));
+    puts.length <= 1 ? puts[0] : wrapRowErrors(() => encodeBatches([concatWidening(puts.map(changedRows))]));
   const deletions = changes.flatMap(({ deleted }) =>
     deleted === undefined ? [] : { keyColumn, put: undefined, deleted },
   );
@@ -226,13 +226,13 @@ function fitting(
   bytes: Uint8Array,
   keyColumn: string | undefined,
   key: string,
-  { knowsTables }: WriteRules,
+  { supportsTables }: WriteMode,
   { isPartial, isNew }: Pick<RowsStep, "isPartial" | "isNew">,
 ): Uint8Array {
   const isDeclared = base.definition !== undefined;
-  if (!knowsTables && !isDeclared) return bytes;
+  if (!supportsTables && !isDeclared) return bytes;
   const table = base.decode();
-  return aboutRows(() => {
+  return wrapRowErrors(() => {
     if (keyColumn !== undefined && RowList.isRecord(bytes) && doRowsFit(table.schema, listOf(bytes).schema)) {
       checkKeyColumn(table, keyColumn, key);
       return bytes;
@@ -256,13 +256,13 @@ function* redefined(
   key: string,
 ): Steps<ShardValue> {
   const before = base && (yield* base.decoding());
-  const table = aboutRows(() => applyTableChange(before, decodeTableChange(encoded), key));
+  const table = wrapRowErrors(() => applyTableChange(before, decodeTableChange(encoded), key));
   if (table === before) return base!;
   yield* takingIndexes(encoded, table);
-  yield* stepsAboutRows(table.verifying(key));
+  yield* wrapRowErrorsInSteps(table.verifying(key));
   if (base !== undefined) return ShardValue.declared(base, table, encoded);
   // A value starts with rows, which define its columns.
-  return aboutRows(() =>
+  return wrapRowErrors(() =>
     ShardValue.declared(ShardValue.of(encodeBatches([emptyBatchOf(table.schema)])), table),
   );
 }

@@ -157,7 +157,7 @@ describe("TX-41: replicas agree", () => {
         "id",
       ),
     );
-    log.apply({ kind: "rules", version: WIDENING_VERSION });
+    log.apply({ kind: "featureVersion", version: WIDENING_VERSION });
     const other = restored(log.machine);
     log.decide(id);
     other.apply(decodeCommand(log.entries.at(-1)!));
@@ -167,7 +167,7 @@ describe("TX-41: replicas agree", () => {
   test("on the feature version, which is part of the state hash", () => {
     const hashes = [1, 2, 3].map((version) => stateHash(new TableLog(version).machine));
     expect(new Set(hashes).size).toBe(3);
-    const unknown = decodeCommand(encodeCommand({ kind: "rules", version: LATEST_VERSION + 1 }));
+    const unknown = decodeCommand(encodeCommand({ kind: "featureVersion", version: LATEST_VERSION + 1 }));
     expect(() => new ShardStateMachine(0).apply(unknown)).toThrow(
       expect.objectContaining({ code: "KHONSU_ENTRY_UNSUPPORTED" }),
     );
@@ -210,7 +210,7 @@ describe("TX-43: the feature version selects the rules", () => {
       "KHONSU_UNSUPPORTED_TYPE",
       "KHONSU_SCHEMA_MISMATCH",
     ]);
-    log.apply({ kind: "rules", version: WIDENING_VERSION });
+    log.apply({ kind: "featureVersion", version: WIDENING_VERSION });
     expect(operations.map((each) => log.commit(each))).toEqual(["committed", "committed"]);
     // Released clients cannot combine chunks whose dictionaries need wider indices.
     expect(

@@ -23,7 +23,7 @@ function define(schema: Schema): Operation {
 const TICKETS = rows({ id: [1, 2], seat: [10, 20], price: [5, 5] });
 
 function tickets(): TableLog {
-  const log = new TableLog(LATEST_VERSION, { knowsTables: true });
+  const log = new TableLog(LATEST_VERSION, { supportsTables: true });
   expect([log.commit(define(TICKETS.schema)), log.commit(change(TICKETS))]).toEqual([
     "committed",
     "committed",

@@ -16,7 +16,7 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { Refusal } from "../refusal.ts";
-import { RowError, stepsAboutRows } from "../shard-value.ts";
+import { RowError, wrapRowErrorsInSteps } from "../shard-value.ts";
 import type { ShardTransaction, UploadReference, Write } from "../transaction.ts";
 import { mapPayloads } from "./payloads.ts";
 
@@ -168,7 +168,7 @@ function* withParts(
     if (parts === undefined) continue;
     const isReplacing = operation.kind === "put" && onConflict !== "append";
     try {
-      const [first, ...others] = yield* stepsAboutRows(chunksOf(parts, key, isReplacing));
+      const [first, ...others] = yield* wrapRowErrorsInSteps(chunksOf(parts, key, isReplacing));
       firsts.set(position, first!);
       if (others.length > 0) further.set(key, others);
     } catch (error) {

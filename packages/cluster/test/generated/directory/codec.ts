@@ -46,7 +46,7 @@ function fromMove({ add, remove }: GroupMove): pb.Move {
 export function fromState(state: DirectoryState): pb.State {
   const { version, clusterId, shardCount, delimiter, replicas, lastIncarnation, members, groups } = state;
   return create(pb.StateSchema, {
-    ...(state.shifts === undefined ? {} : { shifts: fromMigrations(state.shifts) }),
+    ...(state.migrations === undefined ? {} : { migrations: fromMigrations(state.migrations) }),
     ...(state.growth === undefined ? {} : { growth: fromGrowth(state.growth) }),
     version: BigInt(version),
     clusterId,
@@ -118,21 +118,24 @@ function commandCase(command: DirectoryCommand): pb.Command["command"] {
       const fields = { group: command.group, add: fromReplica(command.add) };
       return { case: "cancelMove", value: create(pb.CancelMoveSchema, fields) };
     }
-    case "beginShift": {
-      const { founders, giver, spans, taker } = command;
-      const fields = { giver, founders: [...founders], spans: spans.map(fromSpan) };
-      const message = create(pb.BeginShiftSchema, fields);
-      if (taker !== undefined) message.taker = taker;
-      return { case: "beginShift", value: message };
+    case "beginMigration": {
+      const { founders, source, spans, target } = command;
+      const fields = { source, founders: [...founders], spans: spans.map(fromSpan) };
+      const message = create(pb.BeginMigrationSchema, fields);
+      if (target !== undefined) message.target = target;
+      return { case: "beginMigration", value: message };
     }
-    case "cancelShift":
-      return { case: "cancelShift", value: create(pb.CancelShiftSchema, { shift: command.shift }) };
-    case "endShift": {
-      const fields = { shift: command.shift, done: command.isDone };
-      return { case: "endShift", value: create(pb.EndShiftSchema, fields) };
+    case "cancelMigration":
+      return {
+        case: "cancelMigration",
+        value: create(pb.CancelMigrationSchema, { migrationNumber: command.migrationNumber }),
+      };
+    case "endMigration": {
+      const fields = { migrationNumber: command.migrationNumber, done: command.isDone };
+      return { case: "endMigration", value: create(pb.EndMigrationSchema, fields) };
     }
     case "removeShard": {
-      const fields = { shard: command.shard, edition: command.edition, idFloor: BigInt(command.idFloor) };
+      const fields = { shard: command.shard, epoch: command.epoch, idFloor: BigInt(command.idFloor) };
       return { case: "removeShard", value: create(pb.RemoveShardSchema, fields) };
     }
     case "setGrowth":

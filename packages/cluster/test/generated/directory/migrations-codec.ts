@@ -4,11 +4,17 @@ import type { GrowthPolicy, MigrationRecord } from "../../../src/directory/state
 import type { KeyMigration, Span } from "../../../src/ports/key-layout.ts";
 import * as pb from "../../gen/khonsu/directory/v1/directory_pb.ts";
 
-export function fromMigrations({ done, isCancelled, last, removed, underWay }: MigrationRecord): pb.Shifts {
-  return create(pb.ShiftsSchema, {
+export function fromMigrations({
+  done,
+  isCancelled,
+  last,
+  removed,
+  inFlight,
+}: MigrationRecord): pb.Migrations {
+  return create(pb.MigrationsSchema, {
     last,
     done: done.map(fromMigration),
-    ...(underWay === undefined ? {} : { underWay: fromMigration(underWay) }),
+    ...(inFlight === undefined ? {} : { inFlight: fromMigration(inFlight) }),
     cancelled: isCancelled,
     removed: removed.map(({ idFloor, shard }) => ({ shard, idFloor: BigInt(idFloor) })),
   });
@@ -21,8 +27,8 @@ export function fromGrowth({ bytesMax, isAutomatic }: GrowthPolicy): pb.GrowthPo
   });
 }
 
-function fromMigration({ spans, ...rest }: KeyMigration): pb.Shift {
-  return create(pb.ShiftSchema, { ...rest, spans: spans.map(fromSpan) });
+function fromMigration({ spans, ...rest }: KeyMigration): pb.Migration {
+  return create(pb.MigrationSchema, { ...rest, spans: spans.map(fromSpan) });
 }
 
 export function fromSpan({ from, to }: Span): pb.Span {

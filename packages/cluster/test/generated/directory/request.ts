@@ -2,7 +2,7 @@
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import type { DirectoryRequest, DirectoryResponse, GroupChange } from "../../../src/directory/request.ts";
-import * as pb from "../../gen/khonsu/directory/v1/question_pb.ts";
+import * as pb from "../../gen/khonsu/directory/v1/request_pb.ts";
 import { fromAdmission, fromCommand, fromOutcome, fromRefusal, fromReplica, fromState } from "./codec.ts";
 
 const CHANGE: Readonly<Record<GroupChange["kind"], pb.GroupChangeKind>> = {
@@ -13,14 +13,14 @@ const CHANGE: Readonly<Record<GroupChange["kind"], pb.GroupChangeKind>> = {
 };
 
 export function encodeRequest(request: DirectoryRequest): Uint8Array {
-  return toBinary(pb.QuestionSchema, create(pb.QuestionSchema, { question: fromRequest(request) }));
+  return toBinary(pb.RequestSchema, create(pb.RequestSchema, { request: fromRequest(request) }));
 }
 
 export function encodeResponse(response: DirectoryResponse): Uint8Array {
-  return toBinary(pb.AnswerSchema, create(pb.AnswerSchema, { answer: fromResponse(response) }));
+  return toBinary(pb.ResponseSchema, create(pb.ResponseSchema, { response: fromResponse(response) }));
 }
 
-function fromRequest(request: DirectoryRequest): pb.Question["question"] {
+function fromRequest(request: DirectoryRequest): pb.Request["request"] {
   switch (request.kind) {
     case "hello": {
       const { node, nonce } = request;
@@ -34,10 +34,10 @@ function fromRequest(request: DirectoryRequest): pb.Question["question"] {
       return { case: "change", value: fromCommand(request.command) };
     case "inspect":
       return { case: "inspect", value: create(pb.InspectGroupSchema, { group: request.group }) };
-    case "knowsShifts":
-      return { case: "knowsShifts", value: create(pb.KnowsShiftsSchema) };
+    case "supportsMigrations":
+      return { case: "supportsMigrations", value: create(pb.SupportsMigrationsSchema) };
     case "usage":
-      return { case: "usage", value: create(pb.AskUsageSchema) };
+      return { case: "usage", value: create(pb.UsageRequestSchema) };
     case "changeGroup": {
       const { group, change } = request;
       const fields = { group, kind: CHANGE[change.kind], replica: fromReplica(change.replica) };
@@ -46,7 +46,7 @@ function fromRequest(request: DirectoryRequest): pb.Question["question"] {
   }
 }
 
-function fromResponse(response: DirectoryResponse): pb.Answer["answer"] {
+function fromResponse(response: DirectoryResponse): pb.Response["response"] {
   switch (response.kind) {
     case "greeting": {
       const { self, clusterId, founding } = response;

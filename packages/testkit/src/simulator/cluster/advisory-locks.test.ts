@@ -55,12 +55,15 @@ describe("transactions that contend for the same keys", () => {
       expect(await totals(cluster, 1)).toEqual([callers * times, callers * times]);
       expect(attempts / (callers * times)).toBeLessThan(3.5);
       expect(longest).toBeLessThan(1500);
-      const given = cluster.running.reduce((sum, node) => sum + node.replicaOf(0)!.turns.counters.granted, 0);
+      const given = cluster.running.reduce(
+        (sum, node) => sum + node.replicaOf(0)!.advisoryLocks.counters.granted,
+        0,
+      );
       expect(given).toBeGreaterThan(callers);
       await cluster.runtime.elapse(1000);
       for (const node of cluster.running) {
-        const { waiting, held } = node.replicaOf(0)!.turns;
-        expect([waiting, held, node.turnBoard.isEmpty]).toEqual([0, 0, true]);
+        const { waiting, held } = node.replicaOf(0)!.advisoryLocks;
+        expect([waiting, held, node.advisoryLocks.isEmpty]).toEqual([0, 0, true]);
       }
     }));
 
@@ -77,20 +80,20 @@ describe("transactions that contend for the same keys", () => {
       await runtime.settle(Promise.all(calls), 60_000);
       expect(await totals(cluster, 1)).toEqual([6, 6]);
       expect(attempts).toBeLessThanOrEqual(3 * calls.length);
-      expect(cluster.node(cluster.leaderOf(0)!).replicaOf(0)!.turns.counters.expired).toBe(0);
+      expect(cluster.node(cluster.leaderOf(0)!).replicaOf(0)!.advisoryLocks.counters.expired).toBe(0);
     }));
 
   test("continue if the body of a lock holder hangs", () =>
     inCluster({}, async (cluster) => {
       await cluster.until(() => cluster.leaderOf(0) !== undefined);
-      const { turns } = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
+      const { advisoryLocks } = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
       const node = cluster.node(1);
-      node.turnBoard.add({ written: [EVEN], read: [] });
+      node.advisoryLocks.add({ written: [EVEN], read: [] });
       let ran = 0;
       void node.session().transact((tx) => (++ran === 1 ? increment(tx) : new Promise<void>(() => {})));
       await cluster.until(() => ran === 2);
       await cluster.runtime.settle(node.session().transact(increment), 10_000);
-      expect([turns.counters.expired, await totals(cluster, 1)]).toEqual([1, [1, 1]]);
+      expect([advisoryLocks.counters.expired, await totals(cluster, 1)]).toEqual([1, [1, 1]]);
     }));
 
   test("continue after a node that holds locks is lost, as soon as the locks expire", () =>
@@ -128,7 +131,7 @@ test.each([
 ])("%s", (_, options, attempts) =>
   inCluster({}, async (cluster) => {
     const node = cluster.node(1);
-    node.turnBoard.add({ written: [EVEN], read: [] });
+    node.advisoryLocks.add({ written: [EVEN], read: [] });
     let ran = 0;
     const body = (tx: ClusterTransaction) => {
       ran++;
@@ -148,22 +151,22 @@ test.each([
     await cluster.until(() => cluster.leaderOf(0) !== undefined);
     const node = cluster.node(1);
     const others = { written: [EVEN], read: [] };
-    node.turnBoard.add(others);
-    const { turns } = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
+    node.advisoryLocks.add(others);
+    const { advisoryLocks } = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
     const aborting = new AbortController();
     let ran = 0;
     const body = (tx: ClusterTransaction) => {
       if (++ran === 1) return increment(tx);
-      expect([turns.held, turns.counters.granted]).toEqual([1, 1]);
+      expect([advisoryLocks.held, advisoryLocks.counters.granted]).toEqual([1, 1]);
       aborting.abort();
       return end();
     };
     const aborted = node.session().transact(body, { signal: aborting.signal });
     await expect(cluster.runtime.settle(aborted)).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
-    node.turnBoard.remove(others);
-    expect(node.turnBoard.isEmpty).toBe(true);
+    node.advisoryLocks.remove(others);
+    expect(node.advisoryLocks.isEmpty).toBe(true);
     await cluster.runtime.elapse(50);
-    expect([turns.held, turns.counters.expired]).toEqual([0, 0]);
+    expect([advisoryLocks.held, advisoryLocks.counters.expired]).toEqual([0, 0]);
   }),
 );
 

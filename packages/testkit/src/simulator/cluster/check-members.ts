@@ -22,7 +22,7 @@ export function isSettled(cluster: TestCluster): boolean {
       if (!isDeepStrictEqual(voters, replicas) || learners?.length !== 0) return false;
     }
   }
-  if (migrationsOf(first).underWay !== undefined) return false;
+  if (migrationsOf(first).inFlight !== undefined) return false;
   const kept = cluster.members.flatMap(({ record }) => record.current.replicas);
   if (kept.some(({ group }) => !first.groups.has(group))) return false;
   return [...first.members.values()].every(({ state }) => state !== "leaving");
@@ -99,12 +99,12 @@ export function checkShards(cluster: TestCluster): void {
 
 /** Checks that a shard has only its own keys, and the same key map as the directory. */
 function checkKeys(machine: ShardStateMachine, cluster: TestCluster): void {
-  const { shard, shifting, versions } = machine;
+  const { shard, migration, versions } = machine;
   const { keys } = cluster.placement;
   ensure(
-    shifting.edition === keys!.editionOf(shard),
+    migration.epoch === keys!.epochOf(shard),
     "SH-1",
-    () => `shard ${shard} is at epoch ${shifting.edition}, the directory at ${keys!.editionOf(shard)}`,
+    () => `shard ${shard} is at epoch ${migration.epoch}, the directory at ${keys!.epochOf(shard)}`,
   );
   const everything = { low: "", high: undefined, isHighIncluded: false };
   for (const { key, newest } of versions.chainsIn(everything)) {

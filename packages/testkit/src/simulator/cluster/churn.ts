@@ -190,17 +190,17 @@ export class Churn {
     // A new shard for each split would be more than a run can serve.
     if (kind === "split" && shards.length > 5) return;
     const change = kind === "cancel" ? { kind } : kind === "merge" ? { kind, shard, into } : { kind, shard };
-    const asked = member.changeShards(change).then(
+    const changed = member.changeShards(change).then(
       () => this.#count(kind),
       () => {},
     );
-    await runtime.settle(Promise.race([asked, runtime.sleep(3000)]));
+    await runtime.settle(Promise.race([changed, runtime.sleep(3000)]));
   }
 
   /** Crashes the node that copies keys to another shard. */
   async #killSource(): Promise<void> {
     const migrations = this.cluster.members.flatMap(({ directory, node }) => {
-      const source = directory.state && migrationsOf(directory.state).underWay?.giver;
+      const source = directory.state && migrationsOf(directory.state).inFlight?.source;
       return source === undefined ? [] : [node.replicaOf(source)?.consensus.status().leader];
     });
     const leader = migrations.find((each) => each !== undefined);
@@ -232,8 +232,8 @@ export class Churn {
 
   async #leave(id: number): Promise<void> {
     const { runtime } = this.cluster;
-    const asked = runtime.choices.pick(this.cluster.members).directory.change({ kind: "remove", node: id });
-    const settled = asked.then(
+    const changed = runtime.choices.pick(this.cluster.members).directory.change({ kind: "remove", node: id });
+    const settled = changed.then(
       () => this.#count("leave"),
       () => {},
     );

@@ -172,12 +172,12 @@ export class Clients {
     const cluster = this.#cluster;
     const runtime = cluster.machine(id).process;
     if (runtime === undefined) return node.session();
-    const { clock, coordinators, turnBoard } = node;
+    const { clock, coordinators, advisoryLocks } = node;
     const shards = this.#shardsFor(process, node);
     const { messageBytes } = this.#setup;
     if (again === undefined) {
       const coordinator = withinLimit(coordinators, messageBytes);
-      return new ClusterSession({ shards, coordinator, clock, runtime, turnBoard });
+      return new ClusterSession({ shards, coordinator, clock, runtime, advisoryLocks });
     }
     const through = async () => {
       await cluster.runtime.sleep(again.afterMs);

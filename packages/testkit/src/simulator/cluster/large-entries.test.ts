@@ -69,7 +69,7 @@ test("a long build is no outage, although another shard frees the locks of its t
   }));
 
 test("a shard below feature version 5 gets no build entry", () =>
-  inCluster({ rulesOf: () => 4 }, async (cluster) => {
+  inCluster({ featureVersionOf: () => 4 }, async (cluster) => {
     const session = await loaded(cluster);
     cluster.buildStepMs = 250;
     await cluster.runtime.settle(session.transact(index), 500);

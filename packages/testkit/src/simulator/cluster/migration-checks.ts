@@ -16,19 +16,19 @@ export class MigrationChecks {
   readonly #versions = new Map<number, number>();
 
   /** Called after each entry that a replica applies. */
-  applied({ rules, shard, shifting, versions }: ShardStateMachine): void {
-    const { edition: epoch } = shifting;
+  applied({ featureVersion, shard, migration, versions }: ShardStateMachine): void {
+    const { epoch } = migration;
     if (epoch <= (this.#epochs.get(shard) ?? 0)) return;
     this.#epochs.set(shard, epoch);
-    const keys = new KeyMap(shifting.state.layout!);
-    const { giver: source, spans } = keys.shifts.at(-1)!;
+    const keys = new KeyMap(migration.state.layout!);
+    const { source, spans } = keys.migrations.at(-1)!;
     const isMoved = (hash: number) => spans.some(({ from, to }) => from <= hash && hash < to);
     const found = [...versions.allKeys()].flatMap((key) => {
       const { timestamp, value } = versions.newest(key) ?? {};
       return value !== undefined && isMoved(keys.hashOf(key)) ? [[key, timestamp]] : [];
     });
     if (shard === source) this.#given.set(epoch, found);
-    if (shard === source) this.#versions.set(epoch, rules);
+    if (shard === source) this.#versions.set(epoch, featureVersion);
     const given = this.#given.get(epoch);
     ensure(
       given !== undefined,
@@ -37,9 +37,9 @@ export class MigrationChecks {
     );
     const version = this.#versions.get(epoch)!;
     ensure(
-      rules >= version,
+      featureVersion >= version,
       "TX-38",
-      () => `shard ${shard} has feature version ${rules}, its source ${version}`,
+      () => `shard ${shard} has feature version ${featureVersion}, its source ${version}`,
     );
     ensure(
       isDeepStrictEqual(found, given),

@@ -41,16 +41,16 @@ function valueIn(row: Row | undefined): number | null {
 export async function executeRowStep(tx: TransactionContext, op: MicroOp): Promise<MicroOp> {
   switch (op[0]) {
     case "r": {
-      const { id, table } = placeOf(op[1]);
+      const { id, table } = rowOfKey(op[1]);
       return ["r", op[1], valueIn(await tx.table(table, Register).get(id))];
     }
     case "w": {
-      const { id, table } = placeOf(op[1]);
+      const { id, table } = rowOfKey(op[1]);
       tx.table(table, Register).upsert(rowOf(id, Number(op[2])));
       return op;
     }
     case "delete": {
-      const { id, table } = placeOf(op[1]);
+      const { id, table } = rowOfKey(op[1]);
       await tx.table(table, Register).delete(id);
       return op;
     }
@@ -67,7 +67,7 @@ export async function executeRowStep(tx: TransactionContext, op: MicroOp): Promi
   }
 }
 
-function placeOf(key: Key): { readonly id: number; readonly table: string } {
+function rowOfKey(key: Key): { readonly id: number; readonly table: string } {
   const id = Number(String(key).slice(KEY_PREFIX.length));
   return { id, table: TABLES[id % TABLES.length]! };
 }

@@ -199,8 +199,8 @@ test("TX-31: a request repeated under its id returns its outcome, and a retried 
 
 test("TX-38: row changes are logged once all nodes support them, and whole tables until then", () => {
   const upgraded = new Set([1, 2]);
-  const rulesOf = (node: number) => (upgraded.has(node) ? 2 : 1);
-  return inCluster({ rulesOf }, async (cluster) => {
+  const featureVersionOf = (node: number) => (upgraded.has(node) ? 2 : 1);
+  return inCluster({ featureVersionOf }, async (cluster) => {
     const { runtime } = cluster;
     const change = async (node: number, id: number) => {
       const { session, sent } = spiedSession(cluster, node);

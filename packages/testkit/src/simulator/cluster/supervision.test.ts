@@ -23,9 +23,9 @@ function compare(cluster: TestCluster, released: readonly number[] = []) {
         self,
         node: cluster.node(self),
         runtime: cluster.runtime,
-        ask: async (to, request) => {
+        call: async (to, request) => {
           if (released.includes(to)) throw new Error("There is no channel");
-          return comparisons[to - 1]!.answer(request);
+          return comparisons[to - 1]!.serve(request);
         },
         onMismatch: (mismatch) => findings.push(mismatch),
         onProblem: (_, error) => findings.push(error),
@@ -150,7 +150,7 @@ test("SH-21: a migration that repeatedly fails at the same piece is reported wit
       const ask = router.ask.bind(router);
       router.ask = async (shard, request, timeoutMs) => {
         const isSecond =
-          request.kind === "shift" && request.command?.kind === "receive" && request.command.piece === 2;
+          request.kind === "migration" && request.command?.kind === "receive" && request.command.piece === 2;
         if (!isFailing || !isSecond) return ask(shard, request, timeoutMs);
         await new Promise<void>((resolve) => runtime.schedule(2000, resolve));
         throw new Error("the piece is too large");

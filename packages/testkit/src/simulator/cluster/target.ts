@@ -166,8 +166,10 @@ class ClusterSimulation {
   async #switchShards(): Promise<void> {
     const { router } = this.#cluster.node(1);
     for (let shard = 0; shard < this.#plan.setup.shards; ) {
-      const response = await router.ask(shard, { kind: "rules", isOfNode: false }).catch(() => undefined);
-      if (response?.kind === "rules" && response.version === LATEST_VERSION) shard++;
+      const response = await router
+        .ask(shard, { kind: "featureVersion", isOfNode: false })
+        .catch(() => undefined);
+      if (response?.kind === "featureVersion" && response.version === LATEST_VERSION) shard++;
       else await this.#cluster.runtime.sleep(20);
     }
   }

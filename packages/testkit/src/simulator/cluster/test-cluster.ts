@@ -65,7 +65,7 @@ export interface TestClusterOptions {
   readonly restores?: number;
   readonly delimiter?: string;
   /** The highest feature version that a node supports, requested when it starts. Default: all. */
-  readonly rulesOf?: (node: number) => number;
+  readonly featureVersionOf?: (node: number) => number;
   /** A shard with more bytes than this is split. Default: no limit. */
   readonly shardBytesMax?: number;
   /** The number of entries between two checkpoints of a group. Default 50. */
@@ -278,7 +278,7 @@ export class TestCluster {
     this.#lives += 1;
     const process = machine.startProcess(this.#prng.split(`life ${this.#lives}`));
     const groups = new Map<number, ReplicatedLog>();
-    const { shards, replicas, delimiter, retention, rulesOf, tickMs, inDoubtMs } = this.#options;
+    const { shards, replicas, delimiter, retention, featureVersionOf, tickMs, inDoubtMs } = this.#options;
     const { epochMs = EPOCH_MS, shardBytesMax } = this.#options;
     const layout: ClusterLayout = { shardCount: shards, replicas, delimiter };
     const member = await ClusterMember.open({
@@ -299,10 +299,10 @@ export class TestCluster {
       uploads: { pieceBytesMax: this.#messageBytes - 1024, ...this.#options.uploads },
       hasMemoryFor: this.#options.hasMemoryFor ?? (() => true),
       ...(retention === undefined ? {} : { retention }),
-      ...(rulesOf === undefined ? {} : { rules: rulesOf(id) }),
+      ...(featureVersionOf === undefined ? {} : { featureVersion: featureVersionOf(id) }),
       ...(tickMs === undefined ? {} : { tickMs }),
-      ...(shardBytesMax === undefined ? {} : { shardBytesMax, restMs: 2000 }),
-      ...(inDoubtMs === undefined ? {} : { patience: { inDoubtMs } }),
+      ...(shardBytesMax === undefined ? {} : { shardBytesMax, cooldownMs: 2000 }),
+      ...(inDoubtMs === undefined ? {} : { timeouts: { inDoubtMs } }),
       wallClock: () => epochMs + machine.wall.nowUs / 1000,
       openConsensus: async (group, application, how) => {
         if (group !== DIRECTORY_GROUP) Object.assign(application, { builds: this.#slowBuilds(process) });
@@ -317,7 +317,7 @@ export class TestCluster {
         if (!process.isOver) disk.delete(group);
       },
       onProblem: (group, error) => this.problems.push({ node: id, group, error }),
-      onShiftProblem: (group, error) => this.problems.push({ node: id, group, error }),
+      onMigrationProblem: (group, error) => this.problems.push({ node: id, group, error }),
     });
     if (process.isOver) return;
     this.trace.add(runtime.scheduler.nowUs, id, "starts");

@@ -104,7 +104,7 @@ function describe(request: DescribeRequest, options: ClientServiceOptions): Desc
   const version = Math.min(versionMax, PROTOCOL_VERSION_MAX);
   const { placement, dispatcher, limits } = options;
   const { keys } = placement;
-  const hasMigrations = keys !== undefined && keys.shifts.length > 0;
+  const hasMigrations = keys !== undefined && keys.migrations.length > 0;
   const least = hasMigrations ? MIGRATIONS_VERSION : PROTOCOL_VERSION_MIN;
   if (version < Math.max(versionMin, least)) {
     const ours = `${least} to ${PROTOCOL_VERSION_MAX}`;

@@ -172,10 +172,10 @@ test("keys are checked against the client's map, unless the shard rejects that m
   const moved = new KeyMap({
     shardCount: 4,
     delimiter: "/",
-    shifts: [{ number: 3, giver: 1, taker: 2, spans: placement.spansOf(1) }],
+    migrations: [{ number: 3, source: 1, target: 2, spans: placement.spansOf(1) }],
   });
   const after = new RequestValidator(moved, DEFAULT_REQUEST_LIMITS);
-  const message = (edition?: number): ShardRequest => ({ kind: "identities", keys: [keyOf[1]!], edition });
+  const message = (epoch?: number): ShardRequest => ({ kind: "identities", keys: [keyOf[1]!], epoch });
   expect(() => after.checkShardRequest(1, message())).not.toThrow();
   expect(() => after.checkShardRequest(2, message(3))).not.toThrow();
   expect(() => after.checkShardRequest(1, message(3))).toThrow(malformed);
@@ -183,15 +183,15 @@ test("keys are checked against the client's map, unless the shard rejects that m
   expect(() => after.checkShardRequest(2, message(4))).toThrow(
     expect.objectContaining({ code: "KHONSU_UNAVAILABLE", retryable: true }),
   );
-  expect(() => after.checkShardRequest(1, { kind: "shift", command: { kind: "forget", shift: 3 } })).toThrow(
-    malformed,
-  );
+  expect(() =>
+    after.checkShardRequest(1, { kind: "migration", command: { kind: "forget", migrationNumber: 3 } }),
+  ).toThrow(malformed);
 });
 
 test("a client that knows a new shard before this node does is told to retry", () => {
   const early = expect.objectContaining({ code: "KHONSU_UNAVAILABLE", retryable: true });
-  expect(() => validator.checkShardRequest(4, { kind: "identities", keys: [], edition: 1 })).toThrow(early);
-  const requests = new Map([[4, part(1, { edition: 1 })]]);
+  expect(() => validator.checkShardRequest(4, { kind: "identities", keys: [], epoch: 1 })).toThrow(early);
+  const requests = new Map([[4, part(1, { epoch: 1 })]]);
   expect(() =>
     validator.checkCoordinatorRequest({ kind: "commit", id: { ...id, home: 4 }, requests }),
   ).toThrow(early);

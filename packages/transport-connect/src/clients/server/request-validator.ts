@@ -67,11 +67,11 @@ export class RequestValidator {
         this.#checkShard(message.request.id.home);
         return;
       case "read":
-        this.#checkRead(shard, message.request, message.edition);
+        this.#checkRead(shard, message.request, message.epoch);
         return;
       case "identities":
         atMost("keys", message.keys.length, this.#limits.readKeysMax);
-        this.#checkKeys(shard, message.edition, [message.keys], []);
+        this.#checkKeys(shard, message.epoch, [message.keys], []);
         return;
       case "reach":
         atMost("shards", message.cut.length, SHARDS_MAX);
@@ -85,20 +85,20 @@ export class RequestValidator {
         // Pieces name no keys. The commit that refers to them does.
         return;
       case "changes":
-        this.#checkKeys(shard, message.edition, [], [message.range]);
+        this.#checkKeys(shard, message.epoch, [], [message.range]);
         return;
       case "validate":
       case "awaitChange": {
-        const { reads, ranges, rows = [], edition } = message.validation;
+        const { reads, ranges, rows = [], epoch } = message.validation;
         this.#checkSize(reads.length + rowCount(rows), ranges.length);
-        this.#checkKeys(shard, edition, [reads, rows], ranges);
+        this.#checkKeys(shard, epoch, [reads, rows], ranges);
         return;
       }
-      case "rules":
+      case "featureVersion":
         if (message.isOfNode) refuse("only nodes may ask for the feature version");
         if (message.atLeast !== undefined) refuse("only nodes set the feature version of a shard");
         return;
-      case "shift":
+      case "migration":
         refuse("only nodes may run the steps of a key migration");
     }
   }
@@ -110,9 +110,9 @@ export class RequestValidator {
       return;
     }
     const home = message.requests.get(message.id.home);
-    this.#checkShard(message.id.home, home?.edition);
+    this.#checkShard(message.id.home, home?.epoch);
     message.requests.forEach((request, shard) => {
-      this.#checkShard(shard, request.edition);
+      this.#checkShard(shard, request.epoch);
       this.#checkPart(shard, request);
       if (request === home) return;
       for (const field of SHARED) {
@@ -122,9 +122,9 @@ export class RequestValidator {
   }
 
   #checkPart(shard: number, request: ShardTransaction): void {
-    const { reads, ranges, rows = [], writes, readBack, edition } = request;
+    const { reads, ranges, rows = [], writes, readBack, epoch } = request;
     this.#checkSize(reads.length + writes.length + rowCount(rows), ranges.length);
-    this.#checkKeys(shard, edition, [reads, rows, writes], ranges);
+    this.#checkKeys(shard, epoch, [reads, rows, writes], ranges);
     if (readBack.length === 0) return;
     const written = new Set(writes.map(({ key }) => key));
     if (!readBack.every((key) => written.has(key))) refuse("a key was read back and not written");
@@ -160,7 +160,7 @@ export class RequestValidator {
 
   /** A client may learn of a key migration, and of a new shard, before this node does. It then retries. */
   #checkShard(shard: number, epoch = 0): void {
-    if (epoch > 0 && epoch > (this.#placement.keys?.editionOf(shard) ?? 0)) {
+    if (epoch > 0 && epoch > (this.#placement.keys?.epochOf(shard) ?? 0)) {
       const message = `This node does not know yet which keys shard ${shard} has now`;
       throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true });
     }
@@ -173,7 +173,7 @@ export class RequestValidator {
    * based on an older map than its own (SH-1), so there is nothing to check in that case.
    */
   #checkKeys(shard: number, epoch = 0, lists: readonly Keys[], ranges: readonly KeyRange[]): void {
-    if (epoch < (this.#placement.keys?.editionOf(shard) ?? 0)) return;
+    if (epoch < (this.#placement.keys?.epochOf(shard) ?? 0)) return;
     for (const keys of lists) {
       for (const each of keys) this.#checkKey(shard, typeof each === "string" ? each : each.key);
     }
@@ -191,8 +191,8 @@ export class RequestValidator {
 }
 
 function epochIn(message: ShardRequest): number | undefined {
-  if ("validation" in message) return message.validation.edition;
-  return "edition" in message ? message.edition : undefined;
+  if ("validation" in message) return message.validation.epoch;
+  return "epoch" in message ? message.epoch : undefined;
 }
 
 function rowCount(reads: readonly { readonly rows: readonly unknown[] }[]): number {

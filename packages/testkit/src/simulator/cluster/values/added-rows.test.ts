@@ -36,7 +36,7 @@ const append =
     tx.append(key, logins(rows));
 
 function withSession(version: number, run: (session: ClusterSession) => Promise<void>): Promise<void> {
-  return inCluster({ nodes: 1, shards: 1, rulesOf: () => version }, (cluster) =>
+  return inCluster({ nodes: 1, shards: 1, featureVersionOf: () => version }, (cluster) =>
     cluster.runtime.settle(run(cluster.node(1).session())),
   );
 }

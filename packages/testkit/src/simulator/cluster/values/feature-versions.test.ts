@@ -19,7 +19,7 @@ function cities(from: number, count: number): Table {
 }
 
 function versionOf(cluster: TestCluster, shard: number): number {
-  return cluster.node(cluster.leaderOf(shard)!).replicaOf(shard)!.log.machine.rules;
+  return cluster.node(cluster.leaderOf(shard)!).replicaOf(shard)!.log.machine.featureVersion;
 }
 
 async function restart(cluster: TestCluster, node: number): Promise<void> {
@@ -30,7 +30,7 @@ async function restart(cluster: TestCluster, node: number): Promise<void> {
 
 test("a shard rejects a full dictionary while an older node is a member, and widens it afterwards", () => {
   let oldest = 2;
-  return inCluster({ shards: 1, rulesOf: (node) => (node === 3 ? oldest : 3) }, async (cluster) => {
+  return inCluster({ shards: 1, featureVersionOf: (node) => (node === 3 ? oldest : 3) }, async (cluster) => {
     const add = (table: Table) =>
       cluster.runtime.settle(
         cluster
@@ -60,7 +60,7 @@ test("writes of whole values switch nothing, and the first append does", () =>
   }));
 
 test.each([2, 3])("a transaction that read a row before a split commits after it, at version %i", (version) =>
-  inCluster({ shards: 1, rulesOf: () => version }, async (cluster) => {
+  inCluster({ shards: 1, featureVersionOf: () => version }, async (cluster) => {
     const { runtime } = cluster;
     const session = outsideSession(cluster);
     await runtime.settle(session.transact((tx) => tx.table(MOVED, Note).upsert({ id: 1, text: "a" })));

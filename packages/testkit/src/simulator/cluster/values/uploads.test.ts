@@ -199,7 +199,7 @@ test("UP-3: a prepared transaction keeps its pieces against a drop, through rest
         commit: async ({ birth, random }, requests) => {
           const id = { birth, random, home: 1 - shard };
           const request = requests.get(shard)!;
-          const vote = await router.askParticipant(shard, {
+          const vote = await router.callParticipant(shard, {
             kind: "prepare",
             id,
             participants: [0, 1],
@@ -208,7 +208,7 @@ test("UP-3: a prepared transaction keeps its pieces against a drop, through rest
           if (vote.kind !== "prepared") throw new Error(vote.kind);
           await upload[Symbol.asyncDispose]();
           const outcome = { kind: "committed", value: vote.value } as const;
-          await router.askParticipant(shard, { kind: "decide", id, outcome });
+          await router.callParticipant(shard, { kind: "decide", id, outcome });
           return outcome;
         },
       },
@@ -289,7 +289,7 @@ test("a single row above the limit is rejected with a specific error, and nothin
   }));
 
 test("UP-6: a cluster with an older node rejects a large transaction with a specific error, and stores no piece", () =>
-  withUploads({ shards: 1, rulesOf: (node) => (node === 3 ? 2 : 3) }, async (cluster) => {
+  withUploads({ shards: 1, featureVersionOf: (node) => (node === 3 ? 2 : 3) }, async (cluster) => {
     const { runtime } = cluster;
     await expect(
       runtime.settle(sessionOf(cluster).transact((tx) => tx.write("t", BATCH))),

@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file khonsu/directory/v1/directory.proto.
  */
 export const file_khonsu_directory_v1_directory: GenFile = /*@__PURE__*/
-  fileDesc("CiNraG9uc3UvZGlyZWN0b3J5L3YxL2RpcmVjdG9yeS5wcm90bxITa2hvbnN1LmRpcmVjdG9yeS52MSIsCgdSZXBsaWNhEgwKBG5vZGUYASABKA0SEwoLaW5jYXJuYXRpb24YAiABKA0iqAEKBk1lbWJlchIMCgRub2RlGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEQoEem9uZRgDIAEoCUgAiAEBEg4KBndlaWdodBgEIAEoARITCgtpbmNhcm5hdGlvbhgFIAEoDRINCgVub25jZRgGIAEoCRIvCgVzdGF0ZRgHIAEoDjIgLmtob25zdS5kaXJlY3RvcnkudjEuTWVtYmVyU3RhdGVCBwoFX3pvbmUifAoETW92ZRIuCgNhZGQYASABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAIgBARIxCgZyZW1vdmUYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAYgBAUIGCgRfYWRkQgkKB19yZW1vdmUirQEKBUdyb3VwEg0KBWdyb3VwGAEgASgNEi4KCHJlcGxpY2FzGAIgAygLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZXBsaWNhEiwKBG1vdmUYAyABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmVIAIgBARIuCghmb3VuZGVycxgEIAMoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUIHCgVfbW92ZSIgCgRTcGFuEgwKBGZyb20YASABKAQSCgoCdG8YAiABKAQiXwoFU2hpZnQSDgoGbnVtYmVyGAEgASgNEg0KBWdpdmVyGAIgASgNEg0KBXRha2VyGAMgASgNEigKBXNwYW5zGAQgAygLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5TcGFuIskBCgZTaGlmdHMSDAoEbGFzdBgBIAEoDRIoCgRkb25lGAIgAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5TaGlmdBIyCgl1bmRlcl93YXkYAyABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlNoaWZ0SACIAQESEQoJY2FuY2VsbGVkGAQgASgIEjIKB3JlbW92ZWQYBSADKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZWRTaGFyZEIMCgpfdW5kZXJfd2F5Ii8KDFJlbW92ZWRTaGFyZBINCgVzaGFyZBgBIAEoDRIQCghpZF9mbG9vchgCIAEoBCJaCgxHcm93dGhQb2xpY3kSFgoJYXV0b21hdGljGAEgASgISACIAQESFgoJYnl0ZXNfbWF4GAIgASgESAGIAQFCDAoKX2F1dG9tYXRpY0IMCgpfYnl0ZXNfbWF4Iu0CCgVTdGF0ZRIPCgd2ZXJzaW9uGAEgASgEEhIKCmNsdXN0ZXJfaWQYAiABKAkSEwoLc2hhcmRfY291bnQYAyABKA0SFgoJZGVsaW1pdGVyGAQgASgJSACIAQESEAoIcmVwbGljYXMYBSABKA0SGAoQbGFzdF9pbmNhcm5hdGlvbhgGIAEoDRIsCgdtZW1iZXJzGAcgAygLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5NZW1iZXISKgoGZ3JvdXBzGAggAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5Hcm91cBIwCgZzaGlmdHMYCSABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlNoaWZ0c0gBiAEBEjYKBmdyb3d0aBgKIAEoCzIhLmtob25zdS5kaXJlY3RvcnkudjEuR3Jvd3RoUG9saWN5SAKIAQFCDAoKX2RlbGltaXRlckIJCgdfc2hpZnRzQgkKB19ncm93dGgi7gUKB0NvbW1hbmQSKwoFZm91bmQYASABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlN0YXRlSAASKwoFYWRtaXQYAiABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLkFkbWl0SAASLQoGdXBkYXRlGAMgASgLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5VcGRhdGVIABItCgZyZW1vdmUYBCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZUgAEjQKCmJlZ2luX21vdmUYBSABKAsyHi5raG9uc3UuZGlyZWN0b3J5LnYxLkJlZ2luTW92ZUgAEjAKCGVuZF9tb3ZlGAYgASgLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5FbmRNb3ZlSAASNgoLY2FuY2VsX21vdmUYByABKAsyHy5raG9uc3UuZGlyZWN0b3J5LnYxLkNhbmNlbE1vdmVIABItCgZyZXRpcmUYCCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJldGlyZUgAEjgKDHNldF9yZXBsaWNhcxgJIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuU2V0UmVwbGljYXNIABI2CgtiZWdpbl9zaGlmdBgKIAEoCzIfLmtob25zdS5kaXJlY3RvcnkudjEuQmVnaW5TaGlmdEgAEjgKDGNhbmNlbF9zaGlmdBgLIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuQ2FuY2VsU2hpZnRIABIyCgllbmRfc2hpZnQYDCABKAsyHS5raG9uc3UuZGlyZWN0b3J5LnYxLkVuZFNoaWZ0SAASOAoMcmVtb3ZlX3NoYXJkGA0gASgLMiAua2hvbnN1LmRpcmVjdG9yeS52MS5SZW1vdmVTaGFyZEgAEjcKCnNldF9ncm93dGgYDiABKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLkdyb3d0aFBvbGljeUgAQgkKB2NvbW1hbmQiPwoLUmVtb3ZlU2hhcmQSDQoFc2hhcmQYASABKA0SDwoHZWRpdGlvbhgCIAEoDRIQCghpZF9mbG9vchgDIAEoBCJ1CgpCZWdpblNoaWZ0Eg0KBWdpdmVyGAEgASgNEhIKBXRha2VyGAIgASgNSACIAQESKAoFc3BhbnMYAyADKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLlNwYW4SEAoIZm91bmRlcnMYBCADKA1CCAoGX3Rha2VyIhwKC0NhbmNlbFNoaWZ0Eg0KBXNoaWZ0GAEgASgNIicKCEVuZFNoaWZ0Eg0KBXNoaWZ0GAEgASgNEgwKBGRvbmUYAiABKAgiYQoFQWRtaXQSDAoEbm9kZRgBIAEoDRINCgVub25jZRgCIAEoCRIPCgdhZGRyZXNzGAMgASgJEhEKBHpvbmUYBCABKAlIAIgBARIOCgZ3ZWlnaHQYBSABKAFCBwoFX3pvbmUiWAoGVXBkYXRlEgwKBG5vZGUYASABKA0SFAoHYWRkcmVzcxgCIAEoCUgAiAEBEhMKBndlaWdodBgDIAEoAUgBiAEBQgoKCF9hZGRyZXNzQgkKB193ZWlnaHQiFgoGUmVtb3ZlEgwKBG5vZGUYASABKA0icgoJQmVnaW5Nb3ZlEg0KBWdyb3VwGAEgASgNEhAKA2FkZBgCIAEoDUgAiAEBEjEKBnJlbW92ZRgDIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUgBiAEBQgYKBF9hZGRCCQoHX3JlbW92ZSJBCgdFbmRNb3ZlEg0KBWdyb3VwGAEgASgNEicKBG1vdmUYAiABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmUiRgoKQ2FuY2VsTW92ZRINCgVncm91cBgBIAEoDRIpCgNhZGQYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2EiFgoGUmV0aXJlEgwKBG5vZGUYASABKA0iHwoLU2V0UmVwbGljYXMSEAoIcmVwbGljYXMYASABKA0iVQoHT3V0Y29tZRIOCgRkb25lGAEgASgESAASLwoHcmVmdXNlZBgCIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVmdXNlZEgAQgkKB291dGNvbWUiOwoHUmVmdXNlZBIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSEQoJcmV0cnlhYmxlGAMgASgIKnUKC01lbWJlclN0YXRlEhwKGE1FTUJFUl9TVEFURV9VTlNQRUNJRklFRBAAEhcKE01FTUJFUl9TVEFURV9BQ1RJVkUQARIYChRNRU1CRVJfU1RBVEVfTEVBVklORxACEhUKEU1FTUJFUl9TVEFURV9HT05FEANiBnByb3RvMw");
+  fileDesc("CiNraG9uc3UvZGlyZWN0b3J5L3YxL2RpcmVjdG9yeS5wcm90bxITa2hvbnN1LmRpcmVjdG9yeS52MSIsCgdSZXBsaWNhEgwKBG5vZGUYASABKA0SEwoLaW5jYXJuYXRpb24YAiABKA0iqAEKBk1lbWJlchIMCgRub2RlGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEQoEem9uZRgDIAEoCUgAiAEBEg4KBndlaWdodBgEIAEoARITCgtpbmNhcm5hdGlvbhgFIAEoDRINCgVub25jZRgGIAEoCRIvCgVzdGF0ZRgHIAEoDjIgLmtob25zdS5kaXJlY3RvcnkudjEuTWVtYmVyU3RhdGVCBwoFX3pvbmUifAoETW92ZRIuCgNhZGQYASABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAIgBARIxCgZyZW1vdmUYAiABKAsyHC5raG9uc3UuZGlyZWN0b3J5LnYxLlJlcGxpY2FIAYgBAUIGCgRfYWRkQgkKB19yZW1vdmUirQEKBUdyb3VwEg0KBWdyb3VwGAEgASgNEi4KCHJlcGxpY2FzGAIgAygLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZXBsaWNhEiwKBG1vdmUYAyABKAsyGS5raG9uc3UuZGlyZWN0b3J5LnYxLk1vdmVIAIgBARIuCghmb3VuZGVycxgEIAMoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYUIHCgVfbW92ZSIgCgRTcGFuEgwKBGZyb20YASABKAQSCgoCdG8YAiABKAQiZQoJTWlncmF0aW9uEg4KBm51bWJlchgBIAEoDRIOCgZzb3VyY2UYAiABKA0SDgoGdGFyZ2V0GAMgASgNEigKBXNwYW5zGAQgAygLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5TcGFuItUBCgpNaWdyYXRpb25zEgwKBGxhc3QYASABKA0SLAoEZG9uZRgCIAMoCzIeLmtob25zdS5kaXJlY3RvcnkudjEuTWlncmF0aW9uEjYKCWluX2ZsaWdodBgDIAEoCzIeLmtob25zdS5kaXJlY3RvcnkudjEuTWlncmF0aW9uSACIAQESEQoJY2FuY2VsbGVkGAQgASgIEjIKB3JlbW92ZWQYBSADKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZWRTaGFyZEIMCgpfaW5fZmxpZ2h0Ii8KDFJlbW92ZWRTaGFyZBINCgVzaGFyZBgBIAEoDRIQCghpZF9mbG9vchgCIAEoBCJaCgxHcm93dGhQb2xpY3kSFgoJYXV0b21hdGljGAEgASgISACIAQESFgoJYnl0ZXNfbWF4GAIgASgESAGIAQFCDAoKX2F1dG9tYXRpY0IMCgpfYnl0ZXNfbWF4IvkCCgVTdGF0ZRIPCgd2ZXJzaW9uGAEgASgEEhIKCmNsdXN0ZXJfaWQYAiABKAkSEwoLc2hhcmRfY291bnQYAyABKA0SFgoJZGVsaW1pdGVyGAQgASgJSACIAQESEAoIcmVwbGljYXMYBSABKA0SGAoQbGFzdF9pbmNhcm5hdGlvbhgGIAEoDRIsCgdtZW1iZXJzGAcgAygLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5NZW1iZXISKgoGZ3JvdXBzGAggAygLMhoua2hvbnN1LmRpcmVjdG9yeS52MS5Hcm91cBI4CgptaWdyYXRpb25zGAkgASgLMh8ua2hvbnN1LmRpcmVjdG9yeS52MS5NaWdyYXRpb25zSAGIAQESNgoGZ3Jvd3RoGAogASgLMiEua2hvbnN1LmRpcmVjdG9yeS52MS5Hcm93dGhQb2xpY3lIAogBAUIMCgpfZGVsaW1pdGVyQg0KC19taWdyYXRpb25zQgkKB19ncm93dGgihgYKB0NvbW1hbmQSKwoFZm91bmQYASABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLlN0YXRlSAASKwoFYWRtaXQYAiABKAsyGi5raG9uc3UuZGlyZWN0b3J5LnYxLkFkbWl0SAASLQoGdXBkYXRlGAMgASgLMhsua2hvbnN1LmRpcmVjdG9yeS52MS5VcGRhdGVIABItCgZyZW1vdmUYBCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJlbW92ZUgAEjQKCmJlZ2luX21vdmUYBSABKAsyHi5raG9uc3UuZGlyZWN0b3J5LnYxLkJlZ2luTW92ZUgAEjAKCGVuZF9tb3ZlGAYgASgLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5FbmRNb3ZlSAASNgoLY2FuY2VsX21vdmUYByABKAsyHy5raG9uc3UuZGlyZWN0b3J5LnYxLkNhbmNlbE1vdmVIABItCgZyZXRpcmUYCCABKAsyGy5raG9uc3UuZGlyZWN0b3J5LnYxLlJldGlyZUgAEjgKDHNldF9yZXBsaWNhcxgJIAEoCzIgLmtob25zdS5kaXJlY3RvcnkudjEuU2V0UmVwbGljYXNIABI+Cg9iZWdpbl9taWdyYXRpb24YCiABKAsyIy5raG9uc3UuZGlyZWN0b3J5LnYxLkJlZ2luTWlncmF0aW9uSAASQAoQY2FuY2VsX21pZ3JhdGlvbhgLIAEoCzIkLmtob25zdS5kaXJlY3RvcnkudjEuQ2FuY2VsTWlncmF0aW9uSAASOgoNZW5kX21pZ3JhdGlvbhgMIAEoCzIhLmtob25zdS5kaXJlY3RvcnkudjEuRW5kTWlncmF0aW9uSAASOAoMcmVtb3ZlX3NoYXJkGA0gASgLMiAua2hvbnN1LmRpcmVjdG9yeS52MS5SZW1vdmVTaGFyZEgAEjcKCnNldF9ncm93dGgYDiABKAsyIS5raG9uc3UuZGlyZWN0b3J5LnYxLkdyb3d0aFBvbGljeUgAQgkKB2NvbW1hbmQiPQoLUmVtb3ZlU2hhcmQSDQoFc2hhcmQYASABKA0SDQoFZXBvY2gYAiABKA0SEAoIaWRfZmxvb3IYAyABKAQifAoOQmVnaW5NaWdyYXRpb24SDgoGc291cmNlGAEgASgNEhMKBnRhcmdldBgCIAEoDUgAiAEBEigKBXNwYW5zGAMgAygLMhkua2hvbnN1LmRpcmVjdG9yeS52MS5TcGFuEhAKCGZvdW5kZXJzGAQgAygNQgkKB190YXJnZXQiKwoPQ2FuY2VsTWlncmF0aW9uEhgKEG1pZ3JhdGlvbl9udW1iZXIYASABKA0iNgoMRW5kTWlncmF0aW9uEhgKEG1pZ3JhdGlvbl9udW1iZXIYASABKA0SDAoEZG9uZRgCIAEoCCJhCgVBZG1pdBIMCgRub2RlGAEgASgNEg0KBW5vbmNlGAIgASgJEg8KB2FkZHJlc3MYAyABKAkSEQoEem9uZRgEIAEoCUgAiAEBEg4KBndlaWdodBgFIAEoAUIHCgVfem9uZSJYCgZVcGRhdGUSDAoEbm9kZRgBIAEoDRIUCgdhZGRyZXNzGAIgASgJSACIAQESEwoGd2VpZ2h0GAMgASgBSAGIAQFCCgoIX2FkZHJlc3NCCQoHX3dlaWdodCIWCgZSZW1vdmUSDAoEbm9kZRgBIAEoDSJyCglCZWdpbk1vdmUSDQoFZ3JvdXAYASABKA0SEAoDYWRkGAIgASgNSACIAQESMQoGcmVtb3ZlGAMgASgLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZXBsaWNhSAGIAQFCBgoEX2FkZEIJCgdfcmVtb3ZlIkEKB0VuZE1vdmUSDQoFZ3JvdXAYASABKA0SJwoEbW92ZRgCIAEoCzIZLmtob25zdS5kaXJlY3RvcnkudjEuTW92ZSJGCgpDYW5jZWxNb3ZlEg0KBWdyb3VwGAEgASgNEikKA2FkZBgCIAEoCzIcLmtob25zdS5kaXJlY3RvcnkudjEuUmVwbGljYSIWCgZSZXRpcmUSDAoEbm9kZRgBIAEoDSIfCgtTZXRSZXBsaWNhcxIQCghyZXBsaWNhcxgBIAEoDSJVCgdPdXRjb21lEg4KBGRvbmUYASABKARIABIvCgdyZWZ1c2VkGAIgASgLMhwua2hvbnN1LmRpcmVjdG9yeS52MS5SZWZ1c2VkSABCCQoHb3V0Y29tZSI7CgdSZWZ1c2VkEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyeWFibGUYAyABKAgqdQoLTWVtYmVyU3RhdGUSHAoYTUVNQkVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTTUVNQkVSX1NUQVRFX0FDVElWRRABEhgKFE1FTUJFUl9TVEFURV9MRUFWSU5HEAISFQoRTUVNQkVSX1NUQVRFX0dPTkUQA2IGcHJvdG8z");
 
 /**
  * One incarnation of a replica. No two replicas of a cluster have the same incarnation on one node.
@@ -179,23 +179,23 @@ export const SpanSchema: GenMessage<Span> = /*@__PURE__*/
 /**
  * A key migration: keys that move from one shard to another.
  *
- * @generated from message khonsu.directory.v1.Shift
+ * @generated from message khonsu.directory.v1.Migration
  */
-export type Shift = Message<"khonsu.directory.v1.Shift"> & {
+export type Migration = Message<"khonsu.directory.v1.Migration"> & {
   /**
    * @generated from field: uint32 number = 1;
    */
   number: number;
 
   /**
-   * @generated from field: uint32 giver = 2;
+   * @generated from field: uint32 source = 2;
    */
-  giver: number;
+  source: number;
 
   /**
-   * @generated from field: uint32 taker = 3;
+   * @generated from field: uint32 target = 3;
    */
-  taker: number;
+  target: number;
 
   /**
    * In ascending order.
@@ -206,16 +206,16 @@ export type Shift = Message<"khonsu.directory.v1.Shift"> & {
 };
 
 /**
- * Describes the message khonsu.directory.v1.Shift.
- * Use `create(ShiftSchema)` to create a new message.
+ * Describes the message khonsu.directory.v1.Migration.
+ * Use `create(MigrationSchema)` to create a new message.
  */
-export const ShiftSchema: GenMessage<Shift> = /*@__PURE__*/
+export const MigrationSchema: GenMessage<Migration> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 5);
 
 /**
- * @generated from message khonsu.directory.v1.Shifts
+ * @generated from message khonsu.directory.v1.Migrations
  */
-export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
+export type Migrations = Message<"khonsu.directory.v1.Migrations"> & {
   /**
    * The highest number assigned so far.
    *
@@ -226,14 +226,14 @@ export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
   /**
    * Sorted by number.
    *
-   * @generated from field: repeated khonsu.directory.v1.Shift done = 2;
+   * @generated from field: repeated khonsu.directory.v1.Migration done = 2;
    */
-  done: Shift[];
+  done: Migration[];
 
   /**
-   * @generated from field: optional khonsu.directory.v1.Shift under_way = 3;
+   * @generated from field: optional khonsu.directory.v1.Migration in_flight = 3;
    */
-  underWay?: Shift | undefined;
+  inFlight?: Migration | undefined;
 
   /**
    * Whether the migration in progress is being cancelled.
@@ -251,10 +251,10 @@ export type Shifts = Message<"khonsu.directory.v1.Shifts"> & {
 };
 
 /**
- * Describes the message khonsu.directory.v1.Shifts.
- * Use `create(ShiftsSchema)` to create a new message.
+ * Describes the message khonsu.directory.v1.Migrations.
+ * Use `create(MigrationsSchema)` to create a new message.
  */
-export const ShiftsSchema: GenMessage<Shifts> = /*@__PURE__*/
+export const MigrationsSchema: GenMessage<Migrations> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 6);
 
 /**
@@ -362,9 +362,9 @@ export type State = Message<"khonsu.directory.v1.State"> & {
   /**
    * Absent: there has been no key migration.
    *
-   * @generated from field: optional khonsu.directory.v1.Shifts shifts = 9;
+   * @generated from field: optional khonsu.directory.v1.Migrations migrations = 9;
    */
-  shifts?: Shifts | undefined;
+  migrations?: Migrations | undefined;
 
   /**
    * @generated from field: optional khonsu.directory.v1.GrowthPolicy growth = 10;
@@ -444,22 +444,22 @@ export type Command = Message<"khonsu.directory.v1.Command"> & {
     case: "setReplicas";
   } | {
     /**
-     * @generated from field: khonsu.directory.v1.BeginShift begin_shift = 10;
+     * @generated from field: khonsu.directory.v1.BeginMigration begin_migration = 10;
      */
-    value: BeginShift;
-    case: "beginShift";
+    value: BeginMigration;
+    case: "beginMigration";
   } | {
     /**
-     * @generated from field: khonsu.directory.v1.CancelShift cancel_shift = 11;
+     * @generated from field: khonsu.directory.v1.CancelMigration cancel_migration = 11;
      */
-    value: CancelShift;
-    case: "cancelShift";
+    value: CancelMigration;
+    case: "cancelMigration";
   } | {
     /**
-     * @generated from field: khonsu.directory.v1.EndShift end_shift = 12;
+     * @generated from field: khonsu.directory.v1.EndMigration end_migration = 12;
      */
-    value: EndShift;
-    case: "endShift";
+    value: EndMigration;
+    case: "endMigration";
   } | {
     /**
      * @generated from field: khonsu.directory.v1.RemoveShard remove_shard = 13;
@@ -496,9 +496,9 @@ export type RemoveShard = Message<"khonsu.directory.v1.RemoveShard"> & {
   /**
    * The shard epoch in which the shard was found to have no keys and no unfinished transactions.
    *
-   * @generated from field: uint32 edition = 2;
+   * @generated from field: uint32 epoch = 2;
    */
-  edition: number;
+  epoch: number;
 
   /**
    * @generated from field: uint64 id_floor = 3;
@@ -514,20 +514,20 @@ export const RemoveShardSchema: GenMessage<RemoveShard> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 11);
 
 /**
- * @generated from message khonsu.directory.v1.BeginShift
+ * @generated from message khonsu.directory.v1.BeginMigration
  */
-export type BeginShift = Message<"khonsu.directory.v1.BeginShift"> & {
+export type BeginMigration = Message<"khonsu.directory.v1.BeginMigration"> & {
   /**
-   * @generated from field: uint32 giver = 1;
+   * @generated from field: uint32 source = 1;
    */
-  giver: number;
+  source: number;
 
   /**
    * Absent: a new shard.
    *
-   * @generated from field: optional uint32 taker = 2;
+   * @generated from field: optional uint32 target = 2;
    */
-  taker?: number | undefined;
+  target?: number | undefined;
 
   /**
    * @generated from field: repeated khonsu.directory.v1.Span spans = 3;
@@ -543,37 +543,37 @@ export type BeginShift = Message<"khonsu.directory.v1.BeginShift"> & {
 };
 
 /**
- * Describes the message khonsu.directory.v1.BeginShift.
- * Use `create(BeginShiftSchema)` to create a new message.
+ * Describes the message khonsu.directory.v1.BeginMigration.
+ * Use `create(BeginMigrationSchema)` to create a new message.
  */
-export const BeginShiftSchema: GenMessage<BeginShift> = /*@__PURE__*/
+export const BeginMigrationSchema: GenMessage<BeginMigration> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 12);
 
 /**
- * @generated from message khonsu.directory.v1.CancelShift
+ * @generated from message khonsu.directory.v1.CancelMigration
  */
-export type CancelShift = Message<"khonsu.directory.v1.CancelShift"> & {
+export type CancelMigration = Message<"khonsu.directory.v1.CancelMigration"> & {
   /**
-   * @generated from field: uint32 shift = 1;
+   * @generated from field: uint32 migration_number = 1;
    */
-  shift: number;
+  migrationNumber: number;
 };
 
 /**
- * Describes the message khonsu.directory.v1.CancelShift.
- * Use `create(CancelShiftSchema)` to create a new message.
+ * Describes the message khonsu.directory.v1.CancelMigration.
+ * Use `create(CancelMigrationSchema)` to create a new message.
  */
-export const CancelShiftSchema: GenMessage<CancelShift> = /*@__PURE__*/
+export const CancelMigrationSchema: GenMessage<CancelMigration> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 13);
 
 /**
- * @generated from message khonsu.directory.v1.EndShift
+ * @generated from message khonsu.directory.v1.EndMigration
  */
-export type EndShift = Message<"khonsu.directory.v1.EndShift"> & {
+export type EndMigration = Message<"khonsu.directory.v1.EndMigration"> & {
   /**
-   * @generated from field: uint32 shift = 1;
+   * @generated from field: uint32 migration_number = 1;
    */
-  shift: number;
+  migrationNumber: number;
 
   /**
    * Whether the target shard has the keys.
@@ -584,10 +584,10 @@ export type EndShift = Message<"khonsu.directory.v1.EndShift"> & {
 };
 
 /**
- * Describes the message khonsu.directory.v1.EndShift.
- * Use `create(EndShiftSchema)` to create a new message.
+ * Describes the message khonsu.directory.v1.EndMigration.
+ * Use `create(EndMigrationSchema)` to create a new message.
  */
-export const EndShiftSchema: GenMessage<EndShift> = /*@__PURE__*/
+export const EndMigrationSchema: GenMessage<EndMigration> = /*@__PURE__*/
   messageDesc(file_khonsu_directory_v1_directory, 14);
 
 /**

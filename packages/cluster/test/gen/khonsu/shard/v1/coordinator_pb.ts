@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file khonsu/shard/v1/coordinator.proto.
  */
 export const file_khonsu_shard_v1_coordinator: GenFile = /*@__PURE__*/
-  fileDesc("CiFraG9uc3Uvc2hhcmQvdjEvY29vcmRpbmF0b3IucHJvdG8SD2tob25zdS5zaGFyZC52MSK0AQoSQ29vcmRpbmF0b3JSZXF1ZXN0EioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSLgoGY29tbWl0GAIgASgLMhwua2hvbnN1LnNoYXJkLnYxLkNvbW1pdFBhcnRzSAASNwoHcmVjb3ZlchgDIAEoCzIkLmtob25zdS5zaGFyZC52MS5SZWNvdmVyUGFydGljaXBhbnRzSABCCQoHcmVxdWVzdCI5CgtDb21taXRQYXJ0cxIqCgVwYXJ0cxgBIAMoCzIbLmtob25zdS5zaGFyZC52MS5Db21taXRQYXJ0IkoKCkNvbW1pdFBhcnQSDQoFc2hhcmQYASABKA0SLQoHcmVxdWVzdBgCIAEoCzIcLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbiIrChNSZWNvdmVyUGFydGljaXBhbnRzEhQKDHBhcnRpY2lwYW50cxgBIAMoDSJ4ChFDb29yZGluYXRvckFuc3dlchIrCgdvdXRjb21lGAEgASgLMhgua2hvbnN1LnNoYXJkLnYxLk91dGNvbWVIABIsCghpbl9kb3VidBgCIAEoCzIYLmtob25zdS5zaGFyZC52MS5JbkRvdWJ0SABCCAoGcmVzdWx0IgkKB0luRG91YnRiBnByb3RvMw", [file_khonsu_shard_v1_transaction]);
+  fileDesc("CiFraG9uc3Uvc2hhcmQvdjEvY29vcmRpbmF0b3IucHJvdG8SD2tob25zdS5zaGFyZC52MSK0AQoSQ29vcmRpbmF0b3JSZXF1ZXN0EioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSLgoGY29tbWl0GAIgASgLMhwua2hvbnN1LnNoYXJkLnYxLkNvbW1pdFBhcnRzSAASNwoHcmVjb3ZlchgDIAEoCzIkLmtob25zdS5zaGFyZC52MS5SZWNvdmVyUGFydGljaXBhbnRzSABCCQoHcmVxdWVzdCI5CgtDb21taXRQYXJ0cxIqCgVwYXJ0cxgBIAMoCzIbLmtob25zdS5zaGFyZC52MS5Db21taXRQYXJ0IkoKCkNvbW1pdFBhcnQSDQoFc2hhcmQYASABKA0SLQoHcmVxdWVzdBgCIAEoCzIcLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbiIrChNSZWNvdmVyUGFydGljaXBhbnRzEhQKDHBhcnRpY2lwYW50cxgBIAMoDSJ6ChNDb29yZGluYXRvclJlc3BvbnNlEisKB291dGNvbWUYASABKAsyGC5raG9uc3Uuc2hhcmQudjEuT3V0Y29tZUgAEiwKCGluX2RvdWJ0GAIgASgLMhgua2hvbnN1LnNoYXJkLnYxLkluRG91YnRIAEIICgZyZXN1bHQiCQoHSW5Eb3VidGIGcHJvdG8z", [file_khonsu_shard_v1_transaction]);
 
 /**
  * @generated from message khonsu.shard.v1.CoordinatorRequest
@@ -111,11 +111,11 @@ export const RecoverParticipantsSchema: GenMessage<RecoverParticipants> = /*@__P
   messageDesc(file_khonsu_shard_v1_coordinator, 3);
 
 /**
- * @generated from message khonsu.shard.v1.CoordinatorAnswer
+ * @generated from message khonsu.shard.v1.CoordinatorResponse
  */
-export type CoordinatorAnswer = Message<"khonsu.shard.v1.CoordinatorAnswer"> & {
+export type CoordinatorResponse = Message<"khonsu.shard.v1.CoordinatorResponse"> & {
   /**
-   * @generated from oneof khonsu.shard.v1.CoordinatorAnswer.result
+   * @generated from oneof khonsu.shard.v1.CoordinatorResponse.result
    */
   result: {
     /**
@@ -133,10 +133,10 @@ export type CoordinatorAnswer = Message<"khonsu.shard.v1.CoordinatorAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.CoordinatorAnswer.
- * Use `create(CoordinatorAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.CoordinatorResponse.
+ * Use `create(CoordinatorResponseSchema)` to create a new message.
  */
-export const CoordinatorAnswerSchema: GenMessage<CoordinatorAnswer> = /*@__PURE__*/
+export const CoordinatorResponseSchema: GenMessage<CoordinatorResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_coordinator, 4);
 
 /**

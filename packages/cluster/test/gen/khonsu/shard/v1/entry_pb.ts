@@ -7,8 +7,8 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
-import type { Forget, Give, Receive, Take, Withdraw } from "./shift_pb.ts";
-import { file_khonsu_shard_v1_shift } from "./shift_pb.ts";
+import type { Forget, Give, Receive, Take, Withdraw } from "./migration_pb.ts";
+import { file_khonsu_shard_v1_migration } from "./migration_pb.ts";
 import type { Commitment, Outcome, Transaction, TransactionId, Write } from "./transaction_pb.ts";
 import { file_khonsu_shard_v1_transaction } from "./transaction_pb.ts";
 import type { DropUpload, UploadPiece } from "./upload_pb.ts";
@@ -19,7 +19,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file khonsu/shard/v1/entry.proto.
  */
 export const file_khonsu_shard_v1_entry: GenFile = /*@__PURE__*/
-  fileDesc("ChtraG9uc3Uvc2hhcmQvdjEvZW50cnkucHJvdG8SD2tob25zdS5zaGFyZC52MSLrBQoFRW50cnkSKwoHcHJlcGFyZRgBIAEoCzIYLmtob25zdS5zaGFyZC52MS5QcmVwYXJlSAASKQoGY29tbWl0GAIgASgLMhcua2hvbnN1LnNoYXJkLnYxLkNvbW1pdEgAEikKBmRlY2lkZRgDIAEoCzIXLmtob25zdS5zaGFyZC52MS5EZWNpZGVIABIzCgthY2tub3dsZWRnZRgEIAEoCzIcLmtob25zdS5zaGFyZC52MS5BY2tub3dsZWRnZUgAEisKB2FkdmFuY2UYBSABKAsyGC5raG9uc3Uuc2hhcmQudjEuQWR2YW5jZUgAEikKBmZsb29ycxgGIAEoCzIXLmtob25zdS5zaGFyZC52MS5GbG9vcnNIABI9ChBhY2tub3dsZWRnZW1lbnRzGAcgASgLMiEua2hvbnN1LnNoYXJkLnYxLkFja25vd2xlZGdlbWVudHNIABIlCgRnaXZlGAggASgLMhUua2hvbnN1LnNoYXJkLnYxLkdpdmVIABItCgh3aXRoZHJhdxgJIAEoCzIZLmtob25zdS5zaGFyZC52MS5XaXRoZHJhd0gAEisKB3JlY2VpdmUYCiABKAsyGC5raG9uc3Uuc2hhcmQudjEuUmVjZWl2ZUgAEiUKBHRha2UYCyABKAsyFS5raG9uc3Uuc2hhcmQudjEuVGFrZUgAEikKBmZvcmdldBgMIAEoCzIXLmtob25zdS5zaGFyZC52MS5Gb3JnZXRIABInCgVydWxlcxgNIAEoCzIWLmtob25zdS5zaGFyZC52MS5SdWxlc0gAEi0KBXBpZWNlGA4gASgLMhwua2hvbnN1LnNoYXJkLnYxLlVwbG9hZFBpZWNlSAASMgoLZHJvcF91cGxvYWQYDyABKAsyGy5raG9uc3Uuc2hhcmQudjEuRHJvcFVwbG9hZEgAEicKBWJ1aWxkGBAgASgLMhYua2hvbnN1LnNoYXJkLnYxLkJ1aWxkSABCCQoHY29tbWFuZCIuCgVCdWlsZBIlCgV3cml0ZRgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5Xcml0ZSIrCgVSdWxlcxIPCgd2ZXJzaW9uGAEgASgEEhEKCW1hbmRhdG9yeRgCIAEoCCJ6CgdQcmVwYXJlEioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSFAoMcGFydGljaXBhbnRzGAIgAygNEi0KB3JlcXVlc3QYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb24ipQEKBkNvbW1pdBIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEi0KB3JlcXVlc3QYAiABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb24SFAoMcGFydGljaXBhbnRzGAMgAygNEioKBXZvdGVzGAQgASgLMhsua2hvbnN1LnNoYXJkLnYxLkNvbW1pdG1lbnQiXwoGRGVjaWRlEioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSKQoHb3V0Y29tZRgCIAEoCzIYLmtob25zdS5zaGFyZC52MS5PdXRjb21lIk8KC0Fja25vd2xlZGdlEioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSFAoMcGFydGljaXBhbnRzGAIgAygNIj8KEEFja25vd2xlZGdlbWVudHMSKwoFaXRlbXMYASADKAsyHC5raG9uc3Uuc2hhcmQudjEuQWNrbm93bGVkZ2UiHAoHQWR2YW5jZRIRCgl0aW1lc3RhbXAYASABKAQiLAoGRmxvb3JzEhAKCGdjX2Zsb29yGAEgASgEEhAKCGlkX2Zsb29yGAIgASgEYgZwcm90bzM", [file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
+  fileDesc("ChtraG9uc3Uvc2hhcmQvdjEvZW50cnkucHJvdG8SD2tob25zdS5zaGFyZC52MSKCBgoFRW50cnkSKwoHcHJlcGFyZRgBIAEoCzIYLmtob25zdS5zaGFyZC52MS5QcmVwYXJlSAASKQoGY29tbWl0GAIgASgLMhcua2hvbnN1LnNoYXJkLnYxLkNvbW1pdEgAEikKBmRlY2lkZRgDIAEoCzIXLmtob25zdS5zaGFyZC52MS5EZWNpZGVIABIzCgthY2tub3dsZWRnZRgEIAEoCzIcLmtob25zdS5zaGFyZC52MS5BY2tub3dsZWRnZUgAEisKB2FkdmFuY2UYBSABKAsyGC5raG9uc3Uuc2hhcmQudjEuQWR2YW5jZUgAEi0KBmZsb29ycxgGIAEoCzIbLmtob25zdS5zaGFyZC52MS5UaHJlc2hvbGRzSAASPQoQYWNrbm93bGVkZ2VtZW50cxgHIAEoCzIhLmtob25zdS5zaGFyZC52MS5BY2tub3dsZWRnZW1lbnRzSAASJQoEZ2l2ZRgIIAEoCzIVLmtob25zdS5zaGFyZC52MS5HaXZlSAASLQoId2l0aGRyYXcYCSABKAsyGS5raG9uc3Uuc2hhcmQudjEuV2l0aGRyYXdIABIrCgdyZWNlaXZlGAogASgLMhgua2hvbnN1LnNoYXJkLnYxLlJlY2VpdmVIABIlCgR0YWtlGAsgASgLMhUua2hvbnN1LnNoYXJkLnYxLlRha2VIABIpCgZmb3JnZXQYDCABKAsyFy5raG9uc3Uuc2hhcmQudjEuRm9yZ2V0SAASOgoPZmVhdHVyZV92ZXJzaW9uGA0gASgLMh8ua2hvbnN1LnNoYXJkLnYxLkZlYXR1cmVWZXJzaW9uSAASLQoFcGllY2UYDiABKAsyHC5raG9uc3Uuc2hhcmQudjEuVXBsb2FkUGllY2VIABIyCgtkcm9wX3VwbG9hZBgPIAEoCzIbLmtob25zdS5zaGFyZC52MS5Ecm9wVXBsb2FkSAASJwoFYnVpbGQYECABKAsyFi5raG9uc3Uuc2hhcmQudjEuQnVpbGRIAEIJCgdjb21tYW5kIi4KBUJ1aWxkEiUKBXdyaXRlGAEgASgLMhYua2hvbnN1LnNoYXJkLnYxLldyaXRlIjQKDkZlYXR1cmVWZXJzaW9uEg8KB3ZlcnNpb24YASABKAQSEQoJbWFuZGF0b3J5GAIgASgIInoKB1ByZXBhcmUSKgoCaWQYASABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZBIUCgxwYXJ0aWNpcGFudHMYAiADKA0SLQoHcmVxdWVzdBgDIAEoCzIcLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbiKlAQoGQ29tbWl0EioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSLQoHcmVxdWVzdBgCIAEoCzIcLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbhIUCgxwYXJ0aWNpcGFudHMYAyADKA0SKgoFdm90ZXMYBCABKAsyGy5raG9uc3Uuc2hhcmQudjEuQ29tbWl0bWVudCJfCgZEZWNpZGUSKgoCaWQYASABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZBIpCgdvdXRjb21lGAIgASgLMhgua2hvbnN1LnNoYXJkLnYxLk91dGNvbWUiTwoLQWNrbm93bGVkZ2USKgoCaWQYASABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZBIUCgxwYXJ0aWNpcGFudHMYAiADKA0iPwoQQWNrbm93bGVkZ2VtZW50cxIrCgVpdGVtcxgBIAMoCzIcLmtob25zdS5zaGFyZC52MS5BY2tub3dsZWRnZSIcCgdBZHZhbmNlEhEKCXRpbWVzdGFtcBgBIAEoBCIwCgpUaHJlc2hvbGRzEhAKCGdjX2Zsb29yGAEgASgEEhAKCGlkX2Zsb29yGAIgASgEYgZwcm90bzM", [file_khonsu_shard_v1_migration, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
 
 /**
  * @generated from message khonsu.shard.v1.Entry
@@ -60,9 +60,9 @@ export type Entry = Message<"khonsu.shard.v1.Entry"> & {
     case: "advance";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.Floors floors = 6;
+     * @generated from field: khonsu.shard.v1.Thresholds floors = 6;
      */
-    value: Floors;
+    value: Thresholds;
     case: "floors";
   } | {
     /**
@@ -102,10 +102,10 @@ export type Entry = Message<"khonsu.shard.v1.Entry"> & {
     case: "forget";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.Rules rules = 13;
+     * @generated from field: khonsu.shard.v1.FeatureVersion feature_version = 13;
      */
-    value: Rules;
-    case: "rules";
+    value: FeatureVersion;
+    case: "featureVersion";
   } | {
     /**
      * @generated from field: khonsu.shard.v1.UploadPiece piece = 14;
@@ -158,9 +158,9 @@ export const BuildSchema: GenMessage<Build> = /*@__PURE__*/
 /**
  * From now on the log may hold transactions of this version.
  *
- * @generated from message khonsu.shard.v1.Rules
+ * @generated from message khonsu.shard.v1.FeatureVersion
  */
-export type Rules = Message<"khonsu.shard.v1.Rules"> & {
+export type FeatureVersion = Message<"khonsu.shard.v1.FeatureVersion"> & {
   /**
    * @generated from field: uint64 version = 1;
    */
@@ -175,10 +175,10 @@ export type Rules = Message<"khonsu.shard.v1.Rules"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.Rules.
- * Use `create(RulesSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.FeatureVersion.
+ * Use `create(FeatureVersionSchema)` to create a new message.
  */
-export const RulesSchema: GenMessage<Rules> = /*@__PURE__*/
+export const FeatureVersionSchema: GenMessage<FeatureVersion> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_entry, 2);
 
 /**
@@ -327,9 +327,9 @@ export const AdvanceSchema: GenMessage<Advance> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_entry, 8);
 
 /**
- * @generated from message khonsu.shard.v1.Floors
+ * @generated from message khonsu.shard.v1.Thresholds
  */
-export type Floors = Message<"khonsu.shard.v1.Floors"> & {
+export type Thresholds = Message<"khonsu.shard.v1.Thresholds"> & {
   /**
    * @generated from field: uint64 gc_floor = 1;
    */
@@ -342,9 +342,9 @@ export type Floors = Message<"khonsu.shard.v1.Floors"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.Floors.
- * Use `create(FloorsSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.Thresholds.
+ * Use `create(ThresholdsSchema)` to create a new message.
  */
-export const FloorsSchema: GenMessage<Floors> = /*@__PURE__*/
+export const ThresholdsSchema: GenMessage<Thresholds> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_entry, 9);
 

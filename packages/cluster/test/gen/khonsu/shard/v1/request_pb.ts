@@ -9,11 +9,11 @@ import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2"
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
 import type { Entry } from "./entry_pb.ts";
 import { file_khonsu_shard_v1_entry } from "./entry_pb.ts";
-import type { KeyLayout, ShiftingState } from "./shift_pb.ts";
-import { file_khonsu_shard_v1_shift } from "./shift_pb.ts";
+import type { KeyLayout, MigrationState } from "./migration_pb.ts";
+import { file_khonsu_shard_v1_migration } from "./migration_pb.ts";
 import type { Commitment, KeyRange, Outcome, PointRead, Refusal, RowsChange, RowsRead, TransactionId } from "./transaction_pb.ts";
 import { file_khonsu_shard_v1_transaction } from "./transaction_pb.ts";
-import type { UploadAnswer, UploadRequest } from "./upload_pb.ts";
+import type { UploadRequest, UploadResponse } from "./upload_pb.ts";
 import { file_khonsu_shard_v1_upload } from "./upload_pb.ts";
 import type { Message, UnknownEnum } from "@bufbuild/protobuf";
 
@@ -21,7 +21,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file khonsu/shard/v1/request.proto.
  */
 export const file_khonsu_shard_v1_request: GenFile = /*@__PURE__*/
-  fileDesc("Ch1raG9uc3Uvc2hhcmQvdjEvcmVxdWVzdC5wcm90bxIPa2hvbnN1LnNoYXJkLnYxIpkFCgxTaGFyZFJlcXVlc3QSKQoHY29tbWFuZBgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5FbnRyeUgAEjEKB2lucXVpcmUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZEgAEiwKBHJlYWQYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhZFJlcXVlc3RIABI4CgppZGVudGl0aWVzGAQgASgLMiIua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNSZXF1ZXN0SAASLwoIdmFsaWRhdGUYBSABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEjIKB2NoYW5nZXMYBiABKAsyHy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlc1JlcXVlc3RIABIzCgxhd2FpdF9jaGFuZ2UYByABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEiwKBHR1cm4YCCABKAsyHC5raG9uc3Uuc2hhcmQudjEuVHVyblJlcXVlc3RIABIuCgVwaWVjZRgJIAEoCzIdLmtob25zdS5zaGFyZC52MS5QaWVjZVJlcXVlc3RIABIuCgVyZWFjaBgKIAEoCzIdLmtob25zdS5zaGFyZC52MS5SZWFjaFJlcXVlc3RIABIuCgVzaGlmdBgLIAEoCzIdLmtob25zdS5zaGFyZC52MS5TaGlmdFJlcXVlc3RIABIuCgVydWxlcxgMIAEoCzIdLmtob25zdS5zaGFyZC52MS5SdWxlc1JlcXVlc3RIABIwCgZ1cGxvYWQYFCABKAsyHi5raG9uc3Uuc2hhcmQudjEuVXBsb2FkUmVxdWVzdEgAQgkKB3JlcXVlc3QidgoMUnVsZXNSZXF1ZXN0Eg8KB29mX25vZGUYASABKAgSFAoHZWRpdGlvbhgCIAEoBEgAiAEBEhUKCGF0X2xlYXN0GAMgASgESAGIAQESDwoHcGFzc2l2ZRgEIAEoCEIKCghfZWRpdGlvbkILCglfYXRfbGVhc3QiZwoMU2hpZnRSZXF1ZXN0EicKB2NvbW1hbmQYASABKAsyFi5raG9uc3Uuc2hhcmQudjEuRW50cnkSLgoGZGlnZXN0GAIgASgLMh4ua2hvbnN1LnNoYXJkLnYxLkRpZ2VzdFJlcXVlc3QiHgoNRGlnZXN0UmVxdWVzdBINCgVzaGlmdBgBIAEoDSIsCgxQaWVjZVJlcXVlc3QSDgoGYW5zd2VyGAEgASgEEgwKBGZyb20YAiABKAQigQIKC1JlYWRSZXF1ZXN0EicKBHRpbWUYASABKA4yGS5raG9uc3Uuc2hhcmQudjEuUmVhZFRpbWUSEQoJdGltZXN0YW1wGAIgASgEEg0KBWZyZXNoGAMgASgIEgwKBGtleXMYBCADKAwSLQoGcmFuZ2VzGAUgAygLMh0ua2hvbnN1LnNoYXJkLnYxLlJhbmdlUmVxdWVzdBIPCgdlZGl0aW9uGAYgASgNEicKBHJvd3MYByADKAsyGS5raG9uc3Uuc2hhcmQudjEuUm93c1JlYWQSMAoHYXNzdW1lZBgIIAMoCzIfLmtob25zdS5zaGFyZC52MS5Bc3N1bWVkT3V0Y29tZSJSCg5Bc3N1bWVkT3V0Y29tZRIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEhQKDGNvbW1pdHRlZF9hdBgCIAEoBCKbAQoMUmFuZ2VSZXF1ZXN0EigKBXJhbmdlGAEgASgLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg8KB3JldmVyc2UYAiABKAgSDQoFbGltaXQYAyABKA0SEQoJYnl0ZXNfbWF4GAQgASgEEhsKDnN1bW1hcmllc19mcm9tGAUgASgESACIAQFCEQoPX3N1bW1hcmllc19mcm9tImsKDFJlYWNoUmVxdWVzdBINCgVzaW5jZRgBIAEoBBILCgNjdXQYAiADKAQSDwoHZWRpdGlvbhgDIAEoDRIuCgZyZXNjdWUYBCABKAsyHi5raG9uc3Uuc2hhcmQudjEuUmVzY3VlUmVxdWVzdCI8Cg1SZXNjdWVSZXF1ZXN0EisKA2lkcxgBIAMoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkIjIKEUlkZW50aXRpZXNSZXF1ZXN0EgwKBGtleXMYASADKAwSDwoHZWRpdGlvbhgCIAEoDSKuAQoKVmFsaWRhdGlvbhIQCghzbmFwc2hvdBgBIAEoBBIpCgVyZWFkcxgCIAMoCzIaLmtob25zdS5zaGFyZC52MS5Qb2ludFJlYWQSKQoGcmFuZ2VzGAMgAygLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg8KB2VkaXRpb24YBCABKA0SJwoEcm93cxgFIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZCKlAQoOQ2hhbmdlc1JlcXVlc3QSEgoFYWZ0ZXIYASABKARIAIgBARIoCgVyYW5nZRgCIAEoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZRIPCgdlZGl0aW9uGAMgASgNEhYKCXRvbGRfZnJvbRgEIAEoBEgBiAEBEhQKDGtub3dzX3RhYmxlcxgFIAEoCEIICgZfYWZ0ZXJCDAoKX3RvbGRfZnJvbSJKCgtUdXJuUmVxdWVzdBINCgV0b2tlbhgBIAEoBBINCgVzaW5jZRgCIAEoBBIPCgd3cml0dGVuGAMgAygMEgwKBHJlYWQYBCADKAwiwwUKC1NoYXJkQW5zd2VyEi8KBnN0YXR1cxgBIAEoCzIdLmtob25zdS5zaGFyZC52MS5TdGF0dXNBbnN3ZXJIABIrCgRyZWFkGAIgASgLMhsua2hvbnN1LnNoYXJkLnYxLlJlYWRBbnN3ZXJIABIaChBzbmFwc2hvdF90b29fb2xkGAMgASgESAASMQoHY2hhbmdlcxgEIAEoCzIeLmtob25zdS5zaGFyZC52MS5DaGFuZ2VzQW5zd2VySAASNwoKaWRlbnRpdGllcxgFIAEoCzIhLmtob25zdS5zaGFyZC52MS5JZGVudGl0aWVzQW5zd2VySAASJwoFdmFsaWQYBiABKAsyFi5raG9uc3Uuc2hhcmQudjEuVmFsaWRIABISCghvdXRkYXRlZBgHIAEoBEgAEhUKC3VuYXZhaWxhYmxlGAggASgJSAASFAoKY2xvY2tfc2tldxgJIAEoBEgAEisKBHR1cm4YCiABKAsyGy5raG9uc3Uuc2hhcmQudjEuVHVybkFuc3dlckgAEisKBGhlbGQYCyABKAsyGy5raG9uc3Uuc2hhcmQudjEuSGVsZEFuc3dlckgAEg8KBXBpZWNlGAwgASgMSAASLQoFcmVhY2gYDSABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhY2hBbnN3ZXJIABIrCgVtb3ZlZBgOIAEoCzIaLmtob25zdS5zaGFyZC52MS5LZXlMYXlvdXRIABIzCghzaGlmdGluZxgPIAEoCzIfLmtob25zdS5zaGFyZC52MS5TaGlmdGluZ0Fuc3dlckgAEi0KBXJ1bGVzGBAgASgLMhwua2hvbnN1LnNoYXJkLnYxLlJ1bGVzQW5zd2VySAASLwoGdXBsb2FkGBQgASgLMh0ua2hvbnN1LnNoYXJkLnYxLlVwbG9hZEFuc3dlckgAQggKBmFuc3dlciIeCgtSdWxlc0Fuc3dlchIPCgd2ZXJzaW9uGAEgASgEInAKDlNoaWZ0aW5nQW5zd2VyEg8KB2VkaXRpb24YASABKA0SLQoFc3RhdGUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuU2hpZnRpbmdTdGF0ZRITCgZkaWdlc3QYAyABKA1IAIgBAUIJCgdfZGlnZXN0IisKCkhlbGRBbnN3ZXISDgoGbnVtYmVyGAEgASgEEg0KBWJ5dGVzGAIgASgEIt8BCgxTdGF0dXNBbnN3ZXISDQoFY2xvY2sYASABKAQSKwoHdW5rbm93bhgCIAEoCzIYLmtob25zdS5zaGFyZC52MS5Vbmtub3duSAASLwoIcHJlcGFyZWQYAyABKAsyGy5raG9uc3Uuc2hhcmQudjEuQ29tbWl0bWVudEgAEisKB291dGNvbWUYBCABKAsyGC5raG9uc3Uuc2hhcmQudjEuT3V0Y29tZUgAEisKB3JlZnVzZWQYBSABKAsyGC5raG9uc3Uuc2hhcmQudjEuUmVmdXNhbEgAQggKBnN0YXR1cyJvCgtSZWFjaEFuc3dlchINCgV1cF90bxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSEwoLdGFrZW5fdXBfdG8YAyABKAQSLAoGcmVzY3VlGAQgASgLMhwua2hvbnN1LnNoYXJkLnYxLlJlc2N1ZUZhY3RzIsQBCgtSZXNjdWVGYWN0cxINCgVjbG9jaxgBIAEoBBIUCgxoYXNfbWFqb3JpdHkYAiABKAgSMgoIcHJlcGFyZWQYAyADKAsyIC5raG9uc3Uuc2hhcmQudjEuUHJlcGFyZWRTdW1tYXJ5Ei8KCG91dGNvbWVzGAQgAygLMh0ua2hvbnN1LnNoYXJkLnYxLktub3duT3V0Y29tZRIrCgZzaGFyZWQYBSADKAsyGy5raG9uc3Uuc2hhcmQudjEuU2hhcmVkV2l0aCJ0Cg9QcmVwYXJlZFN1bW1hcnkSKgoCaWQYASABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZBIRCgl0aW1lc3RhbXAYAiABKAQSFAoMcGFydGljaXBhbnRzGAMgAygNEgwKBGtleXMYBCADKAwi1QEKDEtub3duT3V0Y29tZRIqCgJpZBgBIAEoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkEjAKBGtpbmQYAiABKA4yIi5raG9uc3Uuc2hhcmQudjEuS25vd25PdXRjb21lLktpbmQSEQoJdGltZXN0YW1wGAMgASgEIlQKBEtpbmQSFAoQS0lORF9VTlNQRUNJRklFRBAAEhIKDktJTkRfQ09NTUlUVEVEEAESEAoMS0lORF9BQk9SVEVEEAISEAoMS0lORF9FWFBJUkVEEAMiQAoKU2hhcmVkV2l0aBINCgVzaGFyZBgBIAEoDRISCgprbm93bl9mcm9tGAIgASgEEg8KB2NvbW1pdHMYAyADKAQiHQoKVHVybkFuc3dlchIPCgdncmFudGVkGAEgASgIIgkKB1Vua25vd24iJQoFVmFsaWQSEgoFY2xvY2sYASABKARIAIgBAUIICgZfY2xvY2sirQEKClJlYWRBbnN3ZXISCgoCYXQYASABKAQSDgoGbmV3ZXN0GAIgASgIEisKB2VudHJpZXMYAyADKAsyGi5raG9uc3Uuc2hhcmQudjEuUmVhZEVudHJ5EiwKBnJhbmdlcxgEIAMoCzIcLmtob25zdS5zaGFyZC52MS5SYW5nZVJlc3VsdBIoCgRyb3dzGAUgAygLMhoua2hvbnN1LnNoYXJkLnYxLkZvdW5kUm93cyLqAQoJRm91bmRSb3dzEgsKA2tleRgBIAEoDBIPCgd2ZXJzaW9uGAIgASgEEg0KBXNpbmNlGAMgASgEEhIKBWZvdW5kGAQgASgMSACIAQESFwoKZGVmaW5pdGlvbhgFIAEoDEgBiAEBEhcKCmtleV9jb2x1bW4YBiABKAxIAogBARISCgVjb3VudBgHIAEoBEgDiAEBEhYKCXBvc2l0aW9ucxgIIAEoDEgEiAEBQggKBl9mb3VuZEINCgtfZGVmaW5pdGlvbkINCgtfa2V5X2NvbHVtbkIICgZfY291bnRCDAoKX3Bvc2l0aW9ucyJQCglSZWFkRW50cnkSCwoDa2V5GAEgASgMEg8KB3ZlcnNpb24YAiABKAQSJQoFdmFsdWUYAyABKAsyFi5raG9uc3Uuc2hhcmQudjEuVmFsdWUiFwoFVmFsdWUSDgoGY2h1bmtzGAEgAygMIrwBCgtSYW5nZVJlc3VsdBIrCgdlbnRyaWVzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLlJlYWRFbnRyeRIqCgdjb3ZlcmVkGAIgASgLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEgsKA2N1dBgDIAEoCBIVCg1oYXNfc3VtbWFyaWVzGAQgASgIEjAKCXN1bW1hcmllcxgFIAMoCzIdLmtob25zdS5zaGFyZC52MS5WYWx1ZVN1bW1hcnkicQoMVmFsdWVTdW1tYXJ5EgsKA2tleRgBIAEoDBIMCgRyb3dzGAIgASgEEg0KBWJ5dGVzGAMgASgEEhcKCmRlZmluaXRpb24YBCABKAxIAIgBARIPCgdjb2x1bW5zGAUgASgMQg0KC19kZWZpbml0aW9uIkIKEElkZW50aXRpZXNBbnN3ZXISLgoKaWRlbnRpdGllcxgBIAMoCzIaLmtob25zdS5zaGFyZC52MS5Qb2ludFJlYWQiSwoNQ2hhbmdlc0Fuc3dlchIrCgdjb21taXRzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLkNoYW5nZVNldBINCgV1cF90bxgCIAEoBCJMCglDaGFuZ2VTZXQSEQoJdGltZXN0YW1wGAEgASgEEiwKB2NoYW5nZXMYAiADKAsyGy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlZEtleSJrCgpDaGFuZ2VkS2V5EgsKA2tleRgBIAEoDBIlCgV2YWx1ZRgCIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWx1ZRIpCgRyb3dzGAMgAygLMhsua2hvbnN1LnNoYXJkLnYxLlJvd3NDaGFuZ2UqaAoIUmVhZFRpbWUSGQoVUkVBRF9USU1FX1VOU1BFQ0lGSUVEEAASEwoPUkVBRF9USU1FX0VYQUNUEAESFgoSUkVBRF9USU1FX0FUX0xFQVNUEAISFAoQUkVBRF9USU1FX05FV0VTVBADYgZwcm90bzM", [file_khonsu_shard_v1_entry, file_khonsu_shard_v1_shift, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
+  fileDesc("Ch1raG9uc3Uvc2hhcmQvdjEvcmVxdWVzdC5wcm90bxIPa2hvbnN1LnNoYXJkLnYxIrQFCgxTaGFyZFJlcXVlc3QSKQoHY29tbWFuZBgBIAEoCzIWLmtob25zdS5zaGFyZC52MS5FbnRyeUgAEjEKB2lucXVpcmUYAiABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZEgAEiwKBHJlYWQYAyABKAsyHC5raG9uc3Uuc2hhcmQudjEuUmVhZFJlcXVlc3RIABI4CgppZGVudGl0aWVzGAQgASgLMiIua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNSZXF1ZXN0SAASLwoIdmFsaWRhdGUYBSABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEjIKB2NoYW5nZXMYBiABKAsyHy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlc1JlcXVlc3RIABIzCgxhd2FpdF9jaGFuZ2UYByABKAsyGy5raG9uc3Uuc2hhcmQudjEuVmFsaWRhdGlvbkgAEiwKBHR1cm4YCCABKAsyHC5raG9uc3Uuc2hhcmQudjEuTG9ja1JlcXVlc3RIABIuCgVwaWVjZRgJIAEoCzIdLmtob25zdS5zaGFyZC52MS5QaWVjZVJlcXVlc3RIABIuCgVyZWFjaBgKIAEoCzIdLmtob25zdS5zaGFyZC52MS5SZWFjaFJlcXVlc3RIABI2CgltaWdyYXRpb24YCyABKAsyIS5raG9uc3Uuc2hhcmQudjEuTWlncmF0aW9uUmVxdWVzdEgAEkEKD2ZlYXR1cmVfdmVyc2lvbhgMIAEoCzImLmtob25zdS5zaGFyZC52MS5GZWF0dXJlVmVyc2lvblJlcXVlc3RIABIwCgZ1cGxvYWQYFCABKAsyHi5raG9uc3Uuc2hhcmQudjEuVXBsb2FkUmVxdWVzdEgAQgkKB3JlcXVlc3QiewoVRmVhdHVyZVZlcnNpb25SZXF1ZXN0Eg8KB29mX25vZGUYASABKAgSEgoFZXBvY2gYAiABKARIAIgBARIVCghhdF9sZWFzdBgDIAEoBEgBiAEBEg8KB3Bhc3NpdmUYBCABKAhCCAoGX2Vwb2NoQgsKCV9hdF9sZWFzdCJrChBNaWdyYXRpb25SZXF1ZXN0EicKB2NvbW1hbmQYASABKAsyFi5raG9uc3Uuc2hhcmQudjEuRW50cnkSLgoGZGlnZXN0GAIgASgLMh4ua2hvbnN1LnNoYXJkLnYxLkRpZ2VzdFJlcXVlc3QiKQoNRGlnZXN0UmVxdWVzdBIYChBtaWdyYXRpb25fbnVtYmVyGAEgASgNIi4KDFBpZWNlUmVxdWVzdBIQCghyZXNwb25zZRgBIAEoBBIMCgRmcm9tGAIgASgEIv8BCgtSZWFkUmVxdWVzdBInCgR0aW1lGAEgASgOMhkua2hvbnN1LnNoYXJkLnYxLlJlYWRUaW1lEhEKCXRpbWVzdGFtcBgCIAEoBBINCgVmcmVzaBgDIAEoCBIMCgRrZXlzGAQgAygMEi0KBnJhbmdlcxgFIAMoCzIdLmtob25zdS5zaGFyZC52MS5SYW5nZVJlcXVlc3QSDQoFZXBvY2gYBiABKA0SJwoEcm93cxgHIAMoCzIZLmtob25zdS5zaGFyZC52MS5Sb3dzUmVhZBIwCgdhc3N1bWVkGAggAygLMh8ua2hvbnN1LnNoYXJkLnYxLkFzc3VtZWRPdXRjb21lIlIKDkFzc3VtZWRPdXRjb21lEioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSFAoMY29tbWl0dGVkX2F0GAIgASgEIpsBCgxSYW5nZVJlcXVlc3QSKAoFcmFuZ2UYASABKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USDwoHcmV2ZXJzZRgCIAEoCBINCgVsaW1pdBgDIAEoDRIRCglieXRlc19tYXgYBCABKAQSGwoOc3VtbWFyaWVzX2Zyb20YBSABKARIAIgBAUIRCg9fc3VtbWFyaWVzX2Zyb20iaQoMUmVhY2hSZXF1ZXN0Eg0KBXNpbmNlGAEgASgEEgsKA2N1dBgCIAMoBBINCgVlcG9jaBgDIAEoDRIuCgZyZXNjdWUYBCABKAsyHi5raG9uc3Uuc2hhcmQudjEuUmVzY3VlUmVxdWVzdCI8Cg1SZXNjdWVSZXF1ZXN0EisKA2lkcxgBIAMoCzIeLmtob25zdS5zaGFyZC52MS5UcmFuc2FjdGlvbklkIjAKEUlkZW50aXRpZXNSZXF1ZXN0EgwKBGtleXMYASADKAwSDQoFZXBvY2gYAiABKA0irAEKClZhbGlkYXRpb24SEAoIc25hcHNob3QYASABKAQSKQoFcmVhZHMYAiADKAsyGi5raG9uc3Uuc2hhcmQudjEuUG9pbnRSZWFkEikKBnJhbmdlcxgDIAMoCzIZLmtob25zdS5zaGFyZC52MS5LZXlSYW5nZRINCgVlcG9jaBgEIAEoDRInCgRyb3dzGAUgAygLMhkua2hvbnN1LnNoYXJkLnYxLlJvd3NSZWFkIqYBCg5DaGFuZ2VzUmVxdWVzdBISCgVhZnRlchgBIAEoBEgAiAEBEigKBXJhbmdlGAIgASgLMhkua2hvbnN1LnNoYXJkLnYxLktleVJhbmdlEg0KBWVwb2NoGAMgASgNEhYKCXRvbGRfZnJvbRgEIAEoBEgBiAEBEhcKD3N1cHBvcnRzX3RhYmxlcxgFIAEoCEIICgZfYWZ0ZXJCDAoKX3RvbGRfZnJvbSJKCgtMb2NrUmVxdWVzdBINCgV0b2tlbhgBIAEoBBINCgVzaW5jZRgCIAEoBBIPCgd3cml0dGVuGAMgAygMEgwKBHJlYWQYBCADKAwi9gUKDVNoYXJkUmVzcG9uc2USMQoGc3RhdHVzGAEgASgLMh8ua2hvbnN1LnNoYXJkLnYxLlN0YXR1c1Jlc3BvbnNlSAASLQoEcmVhZBgCIAEoCzIdLmtob25zdS5zaGFyZC52MS5SZWFkUmVzcG9uc2VIABIaChBzbmFwc2hvdF90b29fb2xkGAMgASgESAASMwoHY2hhbmdlcxgEIAEoCzIgLmtob25zdS5zaGFyZC52MS5DaGFuZ2VzUmVzcG9uc2VIABI5CgppZGVudGl0aWVzGAUgASgLMiMua2hvbnN1LnNoYXJkLnYxLklkZW50aXRpZXNSZXNwb25zZUgAEicKBXZhbGlkGAYgASgLMhYua2hvbnN1LnNoYXJkLnYxLlZhbGlkSAASEgoIb3V0ZGF0ZWQYByABKARIABIVCgt1bmF2YWlsYWJsZRgIIAEoCUgAEhQKCmNsb2NrX3NrZXcYCSABKARIABItCgR0dXJuGAogASgLMh0ua2hvbnN1LnNoYXJkLnYxLkxvY2tSZXNwb25zZUgAEi0KBGhlbGQYCyABKAsyHS5raG9uc3Uuc2hhcmQudjEuSGVsZFJlc3BvbnNlSAASDwoFcGllY2UYDCABKAxIABIvCgVyZWFjaBgNIAEoCzIeLmtob25zdS5zaGFyZC52MS5SZWFjaFJlc3BvbnNlSAASKwoFbW92ZWQYDiABKAsyGi5raG9uc3Uuc2hhcmQudjEuS2V5TGF5b3V0SAASPQoPbWlncmF0aW9uX3N0YXRlGA8gASgLMiIua2hvbnN1LnNoYXJkLnYxLk1pZ3JhdGlvblJlc3BvbnNlSAASQgoPZmVhdHVyZV92ZXJzaW9uGBAgASgLMicua2hvbnN1LnNoYXJkLnYxLkZlYXR1cmVWZXJzaW9uUmVzcG9uc2VIABIxCgZ1cGxvYWQYFCABKAsyHy5raG9uc3Uuc2hhcmQudjEuVXBsb2FkUmVzcG9uc2VIAEIKCghyZXNwb25zZSIpChZGZWF0dXJlVmVyc2lvblJlc3BvbnNlEg8KB3ZlcnNpb24YASABKAQicgoRTWlncmF0aW9uUmVzcG9uc2USDQoFZXBvY2gYASABKA0SLgoFc3RhdGUYAiABKAsyHy5raG9uc3Uuc2hhcmQudjEuTWlncmF0aW9uU3RhdGUSEwoGZGlnZXN0GAMgASgNSACIAQFCCQoHX2RpZ2VzdCItCgxIZWxkUmVzcG9uc2USDgoGbnVtYmVyGAEgASgEEg0KBWJ5dGVzGAIgASgEIuEBCg5TdGF0dXNSZXNwb25zZRINCgVjbG9jaxgBIAEoBBIrCgd1bmtub3duGAIgASgLMhgua2hvbnN1LnNoYXJkLnYxLlVua25vd25IABIvCghwcmVwYXJlZBgDIAEoCzIbLmtob25zdS5zaGFyZC52MS5Db21taXRtZW50SAASKwoHb3V0Y29tZRgEIAEoCzIYLmtob25zdS5zaGFyZC52MS5PdXRjb21lSAASKwoHcmVmdXNlZBgFIAEoCzIYLmtob25zdS5zaGFyZC52MS5SZWZ1c2FsSABCCAoGc3RhdHVzInEKDVJlYWNoUmVzcG9uc2USDQoFdXBfdG8YASABKAQSDgoGYWdlX21zGAIgASgEEhMKC3Rha2VuX3VwX3RvGAMgASgEEiwKBnJlc2N1ZRgEIAEoCzIcLmtob25zdS5zaGFyZC52MS5SZXNjdWVGYWN0cyLEAQoLUmVzY3VlRmFjdHMSDQoFY2xvY2sYASABKAQSFAoMaGFzX21ham9yaXR5GAIgASgIEjIKCHByZXBhcmVkGAMgAygLMiAua2hvbnN1LnNoYXJkLnYxLlByZXBhcmVkU3VtbWFyeRIvCghvdXRjb21lcxgEIAMoCzIdLmtob25zdS5zaGFyZC52MS5Lbm93bk91dGNvbWUSKwoGc2hhcmVkGAUgAygLMhsua2hvbnN1LnNoYXJkLnYxLlNoYXJlZFdpdGgidAoPUHJlcGFyZWRTdW1tYXJ5EioKAmlkGAEgASgLMh4ua2hvbnN1LnNoYXJkLnYxLlRyYW5zYWN0aW9uSWQSEQoJdGltZXN0YW1wGAIgASgEEhQKDHBhcnRpY2lwYW50cxgDIAMoDRIMCgRrZXlzGAQgAygMItUBCgxLbm93bk91dGNvbWUSKgoCaWQYASABKAsyHi5raG9uc3Uuc2hhcmQudjEuVHJhbnNhY3Rpb25JZBIwCgRraW5kGAIgASgOMiIua2hvbnN1LnNoYXJkLnYxLktub3duT3V0Y29tZS5LaW5kEhEKCXRpbWVzdGFtcBgDIAEoBCJUCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABISCg5LSU5EX0NPTU1JVFRFRBABEhAKDEtJTkRfQUJPUlRFRBACEhAKDEtJTkRfRVhQSVJFRBADIkAKClNoYXJlZFdpdGgSDQoFc2hhcmQYASABKA0SEgoKa25vd25fZnJvbRgCIAEoBBIPCgdjb21taXRzGAMgAygEIh8KDExvY2tSZXNwb25zZRIPCgdncmFudGVkGAEgASgIIgkKB1Vua25vd24iJQoFVmFsaWQSEgoFY2xvY2sYASABKARIAIgBAUIICgZfY2xvY2sirwEKDFJlYWRSZXNwb25zZRIKCgJhdBgBIAEoBBIOCgZuZXdlc3QYAiABKAgSKwoHZW50cmllcxgDIAMoCzIaLmtob25zdS5zaGFyZC52MS5SZWFkRW50cnkSLAoGcmFuZ2VzGAQgAygLMhwua2hvbnN1LnNoYXJkLnYxLlJhbmdlUmVzdWx0EigKBHJvd3MYBSADKAsyGi5raG9uc3Uuc2hhcmQudjEuRm91bmRSb3dzIuoBCglGb3VuZFJvd3MSCwoDa2V5GAEgASgMEg8KB3ZlcnNpb24YAiABKAQSDQoFc2luY2UYAyABKAQSEgoFZm91bmQYBCABKAxIAIgBARIXCgpkZWZpbml0aW9uGAUgASgMSAGIAQESFwoKa2V5X2NvbHVtbhgGIAEoDEgCiAEBEhIKBWNvdW50GAcgASgESAOIAQESFgoJcG9zaXRpb25zGAggASgMSASIAQFCCAoGX2ZvdW5kQg0KC19kZWZpbml0aW9uQg0KC19rZXlfY29sdW1uQggKBl9jb3VudEIMCgpfcG9zaXRpb25zIlAKCVJlYWRFbnRyeRILCgNrZXkYASABKAwSDwoHdmVyc2lvbhgCIAEoBBIlCgV2YWx1ZRgDIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWx1ZSIXCgVWYWx1ZRIOCgZjaHVua3MYASADKAwivAEKC1JhbmdlUmVzdWx0EisKB2VudHJpZXMYASADKAsyGi5raG9uc3Uuc2hhcmQudjEuUmVhZEVudHJ5EioKB2NvdmVyZWQYAiABKAsyGS5raG9uc3Uuc2hhcmQudjEuS2V5UmFuZ2USCwoDY3V0GAMgASgIEhUKDWhhc19zdW1tYXJpZXMYBCABKAgSMAoJc3VtbWFyaWVzGAUgAygLMh0ua2hvbnN1LnNoYXJkLnYxLlZhbHVlU3VtbWFyeSJxCgxWYWx1ZVN1bW1hcnkSCwoDa2V5GAEgASgMEgwKBHJvd3MYAiABKAQSDQoFYnl0ZXMYAyABKAQSFwoKZGVmaW5pdGlvbhgEIAEoDEgAiAEBEg8KB2NvbHVtbnMYBSABKAxCDQoLX2RlZmluaXRpb24iRAoSSWRlbnRpdGllc1Jlc3BvbnNlEi4KCmlkZW50aXRpZXMYASADKAsyGi5raG9uc3Uuc2hhcmQudjEuUG9pbnRSZWFkIk0KD0NoYW5nZXNSZXNwb25zZRIrCgdjb21taXRzGAEgAygLMhoua2hvbnN1LnNoYXJkLnYxLkNoYW5nZVNldBINCgV1cF90bxgCIAEoBCJMCglDaGFuZ2VTZXQSEQoJdGltZXN0YW1wGAEgASgEEiwKB2NoYW5nZXMYAiADKAsyGy5raG9uc3Uuc2hhcmQudjEuQ2hhbmdlZEtleSJrCgpDaGFuZ2VkS2V5EgsKA2tleRgBIAEoDBIlCgV2YWx1ZRgCIAEoCzIWLmtob25zdS5zaGFyZC52MS5WYWx1ZRIpCgRyb3dzGAMgAygLMhsua2hvbnN1LnNoYXJkLnYxLlJvd3NDaGFuZ2UqaAoIUmVhZFRpbWUSGQoVUkVBRF9USU1FX1VOU1BFQ0lGSUVEEAASEwoPUkVBRF9USU1FX0VYQUNUEAESFgoSUkVBRF9USU1FX0FUX0xFQVNUEAISFAoQUkVBRF9USU1FX05FV0VTVBADYgZwcm90bzM", [file_khonsu_shard_v1_entry, file_khonsu_shard_v1_migration, file_khonsu_shard_v1_transaction, file_khonsu_shard_v1_upload]);
 
 /**
  * @generated from message khonsu.shard.v1.ShardRequest
@@ -78,9 +78,9 @@ export type ShardRequest = Message<"khonsu.shard.v1.ShardRequest"> & {
     case: "awaitChange";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.TurnRequest turn = 8;
+     * @generated from field: khonsu.shard.v1.LockRequest turn = 8;
      */
-    value: TurnRequest;
+    value: LockRequest;
     case: "turn";
   } | {
     /**
@@ -100,16 +100,16 @@ export type ShardRequest = Message<"khonsu.shard.v1.ShardRequest"> & {
     /**
      * A step of a key migration. Only nodes send this.
      *
-     * @generated from field: khonsu.shard.v1.ShiftRequest shift = 11;
+     * @generated from field: khonsu.shard.v1.MigrationRequest migration = 11;
      */
-    value: ShiftRequest;
-    case: "shift";
+    value: MigrationRequest;
+    case: "migration";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.RulesRequest rules = 12;
+     * @generated from field: khonsu.shard.v1.FeatureVersionRequest feature_version = 12;
      */
-    value: RulesRequest;
-    case: "rules";
+    value: FeatureVersionRequest;
+    case: "featureVersion";
   } | {
     /**
      * @generated from field: khonsu.shard.v1.UploadRequest upload = 20;
@@ -129,9 +129,9 @@ export const ShardRequestSchema: GenMessage<ShardRequest> = /*@__PURE__*/
 /**
  * Requests the highest feature version that the shard accepts.
  *
- * @generated from message khonsu.shard.v1.RulesRequest
+ * @generated from message khonsu.shard.v1.FeatureVersionRequest
  */
-export type RulesRequest = Message<"khonsu.shard.v1.RulesRequest"> & {
+export type FeatureVersionRequest = Message<"khonsu.shard.v1.FeatureVersionRequest"> & {
   /**
    * Requests the version that the node supports instead. Only nodes send this.
    *
@@ -142,9 +142,9 @@ export type RulesRequest = Message<"khonsu.shard.v1.RulesRequest"> & {
   /**
    * The shard epoch in the client's map. Absent: it is not compared.
    *
-   * @generated from field: optional uint64 edition = 2;
+   * @generated from field: optional uint64 epoch = 2;
    */
-  edition?: bigint | undefined;
+  epoch?: bigint | undefined;
 
   /**
    * From the source shard of a key migration: its own version, to which the shard has to switch.
@@ -162,16 +162,16 @@ export type RulesRequest = Message<"khonsu.shard.v1.RulesRequest"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.RulesRequest.
- * Use `create(RulesRequestSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.FeatureVersionRequest.
+ * Use `create(FeatureVersionRequestSchema)` to create a new message.
  */
-export const RulesRequestSchema: GenMessage<RulesRequest> = /*@__PURE__*/
+export const FeatureVersionRequestSchema: GenMessage<FeatureVersionRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 1);
 
 /**
- * @generated from message khonsu.shard.v1.ShiftRequest
+ * @generated from message khonsu.shard.v1.MigrationRequest
  */
-export type ShiftRequest = Message<"khonsu.shard.v1.ShiftRequest"> & {
+export type MigrationRequest = Message<"khonsu.shard.v1.MigrationRequest"> & {
   /**
    * For the shard's log. Absent: only report the progress of key migrations.
    *
@@ -186,10 +186,10 @@ export type ShiftRequest = Message<"khonsu.shard.v1.ShiftRequest"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.ShiftRequest.
- * Use `create(ShiftRequestSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.MigrationRequest.
+ * Use `create(MigrationRequestSchema)` to create a new message.
  */
-export const ShiftRequestSchema: GenMessage<ShiftRequest> = /*@__PURE__*/
+export const MigrationRequestSchema: GenMessage<MigrationRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 2);
 
 /**
@@ -199,9 +199,9 @@ export const ShiftRequestSchema: GenMessage<ShiftRequest> = /*@__PURE__*/
  */
 export type DigestRequest = Message<"khonsu.shard.v1.DigestRequest"> & {
   /**
-   * @generated from field: uint32 shift = 1;
+   * @generated from field: uint32 migration_number = 1;
    */
-  shift: number;
+  migrationNumber: number;
 };
 
 /**
@@ -216,11 +216,11 @@ export const DigestRequestSchema: GenMessage<DigestRequest> = /*@__PURE__*/
  */
 export type PieceRequest = Message<"khonsu.shard.v1.PieceRequest"> & {
   /**
-   * `HeldAnswer.number`.
+   * `HeldResponse.number`.
    *
-   * @generated from field: uint64 answer = 1;
+   * @generated from field: uint64 response = 1;
    */
-  answer: bigint;
+  response: bigint;
 
   /**
    * The first byte of the piece.
@@ -271,9 +271,9 @@ export type ReadRequest = Message<"khonsu.shard.v1.ReadRequest"> & {
   /**
    * The shard epoch in the client's map, here and in the other requests. Absent: 0.
    *
-   * @generated from field: uint32 edition = 6;
+   * @generated from field: uint32 epoch = 6;
    */
-  edition: number;
+  epoch: number;
 
   /**
    * @generated from field: repeated khonsu.shard.v1.RowsRead rows = 7;
@@ -383,12 +383,12 @@ export type ReachRequest = Message<"khonsu.shard.v1.ReachRequest"> & {
   cut: bigint[];
 
   /**
-   * @generated from field: uint32 edition = 3;
+   * @generated from field: uint32 epoch = 3;
    */
-  edition: number;
+  epoch: number;
 
   /**
-   * Requests `ReachAnswer.rescue`. Earlier releases refuse it.
+   * Requests `ReachResponse.rescue`. Earlier releases refuse it.
    *
    * @generated from field: khonsu.shard.v1.RescueRequest rescue = 4;
    */
@@ -431,9 +431,9 @@ export type IdentitiesRequest = Message<"khonsu.shard.v1.IdentitiesRequest"> & {
   keys: Uint8Array[];
 
   /**
-   * @generated from field: uint32 edition = 2;
+   * @generated from field: uint32 epoch = 2;
    */
-  edition: number;
+  epoch: number;
 };
 
 /**
@@ -463,9 +463,9 @@ export type Validation = Message<"khonsu.shard.v1.Validation"> & {
   ranges: KeyRange[];
 
   /**
-   * @generated from field: uint32 edition = 4;
+   * @generated from field: uint32 epoch = 4;
    */
-  edition: number;
+  epoch: number;
 
   /**
    * @generated from field: repeated khonsu.shard.v1.RowsRead rows = 5;
@@ -497,9 +497,9 @@ export type ChangesRequest = Message<"khonsu.shard.v1.ChangesRequest"> & {
   range?: KeyRange | undefined;
 
   /**
-   * @generated from field: uint32 edition = 3;
+   * @generated from field: uint32 epoch = 3;
    */
-  edition: number;
+  epoch: number;
 
   /**
    * The timestamp from which the watch has received changes. Absent: it does not accept row-level changes.
@@ -512,9 +512,9 @@ export type ChangesRequest = Message<"khonsu.shard.v1.ChangesRequest"> & {
    * Whether the watch can apply changes to tables with composite keys, and can widen dictionaries. It is sent
    * only to a shard of feature version 3 or later.
    *
-   * @generated from field: bool knows_tables = 5;
+   * @generated from field: bool supports_tables = 5;
    */
-  knowsTables: boolean;
+  supportsTables: boolean;
 };
 
 /**
@@ -528,9 +528,9 @@ export const ChangesRequestSchema: GenMessage<ChangesRequest> = /*@__PURE__*/
  * Requests an advisory lock on keys, which is only a hint and affects no outcome. Without keys, it releases
  * the lock that is held.
  *
- * @generated from message khonsu.shard.v1.TurnRequest
+ * @generated from message khonsu.shard.v1.LockRequest
  */
-export type TurnRequest = Message<"khonsu.shard.v1.TurnRequest"> & {
+export type LockRequest = Message<"khonsu.shard.v1.LockRequest"> & {
   /**
    * Identifies the transaction that holds or waits for the lock.
    *
@@ -561,30 +561,30 @@ export type TurnRequest = Message<"khonsu.shard.v1.TurnRequest"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.TurnRequest.
- * Use `create(TurnRequestSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.LockRequest.
+ * Use `create(LockRequestSchema)` to create a new message.
  */
-export const TurnRequestSchema: GenMessage<TurnRequest> = /*@__PURE__*/
+export const LockRequestSchema: GenMessage<LockRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 13);
 
 /**
- * @generated from message khonsu.shard.v1.ShardAnswer
+ * @generated from message khonsu.shard.v1.ShardResponse
  */
-export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
+export type ShardResponse = Message<"khonsu.shard.v1.ShardResponse"> & {
   /**
-   * @generated from oneof khonsu.shard.v1.ShardAnswer.answer
+   * @generated from oneof khonsu.shard.v1.ShardResponse.response
    */
-  answer: {
+  response: {
     /**
-     * @generated from field: khonsu.shard.v1.StatusAnswer status = 1;
+     * @generated from field: khonsu.shard.v1.StatusResponse status = 1;
      */
-    value: StatusAnswer;
+    value: StatusResponse;
     case: "status";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.ReadAnswer read = 2;
+     * @generated from field: khonsu.shard.v1.ReadResponse read = 2;
      */
-    value: ReadAnswer;
+    value: ReadResponse;
     case: "read";
   } | {
     /**
@@ -596,15 +596,15 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "snapshotTooOld";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.ChangesAnswer changes = 4;
+     * @generated from field: khonsu.shard.v1.ChangesResponse changes = 4;
      */
-    value: ChangesAnswer;
+    value: ChangesResponse;
     case: "changes";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.IdentitiesAnswer identities = 5;
+     * @generated from field: khonsu.shard.v1.IdentitiesResponse identities = 5;
      */
-    value: IdentitiesAnswer;
+    value: IdentitiesResponse;
     case: "identities";
   } | {
     /**
@@ -638,21 +638,21 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "clockSkew";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.TurnAnswer turn = 10;
+     * @generated from field: khonsu.shard.v1.LockResponse turn = 10;
      */
-    value: TurnAnswer;
+    value: LockResponse;
     case: "turn";
   } | {
     /**
      * The response is too large for one message: the node holds it, to be fetched in pieces.
      *
-     * @generated from field: khonsu.shard.v1.HeldAnswer held = 11;
+     * @generated from field: khonsu.shard.v1.HeldResponse held = 11;
      */
-    value: HeldAnswer;
+    value: HeldResponse;
     case: "held";
   } | {
     /**
-     * A piece of the bytes of another `ShardAnswer`.
+     * A piece of the bytes of another `ShardResponse`.
      *
      * @generated from field: bytes piece = 12;
      */
@@ -660,9 +660,9 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "piece";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.ReachAnswer reach = 13;
+     * @generated from field: khonsu.shard.v1.ReachResponse reach = 13;
      */
-    value: ReachAnswer;
+    value: ReachResponse;
     case: "reach";
   } | {
     /**
@@ -674,36 +674,36 @@ export type ShardAnswer = Message<"khonsu.shard.v1.ShardAnswer"> & {
     case: "moved";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.ShiftingAnswer shifting = 15;
+     * @generated from field: khonsu.shard.v1.MigrationResponse migration_state = 15;
      */
-    value: ShiftingAnswer;
-    case: "shifting";
+    value: MigrationResponse;
+    case: "migrationState";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.RulesAnswer rules = 16;
+     * @generated from field: khonsu.shard.v1.FeatureVersionResponse feature_version = 16;
      */
-    value: RulesAnswer;
-    case: "rules";
+    value: FeatureVersionResponse;
+    case: "featureVersion";
   } | {
     /**
-     * @generated from field: khonsu.shard.v1.UploadAnswer upload = 20;
+     * @generated from field: khonsu.shard.v1.UploadResponse upload = 20;
      */
-    value: UploadAnswer;
+    value: UploadResponse;
     case: "upload";
   } | { case: undefined; value?: undefined };
 };
 
 /**
- * Describes the message khonsu.shard.v1.ShardAnswer.
- * Use `create(ShardAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.ShardResponse.
+ * Use `create(ShardResponseSchema)` to create a new message.
  */
-export const ShardAnswerSchema: GenMessage<ShardAnswer> = /*@__PURE__*/
+export const ShardResponseSchema: GenMessage<ShardResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 14);
 
 /**
- * @generated from message khonsu.shard.v1.RulesAnswer
+ * @generated from message khonsu.shard.v1.FeatureVersionResponse
  */
-export type RulesAnswer = Message<"khonsu.shard.v1.RulesAnswer"> & {
+export type FeatureVersionResponse = Message<"khonsu.shard.v1.FeatureVersionResponse"> & {
   /**
    * @generated from field: uint64 version = 1;
    */
@@ -711,27 +711,27 @@ export type RulesAnswer = Message<"khonsu.shard.v1.RulesAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.RulesAnswer.
- * Use `create(RulesAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.FeatureVersionResponse.
+ * Use `create(FeatureVersionResponseSchema)` to create a new message.
  */
-export const RulesAnswerSchema: GenMessage<RulesAnswer> = /*@__PURE__*/
+export const FeatureVersionResponseSchema: GenMessage<FeatureVersionResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 15);
 
 /**
- * @generated from message khonsu.shard.v1.ShiftingAnswer
+ * @generated from message khonsu.shard.v1.MigrationResponse
  */
-export type ShiftingAnswer = Message<"khonsu.shard.v1.ShiftingAnswer"> & {
+export type MigrationResponse = Message<"khonsu.shard.v1.MigrationResponse"> & {
   /**
    * The shard epoch.
    *
-   * @generated from field: uint32 edition = 1;
+   * @generated from field: uint32 epoch = 1;
    */
-  edition: number;
+  epoch: number;
 
   /**
-   * @generated from field: khonsu.shard.v1.ShiftingState state = 2;
+   * @generated from field: khonsu.shard.v1.MigrationState state = 2;
    */
-  state?: ShiftingState | undefined;
+  state?: MigrationState | undefined;
 
   /**
    * Absent: not requested, or the versions of that time are purged. After a `receive`: XXH32 of the last such
@@ -743,16 +743,16 @@ export type ShiftingAnswer = Message<"khonsu.shard.v1.ShiftingAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.ShiftingAnswer.
- * Use `create(ShiftingAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.MigrationResponse.
+ * Use `create(MigrationResponseSchema)` to create a new message.
  */
-export const ShiftingAnswerSchema: GenMessage<ShiftingAnswer> = /*@__PURE__*/
+export const MigrationResponseSchema: GenMessage<MigrationResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 16);
 
 /**
- * @generated from message khonsu.shard.v1.HeldAnswer
+ * @generated from message khonsu.shard.v1.HeldResponse
  */
-export type HeldAnswer = Message<"khonsu.shard.v1.HeldAnswer"> & {
+export type HeldResponse = Message<"khonsu.shard.v1.HeldResponse"> & {
   /**
    * @generated from field: uint64 number = 1;
    */
@@ -765,23 +765,23 @@ export type HeldAnswer = Message<"khonsu.shard.v1.HeldAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.HeldAnswer.
- * Use `create(HeldAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.HeldResponse.
+ * Use `create(HeldResponseSchema)` to create a new message.
  */
-export const HeldAnswerSchema: GenMessage<HeldAnswer> = /*@__PURE__*/
+export const HeldResponseSchema: GenMessage<HeldResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 17);
 
 /**
- * @generated from message khonsu.shard.v1.StatusAnswer
+ * @generated from message khonsu.shard.v1.StatusResponse
  */
-export type StatusAnswer = Message<"khonsu.shard.v1.StatusAnswer"> & {
+export type StatusResponse = Message<"khonsu.shard.v1.StatusResponse"> & {
   /**
    * @generated from field: uint64 clock = 1;
    */
   clock: bigint;
 
   /**
-   * @generated from oneof khonsu.shard.v1.StatusAnswer.status
+   * @generated from oneof khonsu.shard.v1.StatusResponse.status
    */
   status: {
     /**
@@ -811,16 +811,16 @@ export type StatusAnswer = Message<"khonsu.shard.v1.StatusAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.StatusAnswer.
- * Use `create(StatusAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.StatusResponse.
+ * Use `create(StatusResponseSchema)` to create a new message.
  */
-export const StatusAnswerSchema: GenMessage<StatusAnswer> = /*@__PURE__*/
+export const StatusResponseSchema: GenMessage<StatusResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 18);
 
 /**
- * @generated from message khonsu.shard.v1.ReachAnswer
+ * @generated from message khonsu.shard.v1.ReachResponse
  */
-export type ReachAnswer = Message<"khonsu.shard.v1.ReachAnswer"> & {
+export type ReachResponse = Message<"khonsu.shard.v1.ReachResponse"> & {
   /**
    * @generated from field: uint64 up_to = 1;
    */
@@ -847,10 +847,10 @@ export type ReachAnswer = Message<"khonsu.shard.v1.ReachAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.ReachAnswer.
- * Use `create(ReachAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.ReachResponse.
+ * Use `create(ReachResponseSchema)` to create a new message.
  */
-export const ReachAnswerSchema: GenMessage<ReachAnswer> = /*@__PURE__*/
+export const ReachResponseSchema: GenMessage<ReachResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 19);
 
 /**
@@ -1027,9 +1027,9 @@ export const SharedWithSchema: GenMessage<SharedWith> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 23);
 
 /**
- * @generated from message khonsu.shard.v1.TurnAnswer
+ * @generated from message khonsu.shard.v1.LockResponse
  */
-export type TurnAnswer = Message<"khonsu.shard.v1.TurnAnswer"> & {
+export type LockResponse = Message<"khonsu.shard.v1.LockResponse"> & {
   /**
    * If false, the transaction continues without the lock.
    *
@@ -1039,10 +1039,10 @@ export type TurnAnswer = Message<"khonsu.shard.v1.TurnAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.TurnAnswer.
- * Use `create(TurnAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.LockResponse.
+ * Use `create(LockResponseSchema)` to create a new message.
  */
-export const TurnAnswerSchema: GenMessage<TurnAnswer> = /*@__PURE__*/
+export const LockResponseSchema: GenMessage<LockResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 24);
 
 /**
@@ -1078,9 +1078,9 @@ export const ValidSchema: GenMessage<Valid> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 26);
 
 /**
- * @generated from message khonsu.shard.v1.ReadAnswer
+ * @generated from message khonsu.shard.v1.ReadResponse
  */
-export type ReadAnswer = Message<"khonsu.shard.v1.ReadAnswer"> & {
+export type ReadResponse = Message<"khonsu.shard.v1.ReadResponse"> & {
   /**
    * @generated from field: uint64 at = 1;
    */
@@ -1112,10 +1112,10 @@ export type ReadAnswer = Message<"khonsu.shard.v1.ReadAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.ReadAnswer.
- * Use `create(ReadAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.ReadResponse.
+ * Use `create(ReadResponseSchema)` to create a new message.
  */
-export const ReadAnswerSchema: GenMessage<ReadAnswer> = /*@__PURE__*/
+export const ReadResponseSchema: GenMessage<ReadResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 27);
 
 /**
@@ -1309,9 +1309,9 @@ export const ValueSummarySchema: GenMessage<ValueSummary> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 32);
 
 /**
- * @generated from message khonsu.shard.v1.IdentitiesAnswer
+ * @generated from message khonsu.shard.v1.IdentitiesResponse
  */
-export type IdentitiesAnswer = Message<"khonsu.shard.v1.IdentitiesAnswer"> & {
+export type IdentitiesResponse = Message<"khonsu.shard.v1.IdentitiesResponse"> & {
   /**
    * @generated from field: repeated khonsu.shard.v1.PointRead identities = 1;
    */
@@ -1319,16 +1319,16 @@ export type IdentitiesAnswer = Message<"khonsu.shard.v1.IdentitiesAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.IdentitiesAnswer.
- * Use `create(IdentitiesAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.IdentitiesResponse.
+ * Use `create(IdentitiesResponseSchema)` to create a new message.
  */
-export const IdentitiesAnswerSchema: GenMessage<IdentitiesAnswer> = /*@__PURE__*/
+export const IdentitiesResponseSchema: GenMessage<IdentitiesResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 33);
 
 /**
- * @generated from message khonsu.shard.v1.ChangesAnswer
+ * @generated from message khonsu.shard.v1.ChangesResponse
  */
-export type ChangesAnswer = Message<"khonsu.shard.v1.ChangesAnswer"> & {
+export type ChangesResponse = Message<"khonsu.shard.v1.ChangesResponse"> & {
   /**
    * @generated from field: repeated khonsu.shard.v1.ChangeSet commits = 1;
    */
@@ -1341,10 +1341,10 @@ export type ChangesAnswer = Message<"khonsu.shard.v1.ChangesAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.ChangesAnswer.
- * Use `create(ChangesAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.ChangesResponse.
+ * Use `create(ChangesResponseSchema)` to create a new message.
  */
-export const ChangesAnswerSchema: GenMessage<ChangesAnswer> = /*@__PURE__*/
+export const ChangesResponseSchema: GenMessage<ChangesResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_request, 34);
 
 /**

@@ -12,7 +12,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file khonsu/shard/v1/upload.proto.
  */
 export const file_khonsu_shard_v1_upload: GenFile = /*@__PURE__*/
-  fileDesc("ChxraG9uc3Uvc2hhcmQvdjEvdXBsb2FkLnByb3RvEg9raG9uc3Uuc2hhcmQudjEifgoPVXBsb2FkUmVmZXJlbmNlEgoKAmlkGAEgASgEEg4KBnBpZWNlcxgCIAEoDRIMCgRoYXNoGAMgASgHEg0KBWJ5dGVzGAQgASgEEjIKCHBheWxvYWRzGAUgAygLMiAua2hvbnN1LnNoYXJkLnYxLlVwbG9hZGVkUGF5bG9hZCIyCg9VcGxvYWRlZFBheWxvYWQSEAoIcG9zaXRpb24YASABKA0SDQoFcGFydHMYAiABKA0iXQoLVXBsb2FkUGllY2USDgoGdXBsb2FkGAEgASgEEg0KBXBpZWNlGAIgASgNEhQKB3BhZGRpbmcYAyABKAxIAIgBARINCgVwYXJ0cxgEIAMoDEIKCghfcGFkZGluZyIcCgpEcm9wVXBsb2FkEg4KBnVwbG9hZBgBIAEoBCKAAQoNVXBsb2FkUmVxdWVzdBIOCgZ1cGxvYWQYASABKAQSKQoEc3RlcBgCIAEoDjIbLmtob25zdS5zaGFyZC52MS5VcGxvYWRTdGVwEg0KBXBpZWNlGAMgASgNEg0KBXBhcnRzGAQgAygMEhYKDmV4cGVjdGVkX2J5dGVzGAUgASgEInwKDFVwbG9hZEFuc3dlchIOCgZwaWVjZXMYASABKA0SFwoPcGllY2VfYnl0ZXNfbWF4GAIgASgEEhIKCnRpbWVvdXRfbXMYAyABKAQSDQoFcGFydHMYBCADKAwSFAoHcmVmdXNhbBgFIAEoDEgAiAEBQgoKCF9yZWZ1c2FsKoIBCgpVcGxvYWRTdGVwEhsKF1VQTE9BRF9TVEVQX1VOU1BFQ0lGSUVEEAASFQoRVVBMT0FEX1NURVBfUkVORVcQARITCg9VUExPQURfU1RFUF9BREQQAhIVChFVUExPQURfU1RFUF9GRVRDSBADEhQKEFVQTE9BRF9TVEVQX0RST1AQBGIGcHJvdG8z");
+  fileDesc("ChxraG9uc3Uvc2hhcmQvdjEvdXBsb2FkLnByb3RvEg9raG9uc3Uuc2hhcmQudjEifgoPVXBsb2FkUmVmZXJlbmNlEgoKAmlkGAEgASgEEg4KBnBpZWNlcxgCIAEoDRIMCgRoYXNoGAMgASgHEg0KBWJ5dGVzGAQgASgEEjIKCHBheWxvYWRzGAUgAygLMiAua2hvbnN1LnNoYXJkLnYxLlVwbG9hZGVkUGF5bG9hZCIyCg9VcGxvYWRlZFBheWxvYWQSEAoIcG9zaXRpb24YASABKA0SDQoFcGFydHMYAiABKA0iXQoLVXBsb2FkUGllY2USDgoGdXBsb2FkGAEgASgEEg0KBXBpZWNlGAIgASgNEhQKB3BhZGRpbmcYAyABKAxIAIgBARINCgVwYXJ0cxgEIAMoDEIKCghfcGFkZGluZyIcCgpEcm9wVXBsb2FkEg4KBnVwbG9hZBgBIAEoBCKAAQoNVXBsb2FkUmVxdWVzdBIOCgZ1cGxvYWQYASABKAQSKQoEc3RlcBgCIAEoDjIbLmtob25zdS5zaGFyZC52MS5VcGxvYWRTdGVwEg0KBXBpZWNlGAMgASgNEg0KBXBhcnRzGAQgAygMEhYKDmV4cGVjdGVkX2J5dGVzGAUgASgEIn4KDlVwbG9hZFJlc3BvbnNlEg4KBnBpZWNlcxgBIAEoDRIXCg9waWVjZV9ieXRlc19tYXgYAiABKAQSEgoKdGltZW91dF9tcxgDIAEoBBINCgVwYXJ0cxgEIAMoDBIUCgdyZWZ1c2FsGAUgASgMSACIAQFCCgoIX3JlZnVzYWwqggEKClVwbG9hZFN0ZXASGwoXVVBMT0FEX1NURVBfVU5TUEVDSUZJRUQQABIVChFVUExPQURfU1RFUF9SRU5FVxABEhMKD1VQTE9BRF9TVEVQX0FERBACEhUKEVVQTE9BRF9TVEVQX0ZFVENIEAMSFAoQVVBMT0FEX1NURVBfRFJPUBAEYgZwcm90bzM");
 
 /**
  * A transaction's reference to an upload.
@@ -176,9 +176,9 @@ export const UploadRequestSchema: GenMessage<UploadRequest> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_upload, 4);
 
 /**
- * @generated from message khonsu.shard.v1.UploadAnswer
+ * @generated from message khonsu.shard.v1.UploadResponse
  */
-export type UploadAnswer = Message<"khonsu.shard.v1.UploadAnswer"> & {
+export type UploadResponse = Message<"khonsu.shard.v1.UploadResponse"> & {
   /**
    * The number of pieces that the shard has.
    *
@@ -214,10 +214,10 @@ export type UploadAnswer = Message<"khonsu.shard.v1.UploadAnswer"> & {
 };
 
 /**
- * Describes the message khonsu.shard.v1.UploadAnswer.
- * Use `create(UploadAnswerSchema)` to create a new message.
+ * Describes the message khonsu.shard.v1.UploadResponse.
+ * Use `create(UploadResponseSchema)` to create a new message.
  */
-export const UploadAnswerSchema: GenMessage<UploadAnswer> = /*@__PURE__*/
+export const UploadResponseSchema: GenMessage<UploadResponse> = /*@__PURE__*/
   messageDesc(file_khonsu_shard_v1_upload, 5);
 
 /**

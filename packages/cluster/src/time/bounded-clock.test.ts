@@ -1,13 +1,13 @@
 /** Tests which readings of a node's wall clock are ignored (TX-29). Timestamps are whole days here. */
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
-import { CredibleDate } from "./credible-date.ts";
+import { BoundedClock } from "./bounded-clock.ts";
 
 const YEAR = 365;
 
 function openDate() {
   const clock = { days: 0 };
-  const date = new CredibleDate(() => clock.days, 1, YEAR);
+  const date = new BoundedClock(() => clock.days, 1, YEAR);
   return { clock, date };
 }
 

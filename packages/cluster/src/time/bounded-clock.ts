@@ -8,7 +8,7 @@
  */
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 
-export class CredibleDate {
+export class BoundedClock {
   readonly #elapsed: () => number;
   readonly #unitsPerMillisecond: number;
   readonly #aheadMax: number;

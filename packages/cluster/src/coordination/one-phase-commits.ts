@@ -15,7 +15,7 @@ import { Deadlines } from "../time/deadlines.ts";
 /** The replica of a shard on this node, if it is the leader. */
 export type LedHere = (shard: number) => Pick<ShardReplica, "certify"> | undefined;
 
-export class CommitsHere {
+export class OnePhaseCommits {
   readonly #ledHere: LedHere;
   readonly #deadlines: Deadlines;
 

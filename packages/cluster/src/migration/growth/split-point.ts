@@ -26,7 +26,7 @@ const ACROSS_MAX = 0.1;
  * @returns the upper part of `spans`; undefined if one bucket has most of the data, as when nearly all keys
  * have one placement prefix
  */
-export async function fairCut(
+export async function splitPoint(
   versions: Pick<Versions, "allKeys" | "newest">,
   keys: KeyMap,
   spans: readonly Span[],

@@ -4,8 +4,8 @@ import { admissionOf, bootstrapped } from "../../../test/directory-arbitraries.t
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import type { CallNode } from "../directory.ts";
 import type { DirectoryResponse } from "../request.ts";
-import { enrol } from "./enrolment.ts";
 import { NodeRecordKeeper } from "./node-record.ts";
+import { enrol } from "./registration.ts";
 
 const greeting = (node: number, clusterId?: string): DirectoryResponse => ({
   kind: "greeting",
@@ -26,7 +26,7 @@ async function enrolling(
     () => "disk-1-1",
   );
   let isClosed = false;
-  const ask: CallNode = async (node, request) => {
+  const call: CallNode = async (node, request) => {
     const response = responses(node, request.kind);
     if (response === undefined) throw new Error("unreachable");
     return response;
@@ -38,7 +38,7 @@ async function enrolling(
     layout: { shardCount: 2 },
     record,
     runtime,
-    ask,
+    call,
     drawId: () => "drawn",
     isClosed: () => isClosed,
   });

@@ -3,12 +3,12 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { KeyMap } from "../../placement/key-map.ts";
 import { isWithin } from "../../placement/span-table.ts";
-import { fairCut } from "./fair-cut.ts";
+import { splitPoint } from "./split-point.ts";
 
 const ALL = [{ from: 0, to: 2 ** 32 }];
 const pause = async (): Promise<void> => {};
 
-function versionsOf(sizes: ReadonlyMap<string, number>): Parameters<typeof fairCut>[0] {
+function versionsOf(sizes: ReadonlyMap<string, number>): Parameters<typeof splitPoint>[0] {
   return {
     *allKeys() {
       yield* sizes.keys();
@@ -23,7 +23,7 @@ test("each side gets at least a fifth of the data, or there is no split", async 
     fc.asyncProperty(sizes, async (found) => {
       const map = new Map(Object.entries(found));
       const keys = new KeyMap({ shardCount: 1 });
-      const spans = await fairCut(versionsOf(map), keys, ALL, pause);
+      const spans = await splitPoint(versionsOf(map), keys, ALL, pause);
       const entries = [...map].map(([key, size]) => [keys.hashOf(key), size + 100] as const);
       const total = entries.reduce((sum, [, size]) => sum + size, 0);
       if (spans === undefined) {
@@ -40,5 +40,5 @@ test("each side gets at least a fifth of the data, or there is no split", async 
 test("keys of one placement prefix stay together", async () => {
   const map = new Map(Array.from({ length: 100 }, (_, index) => [`one/${index}`, 100]));
   const keys = new KeyMap({ shardCount: 1, delimiter: "/" });
-  expect(await fairCut(versionsOf(map), keys, ALL, pause)).toBeUndefined();
+  expect(await splitPoint(versionsOf(map), keys, ALL, pause)).toBeUndefined();
 });

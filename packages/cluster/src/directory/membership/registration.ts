@@ -14,7 +14,7 @@ import type { DirectoryState } from "../state.ts";
 import { bootstrapState, FIRST_INCARNATION } from "./bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./node-record.ts";
 
-export interface EnrolmentOptions {
+export interface RegistrationOptions {
   readonly self: Admission;
   /**
    * All bootstrap members including this node; the list must be the same on each. Undefined if the node joins
@@ -26,7 +26,7 @@ export interface EnrolmentOptions {
   readonly layout: ClusterLayout;
   readonly record: NodeRecordKeeper;
   readonly runtime: Runtime;
-  readonly ask: CallNode;
+  readonly call: CallNode;
   /** Generates a unique cluster id. */
   readonly drawId: () => string;
   readonly isClosed: () => boolean;
@@ -42,7 +42,7 @@ const AGAIN_MS = 200;
  * @throws ClusterError `KHONSU_CLUSTER_MISMATCH`, `KHONSU_INVALID_OPTION`, or the code with which the cluster
  * rejected the node
  */
-export async function enrol(options: EnrolmentOptions): Promise<DirectoryState> {
+export async function enrol(options: RegistrationOptions): Promise<DirectoryState> {
   for (;;) {
     const state = await tryOnce(options);
     if (state !== undefined) return state;
@@ -52,7 +52,7 @@ export async function enrol(options: EnrolmentOptions): Promise<DirectoryState> 
   }
 }
 
-async function tryOnce(options: EnrolmentOptions): Promise<DirectoryState | undefined> {
+async function tryOnce(options: RegistrationOptions): Promise<DirectoryState | undefined> {
   const { self, founders, seeds } = options;
   const others = [...new Set([...seeds, ...(founders ?? [])])].filter((node) => node !== self.node);
   const greetings = (await Promise.all(others.map((node) => greet(options, node)))).filter(
@@ -80,9 +80,9 @@ async function tryOnce(options: EnrolmentOptions): Promise<DirectoryState | unde
   return becomeInitialMember(options, bootstrapState(options.drawId(), present, options.layout));
 }
 
-async function greet({ ask, self }: EnrolmentOptions, node: number): Promise<Greeting | undefined> {
+async function greet({ call, self }: RegistrationOptions, node: number): Promise<Greeting | undefined> {
   try {
-    const response = await ask(node, { kind: "hello", node: self.node, nonce: self.nonce });
+    const response = await call(node, { kind: "hello", node: self.node, nonce: self.nonce });
     return response.kind === "greeting" && response.self.node === node ? response : undefined;
   } catch {
     return undefined;
@@ -91,7 +91,7 @@ async function greet({ ask, self }: EnrolmentOptions, node: number): Promise<Gre
 
 /** Stores the bootstrap state and this node's replicas in it. The node may vote in them afterwards. */
 async function becomeInitialMember(
-  { record, self }: EnrolmentOptions,
+  { record, self }: RegistrationOptions,
   founding: DirectoryState,
 ): Promise<DirectoryState> {
   const member = founding.members.get(self.node);
@@ -109,15 +109,15 @@ async function becomeInitialMember(
 
 /** Asks a member for admission. Resolves with undefined if there is no response yet. */
 async function join(
-  { ask, self, record }: EnrolmentOptions,
+  { call, self, record }: RegistrationOptions,
   through: number,
 ): Promise<DirectoryState | undefined> {
   try {
-    const response = await ask(through, { kind: "join", admission: self });
+    const response = await call(through, { kind: "join", admission: self });
     if (response.kind === "refused" && !response.refusal.retryable) throw toError(response.refusal);
     if (response.kind !== "outcome") return undefined;
     if (response.outcome.kind === "refused") throw toError(response.outcome.refusal);
-    const fetched = await ask(through, { kind: "fetch", after: 0 });
+    const fetched = await call(through, { kind: "fetch", after: 0 });
     const state = fetched.kind === "state" ? fetched.state : undefined;
     const member = state?.members.get(self.node);
     if (state === undefined || member?.nonce !== self.nonce) return undefined;

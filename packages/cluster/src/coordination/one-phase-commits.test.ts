@@ -5,7 +5,7 @@ import { ManualRuntime } from "../../test/manual-runtime.ts";
 import type { CommitResult } from "../ports/shard-access.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
-import { CommitsHere } from "./commits-here.ts";
+import { OnePhaseCommits } from "./one-phase-commits.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 const ID = { birth: 1, random: 2, home: 3 };
@@ -25,7 +25,7 @@ const ELSEWHERE: CommitResult = { kind: "committed", value: { timestamp: at(7), 
 /** @param certify the behaviour of shard 3's replica as leader; undefined if it is not the leader */
 function setUp(certify: (() => Promise<ShardStatus> | undefined) | undefined) {
   const runtime = new ManualRuntime();
-  const commits = new CommitsHere(
+  const commits = new OnePhaseCommits(
     (shard) => (certify && shard === 3 ? { certify } : undefined),
     runtime,
     250,

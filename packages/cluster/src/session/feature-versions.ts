@@ -17,7 +17,7 @@ interface Known {
   /** Undefined: the shard could not be reached. */
   readonly version: Promise<number | undefined>;
   /** The shard epoch in the client's map at the time. */
-  readonly edition: number;
+  readonly epoch: number;
   /** According to the runtime's clock. */
   until: number;
   /** The highest version that the shard has reported. It never decreases. */
@@ -30,7 +30,7 @@ export interface VersionRequest {
   /** The version that the caller would like. A shard that is known to have it is not queried. */
   readonly wanted: number;
   /** Whether to query the shard, which needs a quorum if it does not support rows yet. */
-  readonly mayAsk: boolean;
+  readonly mayCall: boolean;
   /** Whether to query again although the shard has recently reported an earlier version. */
   readonly isExact?: boolean;
 }
@@ -49,7 +49,7 @@ export async function versionOfOwner(
   for (;;) {
     const { keys } = placement;
     const version = await versionOfShard(shards, runtime, (keys ?? placement).shardOf(key), request);
-    if (placement.keys?.shifts.length === keys?.shifts.length) return version;
+    if (placement.keys?.migrations.length === keys?.migrations.length) return version;
   }
 }
 
@@ -63,10 +63,10 @@ export async function takesRows(
   shards: ShardAccess,
   runtime: Runtime,
   shard: number,
-  mayAsk = true,
+  mayCall = true,
 ): Promise<boolean> {
   return (
-    ((await versionOfShard(shards, runtime, shard, { wanted: ROWS_VERSION, mayAsk })) ?? 0) >= ROWS_VERSION
+    ((await versionOfShard(shards, runtime, shard, { wanted: ROWS_VERSION, mayCall })) ?? 0) >= ROWS_VERSION
   );
 }
 
@@ -74,39 +74,39 @@ export async function versionOfShard(
   shards: ShardAccess,
   runtime: Runtime,
   shard: number,
-  { wanted, mayAsk, isExact }: VersionRequest,
+  { wanted, mayCall, isExact }: VersionRequest,
 ): Promise<number | undefined> {
   let byShard = known.get(shards);
   if (byShard === undefined) {
     byShard = new Map();
     known.set(shards, byShard);
   }
-  const edition = shards.placement.keys?.editionOf(shard) ?? 0;
+  const epoch = shards.placement.keys?.epochOf(shard) ?? 0;
   const before = byShard.get(shard);
   if (before !== undefined && before.reported >= wanted) return before.reported;
   // New keys may have raised the version.
-  if (before?.edition === edition && runtime.now() < before.until && isExact !== true) return before.version;
-  if (!mayAsk) return undefined;
+  if (before?.epoch === epoch && runtime.now() < before.until && isExact !== true) return before.version;
+  if (!mayCall) return undefined;
   const reported = before?.reported ?? MERGE_VERSION;
-  const asked: Known = {
-    version: ask(shards, shard, edition),
-    edition,
+  const fetched: Known = {
+    version: fetchVersion(shards, shard, epoch),
+    epoch,
     until: Number.POSITIVE_INFINITY,
     reported,
   };
-  byShard.set(shard, asked);
-  const version = await asked.version;
+  byShard.set(shard, fetched);
+  const version = await fetched.version;
   const current = byShard.get(shard)!;
   current.reported = Math.max(current.reported, Math.min(version ?? 0, LATEST_VERSION));
-  asked.until = runtime.now() + (version === undefined ? UNKNOWN_MS : EARLIER_MS);
+  fetched.until = runtime.now() + (version === undefined ? UNKNOWN_MS : EARLIER_MS);
   return version;
 }
 
-async function ask(shards: ShardAccess, shard: number, epoch: number): Promise<number | undefined> {
+async function fetchVersion(shards: ShardAccess, shard: number, epoch: number): Promise<number | undefined> {
   try {
     const response = await callWithEpoch(shards, shard, epoch);
     if (response.kind === "moved") shards.placement.learn?.(response.layout);
-    return response.kind === "rules" ? response.version : MERGE_VERSION;
+    return response.kind === "featureVersion" ? response.version : MERGE_VERSION;
   } catch (error) {
     return error instanceof ClusterError && error.code === "KHONSU_REQUEST_MALFORMED"
       ? MERGE_VERSION
@@ -115,7 +115,7 @@ async function ask(shards: ShardAccess, shard: number, epoch: number): Promise<n
 }
 
 /** Earlier releases reject the shard epoch, and a router reports that like any other failure. */
-function callWithEpoch(shards: ShardAccess, shard: number, edition: number): Promise<ServedResponse> {
-  const request = { kind: "rules", isOfNode: false } as const;
-  return shards.ask(shard, { ...request, edition }).catch(() => shards.ask(shard, request));
+function callWithEpoch(shards: ShardAccess, shard: number, epoch: number): Promise<ServedResponse> {
+  const request = { kind: "featureVersion", isOfNode: false } as const;
+  return shards.ask(shard, { ...request, epoch }).catch(() => shards.ask(shard, request));
 }
