@@ -17,8 +17,8 @@ export type Api<A extends AppType> = {
     : never;
 };
 
-/** `await` and `JSON.stringify` look for these methods on any object. */
-const RESERVED_NAMES = ["then", "toJSON"];
+/** `await` and `JSON.stringify` look for the first two on any object, and `connectApp` adds the third. */
+const RESERVED_NAMES = ["then", "toJSON", "close"];
 
 export function isFunctionName(name: string): boolean {
   return /^[a-z]\w{0,127}$/i.test(name) && !RESERVED_NAMES.includes(name);
@@ -28,7 +28,8 @@ export function isFunctionName(name: string): boolean {
 export function apiOf<A extends AppType>(call: (name: string, args: unknown) => Promise<unknown>): Api<A> {
   const methods = new Map<string | symbol, unknown>();
   return new Proxy({} as Api<A>, {
-    get(_, name) {
+    get(own, name) {
+      if (Object.hasOwn(own, name)) return Reflect.get(own, name);
       if (!methods.has(name) && typeof name === "string" && isFunctionName(name))
         methods.set(name, (args: unknown) => call(name, args));
       return methods.get(name);

@@ -6,10 +6,19 @@
 const TIME_DIGITS = 13;
 const CALL_ID = /^\d{13}-[\w-]{16,64}$/;
 
+/** Random numbers cost more than a small call, so the ids of this many calls differ only in a counter. */
+const COUNT_MAX = 36 ** 3;
+let random = "";
+let count = COUNT_MAX;
+
 /** `crypto.randomUUID` would exclude pages that are not served over HTTPS. */
 export function newCallId(wallClockMs: number): string {
-  const random = crypto.getRandomValues(new Uint32Array(4));
-  return `${idPrefixAt(wallClockMs)}-${Array.from(random, (word) => word.toString(36).padStart(7, "0")).join("")}`;
+  if (count === COUNT_MAX) {
+    const words = crypto.getRandomValues(new Uint32Array(3));
+    random = Array.from(words, (word) => word.toString(36).padStart(7, "0")).join("");
+    count = 0;
+  }
+  return `${idPrefixAt(wallClockMs)}-${random}${(count++).toString(36).padStart(3, "0")}`;
 }
 
 /** Sorts after the ids of all earlier times, and before the others. */

@@ -1,25 +1,32 @@
-/** Calls the app of a cluster over HTTP, from a browser or from Node. */
+/** Calls the app of a cluster over a WebSocket, from a browser or from Node. */
 import { systemRuntime } from "@khonsu/core";
 import { type Api, type AppType, apiOf } from "./api.ts";
-import { CallError } from "./errors.ts";
+import { AppClient, invalid, type TokenSource } from "./connection/app-client.ts";
+import type { AppSocket } from "./connection/link.ts";
 import { toJson } from "./json.ts";
 import { resultOf } from "./reply.ts";
-import { CALL_ID_HEADER, Resender } from "./resend.ts";
 
 export interface ConnectAppOptions {
-  /** Nodes that run the app, as URLs, or as "host:port" without TLS. */
+  /** Nodes that run the app, as HTTP or HTTPS URLs, or as "host:port" without TLS. */
   readonly addresses: readonly string[];
   /** A user's JSON Web Token, or a client's token. A function is asked before each call. Default: none. */
-  readonly token?: string | (() => string | undefined | Promise<string | undefined>) | undefined;
+  readonly token?: TokenSource;
   /** The time for all attempts of a call, in milliseconds. Default: 30,000. */
   readonly timeoutMs?: number | undefined;
-  /** Replaces the global `fetch`, for example to trust a private CA. */
-  readonly fetch?: typeof fetch | undefined;
+  /** Opens a socket, for example with the package `ws` and a private CA. Default: the global `WebSocket`. */
+  readonly webSocket?: ((url: string) => AppSocket) | undefined;
 }
 
+/** The functions of an app in a cluster. */
+export type ConnectedApp<A extends AppType> = Api<A> & {
+  /** Closes the connection. Open calls and later ones fail. */
+  close(): void;
+};
+
 /**
- * Returns an object with a method for each function of the app. It holds no connection, and needs no closing.
- * After a failure a call is sent again, also to other nodes, and is still applied at most once.
+ * Returns an object with a method for each function of the app. All calls share one connection, which opens
+ * when it is needed and closes after about ten seconds without use. After a failure a call is sent again,
+ * also to other nodes, and is still applied at most once.
  *
  * @example
  * ```ts
@@ -27,34 +34,20 @@ export interface ConnectAppOptions {
  * const shop = define({ orderCount: query({ run: ({ tables }) => tables.orders.count() }) });
  * const api = connectApp<typeof shop>({ addresses: ["127.0.0.1:50052"], token: "eyJhbGciOi…" });
  * console.log(await api.orderCount());
+ * api.close();
  * ```
  * @throws CallError `KHONSU_INVALID_OPTION`. The methods reject with an `AppError` or a `CallError`.
  */
-export function connectApp<A extends AppType>(options: ConnectAppOptions): Api<A> {
-  const { token, timeoutMs = 30_000, fetch: send = fetch } = options;
+export function connectApp<A extends AppType>(options: ConnectAppOptions): ConnectedApp<A> {
+  const { token, timeoutMs = 30_000, webSocket = (url) => new WebSocket(url) } = options;
   if (options.addresses.length === 0) throw invalid("there are no addresses");
   if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be positive: ${timeoutMs}`);
   const addresses = options.addresses.map(urlOf);
-  const resender = new Resender({ addresses, timeoutMs, runtime: systemRuntime, wallClock: Date.now });
-  return apiOf(async (name, given) => {
-    const args = given === undefined ? undefined : toJson(given);
-    const bearer = typeof token === "function" ? await token() : token;
-    if (bearer !== undefined && !/^[!-~]+$/.test(bearer)) throw invalid("the token is empty, or not ASCII");
-    const reply = await resender.call(name, args, async ({ address, id, timeoutMs }) => {
-      const response = await send(`${address}/app/${name}`, {
-        method: "POST",
-        headers: {
-          "content-type": "application/json",
-          [CALL_ID_HEADER]: id,
-          ...(bearer !== undefined && { authorization: `Bearer ${bearer}` }),
-        },
-        body: args ?? "",
-        signal: AbortSignal.timeout(timeoutMs),
-      });
-      return { status: response.status, text: await response.text() };
-    });
-    return resultOf(reply);
-  });
+  const platform = { runtime: systemRuntime, wallClock: Date.now, webSocket };
+  const client = new AppClient({ addresses, timeoutMs, token, ...platform });
+  const call = async (name: string, args: unknown) =>
+    resultOf(await client.call(name, args === undefined ? undefined : toJson(args)));
+  return Object.assign(apiOf<A>(call), { close: () => client.close() });
 }
 
 function urlOf(address: string): string {
@@ -62,8 +55,4 @@ function urlOf(address: string): string {
   if (!/^https?:/i.test(url) || !URL.canParse(url))
     throw invalid(`${JSON.stringify(address)} is not an address`);
   return url.replace(/\/$/, "");
-}
-
-function invalid(why: string): CallError {
-  return new CallError("KHONSU_INVALID_OPTION", `Cannot connect to the app: ${why}`);
 }

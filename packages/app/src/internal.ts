@@ -1,6 +1,7 @@
 /** `@khonsu/app/internal`: what the node and its commands use. It may change in any release. */
 
 export { isFunctionName } from "./api.ts";
+export { Fields, isLargerThan, MESSAGE_LENGTH_MAX, SOCKET_PATH } from "./connection/protocol.ts";
 export { isApp } from "./definition.ts";
 export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts";
 export { errorCodeOf, errorReply, refusal } from "./reply.ts";

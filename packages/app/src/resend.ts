@@ -18,8 +18,13 @@ export interface Attempt {
   readonly timeoutMs: number;
 }
 
-/** Sends one attempt over HTTP. */
-export type Send = (attempt: Attempt) => Promise<{ readonly status: number; readonly text: string }>;
+interface HttpResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** Sends one attempt. Resolves with its reply, or with a response that may also be that of a proxy. */
+export type Send = (attempt: Attempt) => Promise<string | HttpResponse>;
 
 export interface ResenderOptions {
   readonly addresses: readonly string[];
@@ -30,6 +35,7 @@ export interface ResenderOptions {
 
 /** Longer than a node's default timeout, so that an attempt is abandoned only if its node is silent. */
 const ATTEMPT_MS = 12_000;
+const CLOSED = refusal("KHONSU_UNAVAILABLE", "The client is closed");
 const PAUSE_MIN_MS = 20;
 const PAUSE_MAX_MS = 1000;
 /** These replies are not stored, so they say nothing about the earlier attempts. */
@@ -51,9 +57,15 @@ export class Resender {
   #preferred = 0;
   /** The nodes' time minus this machine's, in milliseconds, once a node has refused an id. */
   #clockOffsetMs = 0;
+  #isClosed = false;
 
   constructor(options: ResenderOptions) {
     this.#options = options;
+  }
+
+  /** No further attempt is sent. */
+  close(): void {
+    this.#isClosed = true;
   }
 
   /**
@@ -67,17 +79,22 @@ export class Resender {
     let id = newCallId(wallClock() + this.#clockOffsetMs);
     let doubt: { readonly cause: unknown } | undefined;
     for (let count = 0; ; count++) {
+      if (this.#isClosed) return unlessInDoubt(name, CLOSED, doubt);
       const position = (first + count) % addresses.length;
       const attemptMs = Math.ceil(Math.max(1, Math.min(ATTEMPT_MS, deadline - runtime.now())));
       const attempt = { address: addresses[position]!, name, args, id, timeoutMs: attemptMs };
-      const reply = await replyTo(attempt, send).catch((cause) => {
-        if (isRefused(cause)) return refusal("KHONSU_UNAVAILABLE", `Cannot connect to ${attempt.address}`);
-        doubt = { cause };
-        return refusal("KHONSU_UNAVAILABLE", `No reply from ${attempt.address}`);
-      });
+      let reply: string;
+      try {
+        const response = await send(attempt);
+        reply = typeof response === "string" ? response : replyIn(response, attempt);
+      } catch (cause) {
+        if (!isRefused(cause)) doubt = { cause };
+        const what = isRefused(cause) ? "Cannot connect to" : "No reply from";
+        reply = refusal("KHONSU_UNAVAILABLE", `${what} ${attempt.address}`);
+      }
       const code = errorCodeOf(reply);
       if (code === "KHONSU_IN_DOUBT") doubt ??= { cause: undefined };
-      else if (!REFUSALS.includes(code)) {
+      else if (code === undefined || !REFUSALS.includes(code)) {
         this.#preferred = position;
         return reply;
       } else if (code === "KHONSU_OUTCOME_EXPIRED" && doubt === undefined) {
@@ -100,8 +117,7 @@ export class Resender {
   }
 }
 
-async function replyTo(attempt: Attempt, send: Send): Promise<string> {
-  const { status, text } = await send(attempt);
+function replyIn({ status, text }: HttpResponse, attempt: Attempt): string {
   // A node without an app has no such route, and its listener refuses unknown hosts and origins.
   if (!isReply(text) && status === 404)
     return refusal("KHONSU_FUNCTION_UNKNOWN", `${attempt.address} runs no app`);
@@ -113,7 +129,7 @@ async function replyTo(attempt: Attempt, send: Send): Promise<string> {
   return text;
 }
 
-/** Whether the request cannot have reached a node. A browser does not tell. */
+/** Whether the request cannot have reached a node. */
 function isRefused(error: unknown): boolean {
   const { code, cause } = (error ?? {}) as { code?: unknown; cause?: unknown };
   return code === "ECONNREFUSED" || code === "ENOTFOUND" || (cause !== undefined && isRefused(cause));

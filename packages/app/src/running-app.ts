@@ -100,6 +100,12 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     }
   }
 
+  /**
+   * Records that the caller has received the reply to a call, and will not send it again, so that its stored
+   * reply may be dropped. The call may be a query, or may never have been made. Never throws.
+   */
+  confirm(_call: Pick<CallRequest, "name" | "caller"> & { readonly id: string }): void {}
+
   /** Finishes the current batches, and ends all other calls. The store stays open. */
   async close(): Promise<void> {
     this.#isClosed = true;

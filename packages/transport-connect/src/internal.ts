@@ -18,8 +18,12 @@ export {
   DEFAULT_CLIENT_LIMITS,
 } from "./clients/server/client-routes.ts";
 export type { Description } from "./clients/server/client-service.ts";
+export { IdleTimer } from "./clients/server/idle-timer.ts";
 export { type Authenticator, allowAnybody, type Principal } from "./clients/server/principal.ts";
 export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts";
+export { SendQueue } from "./flow/send-queue.ts";
+export { NodeFlushScheduler } from "./grpc/flush-scheduler.ts";
+export { prefixed } from "./grpc/message-reader.ts";
 export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
 export type { ClusterSecret } from "./peers/cluster-secret.ts";
 export {
@@ -37,6 +41,7 @@ export {
   type StartMemory,
 } from "./peers/options.ts";
 export { PeerNetwork } from "./peers/peer-network.ts";
+export { NO_HANDLERS } from "./peers/peer-stream.ts";
 export {
   type LargeResponses,
   SHARD_CHANNEL,
@@ -56,7 +61,7 @@ export {
 export { keepOpenWhile } from "./server/http2-sessions.ts";
 export { DEFAULT_SERVER_LIMITS, type ServerLimits } from "./server/limits.ts";
 export { type RunningServer, type ServerOptions, startServer } from "./server/start-server.ts";
-export type { StreamCall, StreamHandler, StreamRoutes } from "./server/stream-routes.ts";
+export type { MessageStream, StreamCall, StreamHandler, StreamRoutes } from "./server/stream-routes.ts";
 export { readTlsFiles, type TlsFiles, type TlsIdentity } from "./server/tls.ts";
 export {
   HeldResponses,

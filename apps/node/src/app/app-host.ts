@@ -1,7 +1,8 @@
 /** The app of a node. It connects the route, the users and the other nodes to the version that serves. */
 import type { AppFunction, AppStore } from "@khonsu/app";
-import { refusal } from "@khonsu/app/internal";
-import type { ClusterSecret } from "@khonsu/transport-connect/internal";
+import { refusal, SOCKET_PATH } from "@khonsu/app/internal";
+import { systemRuntime } from "@khonsu/core";
+import { type ClusterSecret, connectionOf, type StreamRoutes } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
 import { NodeError } from "../node/config/errors.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
@@ -10,7 +11,9 @@ import type { HttpRoute } from "../node/http/http-routes.ts";
 import type { Telemetry } from "../node/metrics/telemetry.ts";
 import { authenticatesPeers } from "../node/security/open-to-peers.ts";
 import { AppLog } from "./app-log.ts";
-import { appRoute } from "./app-route.ts";
+import { type AppRouteOptions, appRoute } from "./app-route.ts";
+import { AppSocket } from "./app-socket.ts";
+import { CallerLimits } from "./caller-limits.ts";
 import { Deployments } from "./deployments.ts";
 import { type ForwardedCall, type ForwardingOptions, forward, serveForwarded } from "./forwarding.ts";
 import { loadApp } from "./load-app.ts";
@@ -25,6 +28,11 @@ export interface AppHostOptions {
   readonly forwarding: ForwardingOptions;
   /** Whether the node owns its process. */
   readonly isProcess: boolean;
+}
+
+export interface AppRoutes {
+  readonly http: HttpRoute;
+  readonly addSocket: (streams: StreamRoutes) => void;
 }
 
 const STARTING = refusal("KHONSU_UNAVAILABLE", "The app is starting");
@@ -97,18 +105,28 @@ export class AppHost {
     );
   }
 
-  route(access: HttpAccess): HttpRoute {
+  routes(access: HttpAccess): AppRoutes {
     const { config, settings, telemetry } = this.#options;
-    return appRoute({
+    const options: AppRouteOptions = {
       settings,
+      limits: new CallerLimits(settings, systemRuntime.now),
       access,
       users: this.#users,
       origins: config.browserOrigins,
       call: (request) => this.#respond({ ...request, hops: 0 }),
+      confirm: (call) => this.#deployments.current?.running.confirm(call),
       // Callers choose the names, so only those of functions become labels.
       onReply: (name, code, milliseconds) =>
-        telemetry.metrics.onCall(this.#functionOf(name) ? name : "", code, milliseconds),
-    });
+        telemetry.metrics.functions.onCall(this.#functionOf(name) ? name : "", code, milliseconds),
+    };
+    return {
+      http: appRoute(options),
+      addSocket: ({ sockets }) =>
+        sockets.set(
+          SOCKET_PATH,
+          (request) => (stream) => new AppSocket(stream, connectionOf(request), options),
+        ),
+    };
   }
 
   /** Serves a call from another node. During a rollout this node may lack the function, or its users. */

@@ -3,24 +3,24 @@
  * and applies the limits, before it reads the body. It accepts only the type `application/json`, which a page
  * of another origin cannot send without permission.
  */
-import { CallError, type CallErrorCode, type Caller, type CallRequest } from "@khonsu/app";
+import { CallError, type CallErrorCode, type CallRequest } from "@khonsu/app";
 import { CALL_ID_HEADER, errorCodeOf, errorReply } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
 import { connectionOf, type NodeRequest, type NodeResponse } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
-import { BEARER_CHALLENGE, bearerTokenOf, type HttpAccess } from "../node/http/http-access.ts";
+import { BEARER_CHALLENGE, bearerTokenOf } from "../node/http/http-access.ts";
 import { APP_PATH, type HttpRoute } from "../node/http/http-routes.ts";
-import { CallerLimits } from "./caller-limits.ts";
-import type { Users } from "./users.ts";
+import type { CallerLimits } from "./caller-limits.ts";
+import { type CallerOptions, type Identity, identify, unknownToken } from "./callers.ts";
 
-export interface AppRouteOptions {
+export interface AppRouteOptions extends CallerOptions {
   readonly settings: AppSettings;
-  readonly access: HttpAccess;
-  /** Undefined if the node has no users. */
-  readonly users: Users | undefined;
+  readonly limits: CallerLimits;
   readonly origins: readonly string[];
   /** Resolves with the reply. */
   readonly call: (request: CallRequest) => Promise<string>;
+  /** The caller has received the reply, and will not send the call again. */
+  readonly confirm: (call: Pick<CallRequest, "name" | "caller"> & { readonly id: string }) => void;
   /** @param code undefined for a result */
   readonly onReply: (name: string, code: string | undefined, milliseconds: number) => void;
 }
@@ -43,13 +43,11 @@ const APP_ERROR_STATUS = 422;
 const PREFLIGHT_SECONDS = 7200;
 
 export function appRoute(options: AppRouteOptions): HttpRoute {
-  const limits = new CallerLimits(options.settings, systemRuntime.now);
   return (path, request, response) => {
     if (!path.startsWith(APP_PATH)) return false;
     allowOrigin(request, response, options.origins);
     if (request.method === "OPTIONS") respondToPreflight(response);
-    else
-      serve(path.slice(APP_PATH.length), request, response, options, limits).catch(() => response.destroy());
+    else serve(path.slice(APP_PATH.length), request, response, options).catch(() => response.destroy());
     return true;
   };
 }
@@ -59,10 +57,9 @@ async function serve(
   request: NodeRequest,
   response: NodeResponse,
   options: AppRouteOptions,
-  limits: CallerLimits,
 ): Promise<void> {
   const startedAt = systemRuntime.now();
-  const reply = await replyTo(name, request, options, limits).catch((error) => {
+  const reply = await replyTo(name, request, options).catch((error) => {
     if (!(error instanceof CallError)) throw error;
     request.resume();
     return errorReply(error);
@@ -77,57 +74,45 @@ async function serve(
   response.end(`${reply}\n`);
 }
 
-async function replyTo(
-  name: string,
-  request: NodeRequest,
-  options: AppRouteOptions,
-  limits: CallerLimits,
-): Promise<string> {
+async function replyTo(name: string, request: NodeRequest, options: AppRouteOptions): Promise<string> {
   const { headers, method } = request;
   if (method !== "POST" || headers["content-type"]?.split(";", 1)[0] !== "application/json")
     throw new CallError("KHONSU_INVALID_OPTION", "A call is a POST with the content type application/json");
-  const address = connectionOf(request).remote.replace(/:\d+$/, "");
-  const admitted = await callerOf(request, options);
-  // A client may use the whole cluster anyway.
-  using _ =
-    admitted.kind === "client"
-      ? undefined
-      : limits.admit(admitted.kind === "user" ? `user ${admitted.user.id}` : address);
+  const { account } = await identityOf(request, options);
+  using _ = account === undefined ? undefined : options.limits.admit(account);
   const args = await bodyOf(request, options.settings);
   // The token may have expired or been revoked while the body arrived.
-  const caller = await callerOf(request, options);
+  const { caller } = await identityOf(request, options);
   const id = headers[CALL_ID_HEADER]?.toString();
   return await options.call({ name, args: args.trim() === "" ? undefined : args, caller, id });
 }
 
-/** A token that is not valid is refused even for a public function, so that its owner finds out. */
-async function callerOf(request: NodeRequest, { access, users }: AppRouteOptions): Promise<Caller> {
-  const token = bearerTokenOf(request);
-  if (!access.needsCertificate || connectionOf(request).isClient) {
-    const principal = access.authenticator?.authenticate(token);
-    if (principal !== undefined)
-      return { kind: "client", name: principal.name, isReadOnly: principal.isReadOnly === true };
-    const isUser = token !== undefined && users !== undefined;
-    if (access.authenticator === undefined && !isUser) return { kind: "client", name: "", isReadOnly: false };
-  }
-  if (request.headers.authorization === undefined) return { kind: "anonymous" };
-  if (token !== undefined && users !== undefined)
-    return { kind: "user", user: await users.authenticate(token) };
-  throw new CallError("KHONSU_UNAUTHENTICATED", "Cannot accept the token: it is unknown or has expired");
+async function identityOf(request: NodeRequest, options: CallerOptions): Promise<Identity> {
+  const identity = await identify(bearerTokenOf(request), connectionOf(request), options);
+  // The header has another scheme, or is malformed.
+  if (identity.caller.kind === "anonymous" && request.headers.authorization !== undefined)
+    throw unknownToken();
+  return identity;
 }
 
-function bodyOf(request: NodeRequest, { argumentBytes, timeoutMs }: AppSettings): Promise<string> {
+export function argumentsTooLarge({ argumentBytes }: AppSettings): CallError {
+  return new CallError(
+    "KHONSU_FRAME_TOO_LARGE",
+    `The arguments of a call are limited to ${argumentBytes} bytes`,
+  );
+}
+
+function bodyOf(request: NodeRequest, settings: AppSettings): Promise<string> {
+  const { argumentBytes, timeoutMs } = settings;
   const { promise, reject, resolve } = Promise.withResolvers<string>();
-  const tooLarge = () =>
-    new CallError("KHONSU_FRAME_TOO_LARGE", `The arguments of a call are limited to ${argumentBytes} bytes`);
   const incomplete = () =>
     reject(new CallError("KHONSU_INVALID_OPTION", "The arguments did not arrive in time"));
-  if (Number(request.headers["content-length"]) > argumentBytes) throw tooLarge();
+  if (Number(request.headers["content-length"]) > argumentBytes) throw argumentsTooLarge(settings);
   const pieces: Buffer[] = [];
   let length = 0;
   const onData = (piece: Buffer): void => {
     length += piece.length;
-    if (length > argumentBytes) reject(tooLarge());
+    if (length > argumentBytes) reject(argumentsTooLarge(settings));
     else pieces.push(piece);
   };
   // An HTTP/2 request also ends if its stream is reset.

@@ -60,6 +60,10 @@ export class Users {
     return user;
   }
 
+  hasExpired(user: User): boolean {
+    return this.#now() >= (user.claims.exp as number) * 1000;
+  }
+
   async #verify(token: string): Promise<User> {
     const { algorithms, audience, issuer } = this.#settings;
     const currentDate = new Date(this.#now());

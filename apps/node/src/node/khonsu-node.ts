@@ -487,13 +487,14 @@ export class KhonsuNode implements RunningNode {
       defer: (close) => this.#closers.defer(close),
       onFailure: (what, err) => log.error({ what, err }, "a Flight call failed unexpectedly"),
     });
+    const app = this.#app?.routes(access);
     const http = httpRoutes({
       status: () => this.status(),
       report: () => this.#reporter.report(),
       metrics,
       pages: this.#pages,
       admin: adminRoute(member, access),
-      app: this.#app?.route(access),
+      app: app?.http,
       audience: this.#config.pages,
       access,
     });
@@ -506,6 +507,7 @@ export class KhonsuNode implements RunningNode {
         peers.routes(router, streams);
         clients(router, streams);
         flights(streams);
+        app?.addSocket(streams);
       },
       http,
       screen: new HostCheck({ config: this.#config, access, log, now: systemRuntime.now }).screen,

@@ -3,6 +3,7 @@
  * speaks. A route that is missing from the table fails the test.
  */
 import { renameSync, writeFileSync } from "node:fs";
+import { request as httpRequest } from "node:http";
 import { join } from "node:path";
 import {
   create,
@@ -12,6 +13,8 @@ import {
   toBinary,
   toJsonString,
 } from "@bufbuild/protobuf";
+import { connectApp } from "@khonsu/app/client";
+import { SOCKET_PATH as APP_SOCKET_PATH } from "@khonsu/app/internal";
 import { encodeCoordinatorRequest } from "@khonsu/cluster";
 import { encodeBatches } from "@khonsu/core/values";
 import { tableFromArrays } from "apache-arrow";
@@ -21,6 +24,11 @@ import {
   FlightService,
 } from "../../../../packages/flight/src/gen/arrow/flight/protocol/flight_pb.ts";
 import { pathOf, toFlightData } from "../../../../packages/flight/test/flight-data.ts";
+import {
+  AUTHORIZATION_PROTOCOL,
+  SOCKET_PATH,
+  SOCKET_PROTOCOL,
+} from "../../../../packages/transport-connect/src/clients/protocol.ts";
 import { Health } from "../../../../packages/transport-connect/src/gen/grpc/health/v1/health_pb.ts";
 import { ServerReflection } from "../../../../packages/transport-connect/src/gen/grpc/reflection/v1/reflection_pb.ts";
 import { ServerReflection as AlphaReflection } from "../../../../packages/transport-connect/src/gen/grpc/reflection/v1alpha/reflection_pb.ts";
@@ -33,6 +41,7 @@ import type { KhonsuNode } from "../../src/node/khonsu-node.ts";
 import { startNode } from "../../src/node/start-node.ts";
 import { statusPage } from "../../src/page/serve-page.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
+import type greeter from "../app/greeter.ts";
 import { USERS, userToken, writeUserKey } from "../app/users.ts";
 import { CALM } from "../node/calm.ts";
 import { testPath } from "../run-khonsu.ts";
@@ -153,6 +162,8 @@ const ROUTES: readonly Route[] = [
   })),
 ];
 
+const SOCKETS = [SOCKET_PATH, APP_SOCKET_PATH] as const;
+
 const TOKENS = { writer: "w".repeat(20), reader: "r".repeat(20), leaver: "l".repeat(20) };
 const directory = new TemporaryDirectory("khonsu-routes-");
 const tokens = join(directory.path, "tokens.json");
@@ -245,7 +256,7 @@ const readsBody = ({ method, path }: Route) => method !== "GET" && !path.endsWit
 
 test("the table has every route of a node", () => {
   const pages = ["/", "/page/main.js"];
-  expect(new Set(ROUTES.map(({ path }) => path.replace(/^\/app\/.*/, "/app/")))).toEqual(
+  expect(new Set([...ROUTES.map(({ path }) => path.replace(/^\/app\/.*/, "/app/")), ...SOCKETS])).toEqual(
     new Set([...guarded.paths, ...pages]),
   );
 });
@@ -272,6 +283,67 @@ test("a user's token opens the app's functions for users, and nothing else", asy
   });
 });
 
+/** Resolves with the status of the response to a request for a WebSocket. */
+function upgrade(
+  { address }: KhonsuNode,
+  path: string,
+  more: Readonly<Record<string, string>>,
+): Promise<unknown> {
+  const key = { "sec-websocket-key": btoa("0123456789abcdef"), "sec-websocket-version": "13" };
+  const headers = { connection: "upgrade", upgrade: "websocket", ...key, ...more };
+  return new Promise((resolve, reject) => {
+    const request = httpRequest(`http://${address}${path}`, { headers, agent: false }).on("error", reject);
+    request.on("response", (response) => resolve(response.resume().statusCode));
+    request.on("upgrade", (response, socket) => {
+      socket.destroy();
+      resolve(response.statusCode);
+    });
+    request.end();
+  });
+}
+
+test("a user's token does not open the WebSocket of clients", async () => {
+  const statusWith = (token: string) => {
+    const offer = AUTHORIZATION_PROTOCOL + Buffer.from(`Bearer ${token}`).toString("hex");
+    return upgrade(guarded, SOCKET_PATH, {
+      ...as(token),
+      "sec-websocket-protocol": `${SOCKET_PROTOCOL}, ${offer}`,
+    });
+  };
+  expect([await statusWith(TOKENS.reader), await statusWith(await userToken("ann"))]).toEqual([101, 401]);
+});
+
+test("the app's WebSocket applies the rules of each token", async () => {
+  const outcomes = async (token: string | undefined) => {
+    const api = connectApp<typeof greeter>({ addresses: [guarded.address], token });
+    const calls = await Promise.allSettled([
+      api.greet({ name: "Ada" }),
+      api.whoami(),
+      api.read(),
+      api.write(),
+    ]);
+    api.close();
+    return calls
+      .map((call) => (call.status === "fulfilled" ? "ok" : call.reason.code.slice(7, 13)))
+      .join(" ");
+  };
+  expect(await outcomes(undefined)).toBe("ok UNAUTH UNAUTH UNAUTH");
+  expect(await outcomes("x".repeat(20))).toBe("UNAUTH UNAUTH UNAUTH UNAUTH");
+  expect(await outcomes(await userToken("ann"))).toBe("ok ok PERMIS PERMIS");
+  expect(await outcomes(TOKENS.reader)).toBe("ok PERMIS ok PERMIS");
+  expect(await outcomes(TOKENS.writer)).toBe("ok PERMIS ok ok");
+});
+
+test("a page of another site gets no WebSocket", async () => {
+  const rebound = { host: "page.example", origin: "http://page.example" };
+  for (const path of SOCKETS) {
+    expect(await upgrade(open, path, { origin: "https://app.example" })).toBe(101);
+    expect(await upgrade(open, path, { origin: "https://page.example" })).toBe(403);
+    expect(await upgrade(open, path, rebound)).toBe(403);
+  }
+  expect(await upgrade(guarded, APP_SOCKET_PATH, { ...rebound, ...as("any") })).toBe(403);
+});
+
 test("a public function is not served under the name of another site", async () => {
   const route = { address: guarded.address, path: "/app/greet", protocol: "http", isStream: false } as const;
   const call = openCall({ ...route, headers: { host: "page.example" } });
@@ -290,6 +362,8 @@ test("a revoked token is rejected in open calls and in new ones", async () => {
   const headers = () => as(TOKENS.leaver);
   const status = async () =>
     (await fetch(`http://${guarded.address}/status.json`, { headers: headers() })).status;
+  const api = connectApp<typeof greeter>({ addresses: [guarded.address], token: TOKENS.leaver });
+  await api.read();
   await tryAll({
     node: guarded,
     headers,
@@ -302,6 +376,7 @@ test("a revoked token is rejected in open calls and in new ones", async () => {
     },
   });
   await tryAll({ node: guarded, headers, expected: unauthenticated });
+  await expect(api.read()).rejects.toMatchObject({ code: "KHONSU_UNAUTHENTICATED" });
 });
 
 test.each([

@@ -1,8 +1,8 @@
-/** AP-13: an app on three nodes, called over HTTP. */
+/** AP-13: an app on three nodes, called over WebSockets and HTTP. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connectApp } from "@khonsu/app/client";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
@@ -117,15 +117,60 @@ test("a user with too many open calls is refused, and other users are served", a
   await Promise.allSettled(calls);
 });
 
+test("concurrent calls share a connection and a message, and each runs as the user of its token", async () => {
+  const tokens = [await userToken("gil"), "forged", undefined, await userToken("hal")];
+  const sent: string[] = [];
+  class Recording extends WebSocket {
+    override send(message: string): void {
+      sent.push(message);
+      super.send(message);
+    }
+  }
+  const webSocket = vi.fn((url: string) => new Recording(url));
+  let asked = 0;
+  const token = () => tokens[asked++ % tokens.length];
+  const api = connectApp<typeof tickets>({ addresses: cluster.addresses, token, webSocket });
+  const whoami = () => api.whoami().catch(({ code }) => code);
+  for (const _ of [1, 2])
+    expect(await Promise.all(tokens.map(whoami))).toEqual(["gil", "KHONSU_UNAUTHENTICATED", "nobody", "hal"]);
+  expect([webSocket.mock.calls.length, sent.length]).toEqual([1, 2]);
+  expect(sent[1]).toMatch(/^confirm \S+ whoami$/m);
+  api.close();
+  await expect(api.whoami()).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+});
+
+test("the limits apply to a connection, and a refused call does not end it", async () => {
+  const api = connect(await userToken("ida"));
+  for (const text of ["é".repeat(1001), "x".repeat(9e6)])
+    await expect(api.echo(text)).rejects.toMatchObject({ code: "KHONSU_FRAME_TOO_LARGE" });
+  const results = await Promise.all(
+    Array.from({ length: 31 }, () => api.echo("a\n b").catch(({ code }) => code)),
+  );
+  expect(results).toEqual([...Array(30).fill("a\n b"), "KHONSU_OVERLOADED"]);
+});
+
+test.each(["", "token", "begin 1", "ping\n".repeat(30_000).trim()])(
+  "a malformed message ends its connection",
+  async (message) => {
+    const socket = new WebSocket(`ws://${cluster.addresses[0]}/app/socket.v1`);
+    socket.onopen = () => socket.send(message);
+    await new Promise((resolve) => socket.addEventListener("close", resolve));
+  },
+);
+
 test("every call is applied once while replies are lost and the leader stops", async () => {
   const token = await userToken("fay");
   let attempts = 0;
-  const lossy: typeof fetch = async (...request) => {
-    const response = await fetch(...request);
-    if (++attempts % 3 === 0) throw new Error("The reply is lost");
-    return response;
+  const webSocket = (url: string) => {
+    const socket = new WebSocket(url);
+    socket.addEventListener("message", (event) => {
+      if (++attempts % 3 !== 0) return;
+      event.stopImmediatePropagation();
+      socket.close();
+    });
+    return socket;
   };
-  const api = connectApp<typeof tickets>({ addresses: cluster.addresses, token, fetch: lossy });
+  const api = connectApp<typeof tickets>({ addresses: cluster.addresses, token, webSocket });
   const seats: number[] = [];
   const caller = async () => {
     for (let i = 0; i < 8; i++)

@@ -52,7 +52,7 @@ export class StreamRoutes {
   }
 
   get paths(): readonly string[] {
-    return [...this.#handlers.keys()];
+    return [...this.#handlers.keys(), ...this.sockets.keys()];
   }
 
   get(path: string): StreamHandler | undefined {

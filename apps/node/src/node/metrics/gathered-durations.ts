@@ -2,17 +2,16 @@
  * Passes durations to a histogram in batches. Recording them one by one would delay each commit and each
  * vote, since the histogram's code is no longer in the CPU caches by then.
  */
-import type { Histogram } from "prom-client";
 
 const GATHERED_MAX = 256;
 
 export class GatheredDurations {
-  readonly #histogram: Pick<Histogram, "observe">;
+  readonly #histogram: { observe(seconds: number): void };
   readonly #milliseconds = new Float64Array(GATHERED_MAX);
   #count = 0;
 
   /** @param histogram counts seconds */
-  constructor(histogram: Pick<Histogram, "observe">) {
+  constructor(histogram: { observe(seconds: number): void }) {
     this.#histogram = histogram;
   }
 

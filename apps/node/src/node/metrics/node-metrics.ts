@@ -7,6 +7,7 @@
 import { setTimeout } from "node:timers/promises";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { NodeStatus } from "../node-status.ts";
+import { FunctionMetrics } from "./function-metrics.ts";
 import { GatheredDurations } from "./gathered-durations.ts";
 import { type Series, STATUS_COUNTERS, STATUS_GAUGES } from "./status-metrics.ts";
 
@@ -26,8 +27,7 @@ export class NodeMetrics {
   readonly #validations: Counter<"result">;
   readonly #syncSeconds: GatheredDurations;
   readonly #fenced: Counter;
-  readonly #calls: Counter<"function" | "result">;
-  readonly #callSeconds: Histogram<"function">;
+  readonly functions: FunctionMetrics;
   /**
    * Whether metrics of the process are still to be added. That is done at the first scrape, because a timer
    * measures the event loop's delay a hundred times per second from then on.
@@ -79,19 +79,7 @@ export class NodeMetrics {
       help: "Consensus groups that a fault has stopped. A value above 0 needs attention.",
       registers,
     });
-    this.#calls = new Counter({
-      name: "khonsu_function_calls_total",
-      help: "Calls that this node has received from callers, by function and result.",
-      labelNames: ["function", "result"],
-      registers,
-    });
-    this.#callSeconds = new Histogram({
-      name: "khonsu_function_seconds",
-      help: "Time from the request of a call to its reply.",
-      labelNames: ["function"],
-      buckets: SECONDS,
-      registers,
-    });
+    this.functions = new FunctionMetrics(registers, SECONDS);
     for (const series of STATUS_GAUGES) this.#addGauge(series, registers);
     for (const series of STATUS_COUNTERS) this.#addCounter(series, registers);
   }
@@ -113,6 +101,7 @@ export class NodeMetrics {
     this.#status = this.#readStatus();
     this.#commitSeconds.flush();
     this.#syncSeconds.flush();
+    this.functions.flush();
     return this.#registry.metrics();
   }
 
@@ -123,13 +112,6 @@ export class NodeMetrics {
 
   onValidation(isValid: boolean): void {
     this.#validations.inc({ result: isValid ? "valid" : "outdated" });
-  }
-
-  /** @param code of the error; undefined for a result. An app may make up any number of its own codes. */
-  onCall(name: string, code: string | undefined, milliseconds: number): void {
-    const result = code === undefined ? "ok" : code.startsWith("KHONSU_") ? code : "AppError";
-    this.#calls.inc({ function: name, result });
-    this.#callSeconds.observe({ function: name }, milliseconds / 1000);
   }
 
   onSync(milliseconds: number): void {

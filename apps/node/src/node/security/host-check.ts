@@ -81,6 +81,9 @@ export class HostCheck {
     const { access, config } = this.#options;
     if (connectionOf(request).isEncrypted) return true;
     if (access.authenticator === undefined) return false;
+    // A socket sends its token later. A browser always names the origin of a socket.
+    if (request.url?.startsWith(APP_PATH) && request.headers.upgrade !== undefined)
+      return request.headers.origin === undefined;
     // Public functions need no token, but a call that has one is refused unless it is valid.
     if (request.url?.startsWith(APP_PATH)) return request.headers.authorization !== undefined;
     if (config.pages !== "public" || GUARDED_PATHS.test(request.url ?? "")) return true;

@@ -1,0 +1,55 @@
+/** The calls of each function. They are counted in plain numbers, since labels cost as much as a call. */
+import { Counter, Histogram, type Registry } from "prom-client";
+import { GatheredDurations } from "./gathered-durations.ts";
+
+interface Tally {
+  /** The calls since the last scrape, by result. */
+  readonly results: Map<string, number>;
+  readonly seconds: GatheredDurations;
+}
+
+export class FunctionMetrics {
+  readonly #calls: Counter<"function" | "result">;
+  readonly #seconds: Histogram<"function">;
+  readonly #tallies = new Map<string, Tally>();
+
+  constructor(registers: Registry[], buckets: number[]) {
+    this.#calls = new Counter({
+      name: "khonsu_function_calls_total",
+      help: "Calls that this node has received from callers, by function and result.",
+      labelNames: ["function", "result"],
+      registers,
+    });
+    this.#seconds = new Histogram({
+      name: "khonsu_function_seconds",
+      help: "Time from the request of a call to its reply.",
+      labelNames: ["function"],
+      buckets,
+      registers,
+    });
+  }
+
+  /** @param code of the error; undefined for a result. An app may make up any number of its own codes. */
+  onCall(name: string, code: string | undefined, milliseconds: number): void {
+    const result = code === undefined ? "ok" : code.startsWith("KHONSU_") ? code : "AppError";
+    const { results, seconds } = this.#tallies.get(name) ?? this.#add(name);
+    results.set(result, (results.get(result) ?? 0) + 1);
+    seconds.add(milliseconds);
+  }
+
+  /** Must be called before the metrics are read. */
+  flush(): void {
+    for (const [name, { results, seconds }] of this.#tallies) {
+      for (const [result, count] of results) this.#calls.inc({ function: name, result }, count);
+      results.clear();
+      seconds.flush();
+    }
+  }
+
+  #add(name: string): Tally {
+    const seconds = new GatheredDurations(this.#seconds.labels({ function: name }));
+    const tally = { results: new Map(), seconds };
+    this.#tallies.set(name, tally);
+    return tally;
+  }
+}

@@ -1,0 +1,77 @@
+/** The client behind `connectApp`. It sends each call over the link to a node, and again if that fails. */
+import { CallError } from "../errors.ts";
+import { errorCodeOf, refusal } from "../reply.ts";
+import { Resender, type ResenderOptions } from "../resend.ts";
+import { Link, type LinkOptions, unreachable } from "./link.ts";
+import { ARGUMENT_BYTES_MAX, isLargerThan } from "./protocol.ts";
+
+export type TokenSource = string | (() => string | undefined | Promise<string | undefined>) | undefined;
+
+export interface AppClientOptions extends ResenderOptions, LinkOptions {
+  readonly token: TokenSource;
+}
+
+const TOO_LARGE = refusal("KHONSU_FRAME_TOO_LARGE", "The arguments of the call are too large");
+
+export class AppClient {
+  readonly #options: AppClientOptions;
+  readonly #resender: Resender;
+  /** By address. After a failure there may be several for a while, until the unused ones close. */
+  readonly #links = new Map<string, Link>();
+  #checkedToken: string | undefined = undefined;
+
+  constructor(options: AppClientOptions) {
+    this.#options = options;
+    this.#resender = new Resender(options);
+  }
+
+  /**
+   * @returns the final reply
+   * @throws CallError `KHONSU_IN_DOUBT`, `KHONSU_INVALID_OPTION`; the error of the token's function
+   */
+  async call(name: string, args: string | undefined): Promise<string> {
+    // A node would end the connection, and with it the other calls.
+    if (args !== undefined && isLargerThan(args, ARGUMENT_BYTES_MAX)) return TOO_LARGE;
+    const source = this.#options.token;
+    // AP-10: an outcome belongs to a user, so all attempts have the same token.
+    const token = this.#checked(typeof source === "function" ? await source() : source);
+    let link: Link | undefined;
+    let id = "";
+    const reply = await this.#resender.call(name, args, (attempt) => {
+      id = attempt.id;
+      link = this.#linkTo(attempt.address);
+      return link?.call(attempt, token) ?? Promise.resolve(unreachable(attempt.address));
+    });
+    if (!errorCodeOf(reply)?.startsWith("KHONSU_")) link?.confirm(name, id, token);
+    return reply;
+  }
+
+  close(): void {
+    this.#resender.close();
+    for (const link of this.#links.values()) link.close();
+  }
+
+  #checked(token: string | undefined): string | undefined {
+    if (token !== this.#checkedToken && token !== undefined && !/^[!-~]{1,16384}$/.test(token))
+      throw invalid("the token is empty, too long, or not ASCII");
+    this.#checkedToken = token;
+    return token;
+  }
+
+  /** Undefined if there can be no socket, for example because of a content security policy. */
+  #linkTo(address: string): Link | undefined {
+    const known = this.#links.get(address);
+    if (known !== undefined && !known.isEnded) return known;
+    try {
+      const link = new Link(address, this.#options);
+      this.#links.set(address, link);
+      return link;
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+export function invalid(why: string): CallError {
+  return new CallError("KHONSU_INVALID_OPTION", `Cannot connect to the app: ${why}`);
+}

@@ -1,0 +1,179 @@
+/** A client's WebSocket to one node. It does not reconnect: the client replaces a link that has ended. */
+import type { Runtime } from "@khonsu/core";
+import { refusal } from "../reply.ts";
+import type { Attempt } from "../resend.ts";
+import { Fields, MESSAGE_LENGTH_MAX, SOCKET_PATH } from "./protocol.ts";
+
+/** The part of the standard `WebSocket` that a client uses. The package `ws` implements it too. */
+export interface AppSocket {
+  binaryType: string;
+  addEventListener(type: "open" | "close" | "error", listener: () => void): void;
+  addEventListener(type: "message", listener: (event: { readonly data: unknown }) => void): void;
+  send(message: string): void;
+  close(): void;
+}
+
+export interface LinkOptions {
+  readonly runtime: Runtime;
+  readonly webSocket: (url: string) => AppSocket;
+}
+
+interface Request {
+  readonly deadline: number;
+  readonly resolve: (reply: string) => void;
+  readonly reject: (error: Error) => void;
+}
+
+/** A node gets a ping at each tick, and is given up if it has answered neither of the last two. */
+const TICK_MS = 5000;
+/** An open socket keeps a process alive, so an unused one is closed after this many ticks. */
+const IDLE_TICKS = 2;
+const DECODER = new TextDecoder();
+
+export class Link {
+  isEnded = false;
+  readonly #address: string;
+  readonly #runtime: Runtime;
+  readonly #socket: AppSocket;
+  readonly #requests = new Map<number, Request>();
+  #lastNumber = 0;
+  #unsent: string[] = [];
+  /** The token that the node applies to the next item. */
+  #token: string | undefined = undefined;
+  #isOpen = false;
+  #isFlushDue = false;
+  #silentTicks = 0;
+  #idleTicks = 0;
+  #cancelTick: () => void;
+  /** One timer serves all requests. It is set for the earliest deadline. */
+  #timerAt = Number.POSITIVE_INFINITY;
+  #cancelTimer: () => void = () => {};
+
+  /** @param address an HTTP or HTTPS URL */
+  constructor(address: string, { runtime, webSocket }: LinkOptions) {
+    this.#address = address;
+    this.#runtime = runtime;
+    const socket = webSocket(address.replace(/^http/i, "ws") + SOCKET_PATH);
+    this.#socket = socket;
+    socket.binaryType = "arraybuffer";
+    socket.addEventListener("open", () => {
+      this.#isOpen = true;
+      this.#flush();
+    });
+    socket.addEventListener("message", ({ data }) => this.#receive(DECODER.decode(data as ArrayBuffer)));
+    socket.addEventListener("close", () => this.close());
+    socket.addEventListener("error", () => this.close());
+    this.#cancelTick = runtime.schedule(TICK_MS, this.#tick);
+  }
+
+  /** Resolves with the reply. Rejects if there is none, although the node may have received the call. */
+  call({ args = "", id, name, timeoutMs }: Attempt, token: string | undefined): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const number = ++this.#lastNumber;
+      const deadline = this.#runtime.now() + timeoutMs;
+      this.#requests.set(number, { deadline, resolve, reject });
+      this.#expireAt(deadline);
+      this.#idleTicks = 0;
+      this.#put(`call ${number} ${id} ${name} ${args}`, token);
+      this.#flushSoon();
+    });
+  }
+
+  /** Tells the node that the call will not be sent again. This waits for the next message, or tick. */
+  confirm(name: string, id: string, token: string | undefined): void {
+    // It is not worth a change of identity: the outcome expires anyway.
+    if (token === this.#token) this.#put(`confirm ${id} ${name}`, token);
+  }
+
+  close(): void {
+    if (this.isEnded) return;
+    this.isEnded = true;
+    this.#cancelTick();
+    this.#cancelTimer();
+    this.#socket.close();
+    for (const request of this.#requests.values()) this.#fail(request);
+    this.#requests.clear();
+  }
+
+  #fail({ reject, resolve }: Request): void {
+    if (this.#isOpen) reject(new Error(`${this.#address} has not replied`));
+    else resolve(unreachable(this.#address));
+  }
+
+  #put(item: string, token: string | undefined): void {
+    if (token !== this.#token) this.#unsent.push(`token ${token ?? ""}`);
+    this.#token = token;
+    this.#unsent.push(item);
+  }
+
+  /** The items of all callers that are ready now share a message, and none waits for a timer. */
+  #flushSoon(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    void Promise.resolve().then(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
+    if (!this.#isOpen || this.isEnded) return;
+    let message = "";
+    for (const item of this.#unsent.splice(0)) {
+      if (message !== "" && message.length + item.length >= MESSAGE_LENGTH_MAX) {
+        this.#socket.send(message);
+        message = "";
+      }
+      message = message === "" ? item : `${message}\n${item}`;
+    }
+    if (message !== "") this.#socket.send(message);
+  };
+
+  #receive(message: string): void {
+    this.#silentTicks = 0;
+    for (const line of message.split("\n")) {
+      const fields = new Fields(line);
+      if (fields.next() !== "reply") continue;
+      const number = Number(fields.next());
+      this.#requests.get(number)?.resolve(fields.rest());
+      this.#requests.delete(number);
+    }
+  }
+
+  /** Counts ticks instead of time, because a browser delays the timers of a hidden page. */
+  readonly #tick = (): void => {
+    if (this.#requests.size === 0) this.#idleTicks++;
+    if (this.#silentTicks++ > 1 || this.#idleTicks > IDLE_TICKS) this.close();
+    if (this.isEnded) return;
+    this.#cancelTick = this.#runtime.schedule(TICK_MS, this.#tick);
+    this.#unsent.push("ping");
+    this.#flush();
+  };
+
+  #expireAt(deadline: number): void {
+    if (deadline >= this.#timerAt) return;
+    this.#cancelTimer();
+    this.#timerAt = deadline;
+    this.#cancelTimer = this.#runtime.schedule(deadline - this.#runtime.now(), () => this.#expire());
+  }
+
+  #expire(): void {
+    const now = this.#runtime.now();
+    let earliest = Number.POSITIVE_INFINITY;
+    this.#timerAt = earliest;
+    for (const [number, request] of this.#requests) {
+      if (request.deadline > now) earliest = Math.min(earliest, request.deadline);
+      // The call is reported as not sent, so it must never be.
+      else if (!this.#isOpen) this.close();
+      else {
+        this.#requests.delete(number);
+        this.#fail(request);
+      }
+    }
+    if (!this.isEnded) this.#expireAt(earliest);
+  }
+}
+
+/** A WebSocket does not tell why it could not be opened. */
+export function unreachable(address: string): string {
+  const why = "the node is down, runs no app, or does not allow this origin or host name";
+  return refusal("KHONSU_UNAVAILABLE", `Cannot connect to ${address}: ${why}`);
+}

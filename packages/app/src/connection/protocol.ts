@@ -1,0 +1,40 @@
+/**
+ * The WebSocket between a client and a node (docs/internals/spec/functions.md). A message is text with one
+ * item per line. An item is a kind and its fields, separated by spaces. Only the last field may contain
+ * spaces, and as JSON it contains no line break, so arguments and replies pass without being parsed.
+ */
+
+/** The number is that of the protocol. No function can have this name. */
+export const SOCKET_PATH = "/app/socket.v1";
+
+/** The maximum length of a message with more than one item. */
+export const MESSAGE_LENGTH_MAX = 128 * 1024;
+/** No node accepts more bytes as the arguments of a call. */
+export const ARGUMENT_BYTES_MAX = 512 * 1024;
+
+/** Reads the fields of one item. Fields after its end are empty. */
+export class Fields {
+  readonly #line: string;
+  #at = 0;
+
+  constructor(line: string) {
+    this.#line = line;
+  }
+
+  next(): string {
+    const space = this.#line.indexOf(" ", this.#at);
+    const end = space < 0 ? this.#line.length : space;
+    const field = this.#line.slice(this.#at, end);
+    this.#at = end + 1;
+    return field;
+  }
+
+  rest(): string {
+    return this.#line.slice(this.#at);
+  }
+}
+
+/** Whether the text has more than `bytesMax` bytes in UTF-8. Short text is not encoded. */
+export function isLargerThan(text: string, bytesMax: number): boolean {
+  return 3 * text.length > bytesMax && new TextEncoder().encode(text).length > bytesMax;
+}
