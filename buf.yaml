@@ -9,6 +9,8 @@ lint:
     - proto/grpc
     - proto/etcdserverpb
     - proto/arrow
+    # Its names appear in many other files, and are kept short.
+    - proto/khonsu/codec.proto
 breaking:
   use:
     - FILE

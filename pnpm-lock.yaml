@@ -559,9 +559,6 @@ importers:
 
   packages/cluster:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: ^2.17.0
-        version: 2.17.0
       '@khonsu/2pc':
         specifier: workspace:^
         version: link:../2pc
@@ -575,6 +572,9 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
     devDependencies:
+      '@bufbuild/protobuf':
+        specifier: ^2.17.0
+        version: 2.17.0
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../../tools/properties
@@ -980,6 +980,12 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
+
+  tools/codec-generator:
+    devDependencies:
+      '@bufbuild/protobuf':
+        specifier: ^2.17.0
+        version: 2.17.0
 
   tools/install-check: {}
 

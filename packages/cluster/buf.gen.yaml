@@ -1,13 +1,13 @@
 version: v2
 clean: true
 plugins:
-  - local: protoc-gen-es
+  - local: [node, ../../tools/codec-generator/src/main.ts]
     out: src/gen
-    opt:
-      - target=ts
-      - import_extension=ts
-      - erasable_syntax=true
+    # The codec of a message depends on how other files use it.
+    strategy: all
 inputs:
   - directory: ../../proto
     paths:
       - ../../proto/khonsu/backup
+      - ../../proto/khonsu/directory
+      - ../../proto/khonsu/shard

@@ -25,6 +25,7 @@ export * from "./node/index.ts";
 export type { Router } from "./node/router.ts";
 export * from "./placement/index.ts";
 export * from "./ports/index.ts";
+export type { CoordinatorRequest } from "./ports/shard-access.ts";
 export type { Certification } from "./replica/certifications.ts";
 export * from "./replica/index.ts";
 export { IndexBuilds } from "./replica/index-builds.ts";
@@ -68,16 +69,14 @@ export * from "./time/index.ts";
 export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
 export { assertAddressed, decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export {
-  type CoordinatorRequest,
   decodeCommitResult,
   decodeCoordinatorRequest,
-  encodeCommitResult,
-  encodeCoordinatorRequest,
-} from "./wire/coordinator-codec.ts";
-export { decodeKeyLayout, encodeKeyLayout } from "./wire/migration-codec.ts";
-export {
+  decodeKeyLayout,
   decodeShardRequest,
   decodeShardResponse,
+  encodeCommitResult,
+  encodeCoordinatorRequest,
+  encodeKeyLayout,
   encodeShardRequest,
   encodeShardResponse,
 } from "./wire/request-codec.ts";

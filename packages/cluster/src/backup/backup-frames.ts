@@ -1,23 +1,12 @@
 /** Encodes keys and their rows as a backup. A reader can verify that it is complete (BK-2). */
-import { create, toBinary } from "@bufbuild/protobuf";
 import type { TransactionContext } from "@khonsu/core";
 import { encodeDefinition, type TableSummary, transferOf } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../errors.ts";
-import {
-  type Definition,
-  DefinitionSchema,
-  EntriesSchema,
-  type Entry,
-  EntrySchema,
-  type Frame,
-  FrameSchema,
-  HeadSchema,
-  ManifestSchema,
-} from "../gen/khonsu/backup/v1/backup_pb.ts";
+import { type Definition, type Entry, Frame } from "../gen/backup/backup.ts";
 import { encodeParts } from "../session/uploads/parts.ts";
-import { fromText } from "../wire/generated-messages.ts";
+import { assertWellFormed, encode } from "../wire/fields.ts";
 import { digestAfter, preamble, seal, TABLES_FORMAT, VALUE_BYTES_MAX } from "./framing.ts";
 
 /** The progress of a backup or a restore. */
@@ -58,6 +47,8 @@ export interface BackupOptions {
 const WHOLE_BYTES_MAX = 2 ** 26;
 const PART_BYTES = 2 ** 22;
 
+const encoder = new TextEncoder();
+
 /** @internal The tables that need format 2. Without any, earlier releases can read the backup. */
 export async function tablesToBackUp(tx: TransactionContext): Promise<readonly TableSummary[]> {
   return transferOf(tx).listTables({ bytesMin: WHOLE_BYTES_MAX });
@@ -85,15 +76,9 @@ export async function* backupFrames(
   let definitions: Definition[] = [];
   const tables = new Map(options.tables?.map(({ key, definition }) => [key, definition]));
   yield tables.size === 0 ? preamble() : preamble(TABLES_FORMAT);
-  yield sealer.seal({
-    case: "head",
-    value: create(HeadSchema, { source, madeAtMs: BigInt(Math.floor(madeAtMs)) }),
-  });
+  yield sealer.seal({ kind: "head", source, madeAtMs: Math.floor(madeAtMs) });
   const flush = () => {
-    const frame = sealer.seal({
-      case: "entries",
-      value: create(EntriesSchema, { entries: pending, definitions }),
-    });
+    const frame = sealer.seal({ kind: "entries", entries: pending, definitions });
     definitions = [];
     pending = [];
     pendingBytes = 0;
@@ -102,7 +87,7 @@ export async function* backupFrames(
   for await (const [key, batch] of entries) {
     const definition = tables.get(key);
     if (definition !== undefined) {
-      definitions.push(create(DefinitionSchema, { key: fromText(key), text: encodeDefinition(definition) }));
+      definitions.push({ key: keyBytesOf(key), text: encodeDefinition(definition) });
     }
     total.keys += 1;
     total.rows += batch.numRows;
@@ -112,7 +97,7 @@ export async function* backupFrames(
       : [{ bytes: encodeBatches([batch]), start: 0 }];
     for (const { bytes: value, start } of parts) {
       if (value.length > valueBytesMax) throw tooLarge(key, value.length, valueBytesMax);
-      const entry = create(EntrySchema, { key: fromText(key), value, continuation: start > 0 });
+      const entry = { key: keyBytesOf(key), value, isContinuation: start > 0 };
       const bytes = entry.key.length + entry.value.length;
       pending.push(entry);
       pendingBytes += bytes;
@@ -125,7 +110,7 @@ export async function* backupFrames(
   if (pending.length > 0) yield flush();
   onProgress?.({ keys: total.keys, bytes: total.bytes });
   const manifest = { ...total, snapshot: snapshot(), frames: sealer.frames, digest: sealer.digest };
-  yield sealer.seal({ case: "manifest", value: toMessage(manifest) });
+  yield sealer.seal({ kind: "manifest", ...manifest });
   return manifest;
 }
 
@@ -134,15 +119,10 @@ function tooLarge(key: string, bytes: number, bytesMax: number): ClusterError {
   return new ClusterError("KHONSU_VALUE_TOO_LARGE", message);
 }
 
-function toMessage({ snapshot, keys, rows, bytes, frames, digest }: BackupManifest) {
-  return create(ManifestSchema, {
-    snapshot: BigInt(snapshot),
-    keys: BigInt(keys),
-    rows: BigInt(rows),
-    bytes: BigInt(bytes),
-    frames: BigInt(frames),
-    digest,
-  });
+/** @throws RangeError if the key is not well-formed, because UTF-8 cannot represent it */
+function keyBytesOf(key: string): Uint8Array {
+  assertWellFormed(key);
+  return encoder.encode(key);
 }
 
 /** Numbers the frames and computes their combined digest. */
@@ -150,8 +130,8 @@ class Sealer {
   frames = 0;
   digest = 0;
 
-  seal(content: Frame["content"]): Uint8Array {
-    const { frame, checksum } = seal(toBinary(FrameSchema, create(FrameSchema, { content })), this.frames);
+  seal(content: Frame): Uint8Array {
+    const { frame, checksum } = seal(encode(Frame, content), this.frames);
     this.frames += 1;
     this.digest = digestAfter(this.digest, checksum);
     return frame;

@@ -2,15 +2,16 @@
  * Reads a backup: its entries in order, then the manifest, which must agree with them (BK-2). A backup
  * without a manifest, or with bytes after it, is not complete.
  */
-import { fromBinary } from "@bufbuild/protobuf";
 import { decodeDefinition } from "@khonsu/core/tables";
 import { concatWidening, decodeBatches, encodeBatches } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import { type Frame, FrameSchema, type Manifest } from "../gen/khonsu/backup/v1/backup_pb.ts";
-import { malformed } from "../wire/fields.ts";
-import { known, toInteger, toKey } from "../wire/generated-messages.ts";
+import { Frame, type Manifest } from "../gen/backup/backup.ts";
+import { checkKey, decode } from "../wire/fields.ts";
 import type { BackupManifest } from "./backup-frames.ts";
 import { corrupt, digestAfter, readFrames, TABLES_FORMAT } from "./framing.ts";
+
+// Without `ignoreBOM` a key that begins with U+FEFF would lose it.
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export interface BackupEntry {
   readonly key: string;
@@ -83,23 +84,23 @@ export async function* readStored(
   for await (const { payload, checksum, format } of readFrames(source)) {
     if (manifest !== undefined) throw corrupt("there is data after its manifest");
     const content = contentOf(payload);
-    if ((content.case === "head") !== (counted.frames === 0))
+    if ((content.kind === "head") !== (counted.frames === 0))
       throw corrupt("its head is not its first frame");
-    if (content.case === "manifest") {
-      manifest = checked(content.value, counted);
+    if (content.kind === "manifest") {
+      manifest = checked(content, counted);
       continue;
     }
     counted.frames += 1;
     counted.digest = digestAfter(counted.digest, checksum);
-    if (content.case !== "entries") continue;
+    if (content.kind !== "entries") continue;
     const definitions = new Map(
-      content.value.definitions.map(({ key, text }) => [toText(key), checkedDefinition(text)]),
+      content.definitions.map(({ key, text }) => [toText(key), checkedDefinition(text)]),
     );
-    const isNewer = definitions.size > 0 || content.value.entries.some(({ continuation }) => continuation);
+    const isNewer = definitions.size > 0 || content.entries.some(({ isContinuation }) => isContinuation);
     if (isNewer && format < TABLES_FORMAT)
       throw corrupt(`it has records that format ${format} does not allow`);
     const entries: StoredEntry[] = [];
-    for (const { key: bytes, value, continuation: isContinuation } of content.value.entries) {
+    for (const { key: bytes, value, isContinuation } of content.entries) {
       const key = toText(bytes);
       if (isContinuation ? key !== last : key <= last)
         throw corrupt(`its keys are not ascending at ${JSON.stringify(key)}`);
@@ -117,12 +118,9 @@ export async function* readStored(
   return manifest;
 }
 
-function contentOf(payload: Uint8Array): Frame["content"] {
+function contentOf(payload: Uint8Array): Frame {
   try {
-    const { content } = known(fromBinary(FrameSchema, payload), "a frame");
-    if (content.case === undefined) throw malformed("a frame is empty");
-    known(content.value, `a frame of ${content.case}`);
-    return content;
+    return decode(Frame, payload);
   } catch (cause) {
     throw corrupt("a frame cannot be decoded", cause);
   }
@@ -139,14 +137,14 @@ function checkedDefinition(text: string): string {
 
 function toText(bytes: Uint8Array): string {
   try {
-    return toKey(bytes);
+    return checkKey(decoder.decode(bytes));
   } catch (cause) {
     throw corrupt("a key is invalid", cause);
   }
 }
 
 function checked(
-  { snapshot, keys, rows, bytes, frames, digest }: Manifest,
+  { kind: _, ...manifest }: Manifest,
   counted: {
     readonly keys: number;
     readonly bytes: number;
@@ -154,14 +152,6 @@ function checked(
     readonly digest: number;
   },
 ): BackupManifest {
-  const manifest = {
-    snapshot: toInteger(snapshot, "a snapshot"),
-    keys: toInteger(keys, "a count"),
-    rows: toInteger(rows, "a count"),
-    bytes: toInteger(bytes, "a count"),
-    frames: toInteger(frames, "a count"),
-    digest,
-  };
   const agrees =
     manifest.keys === counted.keys &&
     manifest.bytes === counted.bytes &&

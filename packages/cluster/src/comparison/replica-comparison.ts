@@ -5,13 +5,12 @@
  */
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { SliceDigestRequest, SliceDigestResponse } from "../gen/shard/comparison.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { pause } from "../time/pause.ts";
-import { bool, type Fields, nested, optional, presentUint, record, uint, uint32 } from "../wire/codec.ts";
 import { decodeSent, encode } from "../wire/fields.ts";
-import { range } from "../wire/transaction-codec.ts";
 import { entriesOf, type Slice, sliceFrom } from "./slice.ts";
 import { SliceDigest } from "./slice-digest.ts";
 
@@ -48,25 +47,6 @@ export interface ComparisonReport {
   /** The nodes whose replica differs, in ascending order. Only the leader knows them. */
   readonly differing: readonly number[];
 }
-
-interface DigestRequest extends Slice {
-  readonly isByRows: boolean;
-}
-
-interface DigestResponse {
-  /** Undefined if the replica does not have the slice at that timestamp. */
-  readonly digest: number | undefined;
-}
-
-const digestRequest = record<DigestRequest>("a request for a digest", {
-  shard: uint32(1),
-  epoch: uint32(2),
-  at: uint(3),
-  range: nested(4, range),
-  isByRows: bool(5),
-} as Fields<DigestRequest>);
-
-const digestResponse = record<DigestResponse>("a digest", { digest: optional(presentUint(1)) });
 
 /** A replica may take this long for a large table, in milliseconds. */
 const DIGEST_MS = 120_000;
@@ -109,12 +89,12 @@ export class ReplicaComparison {
   /** @throws ClusterError `KHONSU_REQUEST_MALFORMED` */
   async serve(bytes: Uint8Array): Promise<Uint8Array> {
     const { node, runtime } = this.#options;
-    const request = decodeSent("a request for a digest", digestRequest, bytes);
+    const request = decodeSent("a request for a digest", SliceDigestRequest, bytes);
     const log = node.replicaOf(request.shard)?.log;
     await log?.until(() => log.machine.watermark >= request.at, runtime, CATCH_UP_MS);
     const entries = log && entriesOf(log.machine, request);
     const digest = entries && (await new SliceDigest(this.#nextTurn).of(entries, request.isByRows));
-    return encode(digestResponse, { digest });
+    return encode(SliceDigestResponse, { digest });
   }
 
   /** After `close` its pause never resolves. */
@@ -184,10 +164,10 @@ export class ReplicaComparison {
   }
 
   /** Undefined also if the node is down, or runs a release without this request. */
-  async #call(node: number, request: DigestRequest): Promise<number | undefined> {
+  async #call(node: number, request: SliceDigestRequest): Promise<number | undefined> {
     try {
-      const bytes = await this.#options.call(node, encode(digestRequest, request), DIGEST_MS);
-      return decodeSent("a digest", digestResponse, bytes).digest;
+      const bytes = await this.#options.call(node, encode(SliceDigestRequest, request), DIGEST_MS);
+      return decodeSent("a digest", SliceDigestResponse, bytes).digest;
     } catch {
       return undefined;
     }

@@ -1,18 +1,16 @@
 /** Tests the encoding of membership requests and responses, including corrupt bytes. */
 
-import { toJson } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped, history, intention } from "../../test/directory-arbitraries.ts";
-import { StateSchema } from "../../test/gen/khonsu/directory/v1/directory_pb.ts";
-import { fromState } from "../../test/generated/directory/codec.ts";
-import * as generated from "../../test/generated/directory/request.ts";
+import { jsonOf, rewritten } from "../../test/protobuf.ts";
 import {
   decodeRequest,
   decodeResponse,
   encodeDirectoryCommand,
   encodeRequest,
   encodeResponse,
+  encodeState,
 } from "./codec.ts";
 import type { DirectoryCommand } from "./command.ts";
 import { bootstrapState } from "./membership/bootstrap.ts";
@@ -169,10 +167,10 @@ test("corrupt and random bytes give the one malformed error or a valid request",
   expect(() => decodeRequest(new Uint8Array())).toThrow(malformed);
 });
 
-test("requests and responses are encoded exactly like the generated code", () => {
+test("requests and responses are encoded exactly as protobuf's runtime encodes them", () => {
   const property = fc.property(request, response, (sent, received) => {
-    expect(encodeRequest(sent)).toEqual(generated.encodeRequest(sent));
-    expect(encodeResponse(received)).toEqual(generated.encodeResponse(received));
+    expect(encodeRequest(sent)).toEqual(rewritten("directory.v1.Request", encodeRequest(sent)));
+    expect(encodeResponse(received)).toEqual(rewritten("directory.v1.Response", encodeResponse(received)));
   });
   fc.assert(property, { numRuns: 500 });
 });
@@ -186,11 +184,11 @@ test.each([-1, 2.5, 2 ** 32, Number.NaN])(
   },
 );
 
-test("the bootstrap state in a node record has the same JSON as the generated code", () => {
+test("the bootstrap state in a node record has protobuf's JSON form", () => {
   const members = [admissionOf(1), { ...admissionOf(2), zone: "b", weight: 0.5 }, admissionOf(3)];
   for (const delimiter of [undefined, "/"]) {
     const state = bootstrapState("cluster", members, { shardCount: 3, delimiter });
-    const json = JSON.stringify(toJson(StateSchema, fromState(state)));
+    const json = JSON.stringify(jsonOf("directory.v1.State", encodeState(state)));
     expect(JSON.stringify(toBootstrapJson(state))).toBe(json);
     expect(fromBootstrapJson(JSON.parse(json))).toStrictEqual(state);
   }

@@ -4,174 +4,12 @@
  */
 import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
-import type { ReplicaUsage } from "../migration/growth/usage.ts";
-import {
-  bool,
-  type Codec,
-  checked,
-  constant,
-  double,
-  empty,
-  enumeration,
-  type Field,
-  type Fields,
-  list,
-  mapped,
-  nested,
-  oneOf,
-  optional,
-  presentDouble,
-  presentString,
-  presentUint,
-  record,
-  single,
-  string,
-  uint,
-  uint32,
-  uint32s,
-} from "../wire/codec.ts";
-import { decode, encode, malformed, rising } from "../wire/fields.ts";
-import { span } from "../wire/migration-codec.ts";
-import type { Admission, DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
-import type { DirectoryRequest, DirectoryResponse, GroupChange } from "./request.ts";
+import { Command, State } from "../gen/directory/directory.ts";
+import { Request, Response } from "../gen/directory/request.ts";
+import { type Codec, decode, encode } from "../wire/fields.ts";
+import type { DirectoryCommand } from "./command.ts";
+import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import type { DirectoryState } from "./state.ts";
-import { directoryState, growthFields, move, optionalUint32, replica } from "./state-codec.ts";
-
-type Command<K extends DirectoryCommand["kind"]> = Extract<DirectoryCommand, { kind: K }>;
-type Request<K extends DirectoryRequest["kind"]> = Extract<DirectoryRequest, { kind: K }>;
-type Response<K extends DirectoryResponse["kind"]> = Extract<DirectoryResponse, { kind: K }>;
-
-/** A case of a union whose message is a record. */
-function message<T extends { readonly kind: string }>(
-  number: number,
-  kind: T["kind"],
-  fields: Omit<Fields<T>, "kind">,
-): Field<T> {
-  return nested(number, record<T>(kind, { kind: constant(kind), ...fields } as Fields<T>));
-}
-
-const admission: Codec<Admission> = record<Admission>("an admission", {
-  node: uint32(1),
-  nonce: string(2),
-  address: string(3),
-  zone: optional(presentString(4)),
-  weight: double(5),
-});
-
-const command: Codec<DirectoryCommand> = checked(
-  oneOf<DirectoryCommand>("a command", {
-    found: single("found", "state", nested(1, directoryState)),
-    admit: single("admit", "admission", nested(2, admission)),
-    update: message<Command<"update">>(3, "update", {
-      node: uint32(1),
-      address: optional(presentString(2)),
-      weight: optional(presentDouble(3)),
-    }),
-    remove: message<Command<"remove">>(4, "remove", { node: uint32(1) }),
-    beginMove: message<Command<"beginMove">>(5, "beginMove", {
-      group: uint32(1),
-      add: optionalUint32(2),
-      remove: optional(nested(3, replica)),
-    }),
-    endMove: message<Command<"endMove">>(6, "endMove", { group: uint32(1), move: nested(2, move) }),
-    cancelMove: message<Command<"cancelMove">>(7, "cancelMove", {
-      group: uint32(1),
-      add: nested(2, replica),
-    }),
-    retire: message<Command<"retire">>(8, "retire", { node: uint32(1) }),
-    setReplicas: message<Command<"setReplicas">>(9, "setReplicas", { replicas: uint32(1) }),
-    beginMigration: message<Command<"beginMigration">>(10, "beginMigration", {
-      source: uint32(1),
-      target: optionalUint32(2),
-      spans: list(3, span),
-      founders: uint32s(4),
-    }),
-    cancelMigration: message<Command<"cancelMigration">>(11, "cancelMigration", {
-      migrationNumber: uint32(1),
-    }),
-    endMigration: message<Command<"endMigration">>(12, "endMigration", {
-      migrationNumber: uint32(1),
-      isDone: bool(2),
-    }),
-    removeShard: message<Command<"removeShard">>(13, "removeShard", {
-      shard: uint32(1),
-      epoch: uint32(2),
-      idFloor: uint(3),
-    }),
-    setGrowth: message<Command<"setGrowth">>(14, "setGrowth", growthFields),
-  }),
-  (value) => {
-    if (value.kind !== "beginMigration") return value;
-    if (value.spans.length === 0) throw malformed("a key migration has no spans");
-    rising(value.spans, ({ from }) => from, "spans");
-    return value;
-  },
-);
-
-const refusal: Codec<DirectoryRefusal> = checked(
-  record<DirectoryRefusal>("a refusal", {
-    code: string(1) as Field<DirectoryRefusal["code"]>,
-    message: string(2),
-    retryable: bool(3),
-  }),
-  (value) => {
-    if (/^KHONSU_[A-Z_]{1,64}$/.test(value.code)) return value;
-    throw malformed(`a refusal has the code ${JSON.stringify(value.code)}`);
-  },
-);
-
-const outcome: Codec<DirectoryOutcome> = oneOf<DirectoryOutcome>("an outcome", {
-  done: single("done", "version", presentUint(1)),
-  refused: single("refused", "refusal", nested(2, refusal)),
-});
-
-const changeGroup: Codec<Request<"changeGroup">> = mapped(
-  record<GroupChange & { readonly group: number }>("a group change", {
-    group: uint32(1),
-    kind: enumeration(2, [undefined, "add", "promote", "remove", "transfer"]),
-    replica: nested(3, replica),
-  }),
-  ({ group, change }) => ({ group, ...change }),
-  ({ group, ...change }) => ({ kind: "changeGroup", group, change }),
-);
-
-const request: Codec<DirectoryRequest> = oneOf<DirectoryRequest>("a request", {
-  hello: message<Request<"hello">>(1, "hello", { node: uint32(1), nonce: string(2) }),
-  join: single("join", "admission", nested(2, admission)),
-  fetch: message<Request<"fetch">>(3, "fetch", { after: uint(1) }),
-  change: single("change", "command", nested(4, command)),
-  inspect: message<Request<"inspect">>(5, "inspect", { group: uint32(1) }),
-  changeGroup: nested(6, changeGroup),
-  supportsMigrations: empty(7, "supportsMigrations"),
-  usage: empty(8, "usage"),
-});
-
-const replicaUsage: Codec<ReplicaUsage> = record<ReplicaUsage>("the usage of a replica", {
-  shard: uint32(1),
-  isLeader: bool(2),
-  bytes: uint(3),
-  load: double(4),
-});
-
-const response: Codec<DirectoryResponse> = oneOf<DirectoryResponse>("a response", {
-  greeting: message<Response<"greeting">>(1, "greeting", {
-    self: nested(1, admission),
-    clusterId: optional(presentString(2)),
-    founding: optional(nested(3, directoryState)),
-  }),
-  state: single("state", "state", nested(2, directoryState)),
-  nothingNew: empty(3, "nothingNew"),
-  outcome: single("outcome", "outcome", nested(4, outcome)),
-  group: message<Response<"group">>(5, "group", {
-    isLeader: bool(1),
-    voters: list(2, replica),
-    learners: list(3, replica),
-    isStopping: bool(4),
-  }),
-  groupChanged: empty(6, "groupChanged"),
-  refused: single("refused", "refusal", nested(7, refusal)),
-  usage: message<Response<"usage">>(8, "usage", { load: double(1), replicas: list(2, replicaUsage) }),
-});
 
 /** Every decoder throws ClusterError `KHONSU_DIRECTORY_MALFORMED`, and nothing else. */
 function decoding<T>(what: string, codec: Codec<T>, bytes: Uint8Array): T {
@@ -184,11 +22,11 @@ function decoding<T>(what: string, codec: Codec<T>, bytes: Uint8Array): T {
 }
 
 export function encodeState(value: DirectoryState): Uint8Array {
-  return encode(directoryState, value);
+  return encode(State, value);
 }
 
 export function decodeState(bytes: Uint8Array): DirectoryState {
-  return decoding("state", directoryState, bytes);
+  return decoding("state", State, bytes);
 }
 
 /**
@@ -198,7 +36,7 @@ export function decodeState(bytes: Uint8Array): DirectoryState {
  * @throws ClusterError `KHONSU_DIRECTORY_MALFORMED`, or RangeError, if a value does not fit its field
  */
 export function encodeDirectoryCommand(value: DirectoryCommand): Uint8Array {
-  const bytes = encode(command, value);
+  const bytes = encode(Command, value);
   const decoded = new Map(Object.entries(decodeDirectoryCommand(bytes)));
   for (const [name, given] of Object.entries(value)) {
     if (typeof given === "number" && !Object.is(decoded.get(name), given))
@@ -208,22 +46,22 @@ export function encodeDirectoryCommand(value: DirectoryCommand): Uint8Array {
 }
 
 export function decodeDirectoryCommand(bytes: Uint8Array): DirectoryCommand {
-  return decoding("command", command, bytes);
+  return decoding("command", Command, bytes);
 }
 
 export function encodeRequest(value: DirectoryRequest): Uint8Array {
   if (value.kind === "change") encodeDirectoryCommand(value.command);
-  return encode(request, value);
+  return encode(Request, value);
 }
 
 export function decodeRequest(bytes: Uint8Array): DirectoryRequest {
-  return decoding("request", request, bytes);
+  return decoding("request", Request, bytes);
 }
 
 export function encodeResponse(value: DirectoryResponse): Uint8Array {
-  return encode(response, value);
+  return encode(Response, value);
 }
 
 export function decodeResponse(bytes: Uint8Array): DirectoryResponse {
-  return decoding("response", response, bytes);
+  return decoding("response", Response, bytes);
 }

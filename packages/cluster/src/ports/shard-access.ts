@@ -22,6 +22,21 @@ export interface ShardAccess {
 
 export type CommitResult = Result<Commitment, Refusal>;
 
+/** A call of `CommitCoordinator`, as a client sends it to a node. @internal */
+export type CoordinatorRequest =
+  | {
+      readonly kind: "commit";
+      readonly id: TransactionId;
+      /** By participant, including home. */
+      readonly requests: ReadonlyMap<number, ShardTransaction>;
+    }
+  | {
+      readonly kind: "recover";
+      readonly id: TransactionId;
+      /** In ascending order, including home. */
+      readonly participants: readonly number[];
+    };
+
 export interface CommitCoordinator {
   /**
    * Commits a transaction, and resolves with the decision of its home shard. Resolves with `inDoubt` if the

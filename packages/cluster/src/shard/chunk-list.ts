@@ -5,7 +5,8 @@
  * these rows only in its table, and encodes them again for a checkpoint or a key migration.
  */
 import type { Rows } from "@khonsu/core/values";
-import { tableChunk, type WholeTable } from "./table-chunks.ts";
+import type { WholeTable } from "../gen/shard/chunk.ts";
+import { tableChunk } from "./table-chunks.ts";
 import { partsBySize } from "./tables/table-parts.ts";
 
 /** The rows that stand for the first chunks of a list. */

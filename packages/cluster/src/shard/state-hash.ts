@@ -7,9 +7,9 @@
  */
 import { formatTransactionId } from "@khonsu/2pc";
 import { xxHash32 } from "@khonsu/core/values";
+import { MigrationState } from "../gen/shard/migration.ts";
 import { encodeOutcomeEntry } from "../wire/checkpoint-codec.ts";
 import { encode } from "../wire/fields.ts";
-import { migrationState } from "../wire/migration-codec.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 
 /**
@@ -32,7 +32,7 @@ export function stateHash(shard: ShardStateMachine): number {
   if (featureVersion !== undefined) digest.numbers(featureVersion);
   for (const fragment of fragments) digest.bytes(fragment);
   for (const number of shard.uploads.digest()) digest.numbers(number);
-  if (migration !== undefined) digest.bytes(encode(migrationState, migration));
+  if (migration !== undefined) digest.bytes(encode(MigrationState, migration));
   const conflicts = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));
   for (const entry of table.entries) {
     digest.bytes(encodeOutcomeEntry(entry, conflicts.get(formatTransactionId(entry.id))));

@@ -1,6 +1,7 @@
 /**
  * The chunks of a table whose rows are changed by key. A value is a list of chunks. Most are Arrow IPC bytes,
- * whose rows follow each other. Four other kinds begin with a marker that no Arrow stream begins with:
+ * whose rows follow each other. Four other kinds begin with a marker that no Arrow stream begins with
+ * (proto/khonsu/shard/v1/chunk.proto):
  *
  * - A change has the rows that one commit put and the keys that it deleted.
  * - A merge has rows that replace those with the same keys, and counts as a write of the whole value.
@@ -9,74 +10,14 @@
  *   differently, so the hash cannot be computed from them. A large table has several such chunks.
  */
 import { xxHash32 } from "@khonsu/core/values";
-import { bytes, type Codec, fixed32, nested, optional, presentBytes, record, uint } from "../wire/codec.ts";
-import { decode, encode, text } from "../wire/fields.ts";
-import type { Origin, RowsChange } from "./rows-change.ts";
-
-/** All rows of a table, or a part of them. */
-export interface WholeTable {
-  readonly keyColumn: string | undefined;
-  readonly hash: number;
-  /** A result of `encodeBatches`. */
-  readonly rows: Uint8Array;
-  /** The logical size of the rows in bytes, equal on every replica. 0 before `WIDENING_VERSION`. */
-  readonly size: number;
-  /** Set for a declared table. */
-  readonly definition?: string | undefined;
-  /**
-   * From `HELD_ROWS_VERSION` on, the number of chunks that all parts together replace. 0: each part counts as
-   * one.
-   */
-  readonly count: number;
-}
-
-/** The definition that the table has from here on. */
-export interface DefinitionChunk {
-  readonly keyColumn: string;
-  readonly definition: string;
-  /**
-   * With `columns`, the result of `encodeTableChange` that led to it. Undefined: the columns are unchanged.
-   */
-  readonly change: string | undefined;
-  readonly columns: Uint8Array;
-}
+import { ChangeChunk, DefinitionChunk, WholeTable } from "../gen/shard/chunk.ts";
+import { decode, encode } from "../wire/fields.ts";
+import type { RowsChange } from "./rows-change.ts";
 
 const CHANGE_MARK = Uint8Array.of(0x4b, 0x52, 0x4f, 0x57);
 const DEFINITION_MARK = Uint8Array.of(0x4b, 0x44, 0x45, 0x46);
 const MERGE_MARK = Uint8Array.of(0x4b, 0x4d, 0x52, 0x47);
 const TABLE_MARK = Uint8Array.of(0x4b, 0x54, 0x41, 0x42);
-
-const CHANGE_FIELDS = {
-  keyColumn: text(1),
-  put: optional(presentBytes(2)),
-  deleted: optional(presentBytes(3)),
-};
-
-export const rowsChange: Codec<RowsChange> = record<Omit<RowsChange, "origin">>(
-  "a change of rows",
-  CHANGE_FIELDS,
-);
-
-const storedChange: Codec<RowsChange> = record<RowsChange>("a change of rows", {
-  ...CHANGE_FIELDS,
-  origin: optional(nested(4, record<Origin>("an origin", { hash: fixed32(1), size: uint(2) }))),
-});
-
-const table: Codec<WholeTable> = record<WholeTable>("a table", {
-  keyColumn: optional(text(1)),
-  hash: fixed32(2),
-  rows: bytes(3),
-  size: uint(4),
-  definition: optional(text(5)),
-  count: uint(6),
-});
-
-const definition: Codec<DefinitionChunk> = record<DefinitionChunk>("a definition", {
-  keyColumn: text(1),
-  definition: text(2),
-  change: optional(text(3)),
-  columns: bytes(4),
-});
 
 export type TableChunk =
   | ({ readonly kind: "change" | "merge" } & RowsChange)
@@ -84,19 +25,19 @@ export type TableChunk =
   | ({ readonly kind: "table" } & WholeTable);
 
 export function changeChunk(value: RowsChange): Uint8Array {
-  return encode(storedChange, value, CHANGE_MARK);
+  return encode(ChangeChunk, value, CHANGE_MARK);
 }
 
 export function mergeChunk(value: RowsChange): Uint8Array {
-  return encode(storedChange, value, MERGE_MARK);
+  return encode(ChangeChunk, value, MERGE_MARK);
 }
 
 export function definitionChunk(value: DefinitionChunk): Uint8Array {
-  return encode(definition, value, DEFINITION_MARK);
+  return encode(DefinitionChunk, value, DEFINITION_MARK);
 }
 
 export function tableChunk(value: WholeTable): Uint8Array {
-  return encode(table, value, TABLE_MARK);
+  return encode(WholeTable, value, TABLE_MARK);
 }
 
 /**
@@ -107,10 +48,10 @@ export function readTableChunk(chunk: Uint8Array): TableChunk | undefined {
   if (chunk[0] !== CHANGE_MARK[0] || chunk[3] === undefined) return undefined;
   const body = chunk.subarray(CHANGE_MARK.length);
   try {
-    if (hasMark(chunk, CHANGE_MARK)) return { kind: "change", ...decode(storedChange, body) };
-    if (hasMark(chunk, MERGE_MARK)) return { kind: "merge", ...decode(storedChange, body) };
-    if (hasMark(chunk, DEFINITION_MARK)) return { kind: "definition", ...decode(definition, body) };
-    if (hasMark(chunk, TABLE_MARK)) return { kind: "table", ...decode(table, body) };
+    if (hasMark(chunk, CHANGE_MARK)) return { kind: "change", ...decode(ChangeChunk, body) };
+    if (hasMark(chunk, MERGE_MARK)) return { kind: "merge", ...decode(ChangeChunk, body) };
+    if (hasMark(chunk, DEFINITION_MARK)) return { kind: "definition", ...decode(DefinitionChunk, body) };
+    if (hasMark(chunk, TABLE_MARK)) return { kind: "table", ...decode(WholeTable, body) };
   } catch {
     return undefined;
   }

@@ -5,6 +5,7 @@
  * changed.
  */
 import { formatTransactionId } from "@khonsu/2pc";
+import { CheckpointRecord, OutcomeEntry } from "../gen/shard/checkpoint.ts";
 import type {
   CheckpointEntry,
   ResolvedConflicts,
@@ -13,14 +14,7 @@ import type {
 } from "../shard/state-machine.ts";
 import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
 import { toFrames } from "./checkpoint-frames.ts";
-import { CheckpointReader } from "./checkpoint-reader.ts";
-import {
-  type CheckpointRecord,
-  checkpointRecord,
-  outcomeRecord,
-  type TableEntry,
-  toOutcomeRecord,
-} from "./checkpoint-records.ts";
+import { CheckpointReader, type TableEntry } from "./checkpoint-reader.ts";
 import { encode } from "./fields.ts";
 import { WireWriter } from "./wire-writer.ts";
 
@@ -46,7 +40,7 @@ export function encodeCheckpoint(
 
 /** The encoded record of a transaction's status. Equal statuses give equal bytes. */
 export function encodeOutcomeEntry(entry: TableEntry, resolved?: ResolvedConflicts): Uint8Array {
-  return encode(outcomeRecord, toOutcomeRecord(entry, resolved));
+  return encode(OutcomeEntry, toOutcomeRecord(entry, resolved));
 }
 
 /**
@@ -140,7 +134,7 @@ function* piece(writer: WireWriter): Generator<Uint8Array, undefined> {
 
 function writeRecord(writer: WireWriter, record: CheckpointRecord): void {
   const start = writer.beginPrefixed();
-  checkpointRecord.write(writer, record);
+  CheckpointRecord.write(writer, record);
   writer.endPrefixed(start);
 }
 
@@ -190,4 +184,23 @@ function announce(
     value: { kind: "chunks", extendsOlder, lengths, size },
   });
   return chunks;
+}
+
+/** @param resolved the resolved conflicts of a prepared transaction, if there are any */
+function toOutcomeRecord(entry: TableEntry, resolved?: ResolvedConflicts): OutcomeEntry {
+  const { id } = entry;
+  switch (entry.state) {
+    case "prepared": {
+      const { participants, request, value } = entry;
+      const { keys: conflicts = [], rows: dropped = [] } = resolved ?? {};
+      const state = { kind: "prepared", participants, request, value, conflicts, dropped } as const;
+      return { kind: "outcome", id, state };
+    }
+    case "committed": {
+      const { value, unacknowledged } = entry;
+      return { kind: "outcome", id, state: { kind: "committed", value, unacknowledged } };
+    }
+    case "aborted":
+      return { kind: "outcome", id, state: { kind: "aborted", reason: entry.reason } };
+  }
 }

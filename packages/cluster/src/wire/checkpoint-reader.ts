@@ -1,24 +1,29 @@
 /** Reads the records of a checkpoint, and checks that all are present and in order. */
-import { compareTransactionIds } from "@khonsu/2pc";
+import { compareTransactionIds, type Entry } from "@khonsu/2pc";
+import {
+  type CheckpointEnd,
+  type CheckpointHeader,
+  CheckpointRecord,
+  type OutcomeEntry,
+  type VersionEntry,
+} from "../gen/shard/checkpoint.ts";
+import type { Refusal } from "../shard/refusal.ts";
 import { ShardValue } from "../shard/shard-value.ts";
 import type { CheckpointEntry, ResolvedConflicts, ShardCheckpoint } from "../shard/state-machine.ts";
-import { HELD_ROWS_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
+import {
+  type Commitment,
+  HELD_ROWS_VERSION,
+  MERGE_VERSION,
+  type ShardTransaction,
+} from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
 import { corrupt, FrameReader } from "./checkpoint-frames.ts";
-import {
-  type CheckpointRecord,
-  checkpointRecord,
-  type EndRecord,
-  type HeaderRecord,
-  type OutcomeRecord,
-  type TableEntry,
-  toTableEntry,
-  type VersionRecord,
-} from "./checkpoint-records.ts";
 import { decode } from "./fields.ts";
 
+export type TableEntry = Entry<ShardTransaction, Commitment, Refusal>;
+
 /** A version that is not a deletion. The bytes of its value follow it. */
-type ValueRecord = VersionRecord & { readonly value: { readonly kind: "chunks" } };
+type ValueRecord = VersionEntry & { readonly value: { readonly kind: "chunks" } };
 
 /** The checkpoint without its versions. */
 export type CheckpointRest = Omit<ShardCheckpoint, "entries">;
@@ -31,7 +36,7 @@ export class CheckpointReader {
   readonly #outcomes: TableEntry[] = [];
   readonly #resolved: ResolvedConflicts[] = [];
   readonly #pieces: UploadPiece[] = [];
-  #header: HeaderRecord | undefined;
+  #header: CheckpointHeader | undefined;
   #versions = 0;
   #last: CheckpointEntry | undefined;
   /** The length of the next record, once it has arrived. */
@@ -93,7 +98,7 @@ export class CheckpointReader {
     const bytes = this.#bytes.take(this.#length);
     if (bytes === undefined) return false;
     this.#length = undefined;
-    this.#takeRecord(decode(checkpointRecord, bytes));
+    this.#takeRecord(decode(CheckpointRecord, bytes));
     return true;
   }
 
@@ -121,14 +126,14 @@ export class CheckpointReader {
     }
   }
 
-  #takeHeader(record: HeaderRecord): void {
+  #takeHeader(record: CheckpointHeader): void {
     if (record.format < MERGE_VERSION || record.format > this.#format) {
       throw corrupt(`its format is ${record.format}, and this version reads formats up to ${this.#format}`);
     }
     this.#header = record;
   }
 
-  #takeOutcome(record: OutcomeRecord): void {
+  #takeOutcome(record: OutcomeEntry): void {
     if (this.#versions > 0) throw corrupt("an outcome appears after versions");
     const { id, state } = record;
     const last = this.#outcomes.at(-1);
@@ -141,7 +146,7 @@ export class CheckpointReader {
     else if (keys.length > 0) this.#resolved.push({ id, keys });
   }
 
-  #takeVersion({ key, timestamp, value }: VersionRecord): void {
+  #takeVersion({ key, timestamp, value }: VersionEntry): void {
     const last = this.#last;
     const isRising = last === undefined || last.key < key || (last.key === key && last.timestamp < timestamp);
     const isContinued =
@@ -181,10 +186,23 @@ export class CheckpointReader {
     if (entry !== undefined) this.#versions++;
   }
 
-  #checkComplete({ outcomes, pieces, versions }: EndRecord): void {
+  #checkComplete({ outcomes, pieces, versions }: CheckpointEnd): void {
     const isComplete =
       outcomes === this.#outcomes.length && versions === this.#versions && pieces === this.#pieces.length;
     if (!isComplete) throw corrupt("records are missing");
     this.#isComplete = true;
+  }
+}
+
+function toTableEntry({ id, state }: OutcomeEntry): TableEntry {
+  switch (state.kind) {
+    case "prepared": {
+      const { participants, request, value } = state;
+      return { state: "prepared", id, participants, request, value };
+    }
+    case "committed":
+      return { state: "committed", id, value: state.value, unacknowledged: state.unacknowledged };
+    case "aborted":
+      return { state: "aborted", id, reason: state.reason };
   }
 }

@@ -2,13 +2,11 @@
  * Tests the encoding of log entries. Their bytes must stay the same in all versions, and corrupt ones are
  * rejected.
  */
-import { create, toBinary } from "@bufbuild/protobuf";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { command } from "../../test/arbitraries.ts";
-import { EntrySchema } from "../../test/gen/khonsu/shard/v1/entry_pb.ts";
 import type { Command } from "../shard/command.ts";
 import { assertAddressed, decodeCommand, encodeCommand } from "./command-codec.ts";
 
@@ -111,9 +109,8 @@ test.each<readonly [string, Command, string]>([
 });
 
 test("content added by a later version has its own error code", () => {
-  const unknown = create(EntrySchema);
-  unknown.$unknown = [{ no: 99, wireType: 0, data: Uint8Array.of(1) }];
-  expect(() => decodeCommand(toBinary(EntrySchema, unknown))).toThrow(
+  // Field 99, a varint.
+  expect(() => decodeCommand(Uint8Array.of(0x98, 0x06, 1))).toThrow(
     expect.objectContaining({ code: "KHONSU_ENTRY_UNSUPPORTED" }),
   );
 });

@@ -10,7 +10,7 @@ import {
   decodeCoordinatorRequest,
   encodeCommitResult,
   encodeCoordinatorRequest,
-} from "./coordinator-codec.ts";
+} from "./request-codec.ts";
 
 test("every request round-trips with the same bytes", () => {
   const property = fc.property(coordinatorRequest, (before) => {

@@ -1,12 +1,18 @@
 /**
- * The types of fields that only the shard's messages have, and the functions that encode and decode a whole
- * message. `proto/khonsu/shard` defines the messages. The tests compare each of them with the generated code.
+ * Encodes and decodes whole messages, and has the functions that the codecs in `gen/` call.
+ * tools/codec-generator generates those from `proto/khonsu`.
  */
-import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
-import { type Codec, type Field, presentString, presentUint, repeated, required } from "./codec.ts";
+import { type Codec, NO_ITEMS } from "./codec.ts";
 import { WireReader } from "./wire-reader.ts";
 import { WireWriter } from "./wire-writer.ts";
+
+export type { CommitTimestamp } from "@khonsu/core/isolation";
+export { append, type Codec, NO_ITEMS, writeNested, writeWithRows } from "./codec.ts";
+
+export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+
+export const NO_BYTES: Uint8Array = new Uint8Array();
 
 /** The maximum key length, in UTF-16 code units, as in `@khonsu/core`. */
 const KEY_LENGTH_MAX = 4096;
@@ -16,7 +22,7 @@ const KEPT_BYTES_MAX = 256 * 1024;
 let writer = new WireWriter(4096);
 
 /** The bytes of `value` after those of `prefix`, in a separate buffer. */
-export function encode<T>(codec: Codec<T>, value: T, prefix?: Uint8Array): Uint8Array {
+export function encode<T>(codec: Codec<T>, value: NoInfer<T>, prefix?: Uint8Array): Uint8Array {
   writer.reset();
   if (prefix !== undefined) writer.raw(prefix);
   codec.write(writer, value);
@@ -55,7 +61,7 @@ export function malformed(what: string, cause?: unknown): ClusterError {
   return new ClusterError("KHONSU_ENTRY_MALFORMED", `Cannot decode: ${what}`, { cause });
 }
 
-export function unsupported(what: string): ClusterError {
+function unsupported(what: string): ClusterError {
   return new ClusterError("KHONSU_ENTRY_UNSUPPORTED", `Cannot decode: ${what}`);
 }
 
@@ -70,92 +76,69 @@ export function checkKey(key: string): string {
   return key;
 }
 
-export function writeTexts(writer: WireWriter, number: number, texts: readonly string[]): void {
-  for (const each of texts) {
-    assertWellFormed(each);
-    writer.presentString(number, each);
-  }
+export function writeText(writer: WireWriter, number: number, text: string): void {
+  assertWellFormed(text);
+  writer.presentString(number, text);
 }
 
 /**
- * For hand-written codecs: records that a non-repeated field was read.
+ * Records that a property was read, which may happen only once.
  *
- * @param seen the fields that were read before, as bits
- * @returns those fields plus this one
+ * @param seen the bits of the properties that were read before
+ * @returns those bits plus this one
  */
-export function once(reader: WireReader, seen: number, field: number, what: string): number {
-  const bit = 1 << field;
-  if (field < 32 && (seen & bit) !== 0) throw reader.malformed(`${what} has field ${field} twice`);
+export function once(reader: WireReader, seen: number, bit: number, what: string): number {
+  if ((seen & bit) !== 0) throw reader.malformed(`${what} occurs twice`);
   return seen | bit;
 }
 
-/** A string that is written even if it is empty. */
-export function text(number: number): Field<string> {
-  return {
-    ...presentString(number),
-    write: (writer, value) => {
-      assertWellFormed(value);
-      writer.presentString(number, value);
-    },
-  };
+/** @param values from number 1 on. 0 means no value in protobuf, and is left unused. */
+export function writeEnum<T>(writer: WireWriter, number: number, values: readonly T[], value: T): void {
+  const position = values.indexOf(value);
+  if (position < 0) throw new Error(`Invariant: ${value} has a number in the protocol`);
+  writer.presentUint(number, position + 1);
 }
 
-/** A boolean that is undefined unless it is true. */
-export function flag(number: number): Field<boolean | undefined> {
-  return {
-    numbers: [number],
-    absent: undefined,
-    write: (writer, value) => writer.bool(number, value === true),
-    read: (reader) => reader.bool() || undefined,
-  };
+export function readEnum<T>(reader: WireReader, values: readonly T[]): T {
+  const number = reader.uint();
+  const value = values[number - 1];
+  if (value === undefined) throw reader.unsupported(`value ${number} of ${values.join(", ")}`);
+  return value;
 }
 
-/** A key. It is never empty, so that an absent field is an error. */
-export function key(number: number): Field<string> {
-  return required({
-    ...text(number),
-    write: (writer, value) => {
-      assertWellFormed(value);
-      writer.string(number, value);
-    },
-    read: (reader) => checkKey(reader.string()),
-  });
+export function writePacked(writer: WireWriter, number: number, values: readonly number[]): void {
+  if (values.length === 0) return;
+  const start = writer.begin(number);
+  for (const value of values) writer.uintItem(value);
+  writer.end(start);
 }
 
-export function keys(number: number): Field<readonly string[]> {
-  return repeated({ ...text(number), read: (reader) => checkKey(reader.string()) });
+/** Adds the items of a packed list to the list that is being read. */
+export function readUints<T extends number>(reader: WireReader, before: readonly T[]): readonly T[] {
+  const items = before === NO_ITEMS ? [] : (before as T[]);
+  reader.uints(items);
+  return items;
 }
 
-/** A bound of a range: any string, as UTF-16 code units, because half a surrogate pair may end a range. */
-export function bound(number: number): Field<string> {
-  return {
-    numbers: [number],
-    absent: "",
-    write: (writer, value) => writer.bytes(number, toBoundBytes(value)),
-    read: (reader) => readBound(reader),
-  };
+/** Like `readUints`, for 32-bit integers. */
+export function readUint32s(reader: WireReader, before: readonly number[]): readonly number[] {
+  const items = before === NO_ITEMS ? [] : (before as number[]);
+  reader.uint32s(items);
+  return items;
 }
 
-/** A bound that is written even if it is empty. */
-export function presentBound(number: number): Field<string> {
-  return {
-    ...bound(number),
-    write: (writer, value) => writer.presentBytes(number, toBoundBytes(value)),
-  };
-}
-
-/** Big-endian code units. */
-export function toBoundBytes(bound: string): Uint8Array {
+/** A bound of a range: big-endian UTF-16 code units, because half a surrogate pair may end a range. */
+export function writeBound(writer: WireWriter, number: number, bound: string): void {
   const bytes = new Uint8Array(bound.length * 2);
   for (let i = 0; i < bound.length; i++) {
     const unit = bound.charCodeAt(i);
     bytes[2 * i] = unit >>> 8;
     bytes[2 * i + 1] = unit & 0xff;
   }
-  return bytes;
+  writer.presentBytes(number, bytes);
 }
 
-function readBound(reader: WireReader): string {
+export function readBound(reader: WireReader): string {
   const bytes = reader.bytes();
   if (bytes.length % 2 !== 0) throw malformed(`a bound has ${bytes.length} bytes`);
   let bound = "";
@@ -163,21 +146,18 @@ function readBound(reader: WireReader): string {
   return bound;
 }
 
-/** A timestamp that is written even if it is 0. */
-export const presentTimestamp: (number: number) => Field<CommitTimestamp> = presentUint;
-
-/** The items, whose keys must be strictly ascending. */
-export function rising<T>(
-  items: readonly T[],
-  keyOf: (item: T) => string | number,
-  what: string,
-): readonly T[] {
+/** Checks that the keys of the items are strictly ascending. */
+export function rising<T>(items: readonly T[], keyOf: (item: T) => string | number, what: string): void {
   for (let i = 1; i < items.length; i++) {
     if (!(keyOf(items[i - 1]!) < keyOf(items[i]!))) throw malformed(`${what} are not ascending`);
   }
-  return items;
 }
 
 export function itself<T>(item: T): T {
   return item;
+}
+
+/** Later versions may have other error codes, so only the form is checked. */
+export function checkErrorCode(code: string): void {
+  if (!/^KHONSU_[A-Z_]{1,64}$/.test(code)) throw malformed(`an error code is ${JSON.stringify(code)}`);
 }

@@ -2,8 +2,7 @@
  * `@khonsu/cluster/wire`: the encoding of messages, in protobuf's format.
  *
  * `codec.ts` describes a message once for both directions, on top of `wire-writer.ts` and `wire-reader.ts`.
- * The messages of a shard are described in the files called `…-codec.ts`. The codecs of messages that each
- * commit sends are hand-written, because they then take half the time.
+ * The cluster's own codecs are generated from `proto/khonsu` into `gen/`, and call the functions in `hooks/`.
  */
 
 export { ByteQueue } from "./byte-queue.ts";

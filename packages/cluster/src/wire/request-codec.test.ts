@@ -1,11 +1,9 @@
 /** Tests the encoding of requests to a shard and of its responses, including corrupt bytes. */
-import { create, toBinary } from "@bufbuild/protobuf";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { assertNothingElse, damage, damaged, plain } from "../../test/damage.ts";
-import { ShardRequestSchema, ShardResponseSchema } from "../../test/gen/khonsu/shard/v1/request_pb.ts";
 import { shardRequest, shardResponse } from "../../test/message-arbitraries.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { ShardValue } from "../shard/shard-value.ts";
@@ -72,12 +70,11 @@ test("corrupt and random bytes give the one malformed error or a well-formed mes
 });
 
 test("content added by a later version is rejected", () => {
-  const request = create(ShardRequestSchema, { request: { case: "identities", value: { keys: [] } } });
-  request.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
-  expect(() => decodeShardRequest(toBinary(ShardRequestSchema, request))).toThrow(MALFORMED);
-  const response = create(ShardResponseSchema, { response: { case: "valid", value: {} } });
-  response.$unknown = [{ no: 15, wireType: 0, data: Uint8Array.of(1) }];
-  expect(() => decodeShardResponse(toBinary(ShardResponseSchema, response))).toThrow(MALFORMED);
+  const field31 = [0xf8, 0x01, 1];
+  const request = encodeShardRequest({ kind: "identities", keys: [] });
+  expect(() => decodeShardRequest(Uint8Array.of(...request, ...field31))).toThrow(MALFORMED);
+  const response = encodeShardResponse({ kind: "valid" });
+  expect(() => decodeShardResponse(Uint8Array.of(...response, ...field31))).toThrow(MALFORMED);
 });
 
 test.each([

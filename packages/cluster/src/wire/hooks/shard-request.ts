@@ -1,0 +1,73 @@
+/** The checks and conversions of the messages in proto/khonsu/shard/v1/request.proto. */
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { ReadTime, ShardRequest } from "../../ports/messages.ts";
+import type { Command } from "../../shard/command.ts";
+import type { RangeResult, ReadRequest } from "../../shard/read.ts";
+import { ShardValue } from "../../shard/shard-value.ts";
+import { malformed, NO_ITEMS } from "../fields.ts";
+
+type Read = Extract<ShardRequest, { kind: "read" }>;
+type Migration = Extract<ShardRequest, { kind: "migration" }>;
+
+interface ReadMessage extends ReadRequest, Pick<Read, "kind" | "isFresh" | "epoch"> {
+  readonly time: ReadTime["kind"];
+  readonly timestamp: CommitTimestamp;
+}
+
+export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): ReadMessage {
+  const { keys, ranges, rows, assumed } = request;
+  return { kind, time: time.kind, timestamp: time.timestamp, isFresh, keys, ranges, epoch, rows, assumed };
+}
+
+export function toReadRequest(message: ReadMessage): Read {
+  const { kind, time, timestamp, isFresh, keys, ranges, epoch, rows, assumed } = message;
+  if (assumed !== undefined && (time !== "exact" || rows !== undefined))
+    throw malformed("only keys and ranges at an exact timestamp can be read with assumed outcomes");
+  const plain = rows === undefined ? { keys, ranges } : { keys, ranges, rows };
+  const request = assumed === undefined ? plain : { keys, ranges, assumed };
+  const read = { kind, time: { kind: time, timestamp }, isFresh, request };
+  return epoch === undefined ? read : { ...read, epoch };
+}
+
+const MIGRATION_STEPS: readonly Command["kind"][] = ["give", "withdraw", "receive", "take", "forget"];
+
+export function checkMigrationRequest(
+  request: Omit<Migration, "command"> & { readonly command: Command | undefined },
+): Migration {
+  const { command } = request;
+  if (command !== undefined && !MIGRATION_STEPS.includes(command.kind))
+    throw malformed(`a ${command.kind} is not a key migration step`);
+  return request as Migration;
+}
+
+export function fromValue(value: ShardValue) {
+  return { chunks: value.rows() };
+}
+
+export function toValue({ chunks }: { readonly chunks: readonly Uint8Array[] }): ShardValue {
+  return ShardValue.ofChunks(chunks);
+}
+
+type RangeMessage = RangeResult & {
+  readonly hasSummaries: boolean;
+  readonly summaries: NonNullable<RangeResult["summaries"]>;
+};
+
+export function fromRangeResult({ entries, covered, isCut, summaries }: RangeResult): RangeMessage {
+  return { entries, covered, isCut, hasSummaries: summaries !== undefined, summaries: summaries ?? NO_ITEMS };
+}
+
+export function toRangeResult({
+  entries,
+  covered,
+  isCut,
+  hasSummaries,
+  summaries,
+}: RangeMessage): RangeResult {
+  if (hasSummaries) return { entries, covered, isCut, summaries };
+  if (entries.some((each) => each.value === undefined)) throw malformed("a range has an absent key");
+  // The client requests the rest starting after the last entry. Without an entry it would repeat the same
+  // request forever.
+  if (isCut && entries.length === 0) throw malformed("a range was cut before its first key");
+  return { entries, covered, isCut };
+}

@@ -1,0 +1,24 @@
+/** Reads encoded messages with protobuf's own runtime, which knows nothing of the generated codecs. */
+import { execFileSync } from "node:child_process";
+import { createRequire } from "node:module";
+import { fileURLToPath } from "node:url";
+import { createFileRegistry, fromBinary, type JsonValue, toBinary, toJson } from "@bufbuild/protobuf";
+import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
+
+const buf = createRequire(import.meta.url).resolve("@bufbuild/buf/bin/buf");
+const cwd = fileURLToPath(new URL("../../..", import.meta.url));
+const descriptors = execFileSync(process.execPath, [buf, "build", "--exclude-source-info", "-o", "-"], {
+  cwd,
+});
+const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, descriptors));
+
+/** The message, read without unknown fields and written again. @param type its name within `khonsu` */
+export function rewritten(type: string, bytes: Uint8Array): Uint8Array {
+  const schema = registry.getMessage(`khonsu.${type}`)!;
+  return toBinary(schema, fromBinary(schema, bytes, { readUnknownFields: false }));
+}
+
+export function jsonOf(type: string, bytes: Uint8Array): JsonValue {
+  const schema = registry.getMessage(`khonsu.${type}`)!;
+  return toJson(schema, fromBinary(schema, bytes));
+}
