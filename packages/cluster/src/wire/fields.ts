@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes whole messages, and has the functions that the codecs in `gen/` call.
- * tools/codec-generator generates those from `proto/khonsu`.
+ * tools/codec-generator generates those from `proto/khonsu`. They reject all that they do not know (WIRE-11).
  */
 import { ClusterError } from "../errors.ts";
 import { type Codec, NO_ITEMS } from "./codec.ts";
