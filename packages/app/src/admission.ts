@@ -1,4 +1,5 @@
 /** AP-1: the checks that a call passes before its body runs. */
+import type { MaybePromise } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { AppFunction, User } from "./definition.ts";
@@ -31,32 +32,39 @@ export function checkAccess(name: string, { access, kind }: AppFunction, caller:
  * @param text undefined if the call has no arguments
  * @throws CallError `KHONSU_INVALID_ARGUMENTS`; the error of the validator
  */
-export async function validArguments(
+export function validArguments(
   name: string,
   { args: schema }: AppFunction,
   text: string | undefined,
   environment: Environment,
-): Promise<unknown> {
-  const invalid = (why: string, data?: unknown) =>
-    new CallError("KHONSU_INVALID_ARGUMENTS", `Cannot call ${name}: ${why}`, data);
+): MaybePromise<unknown> {
   let args: unknown;
   try {
     args = text === undefined ? undefined : fromJson(text);
   } catch (error) {
-    throw invalid(`the arguments are not valid JSON (${messageOf(error).slice(0, 200)})`);
+    throw invalid(name, `the arguments are not valid JSON (${messageOf(error).slice(0, 200)})`);
   }
   if (schema === undefined) {
-    if (args !== undefined) throw invalid("it takes no arguments");
+    if (args !== undefined) throw invalid(name, "it takes no arguments");
     return undefined;
   }
   const validating = schema["~standard"].validate(args);
-  const checked = validating instanceof Promise ? await inTime(validating, environment) : validating;
+  return validating instanceof Promise
+    ? inTime(validating, environment).then((checked) => checkedValue(name, checked))
+    : checkedValue(name, validating);
+}
+
+function invalid(name: string, why: string, data?: unknown): CallError {
+  return new CallError("KHONSU_INVALID_ARGUMENTS", `Cannot call ${name}: ${why}`, data);
+}
+
+function checkedValue(name: string, checked: StandardSchemaV1.Result<unknown>): unknown {
   if (!checked.issues) return checked.value;
   const issues = checked.issues.slice(0, ISSUES_MAX).map(plainIssue);
   const texts = issues.map(({ path, message }) =>
     path.length > 0 ? `${path.join(".")}: ${message}` : message,
   );
-  throw invalid(texts.join("; "), { issues });
+  throw invalid(name, texts.join("; "), { issues });
 }
 
 /** A validator's own issues may also hold its input and schema. */

@@ -26,6 +26,11 @@ export function idPrefixAt(wallClockMs: number): string {
   return String(Math.max(0, Math.floor(wallClockMs))).padStart(TIME_DIGITS, "0");
 }
 
+/** The time in an id, in milliseconds since 1970. */
+export function timeOfId(id: string): number {
+  return Number(id.slice(0, TIME_DIGITS));
+}
+
 export function isCallId(text: string): boolean {
   return CALL_ID.test(text);
 }

@@ -5,6 +5,7 @@
 import { checkKey, type RowTableContext, type RowType, type TransactionContext } from "@khonsu/core";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isFunctionName } from "./api.ts";
+import { ROUTE_LENGTH_MAX } from "./route.ts";
 
 /** Row types by table name. */
 export type TableTypes = Readonly<
@@ -59,7 +60,8 @@ export interface FunctionOptions<
   readonly access?: A;
   /**
    * The table or key whose leader runs the function. Mutations with the same route share transactions.
-   * Default: the app's first table.
+   * `{name}` stands for the argument of that name, a string or a number. Each route keeps a small table, so
+   * use an argument with few values, such as a tenant. Default: the app's first table.
    */
   readonly route?: string;
   /** The body of a transaction. It may run more than once, so side effects belong in `tx.onCommit`. */
@@ -154,6 +156,7 @@ function functionOf(kind: AppFunction["kind"], options: AnyOptions, defaultRoute
   if (args !== undefined && args?.["~standard"]?.version !== 1)
     throw refuse("args must be a Standard Schema, such as z.object({ … })");
   checkKey(route);
+  if (route.length > ROUTE_LENGTH_MAX) throw refuse(`route is limited to ${ROUTE_LENGTH_MAX} characters`);
   return { kind, access, route, args, run };
 }
 

@@ -28,6 +28,23 @@ export function errorCodeOf(reply: string): string | undefined {
   return reply.startsWith('{"error":') ? (JSON.parse(reply) as Decoded).error!.code : undefined;
 }
 
+const REFUSALS: readonly unknown[] = [
+  "KHONSU_FUNCTION_UNKNOWN",
+  "KHONSU_INVALID_ARGUMENTS",
+  "KHONSU_INVALID_OPTION",
+  "KHONSU_FRAME_TOO_LARGE",
+  "KHONSU_UNAUTHENTICATED",
+  "KHONSU_PERMISSION_DENIED",
+  "KHONSU_OVERLOADED",
+  "KHONSU_UNAVAILABLE",
+  "KHONSU_OUTCOME_EXPIRED",
+];
+
+/** Whether a reply with this code is never stored, and so says nothing about the earlier attempts. */
+export function isRefusal(code: string | undefined): boolean {
+  return code !== undefined && REFUSALS.includes(code);
+}
+
 /** Whether a response body is a reply, rather than the page of a proxy. */
 export function isReply(text: string): boolean {
   return text.startsWith('{"result":') || text.startsWith('{"error":{"code":"');

@@ -5,7 +5,7 @@
 import type { Runtime } from "@khonsu/core";
 import { newCallId } from "./call-id.ts";
 import { CallError } from "./errors.ts";
-import { errorCodeOf, isReply, refusal } from "./reply.ts";
+import { errorCodeOf, isRefusal, isReply, refusal } from "./reply.ts";
 
 /** The request header that carries a call's id. */
 export const CALL_ID_HEADER = "khonsu-call-id";
@@ -38,18 +38,6 @@ const ATTEMPT_MS = 12_000;
 const CLOSED = refusal("KHONSU_UNAVAILABLE", "The client is closed");
 const PAUSE_MIN_MS = 20;
 const PAUSE_MAX_MS = 1000;
-/** These replies are not stored, so they say nothing about the earlier attempts. */
-const REFUSALS: readonly unknown[] = [
-  "KHONSU_FUNCTION_UNKNOWN",
-  "KHONSU_INVALID_ARGUMENTS",
-  "KHONSU_INVALID_OPTION",
-  "KHONSU_FRAME_TOO_LARGE",
-  "KHONSU_UNAUTHENTICATED",
-  "KHONSU_PERMISSION_DENIED",
-  "KHONSU_OVERLOADED",
-  "KHONSU_UNAVAILABLE",
-  "KHONSU_OUTCOME_EXPIRED",
-];
 
 export class Resender {
   readonly #options: ResenderOptions;
@@ -94,7 +82,7 @@ export class Resender {
       }
       const code = errorCodeOf(reply);
       if (code === "KHONSU_IN_DOUBT") doubt ??= { cause: undefined };
-      else if (code === undefined || !REFUSALS.includes(code)) {
+      else if (!isRefusal(code)) {
         this.#preferred = position;
         return reply;
       } else if (code === "KHONSU_OUTCOME_EXPIRED" && doubt === undefined) {

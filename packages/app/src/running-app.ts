@@ -1,17 +1,20 @@
 /** An app that serves calls on a store. It admits each call, and passes it to a queue or runs it alone. */
-import { isKhonsuError } from "@khonsu/core";
+import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import { type Caller, checkAccess, validArguments } from "./admission.ts";
 import { type Api, apiOf } from "./api.ts";
-import { idPrefixAt, isCallId } from "./call-id.ts";
+import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
 import { CallError } from "./errors.ts";
 import { AloneRunner } from "./execution/alone.ts";
 import { type AppStore, type Call, failureReply, UNAVAILABLE } from "./execution/call.ts";
+import { Confirmations } from "./execution/confirmations.ts";
 import { MutationQueue } from "./execution/mutation-queue.ts";
-import { expiredReply, outcomeKeyOf } from "./execution/outcomes.ts";
+import { OutcomeRoutes } from "./execution/outcome-routes.ts";
+import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "./execution/outcomes.ts";
 import { toJson } from "./json.ts";
 import { type Environment, environmentOf, type StartAppOptions } from "./options.ts";
-import { errorReply, refusal, resultOf } from "./reply.ts";
+import { errorCodeOf, errorReply, refusal, resultOf } from "./reply.ts";
+import { routeFor } from "./route.ts";
 import { prepareStore } from "./schema.ts";
 
 /** A call as it arrives over a network. */
@@ -47,7 +50,9 @@ export async function startApp<A extends App>(
 ): Promise<RunningApp<A>> {
   const environment = environmentOf(options);
   await prepareStore(app, store, environment);
-  return new RunningApp(app, store, environment);
+  const routes = new OutcomeRoutes(app, store, environment);
+  await routes.open();
+  return new RunningApp(app, store, routes, environment);
 }
 
 export class RunningApp<A extends App = App> implements AsyncDisposable {
@@ -59,17 +64,23 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   readonly #store: AppStore;
   readonly #environment: Environment;
   readonly #alone: AloneRunner;
+  readonly #routes: OutcomeRoutes;
+  readonly #confirmations: Confirmations;
   readonly #queues = new Map<string, MutationQueue>();
+  /** When idle queues were last dropped, by the runtime's clock. */
+  #sweptAt = 0;
   #openCalls = 0;
   #openBytes = 0;
   #isClosed = false;
 
   /** @internal */
-  constructor(app: A, store: AppStore, environment: Environment) {
+  constructor(app: A, store: AppStore, routes: OutcomeRoutes, environment: Environment) {
     this.#app = app;
     this.#store = store;
     this.#environment = environment;
     this.#alone = new AloneRunner(store, environment);
+    this.#routes = routes;
+    this.#confirmations = new Confirmations(store, environment);
   }
 
   /** Calls as this user. Arguments and results are copied as they would be over a network. */
@@ -89,7 +100,10 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#openCalls++;
     this.#openBytes += bytes;
     try {
-      return await this.#run(request);
+      const taken = this.#admit(request);
+      const reply = await this.#run(request, taken instanceof Promise ? await taken : taken);
+      this.expectConfirmation(request, reply);
+      return reply;
     } catch (error) {
       return error instanceof CallError
         ? errorReply(error)
@@ -101,15 +115,28 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   }
 
   /**
-   * Records that the caller has received the reply to a call, and will not send it again, so that its stored
-   * reply may be dropped. The call may be a query, or may never have been made. Never throws.
+   * Says that the caller has got the reply to this mutation, and will not send it again. A long reply is then
+   * dropped from the store. The id stays, so a copy of the call that is still on its way does not run.
+   * Any other call is ignored.
    */
-  confirm(_call: Pick<CallRequest, "name" | "caller"> & { readonly id: string }): void {}
+  confirm({ name, caller, id }: Pick<CallRequest, "name" | "caller"> & { readonly id: string }): void {
+    if (!this.#confirmations.isIdle && !this.#isClosed)
+      this.#confirmations.confirm(outcomeKeyOf(id, name, caller));
+  }
+
+  /** Lets `confirm` drop a reply, which may have come from another node. @internal */
+  expectConfirmation(request: CallRequest, reply: string): void {
+    if (reply.length <= INLINE_LENGTH_MAX || request.id === undefined) return;
+    if (this.#functionOf(request.name).kind === "query" || errorCodeOf(reply)?.startsWith("KHONSU_")) return;
+    const expect = (outcome: OutcomeKey | undefined) => outcome && this.#confirmations.expect(outcome);
+    void Promise.resolve(this.#outcomeOf(request, request.id)).then(expect);
+  }
 
   /** Finishes the current batches, and ends all other calls. The store stays open. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#alone.close();
+    this.#confirmations.close();
     await Promise.all(Array.from(this.#queues.values(), (queue) => queue.close()));
   }
 
@@ -117,27 +144,49 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     return this.close();
   }
 
-  async #run({ name, args: text, caller, id }: CallRequest): Promise<string> {
-    let definition = this.#functionOf(name);
+  /** AP-1. @throws CallError */
+  #admit({ name, args: text, caller, id }: CallRequest): MaybePromise<Call["takeArguments"]> {
+    const definition = this.#functionOf(name);
     checkAccess(name, definition, caller);
     if (id !== undefined && !isCallId(id)) {
       const form = "13 digits with the time in milliseconds, a dash, and 16 to 64 random letters and digits";
       throw new CallError("KHONSU_INVALID_OPTION", `Cannot call ${name}: the id must be ${form}`);
     }
-    const args = await validArguments(name, definition, text, this.#environment).catch((error) => {
-      if (isKhonsuError(error, "KHONSU_INVALID_ARGUMENTS")) throw error;
-      // AP-7: a broken validator fails the call as its body would, unless an earlier attempt has an outcome.
-      definition = { ...definition, run: () => Promise.reject(error) };
-    });
-    if (this.#isClosed) return UNAVAILABLE;
+    const validate = () => validArguments(name, definition, text, this.#environment);
+    try {
+      const args = validate();
+      if (!(args instanceof Promise)) return firstThen(args, validate);
+      return args.then((valid) => firstThen(valid, validate), unlessInvalid);
+    } catch (error) {
+      return unlessInvalid(error);
+    }
+  }
+
+  #run(request: CallRequest, takeArguments: Call["takeArguments"]): MaybePromise<string> {
+    const { name, caller, id } = request;
+    const definition = this.#functionOf(name);
     const user = caller.kind === "user" ? caller.user : undefined;
-    const call: Call = { name, definition, tables: this.#app.tables, user, args, outcomeKey: undefined };
-    if (definition.kind === "query") return this.#alone.run(call);
-    const queue = this.#queueOf(definition.route);
-    if (id === undefined) return queue.add(call);
+    const start = (outcome: OutcomeKey | undefined) => {
+      if (this.#isClosed) return UNAVAILABLE;
+      const call: Call = { name, definition, tables: this.#app.tables, user, takeArguments, outcome };
+      if (definition.kind === "query") return this.#alone.run(call);
+      return this.#queueOf(outcome?.route ?? routeFor(definition.route, request.args)).add(call);
+    };
+    if (id === undefined || definition.kind === "query" || this.#isClosed) return start(undefined);
     const now = this.#environment.wallClock();
-    if (id >= idPrefixAt(now + FUTURE_MS)) return expiredReply(now);
-    return queue.add({ ...call, outcomeKey: outcomeKeyOf(id, name, caller) });
+    if (timeOfId(id) >= now + FUTURE_MS) return expiredReply(now);
+    const outcome = this.#outcomeOf(request, id);
+    const startWith = (known: OutcomeKey | undefined) => (known === undefined ? UNAVAILABLE : start(known));
+    return outcome instanceof Promise ? outcome.then(startWith) : startWith(outcome);
+  }
+
+  /** Undefined if the store cannot tell at present. */
+  #outcomeOf({ name, args, caller }: CallRequest, id: string): MaybePromise<OutcomeKey | undefined> {
+    const key = outcomeKeyOf(id, name, caller);
+    const keyIn = (route: string | undefined) =>
+      route === undefined ? undefined : { route: routeFor(route, args), key };
+    const route = this.#routes.routeOf(name, timeOfId(id));
+    return route instanceof Promise ? route.then(keyIn) : keyIn(route);
   }
 
   #functionOf(name: string): AppFunction {
@@ -152,10 +201,20 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   #queueOf(route: string): MutationQueue {
     let queue = this.#queues.get(route);
     if (queue === undefined) {
+      this.#dropIdleQueues();
       queue = new MutationQueue(route, this.#store, this.#alone, this.#environment);
       this.#queues.set(route, queue);
     }
     return queue;
+  }
+
+  /** Arguments can name any number of routes. */
+  #dropIdleQueues(): void {
+    const { limits, runtime } = this.#environment;
+    if (runtime.now() - this.#sweptAt < limits.timeoutMs) return;
+    for (const [route, queue] of this.#queues)
+      if (queue.isIdleSince(this.#sweptAt)) this.#queues.delete(route);
+    this.#sweptAt = runtime.now();
   }
 
   #apiOf(caller: Caller): Api<A> {
@@ -163,4 +222,20 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
       resultOf(await this.respond({ name, args: args === undefined ? args : toJson(args), caller })),
     );
   }
+}
+
+/** A body may change its arguments, so each further run gets a new copy from the validator. */
+function firstThen(first: unknown, validate: () => MaybePromise<unknown>): Call["takeArguments"] {
+  let isTaken = false;
+  return () => {
+    if (isTaken) return validate();
+    isTaken = typeof first === "object" && first !== null;
+    return first;
+  };
+}
+
+/** AP-7: a broken validator fails the call as its body would, unless an earlier attempt has an outcome. */
+function unlessInvalid(error: unknown): Call["takeArguments"] {
+  if (isKhonsuError(error, "KHONSU_INVALID_ARGUMENTS")) throw error;
+  return () => Promise.reject(error);
 }

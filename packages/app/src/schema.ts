@@ -3,8 +3,9 @@ import { date, type RowType, rowType } from "@khonsu/core";
 import { Utf8 } from "apache-arrow";
 import { type App, tablesIn } from "./definition.ts";
 import { type AppStore, SERIALIZABLE } from "./execution/call.ts";
-import { defineOutcomes } from "./execution/outcomes.ts";
+import { prepareOutcomes } from "./execution/outcomes.ts";
 import type { Environment } from "./options.ts";
+import { hasPlaceholders } from "./route.ts";
 
 const MIGRATIONS = "khonsu.migrations.v1";
 const MigrationRow = rowType({ name: new Utf8(), ranAt: date() }, { key: "name" });
@@ -19,7 +20,8 @@ export async function prepareStore(
   await store.transact(async (tx) => {
     for (const [name, type] of Object.entries(tables))
       await tx.defineTable(name, type as RowType<Record<string, unknown>>);
-    for (const route of new Set(mutations.map(({ route }) => route))) await defineOutcomes(tx, route);
+    for (const route of new Set(mutations.map(({ route }) => route)))
+      if (!hasPlaceholders(route)) await prepareOutcomes(tx, route);
     if (migrations.length > 0) await tx.defineTable(MIGRATIONS, MigrationRow);
   }, SERIALIZABLE);
   for (const migration of migrations) {

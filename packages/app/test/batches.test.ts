@@ -1,9 +1,10 @@
 /** AP-3 to AP-6, AP-9: how calls share transactions, and how one that misbehaves is kept from the others. */
 import { Khonsu, KhonsuError } from "@khonsu/core";
 import { describe, expect, test } from "vitest";
-import { AppError, type AppLimits, type AppStore, startApp } from "../src/index.ts";
+import { z } from "zod";
+import { AppError, type AppLimits, type AppStore, app, startApp } from "../src/index.ts";
 import { Account, add, type Body, bank, type Context } from "./bank.ts";
-import { embedded, resultsOf, STORES, start, type TestStore } from "./stores.ts";
+import { cluster, embedded, resultsOf, STORES, start, type TestStore } from "./stores.ts";
 
 const never = () => new Promise<never>(() => {});
 const increment: Body = (context) => add(context, "ann", 1);
@@ -121,10 +122,13 @@ describe.each(STORES)("on %s", (_, open) => {
         context.tx.onCommit(hook);
         return increment(context);
       };
-    const bodies = [hooked(fail), hooked(async () => fail()), hooked(fail, true)];
+    const bodies = [false, true].flatMap((isAlone) => [
+      hooked(fail, isAlone),
+      hooked(async () => fail(), isAlone),
+    ]);
     const { results, balances, events } = await perform(subject, bodies);
-    expect([results, balances]).toEqual([[1, 2, 3], { ann: 3 }]);
-    expect(events.map(({ kind }) => kind)).toEqual(["hookFailed", "hookFailed", "hookFailed"]);
+    expect([results.sort(), balances]).toEqual([[1, 2, 3, 4], { ann: 4 }]);
+    expect(events.map(({ kind }) => kind)).toEqual(Array(4).fill("hookFailed"));
   });
 
   test("batches run again after conflicts with outside writers, and do not starve them", async () => {
@@ -140,6 +144,40 @@ describe.each(STORES)("on %s", (_, open) => {
     expect(await subject.runtime.settle(running.as({ id: "ann" }).balance())).toBe(60);
   });
 });
+
+test("a body that runs again gets its arguments unchanged", async () => {
+  await using subject = await embedded();
+  const { mutation, define } = app({ tables: {} });
+  const toCents = mutation({
+    access: "public",
+    args: z.object({ amount: z.int() }),
+    async run(_, args) {
+      args.amount *= 100;
+      await subject.runtime.sleep(1);
+      return args.amount;
+    },
+  });
+  const { running } = await start(define({ toCents }), subject);
+  expect(await resultsOf(subject, [running.anonymous.toCents({ amount: 3 })])).toEqual([300]);
+});
+
+test.each(["inspect", "perform"] as const)(
+  "%s sends no error whose reads were not validated",
+  async (name) => {
+    await using subject = await cluster();
+    const { nodes, runtime } = subject;
+    const refuse: Body = async ({ tables, tx }) => {
+      tx.savepoint("alone");
+      await tables.accounts.get("ann");
+      await tables.accounts.get("bob");
+      nodes.isolate(1);
+      throw new AppError("UNKNOWN_ACCOUNTS");
+    };
+    const { running } = await start(bank(refuse), subject, { timeoutMs: 20_000 });
+    const code = await runtime.settle(running.anonymous[name](0).catch((error) => error.code));
+    expect(code).toMatch(/^KHONSU_/);
+  },
+);
 
 test("a refused batch is halved until the cause stands alone", async () => {
   await using store = await embedded();

@@ -1,4 +1,4 @@
-/** AP-7, AP-8, AP-10: a call with an id is applied at most once, wherever and however often it is sent. */
+/** AP-7, AP-8, AP-10, AP-16: a call with an id is applied at most once, however often it is sent. */
 import { KeyedTable, rowType } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import { Utf8 } from "apache-arrow";
@@ -10,9 +10,9 @@ import type { Caller, RunningApp } from "../src/index.ts";
 import { errorCodeOf, refusal, resultOf } from "../src/reply.ts";
 import { type Attempt, Resender } from "../src/resend.ts";
 import { add, type Body, bank } from "./bank.ts";
-import { cluster, embedded, STORES, start, wallClockOf } from "./stores.ts";
+import { cluster, embedded, resultsOf, STORES, start, wallClockOf } from "./stores.ts";
 
-const OUTCOMES = "accounts/khonsu.calls.v1";
+const OUTCOMES = "accounts/khonsu.calls.v2";
 const userOf = (id: string, issuer = ""): Caller => ({ kind: "user", user: { id, issuer, claims: {} } });
 
 function sendTo(running: RunningApp, id: string, args: number, caller = userOf("ann"), name = "add") {
@@ -59,11 +59,65 @@ describe.each(STORES)("on %s", (_, open) => {
     await runtime.elapse(700);
     for (const _ of [1, 2]) await send(newCallId(wallClockOf(subject)));
     await runtime.elapse(100);
-    // The two new outcomes and the threshold remain.
+    // The chunks of the two new outcomes and the threshold remain.
     expect(await runtime.settle(store.transact(async (tx) => tx.table(OUTCOMES).count()))).toBe(3);
     for (const id of [...old, newCallId(wallClockOf(subject) + 120_000)])
       expect(errorCodeOf(await send(id))).toBe("KHONSU_OUTCOME_EXPIRED");
     expect(await runtime.settle(running.as({ id: "ann" }).balance())).toBe(8);
+  });
+
+  test("a batch stores one row, and another instance finds each of its outcomes", async () => {
+    await using subject = await open();
+    const { runtime, store } = subject;
+    const [first, second] = [(await start(bank(), subject)).running, (await start(bank(), subject)).running];
+    const now = wallClockOf(subject);
+    const ids = Array.from({ length: 40 }, () => newCallId(now));
+    const send = (running: RunningApp, some: string[]) =>
+      runtime.settle(Promise.all(some.map((id) => sendTo(running, id, 1).then(resultOf))));
+    await send(first, ids.slice(0, 20));
+    await send(second, ids.slice(10, 30));
+    for (const running of [first, second]) expect(await send(running, ids)).toEqual(ids.map((_, i) => i + 1));
+    expect(await runtime.settle(store.transact(async (tx) => tx.table(OUTCOMES).count()))).toBe(4);
+  });
+
+  test("calls that run alone do not conflict on their outcomes, and each is applied once", async () => {
+    await using subject = await open();
+    const { runtime } = subject;
+    let runs = 0;
+    const slow: Body = async (context) => {
+      await runtime.sleep(300);
+      runs++;
+      return add(context, context.user!.id, 1);
+    };
+    const apps = [(await start(bank(slow), subject)).running, (await start(bank(slow), subject)).running];
+    const id = newCallId(wallClockOf(subject));
+    const send = (running: RunningApp, user: number) => sendTo(running, id, 0, userOf(`${user}`), "perform");
+    const replies = await runtime.settle(Promise.all([1, 2, 3, 4].map((user) => send(apps[0]!, user))));
+    // Each call has run once in the batch, and once alone.
+    expect([replies, runs]).toEqual([Array(4).fill('{"result":1}'), 8]);
+    const both = await runtime.settle(Promise.all(apps.map((running) => send(running, 5))));
+    expect([...both, await runtime.settle(send(apps[1]!, 1))]).toEqual(Array(3).fill('{"result":1}'));
+  });
+
+  test("a confirmation drops a long reply, and the call still does not run again", async () => {
+    await using subject = await open();
+    const { runtime, store } = subject;
+    const long: Body = async (context) => "x".repeat(1000 * (await add(context, "ann", 1)));
+    const { running } = await start(bank(long), subject);
+    const id = newCallId(wallClockOf(subject));
+    const send = () => runtime.settle(sendTo(running, id, 0, undefined, "perform"));
+    const storedLength = async () => {
+      const { rows } = await runtime.settle(store.transact(async (tx) => tx.table(OUTCOMES).page()));
+      return JSON.stringify(rows).length;
+    };
+    const reply = await send();
+    running.confirm({ name: "perform", id, caller: userOf("bob") });
+    await runtime.elapse(1000);
+    expect([await send(), (await storedLength()) > 1000]).toEqual([reply, true]);
+    running.confirm({ name: "perform", id, caller: userOf("ann") });
+    await runtime.elapse(1000);
+    expect([errorCodeOf(await send()), (await storedLength()) < 500]).toEqual(["KHONSU_IN_DOUBT", true]);
+    expect(await runtime.settle(running.as({ id: "ann" }).balance())).toBe(1);
   });
 });
 
@@ -104,18 +158,59 @@ test("slow reads of outcomes do not shrink a batch to one call", async () => {
   const ids = Array.from({ length: 32 }, () => newCallId(wallClockOf(subject)));
   await subject.runtime.settle(Promise.all(ids.map((id) => sendTo(running, id, 0, undefined, "perform"))));
   get.mockRestore();
-  expect(commits.size).toBe(2);
+  expect(commits.size).toBe(1);
 });
 
-test("an outcome that was stored in format 1 is returned", async () => {
+test("a removal does not read all expired replies at once, however long they are", async () => {
   await using subject = await embedded();
-  const { running } = await start(bank(), subject);
-  const id = "1700000000000-0123456789abcdef";
+  const { runtime, store } = subject;
+  const long = () => "x".repeat(100_000);
+  const { running } = await start(bank(long), subject, { retentionMs: 600 });
+  const send = () => sendTo(running, newCallId(wallClockOf(subject)), 0, undefined, "perform");
+  const count = () => store.transact((tx) => tx.table(OUTCOMES).count());
+  await runtime.settle(Promise.all(Array.from({ length: 100 }, send)));
+  await runtime.elapse(1000);
+  const counts: number[] = [];
+  for (let i = 0; i < 5; i++) {
+    await runtime.settle(send());
+    await runtime.elapse(1);
+    counts.push(await count());
+  }
+  expect([counts[0]! > 60, counts[4]]).toEqual([true, 11]);
+});
+
+describe("stored data", () => {
   const Stored = rowType({ key: new Utf8(), value: new Utf8() }, { key: "key" });
-  const row = { key: `${id} add ["issuer","zo\\u00eb"]`, value: '{"result":{"$bigint":"7"}}' };
-  await subject.store.transact((tx) => tx.table(OUTCOMES, Stored).insert(row));
-  const reply = await subject.runtime.settle(sendTo(running, id, 1, userOf("zoë", "issuer")));
-  expect(resultOf(reply)).toBe(7n);
+  const [first, second] = ["1700000000000-0123456789abcdef", "1700000000099-0123456789abcdef"];
+  const keyOf = (id: string) => `${id} add ["issuer","zo\\u00eb"]`;
+
+  async function repliesAfter(table: string, rows: { key: string; value: string }[], ids: string[]) {
+    await using subject = await embedded();
+    await subject.store.transact((tx) => {
+      tx.defineTable(table, Stored);
+      for (const row of rows) tx.table(table, Stored).insert(row);
+    });
+    const { running } = await start(bank(), subject);
+    const calls = ids.map((id) => sendTo(running, id, 1, userOf("zoë", "issuer")).then(resultOf));
+    return await resultsOf(subject, calls);
+  }
+
+  test("of format 1 expires, so its calls do not run again", async () => {
+    const rows = [{ key: keyOf(first), value: '{"result":7}' }];
+    const ids = [first, "1700000000100-0123456789abcdef"];
+    expect(await repliesAfter("accounts/khonsu.calls.v1", rows, ids)).toEqual(["KHONSU_OUTCOME_EXPIRED", 1]);
+  });
+
+  test("of format 2 is returned", async () => {
+    const chunk = `\n${keyOf(first)}\t{"result":{"$bigint":"7"}}\n${keyOf(second)}\t`;
+    const rows = [
+      { key: "17000000000.00000000", value: chunk },
+      { key: keyOf(second), value: '{"result":8}' },
+      { key: "threshold", value: "16999999999" },
+    ];
+    const ids = [first, second, "1699999999999-0123456789abcdef"];
+    expect(await repliesAfter(OUTCOMES, rows, ids)).toEqual([7n, 8, "KHONSU_OUTCOME_EXPIRED"]);
+  });
 });
 
 describe("a client", () => {

@@ -1,6 +1,13 @@
 /** The app of a node. It connects the route, the users and the other nodes to the version that serves. */
 import type { AppFunction, AppStore } from "@khonsu/app";
-import { refusal, SOCKET_PATH } from "@khonsu/app/internal";
+import {
+  type ForwardedCall,
+  Forwarder,
+  type ForwardingOptions,
+  refusal,
+  SOCKET_PATH,
+  serveForwarded,
+} from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
 import { type ClusterSecret, connectionOf, type StreamRoutes } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
@@ -15,7 +22,6 @@ import { type AppRouteOptions, appRoute } from "./app-route.ts";
 import { AppSocket } from "./app-socket.ts";
 import { CallerLimits } from "./caller-limits.ts";
 import { Deployments } from "./deployments.ts";
-import { type ForwardedCall, type ForwardingOptions, forward, serveForwarded } from "./forwarding.ts";
 import { loadApp } from "./load-app.ts";
 import { Users } from "./users.ts";
 
@@ -36,15 +42,13 @@ export interface AppRoutes {
 }
 
 const STARTING = refusal("KHONSU_UNAVAILABLE", "The app is starting");
-/** A link serves a limited number of requests at a time, and slow calls must not take them all. */
-const FORWARDED_MAX = 1024;
 
 export class AppHost {
   readonly #options: AppHostOptions;
   readonly #deployments: Deployments;
   readonly #users: Users | undefined;
   readonly #deployFirst: () => void;
-  #forwardedCount = 0;
+  readonly #forwarder: Forwarder;
   #isClosed = false;
 
   private constructor(
@@ -56,6 +60,7 @@ export class AppHost {
     this.#options = options;
     this.#deployments = deployments;
     this.#users = users;
+    this.#forwarder = new Forwarder(options.forwarding);
     this.#deployFirst = deployFirst;
   }
 
@@ -113,7 +118,7 @@ export class AppHost {
       access,
       users: this.#users,
       origins: config.browserOrigins,
-      call: (request) => this.#respond({ ...request, hops: 0 }),
+      call: (request) => this.#respond(request),
       confirm: (call) => this.#deployments.current?.running.confirm(call),
       // Callers choose the names, so only those of functions become labels.
       onReply: (name, code, milliseconds) =>
@@ -144,16 +149,10 @@ export class AppHost {
     return this.#deployments.close();
   }
 
-  async #respond(call: ForwardedCall): Promise<string> {
-    const definition = this.#functionOf(call.name);
-    if (definition !== undefined && this.#forwardedCount < FORWARDED_MAX) {
-      this.#forwardedCount++;
-      const reply = await forward(call, definition, this.#options.forwarding).finally(
-        () => this.#forwardedCount--,
-      );
-      if (reply !== undefined) return reply;
-    }
-    return this.#deployments.current?.running.respond(call) ?? STARTING;
+  #respond(call: ForwardedCall): Promise<string> {
+    const { current } = this.#deployments;
+    if (current === undefined) return Promise.resolve(STARTING);
+    return this.#forwarder.respond(call, this.#functionOf(call.name), current.running);
   }
 
   #functionOf(name: string): AppFunction | undefined {

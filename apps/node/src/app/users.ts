@@ -15,8 +15,6 @@ type UserSettings = NonNullable<NodeConfig["users"]>;
 /** A signature costs more than a call, so a verified token is remembered for this many milliseconds. */
 const VERIFIED_MS = 60_000;
 const VERIFIED_COUNT_MAX = 10_000;
-/** RFC 7518, section 3.2, for HS256. */
-const SECRET_BYTES_MIN = 32;
 /** OpenID Connect Core 1.0, section 2. The subject is part of each stored outcome. */
 const SUBJECT_LENGTH_MAX = 255;
 
@@ -113,7 +111,9 @@ async function readKey({ algorithms, keyFile }: UserSettings): Promise<KeyObject
     if (!algorithms[0]!.startsWith("HS")) return createPublicKey(text);
     // Anyone who knows a public key could sign tokens with its text.
     if (text.includes("-----BEGIN")) throw new Error(`${algorithms[0]} needs a secret, not a PEM file`);
-    if (text.length < SECRET_BYTES_MIN) throw new Error(`a secret needs ${SECRET_BYTES_MIN} characters`);
+    // RFC 7518, section 3.2: a secret is at least as long as the hash.
+    const lengthMin = Math.max(...algorithms.map((name) => Number(name.slice("HS".length)) / 8));
+    if (text.length < lengthMin) throw new Error(`a secret needs ${lengthMin} characters`);
     return createSecretKey(text, "utf8");
   } catch (cause) {
     const message = `Cannot use users.keyFile ${keyFile}: ${messageOf(cause)}`;

@@ -32,7 +32,6 @@ import {
   type TlsIdentity,
 } from "@khonsu/transport-connect/internal";
 import type { AppHost } from "../app/app-host.ts";
-import { APP_CHANNEL } from "../app/forwarding.ts";
 import { flightAccess } from "../flight/flight-access.ts";
 import { ClusterReporter, REPORT_CHANNEL } from "../report/cluster-reporter.ts";
 import { authenticatorOf, clientAccess, requestBytesMax } from "./client-access.ts";
@@ -76,6 +75,9 @@ export interface KhonsuNodeOptions {
   readonly pages: readonly HttpRoute[];
   readonly peerProtocol: ProtocolRange | undefined;
 }
+
+/** The channel between nodes for calls. The number is that of the format of its messages. */
+const APP_CHANNEL = "app.v1";
 
 export class KhonsuNode implements RunningNode {
   readonly #config: NodeConfig;

@@ -56,6 +56,8 @@ test("a shared secret verifies tokens, unless it is short or a public key", asyn
   writeFileSync(path, `${"s".repeat(32)}\n`);
   const token = await userToken("ann", {}, Buffer.from("s".repeat(32)));
   expect((await (await open(path)).authenticate(token)).id).toBe("ann");
+  const longerHash = { ...USERS, algorithms: ["HS256", "HS512"], keyFile: path };
+  await expect(Users.open(longerHash, ignore)).rejects.toThrow("64 characters");
   writeFileSync(path, "short");
   await expect(open(path)).rejects.toThrow("32 characters");
   await expect(open(keyFile)).rejects.toThrow("not a PEM file");

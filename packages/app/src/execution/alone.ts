@@ -1,11 +1,13 @@
 /** Runs a call as a transaction of its own. Queries always do, and mutations that cannot share one. */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
+import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
 import { refusal } from "../reply.ts";
 import {
   type AppStore,
   type Call,
   failureReply,
+  guardedHook,
   IN_DOUBT,
   isInDoubt,
   isOutage,
@@ -13,7 +15,16 @@ import {
   SERIALIZABLE,
   UNAVAILABLE,
 } from "./call.ts";
-import { storedReplies, storeReply } from "./outcomes.ts";
+import {
+  expiredReply,
+  type OutcomeKey,
+  readOwnRow,
+  readThreshold,
+  windowOf,
+  writeOwnRow,
+} from "./outcomes.ts";
+
+const SAVEPOINT = "khonsu.call";
 
 export class AloneRunner {
   readonly #store: AppStore;
@@ -26,11 +37,27 @@ export class AloneRunner {
     this.#environment = environment;
   }
 
-  /** Resolves with the reply, and never rejects. */
+  /** Resolves with the reply, and never rejects. A batch must have reserved the call's outcome. */
   async run(call: Call): Promise<string> {
     if (this.#isClosed) return UNAVAILABLE;
+    let thrown: unknown;
+    const body = async (tx: TransactionContext) => {
+      thrown = undefined;
+      const onCommit = tx.onCommit.bind(tx);
+      tx.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
+      tx.savepoint(SAVEPOINT);
+      try {
+        return await runBody(call, tx, this.#environment);
+      } catch (error) {
+        if (!isAppError(error)) throw error;
+        // AP-2: the store would pass on an error whose reads it cannot validate, but not such a result.
+        thrown = error;
+        tx.rollbackTo(SAVEPOINT);
+        return failureReply(call.name, error, this.#environment);
+      }
+    };
     try {
-      return await this.#transact(call, (tx) => runBody(call, tx, this.#environment));
+      return await this.#transact(call, body);
     } catch (error) {
       if (isInDoubt(error) || isOutage(error)) return this.#storeFailed(error);
       const reply = isKhonsuError(error, "KHONSU_TIMEOUT")
@@ -38,8 +65,8 @@ export class AloneRunner {
             "KHONSU_TIMEOUT",
             `${call.name} did not finish within ${this.#environment.limits.timeoutMs} ms`,
           )
-        : failureReply(call.name, error, this.#environment);
-      if (call.outcomeKey === undefined) return reply;
+        : failureReply(call.name, thrown ?? error, this.#environment);
+      if (call.outcome === undefined) return reply;
       // AP-7: another attempt with this id may have succeeded, or may still try to.
       return this.#transact(call, () => reply).catch((cause) => this.#storeFailed(cause));
     }
@@ -53,7 +80,8 @@ export class AloneRunner {
 
   /** Commits the reply of `body` together with its writes, unless the call has an outcome already. */
   async #transact(call: Call, body: (tx: TransactionContext) => string | Promise<string>): Promise<string> {
-    const { limits, onEvent, wallClock } = this.#environment;
+    const { limits, onEvent } = this.#environment;
+    const { outcome } = call;
     const controller = new AbortController();
     const readOnly = call.definition.kind === "query";
     const options = { ...SERIALIZABLE, readOnly, timeout: limits.timeoutMs, signal: controller.signal };
@@ -61,10 +89,10 @@ export class AloneRunner {
     this.#running.add(controller);
     try {
       return await this.#store.transact(async (tx) => {
-        const [stored] = await storedReplies(tx, [call], wallClock);
+        const stored = outcome && (await this.#storedReply(tx, outcome));
         if (stored !== undefined) return stored;
         const reply = await body(tx);
-        storeReply(tx, call, reply);
+        if (outcome !== undefined) writeOwnRow(tx, outcome, reply);
         tx.onCommit(() => {
           committed = reply;
         });
@@ -72,12 +100,17 @@ export class AloneRunner {
       }, options);
     } catch (error) {
       if (committed === undefined) throw error;
-      // AP-6: only a hook can fail after the commit.
+      // AP-6: only a hook of a nested transaction can fail after the commit.
       onEvent({ kind: "hookFailed", name: call.name, error });
       return committed;
     } finally {
       this.#running.delete(controller);
     }
+  }
+
+  async #storedReply(tx: TransactionContext, outcome: OutcomeKey): Promise<string | undefined> {
+    const isExpired = windowOf(outcome.key) <= (await readThreshold(tx, outcome.route));
+    return isExpired ? expiredReply(this.#environment.wallClock()) : readOwnRow(tx, outcome);
   }
 
   #storeFailed(error: unknown): string {

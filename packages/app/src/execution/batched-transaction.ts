@@ -15,29 +15,30 @@ import type {
   RowType,
   TransactionContext,
 } from "@khonsu/core";
+import { guardedHook } from "./call.ts";
 import type { CallScope } from "./call-scope.ts";
 
 type AnyRowType = RowType<Row, string, unknown>;
 type AnyTable = RowTableContext<Row, never, unknown>;
 
-/** @param onHookError receives the errors of commit hooks, which must not fail the other calls */
+/** @param name of the function */
 export function batchedTransaction(
   tx: TransactionContext,
   scope: CallScope,
-  onHookError: (error: unknown) => void,
+  name: string,
 ): TransactionContext {
-  return new BatchedTransaction(tx, scope, onHookError) as TransactionContext;
+  return new BatchedTransaction(tx, scope, name) as TransactionContext;
 }
 
 class BatchedTransaction implements Record<keyof TransactionContext, unknown> {
   readonly #tx: TransactionContext;
   readonly #scope: CallScope;
-  readonly #onHookError: (error: unknown) => void;
+  readonly #name: string;
 
-  constructor(tx: TransactionContext, scope: CallScope, onHookError: (error: unknown) => void) {
+  constructor(tx: TransactionContext, scope: CallScope, name: string) {
     this.#tx = tx;
     this.#scope = scope;
-    this.#onHookError = onHookError;
+    this.#name = name;
   }
 
   table(key: string, type?: AnyRowType, options?: Pick<MergeOptions, "onConflict">): AnyTable {
@@ -62,9 +63,7 @@ class BatchedTransaction implements Record<keyof TransactionContext, unknown> {
   }
 
   onCommit(hook: (timestamp: CommitTimestamp) => unknown): void {
-    this.#open().onCommit((timestamp) => {
-      new Promise((resolve) => resolve(hook(timestamp))).catch(this.#onHookError);
-    });
+    this.#open().onCommit(guardedHook(hook, this.#name, this.#scope.environment));
   }
 
   readonly #evict = (): never => this.#scope.evict();

@@ -3,8 +3,9 @@
  * call that waits for the store from one that waits for something else (AP-4). Once the call has ended, its
  * handles are revoked, so that nothing of it reaches the calls after it.
  */
-import { isKhonsuError, KhonsuError, type MaybePromise } from "@khonsu/core";
+import { isKhonsuError, KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
 import type { Environment } from "../options.ts";
+import { type Call, runBody } from "./call.ts";
 
 export type CallEnd =
   | { readonly kind: "returned"; readonly reply: string }
@@ -23,7 +24,7 @@ const REVOKED = new KhonsuError(
 export class CallScope {
   /** An estimate of the size of the rows that the call has written. */
   writtenBytes = 0;
-  readonly #environment: Environment;
+  readonly environment: Environment;
   /** Undefined while the body may use its handles. */
   #end: CallEnd | undefined = undefined;
   #isFinished = false;
@@ -34,15 +35,15 @@ export class CallScope {
   #resolve: (end: CallEnd) => void = () => {};
 
   constructor(environment: Environment) {
-    this.#environment = environment;
+    this.environment = environment;
   }
 
   /** Resolves once the body and the operations that it did not await have finished. Never rejects. */
-  run(body: () => Promise<string>): Promise<CallEnd> {
+  run(call: Call, handle: TransactionContext): Promise<CallEnd> {
     return new Promise((resolve) => {
       this.#resolve = resolve;
       this.#checkSoon();
-      body().then(
+      runBody(call, handle, this.environment).then(
         (reply) => this.#endWith({ kind: "returned", reply }),
         // `transact` would run the body again after such an error, which it does if the call runs alone.
         (error) =>
@@ -120,7 +121,7 @@ export class CallScope {
 
   /** By the next turn all promise jobs have run. A body without operations then waits for something else. */
   #checkSoon(): void {
-    const { limits, nextTurn, runtime } = this.#environment;
+    const { limits, nextTurn, runtime } = this.environment;
     this.#cancelCheck ??= nextTurn(() => {
       this.#cancelCheck = undefined;
       if (this.#pendingCount === 0) this.evictLater();

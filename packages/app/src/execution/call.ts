@@ -1,10 +1,11 @@
 /** A call that has been admitted: how its body runs, and which reply each way of ending gets. */
-import { isKhonsuError, type Store, type TransactionContext } from "@khonsu/core";
+import { isKhonsuError, type MaybePromise, type Store, type TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { type AppFunction, type TableTypes, tablesIn, type User } from "../definition.ts";
 import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
 import { errorReply, refusal, resultReply } from "../reply.ts";
+import type { OutcomeKey } from "./outcomes.ts";
 
 /** An embedded store, a session or client of a cluster, or a node. */
 export type AppStore = Pick<Store, "transact">;
@@ -17,9 +18,10 @@ export interface Call {
   readonly definition: AppFunction;
   readonly tables: TableTypes;
   readonly user: User | undefined;
-  readonly args: unknown;
-  /** The key of the call's stored outcome; undefined for a query, and for a call without an id. */
-  readonly outcomeKey: string | undefined;
+  /** The arguments for one run of the body, which may change them. */
+  readonly takeArguments: () => MaybePromise<unknown>;
+  /** Undefined for a query, and for a call without an id. */
+  readonly outcome: OutcomeKey | undefined;
 }
 
 /** Encodes the result inside the transaction, so that a result which cannot be sent rolls the call back. */
@@ -28,7 +30,9 @@ export async function runBody(call: Call, tx: TransactionContext, environment: E
   const { limits, onEvent, runtime } = environment;
   const startedAt = runtime.now();
   try {
-    const result = await definition.run({ tables: tablesIn(tx, call.tables), tx, user }, call.args);
+    const taken = call.takeArguments();
+    const args = taken instanceof Promise ? await taken : taken;
+    const result = await definition.run({ tables: tablesIn(tx, call.tables), tx, user }, args);
     return withinLimit(resultReply(result), environment);
   } finally {
     const milliseconds = runtime.now() - startedAt;
@@ -47,6 +51,15 @@ export function failureReply(name: string, thrown: unknown, environment: Environ
   const id = Math.floor(environment.runtime.random() * 2 ** 48).toString(16);
   environment.onEvent({ kind: "failed", name, id, error });
   return refusal("KHONSU_FUNCTION_FAILED", `${name} has failed; the log has the details under ${id}`, { id });
+}
+
+/** AP-6: the error of a commit hook, also of an asynchronous one, is only reported. */
+export function guardedHook<T>(hook: (timestamp: T) => unknown, name: string, { onEvent }: Environment) {
+  return (timestamp: T): void => {
+    new Promise((resolve) => resolve(hook(timestamp))).catch((error) =>
+      onEvent({ kind: "hookFailed", name, error }),
+    );
+  };
 }
 
 function withinLimit(reply: string, { limits: { resultBytesMax } }: Environment): string {

@@ -6,7 +6,7 @@
 import { isKhonsuError } from "@khonsu/core";
 import type { Environment } from "../options.ts";
 import type { AloneRunner } from "./alone.ts";
-import { runBatch, STALLED } from "./batch.ts";
+import { ALONE, type BatchedCall, runBatch, STALLED } from "./batch.ts";
 import {
   type AppStore,
   type Call,
@@ -16,12 +16,13 @@ import {
   SERIALIZABLE,
   UNAVAILABLE,
 } from "./call.ts";
-import { removeOutcomes } from "./outcomes.ts";
+import { OutcomeLog } from "./outcome-log.ts";
+import { removeOutcomes, windowAt } from "./outcomes.ts";
 
-interface QueuedCall extends Call {
+interface QueuedCall extends BatchedCall {
   /** By the runtime's clock. */
   readonly expiresAt: number;
-  readonly resolve: (reply: string | Promise<string>) => void;
+  readonly resolve: (reply: string) => void;
 }
 
 /**
@@ -33,21 +34,23 @@ const BATCH_RETRIES = 10;
 const REMOVALS_PER_RETENTION = 12;
 
 export class MutationQueue {
-  readonly #route: string;
+  readonly #log: OutcomeLog;
   readonly #store: AppStore;
   readonly #alone: AloneRunner;
   readonly #environment: Environment;
   /** Oldest first. */
   readonly #waiting: QueuedCall[] = [];
-  /** The open calls that have ids. A batch cannot hold one twice, since it reads outcomes ahead. */
+  /** The open calls that have ids. A batch does not search its own chunks, so it must not hold one twice. */
   readonly #open = new Map<string, Promise<string>>();
   #draining: Promise<void> | undefined = undefined;
   #nextRemovalAt = Number.NEGATIVE_INFINITY;
   #hasOutcomes = false;
   #isClosed = false;
+  /** When the last call was added, by the runtime's clock. */
+  #usedAt = 0;
 
   constructor(route: string, store: AppStore, alone: AloneRunner, environment: Environment) {
-    this.#route = route;
+    this.#log = new OutcomeLog(route, environment);
     this.#store = store;
     this.#alone = alone;
     this.#environment = environment;
@@ -55,15 +58,20 @@ export class MutationQueue {
 
   /** Resolves with the reply, and never rejects. */
   add(call: Call): Promise<string> {
-    const { outcomeKey } = call;
-    if (outcomeKey === undefined) return this.#enqueue(call);
-    let reply = this.#open.get(outcomeKey);
+    const key = call.outcome?.key;
+    if (key === undefined) return this.#enqueue(call);
+    let reply = this.#open.get(key);
     if (reply === undefined) {
-      reply = this.#enqueue(call).finally(() => this.#open.delete(outcomeKey));
-      this.#open.set(outcomeKey, reply);
+      reply = this.#enqueue(call);
+      this.#open.set(key, reply);
       this.#hasOutcomes = true;
     }
     return reply;
+  }
+
+  /** Whether the queue has had no call since this time of the runtime's clock, and has none now. */
+  isIdleSince(time: number): boolean {
+    return this.#usedAt < time && this.#draining === undefined;
   }
 
   /** Finishes the current batch, and refuses the other calls. */
@@ -72,10 +80,29 @@ export class MutationQueue {
     await this.#draining;
   }
 
+  #reply(call: QueuedCall, reply: string): void {
+    if (call.outcome !== undefined) this.#open.delete(call.outcome.key);
+    call.resolve(reply);
+  }
+
   #enqueue(call: Call): Promise<string> {
     const { limits, runtime } = this.#environment;
+    const { name, definition, tables, user, takeArguments, outcome } = call;
+    this.#usedAt = runtime.now();
+    const expiresAt = this.#usedAt + limits.timeoutMs;
     return new Promise((resolve) => {
-      this.#waiting.push({ ...call, expiresAt: runtime.now() + limits.timeoutMs, resolve });
+      const isEvicted = false;
+      this.#waiting.push({
+        name,
+        definition,
+        tables,
+        user,
+        takeArguments,
+        outcome,
+        isEvicted,
+        expiresAt,
+        resolve,
+      });
       this.#draining ??= this.#drain();
     });
   }
@@ -96,41 +123,49 @@ export class MutationQueue {
     const environment = this.#environment;
     const calls = this.#withoutExpired(offered);
     if (calls.length === 0) return [];
-    const evicted = new Set<QueuedCall>();
     const options = { ...SERIALIZABLE, maxRetries: BATCH_RETRIES, timeout: environment.limits.timeoutMs };
-    let replies = new Map<QueuedCall, string>();
+    const onlyReserves = calls.every(({ isEvicted }) => isEvicted);
+    let replies: string[] = [];
     let failure: { readonly error: unknown } | undefined;
     try {
       await this.#store.transact(async (tx) => {
-        replies = await runBatch(tx, calls, evicted, environment);
+        replies = await runBatch(tx, calls, this.#log);
       }, options);
     } catch (error) {
       failure = { error };
     }
     const isDoubtful = failure !== undefined && isInDoubt(failure.error);
     const left: QueuedCall[] = [];
-    for (const call of calls) {
-      const reply = replies.get(call);
-      if (reply !== undefined && isDoubtful) call.resolve(IN_DOUBT);
-      else if (reply !== undefined && failure === undefined) call.resolve(reply);
-      else if (evicted.has(call)) call.resolve(this.#alone.run(call));
+    for (const [i, call] of calls.entries()) {
+      const reply = replies[i];
+      const isReserved = call.outcome === undefined || (failure === undefined && reply === ALONE);
+      if (reply && isDoubtful) this.#reply(call, IN_DOUBT);
+      else if (reply && failure === undefined) this.#reply(call, reply);
+      else if (call.isEvicted && isReserved) void this.#alone.run(call).then((own) => this.#reply(call, own));
       else left.push(call);
     }
     return failure === undefined || failure.error === STALLED
       ? left
-      : this.#afterFailure(left, failure.error);
+      : this.#afterFailure(left, failure.error, onlyReserves);
   }
 
-  /** @param calls have not been applied */
-  async #afterFailure(calls: readonly QueuedCall[], error: unknown): Promise<QueuedCall[]> {
-    if (isInDoubt(error) || isOutage(error) || isKhonsuError(error, "KHONSU_TIMEOUT")) {
+  /**
+   * @param calls have not been applied
+   * @param isOfStore whether the batch has run no body, so that no call is the cause
+   */
+  async #afterFailure(
+    calls: readonly QueuedCall[],
+    error: unknown,
+    isOfStore: boolean,
+  ): Promise<QueuedCall[]> {
+    if (isOfStore || isInDoubt(error) || isOutage(error) || isKhonsuError(error, "KHONSU_TIMEOUT")) {
       if (!this.#isClosed) this.#environment.onEvent({ kind: "storeFailed", error });
-      for (const call of calls) call.resolve(UNAVAILABLE);
+      for (const call of calls) this.#reply(call, UNAVAILABLE);
       return [];
     }
     if (calls.length <= 1) {
-      for (const call of calls) call.resolve(this.#alone.run(call));
-      return [];
+      for (const call of calls) call.isEvicted = true;
+      return [...calls];
     }
     const left: QueuedCall[] = [];
     const middle = calls.length >> 1;
@@ -143,7 +178,7 @@ export class MutationQueue {
 
   #withoutExpired(calls: readonly QueuedCall[]): QueuedCall[] {
     const now = this.#isClosed ? Number.POSITIVE_INFINITY : this.#environment.runtime.now();
-    for (const call of calls) if (call.expiresAt <= now) call.resolve(UNAVAILABLE);
+    for (const call of calls) if (call.expiresAt <= now) this.#reply(call, UNAVAILABLE);
     return calls.filter(({ expiresAt }) => expiresAt > now);
   }
 
@@ -154,12 +189,15 @@ export class MutationQueue {
     this.#nextRemovalAt = runtime.now() + limits.retentionMs / REMOVALS_PER_RETENTION;
     // This is more than a batch adds, so the removal catches up under any load.
     const limit = 4 * limits.batchCallsMax;
+    const end = windowAt(wallClock() - limits.retentionMs);
+    this.#log.forgetBefore(end);
     try {
-      const count = await this.#store.transact(
-        (tx) => removeOutcomes(tx, this.#route, wallClock() - limits.retentionMs, limit),
-        { ...SERIALIZABLE, maxRetries: BATCH_RETRIES, timeout: limits.timeoutMs },
-      );
-      if (count === limit) this.#nextRemovalAt = Number.NEGATIVE_INFINITY;
+      const hasMore = await this.#store.transact((tx) => removeOutcomes(tx, this.#log.route, end, limit), {
+        ...SERIALIZABLE,
+        maxRetries: BATCH_RETRIES,
+        timeout: limits.timeoutMs,
+      });
+      if (hasMore) this.#nextRemovalAt = Number.NEGATIVE_INFINITY;
     } catch (error) {
       if (!this.#isClosed) onEvent({ kind: "storeFailed", error });
     }

@@ -1,45 +1,71 @@
 /**
  * AP-7, AP-8: the stored outcomes of the mutations of one route. They are the rows of an ordinary table, so
- * they are certified, replicated, migrated and backed up with the writes of their calls.
+ * they are certified, replicated, migrated and backed up with the writes of their calls. This file has the
+ * format of that table (docs/internals/spec/functions.md), and `outcome-log.ts` searches and extends it.
  *
- * A key begins with the call's id, so the oldest rows come first. One more row holds the threshold, which is
- * the greatest key that was ever removed. It does not come from a clock, so a wrong clock cannot make the
- * table refuse new ids.
+ * Each key begins with a window, which is the time in an id without its last two digits, so the oldest rows
+ * come first. One more row holds the threshold, which is the greatest window that a row was removed from. It
+ * does not come from a clock, so a wrong clock cannot let a call run twice.
  */
-import { type MaybePromise, rowType, type TransactionContext } from "@khonsu/core";
+import { rowType, type TransactionContext } from "@khonsu/core";
 import { Utf8 } from "apache-arrow";
 import type { Caller } from "../admission.ts";
 import { idPrefixAt } from "../call-id.ts";
 import { refusal } from "../reply.ts";
-import type { Call } from "./call.ts";
 
 const OutcomeRow = rowType({ key: new Utf8(), value: new Utf8() }, { key: "key" });
-/** Sorts after all ids. */
+/** Sorts after all windows. */
 const THRESHOLD = "threshold";
+const WINDOW_DIGITS = 11;
+/** A row may hold a reply of the greatest size, so the removal reads few at a time. */
+const REMOVAL_PAGE = 32;
+const REMOVAL_BYTES = 2 ** 21;
+/** A longer reply has its own row, so that a confirmation can drop it. */
+export const INLINE_LENGTH_MAX = 512;
+const DROPPED = refusal("KHONSU_IN_DOUBT", "The call has ended, and its caller has confirmed the reply");
+
+/** Where the outcome of a call is stored. */
+export interface OutcomeKey {
+  readonly route: string;
+  readonly key: string;
+}
 
 /** With the delimiter "/", the table is in the shard of the route. The number is that of the format. */
-function tableOf(route: string): string {
-  return `${route}/khonsu.calls.v1`;
+const nameOf = (route: string, format = 2) => `${route}/khonsu.calls.v${format}`;
+
+export function outcomeTable(tx: TransactionContext, route: string) {
+  return tx.table(nameOf(route), OutcomeRow);
 }
+
+export function windowOf(key: string): string {
+  return key.slice(0, WINDOW_DIGITS);
+}
+
+/** A connection makes all its calls with one object. */
+const owners = new WeakMap<Caller, string>();
 
 /** The key has the caller and the function, so that an id never yields the outcome of another one's call. */
 export function outcomeKeyOf(id: string, name: string, caller: Caller): string {
-  const owner =
+  let owner = owners.get(caller);
+  if (owner === undefined) {
+    owner = ownerOf(caller);
+    owners.set(caller, owner);
+  }
+  return `${id} ${name} ${owner}`;
+}
+
+function ownerOf(caller: Caller): string {
+  const names =
     caller.kind === "user"
       ? [caller.user.issuer, caller.user.id]
       : caller.kind === "client"
         ? [caller.name]
         : [];
-  // Tables order text by UTF-8 and JavaScript by UTF-16, which agree on ASCII.
-  const ascii = JSON.stringify(owner).replace(
+  // A name need not be well-formed UTF-16, but the text of a table must.
+  return JSON.stringify(names).replace(
     /[^ -~]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
-  return `${id} ${name} ${ascii}`;
-}
-
-export function defineOutcomes(tx: TransactionContext, route: string): MaybePromise<void> {
-  return tx.defineTable(tableOf(route), OutcomeRow);
 }
 
 /** The reply tells the time, so that a client with a wrong clock can correct its ids. */
@@ -49,44 +75,74 @@ export function expiredReply(wallClockMs: number): string {
   return refusal("KHONSU_OUTCOME_EXPIRED", message, { now: wallClockMs });
 }
 
-/**
- * For each call of one route, the reply that it gets without running; undefined if it has to run. The rows
- * are read concurrently, since each may take a request.
- */
-export async function storedReplies(
-  tx: TransactionContext,
-  calls: readonly Call[],
-  wallClock: () => number,
-): Promise<(string | undefined)[]> {
-  if (calls.every(({ outcomeKey }) => outcomeKey === undefined)) return [];
-  const table = tx.table(tableOf(calls[0]!.definition.route), OutcomeRow);
-  const keys = [THRESHOLD, ...calls.map(({ outcomeKey }) => outcomeKey)];
-  const [threshold, ...rows] = await Promise.all(
-    keys.map((key) => (key === undefined ? key : table.get(key))),
-  );
-  return calls.map(({ outcomeKey }, i) => {
-    const isExpired = outcomeKey !== undefined && threshold !== undefined && outcomeKey <= threshold.value;
-    return rows[i]?.value ?? (isExpired ? expiredReply(wallClock()) : undefined);
-  });
+/** Windows at or below the result are refused. A route's first call creates its table. */
+export async function readThreshold(tx: TransactionContext, route: string): Promise<string> {
+  const row = await outcomeTable(tx, route).get(THRESHOLD);
+  if (row !== undefined) return row.value;
+  await createTable(tx, route);
+  return "";
 }
 
-/** The transaction has read the row as absent, so it conflicts with any other that stores this outcome. */
-export function storeReply(tx: TransactionContext, { definition, outcomeKey }: Call, reply: string): void {
-  if (outcomeKey === undefined) return;
-  tx.table(tableOf(definition.route), OutcomeRow).upsert({ key: outcomeKey, value: reply });
+async function createTable(tx: TransactionContext, route: string): Promise<void> {
+  await tx.defineTable(nameOf(route), OutcomeRow);
+  outcomeTable(tx, route).upsert({ key: THRESHOLD, value: "" });
 }
 
-/** Removes up to `limit` outcomes whose ids are older than `beforeMs`, and returns their number. */
+/** Creates the table of a route before its first call. The ids that format 1 may know become expired. */
+export async function prepareOutcomes(tx: TransactionContext, route: string): Promise<void> {
+  const former = nameOf(route, 1);
+  const threshold = await readThreshold(tx, route);
+  if ((await tx.describeTable(former)) === undefined) return;
+  const { rows } = await tx.table(former, OutcomeRow).page({ reverse: true, limit: 2 });
+  const windows = rows.map(({ key, value }) => windowOf(key === THRESHOLD ? value : key));
+  outcomeTable(tx, route).upsert({ key: THRESHOLD, value: [threshold, ...windows].sort().at(-1)! });
+  tx.delete(former);
+}
+
+/** The reply in the call's own row; undefined if it has none yet. */
+export async function readOwnRow(tx: TransactionContext, { route, key }: OutcomeKey) {
+  const row = await outcomeTable(tx, route).get(key);
+  return row && (row.value || DROPPED);
+}
+
+export function writeOwnRow(tx: TransactionContext, { route, key }: OutcomeKey, reply: string): void {
+  outcomeTable(tx, route).upsert({ key, value: reply });
+}
+
+/** AP-16: the row stays, so the call never runs again. */
+export function dropReply(tx: TransactionContext, outcome: OutcomeKey): void {
+  writeOwnRow(tx, outcome, "");
+}
+
+/** The window of an id that is made at this time. */
+export function windowAt(wallClockMs: number): string {
+  return windowOf(idPrefixAt(wallClockMs));
+}
+
+/** Removes the oldest rows of the windows before `end`, and returns whether there may be more. */
 export async function removeOutcomes(
   tx: TransactionContext,
   route: string,
-  beforeMs: number,
-  limit: number,
-): Promise<number> {
-  const table = tx.table(tableOf(route), OutcomeRow);
-  const { rows } = await table.page({ to: [idPrefixAt(beforeMs)], limit });
-  for (const { key } of rows) void table.delete(key);
-  // No key at or below the threshold is ever stored, so the threshold only rises.
-  if (rows.length > 0) table.upsert({ key: THRESHOLD, value: rows.at(-1)!.key });
-  return rows.length;
+  end: string,
+  rowsMax: number,
+): Promise<boolean> {
+  const table = outcomeTable(tx, route);
+  const keys: string[] = [];
+  let bytes = 0;
+  let hasMore = true;
+  while (hasMore && keys.length < rowsMax && bytes < REMOVAL_BYTES) {
+    const from = [keys.length === 0 ? "" : `${keys.at(-1)} `];
+    const { rows } = await table.page({ from, to: [end], limit: REMOVAL_PAGE });
+    hasMore = rows.length === REMOVAL_PAGE;
+    for (const { key, value } of rows) {
+      keys.push(key);
+      bytes += value.length;
+    }
+  }
+  if (keys.length === 0) return false;
+  const [threshold, last] = [await readThreshold(tx, route), windowOf(keys.at(-1)!)];
+  // A late confirmation may have put a row below the threshold.
+  if (last > threshold) table.upsert({ key: THRESHOLD, value: last });
+  for (const key of keys) void table.delete(key);
+  return hasMore;
 }

@@ -1,0 +1,60 @@
+/**
+ * AP-16: drops the long replies that their callers have confirmed. A confirmation is only a hint: a reply
+ * whose confirmation is lost or forgotten stays until it expires.
+ */
+import type { Environment } from "../options.ts";
+import { type AppStore, SERIALIZABLE } from "./call.ts";
+import { dropReply, type OutcomeKey } from "./outcomes.ts";
+
+const AWAITED_MAX = 10_000;
+/** Confirmations collect for this many milliseconds, and then share a commit. */
+const DELAY_MS = 500;
+
+export class Confirmations {
+  readonly #store: AppStore;
+  readonly #environment: Environment;
+  /** The routes of the long replies that were sent, by key, oldest first. */
+  readonly #awaited = new Map<string, string>();
+  readonly #confirmed: OutcomeKey[] = [];
+  #cancel: (() => void) | undefined = undefined;
+
+  constructor(store: AppStore, environment: Environment) {
+    this.#store = store;
+    this.#environment = environment;
+  }
+
+  get isIdle(): boolean {
+    return this.#awaited.size === 0;
+  }
+
+  /** @param outcome has been committed in a row of its own */
+  expect({ key, route }: OutcomeKey): void {
+    if (this.#awaited.size >= AWAITED_MAX) this.#awaited.delete(this.#awaited.keys().next().value!);
+    this.#awaited.set(key, route);
+  }
+
+  confirm(key: string): void {
+    const route = this.#awaited.get(key);
+    if (route === undefined) return;
+    this.#awaited.delete(key);
+    this.#confirmed.push({ key, route });
+    this.#cancel ??= this.#environment.runtime.schedule(DELAY_MS, () => this.#drop());
+  }
+
+  close(): void {
+    this.#cancel?.();
+  }
+
+  #drop(): void {
+    const outcomes = this.#confirmed.splice(0);
+    this.#cancel = undefined;
+    this.#store
+      .transact(
+        (tx) => {
+          for (const outcome of outcomes) dropReply(tx, outcome);
+        },
+        { ...SERIALIZABLE, timeout: this.#environment.limits.timeoutMs },
+      )
+      .catch(() => {});
+  }
+}
