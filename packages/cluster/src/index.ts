@@ -37,7 +37,6 @@ export type { SharedCommits } from "./replica/shared-commits.ts";
 export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
 export type { UploadLimits } from "./replica/uploads/upload-service.ts";
 export type { WriteThrottle } from "./replica/write-throttle.ts";
-export type { ClusterTable } from "./session/cluster-table.ts";
 export * from "./session/index.ts";
 export type { Capture } from "./shard/capture.ts";
 export type { Resolved } from "./shard/certify.ts";

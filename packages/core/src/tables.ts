@@ -6,19 +6,16 @@
 
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
-export { isBulk, isHeavy } from "./engine/batch-rows.ts";
-export { type AsyncIndex, AsyncTable, type TableAccess } from "./row-api/async-table.ts";
-export {
-  type BatchAccess,
-  BatchTable,
-  batchOfFound,
-  batchTableOf,
-  keyIndexOf,
-} from "./row-api/batch-table.ts";
-export type { Selection } from "./row-api/range-reads.ts";
-export { exactRowOf, selectionIn, tableBy } from "./row-api/row-access.ts";
-export { type FoundRow, foundRowOf, upsertsOf } from "./row-api/row-changes.ts";
-export { describeTable, headOf, type TableMetadata } from "./row-api/table-metadata.ts";
+export { checkUniqueKeys, isBulk, isHeavy, rowsOfBatch } from "./engine/batch-rows.ts";
+export { bindingOf, bindTable } from "./engine/cell-binding.ts";
+export { type CellRow, withMissingCells } from "./engine/cells/cell.ts";
+export { cellsOfRow } from "./engine/cells/cell-types.ts";
+export { withOwnRows } from "./engine/range-scan.ts";
+export type { Baselines, PendingRow, Savepoints } from "./engine/row-buffer.ts";
+export type { Table } from "./engine/table.ts";
+export { type BatchAccess, BatchTable, batchTableOf, keyIndexOf, writeRows } from "./row-api/batch-table.ts";
+export type { TableAccess, TableSource } from "./row-api/table-access.ts";
+export { describeTable, headOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {
   columnsOfKey,
   isInferredKey,
@@ -28,7 +25,9 @@ export {
   ownKeyOf,
   plainKeyName,
 } from "./row-codec/composite-key.ts";
+export type { BoundOf } from "./row-codec/index-values.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
+export { batchOfProjected, ClientRows, emptyTable } from "./table/client-rows.ts";
 export {
   constraintViolated,
   decodeDefinition,
@@ -36,7 +35,7 @@ export {
   type IndexDefinition,
   type TableDefinition,
 } from "./table/definition.ts";
-export { entryReader } from "./table-index/index-entries.ts";
+export { tableBy } from "./table/rows-by-key.ts";
 export {
   type Bound,
   decodeQuery,
@@ -85,7 +84,6 @@ export {
   type UploadingStore,
 } from "./table-rules/table-transfer.ts";
 export {
-  batchOfWrites,
   checkKeyColumn,
   conformRows,
   conformWhole,

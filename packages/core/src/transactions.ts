@@ -6,9 +6,6 @@
 export { refuseUnknownBounds } from "./key.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";
-export { rowOf } from "./row-api/row-access.ts";
-export { checkKeyUnchanged } from "./row-api/row-changes.ts";
-export { type Baselines, RowChange, RowsOperation } from "./row-api/rows-operation.ts";
 export {
   checkExpectation,
   checkIsolation,
@@ -20,10 +17,10 @@ export {
   type UpsertPolicy,
   upsertPolicy,
 } from "./store/options.ts";
-export { ChangedRow, DELETED } from "./table/changed-row.ts";
-export type { RowWrite } from "./table/row-write.ts";
 export { AbortScope } from "./transaction/abort-scope.ts";
-export type { ConflictPolicy } from "./transaction/conflict-policy.ts";
+export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
+export { silence } from "./transaction/operation-queue.ts";
+export { andThen } from "./transaction/promise.ts";
 export { callResolver, type ErrorClass } from "./transaction/resolver.ts";
 export {
   RETRY,

@@ -9,8 +9,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { Khonsu, optional, type RowsCommitRecord, rowType } from "../src/index.ts";
-import { deletionOf, upsertOf } from "../src/row-api/row-changes.ts";
 import { Rows } from "../src/table/rows.ts";
+import { deletionOf, upsertOf } from "./row-changes.ts";
 
 const Item = rowType(
   {
@@ -111,13 +111,13 @@ test("every version of a table keeps its rows, also when versions branch", () =>
           (id) => {
             if (random.chance(40)) {
               model.delete(id);
-              return deletionOf(Item, id);
+              return deletionOf(id);
             }
             model.set(id, changed(model.get(id) ?? item(id), random));
             return upsertOf(Item, model.get(id)!);
           },
         );
-        versions.push({ table: from.table.apply(writes, "t"), model });
+        versions.push({ table: from.table.apply(writes, [], "t"), model });
         if (random.chance(10)) {
           const version = random.chance(2) ? versions.at(-1)! : random.pick(versions);
           keepFromVersion(kept, version.table, version.model, random);

@@ -9,13 +9,13 @@ import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
 import { firstWith } from "../src/row-api/range-query.ts";
-import { deletionOf, upsertOf } from "../src/row-api/row-changes.ts";
 import { RowList } from "../src/table/row-list.ts";
 import { Rows } from "../src/table/rows.ts";
 import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table-index/index-range.ts";
 import { comparePrefixes } from "../src/table-index/sort-value.ts";
 import { mergeInSteps } from "../src/table-rules/merge-in-steps.ts";
 import { finish } from "../src/table-rules/steps.ts";
+import { deletionOf, encodeList, upsertOf } from "./row-changes.ts";
 
 const Item = rowType({ id: new Int32(), group: new Int32(), code: optional(new Utf8()) }, { key: "id" });
 const DEFINITION = {
@@ -72,7 +72,7 @@ function changed({ table, rows: before }: Version, random: Random, size: number)
   const ids = new Set(Array.from({ length: count }, (_, i) => (size === 50 ? next + i : random.below(size))));
   if (size === 50) ids.add(random.below(next + 1));
   const writes = [...ids].map((id) => {
-    if (random.chance(4) && rows.delete(id)) return deletionOf(Item, id);
+    if (random.chance(4) && rows.delete(id)) return deletionOf(id);
     const code = random.chance(9) ? null : `c${random.below(20_000)}`;
     rows.set(id, {
       id,
@@ -84,7 +84,7 @@ function changed({ table, rows: before }: Version, random: Random, size: number)
   const codes = [...rows.values()].flatMap(({ code }) => code ?? []);
   let result: Version | undefined;
   try {
-    result = { table: table.apply(writes, "t"), rows };
+    result = { table: table.apply(writes, [], "t"), rows };
   } catch (error) {
     if (!isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) throw error;
   }
@@ -133,7 +133,7 @@ test.each(Array.from({ length: howMany(4, 200) }, (_, seed) => seed))(
           random.chance(4) ? undefined : { id, group: random.below(9), code: `c${id}` },
         ]);
       const parts = writes.map(([id, row]) => ({
-        list: new RowList(RowList.encode(Item.toBatch([row ?? { id, group: 0, code: null }]))),
+        list: new RowList(encodeList(Item.toBatch([row ?? { id, group: 0, code: null }]))),
         isDeletion: row === undefined,
       }));
       const laterTables = later.map(({ table }) => table);
@@ -164,16 +164,16 @@ test.each(Array.from({ length: howMany(4, 200) }, (_, seed) => seed))(
 test("TB-6: the reported duplicate does not depend on changes that were never committed", () => {
   const writes = (...codes: string[]) => codes.map((code, id) => upsertOf(Item, { id, group: id, code }));
   const [fresh, used] = [declared(), declared()];
-  used.apply(writes("w", "x", "y", "a"), "t");
+  used.apply(writes("w", "x", "y", "a"), [], "t");
   for (const table of [fresh, used])
-    expect(() => table.apply(writes("a", "b", "b", "a"), "t")).toThrow('"b"');
+    expect(() => table.apply(writes("a", "b", "b", "a"), [], "t")).toThrow('"b"');
 });
 
 test("a row that gets the id of one in another branch is found by its own key", () => {
   const rowOf = (id: number) => upsertOf(Item, { id, group: 0, code: null });
-  const table = declared().apply([rowOf(0)], "t");
-  table.apply([rowOf(1)], "t").install();
-  const other = table.apply([rowOf(7)], "t");
+  const table = declared().apply([rowOf(0)], [], "t");
+  table.apply([rowOf(1)], [], "t").install();
+  const other = table.apply([rowOf(7)], [], "t");
   expect([1, 7].map((id) => other.find(id, "t"))).toEqual([-1, 1]);
 });
 
@@ -209,7 +209,7 @@ test("TB-13: an index build starts again if the rows change during a pause", () 
   const table = Rows.over(Item.toBatch(rows), 0).declared(DEFINITION);
   const steps = table.verifying("t");
   for (let i = 0; i < 4; i++) steps.next();
-  const next = table.apply([deletionOf(Item, 3)], "t");
+  const next = table.apply([deletionOf(3)], [], "t");
   for (const _ of steps);
   const group = { ...firstWith("byGroup", [3]), limit: Infinity };
   expect([next.count(group, "t"), table.count(group, "t")]).toEqual([2856, 2857]);

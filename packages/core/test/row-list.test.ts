@@ -27,6 +27,7 @@ import { encodeChanges, type RowChange } from "../src/engine/change-record.ts";
 import { isKhonsuError } from "../src/index.ts";
 import { flatSchemaOf } from "../src/ipc/flat-schema.ts";
 import { changeRows, keysIn, RowList, toBatch } from "../src/values.ts";
+import { encodeList } from "./row-changes.ts";
 
 function outcome(action: () => unknown): unknown {
   try {
@@ -49,7 +50,7 @@ test("rows of any type keep their values and keys, as a record or as a stream", 
     const type = randomType(random, seed % 4 === 0 ? 1 : 0);
     const value = makeVector(buildSliced(type, randomModels(type, 3, random), random, []));
     const batch = new Table({ id: vectorFromArray([1, 2, 3], new Int32()), value }).batches[0]!;
-    const list = new RowList(RowList.encode(batch));
+    const list = new RowList(encodeList(batch));
     if (list.rows !== undefined) records++;
     expect(describeRows(list.batch)).toEqual(describeRows(batch));
     expect(outcome(() => list.keys("value", "t"))).toEqual(outcome(() => keysIn(batch, "value", "t")));
@@ -102,7 +103,7 @@ test.each<[string, DataType, Partial<RowChange>[]]>([
 });
 
 test("TX-52: a damaged record changes a table like its batch, or is refused", () => {
-  const bytes = RowList.encode(sample);
+  const bytes = encodeList(sample);
   const table = changeRows(sample, [{ list: new RowList(bytes), isDeletion: false }], "id", "t");
   const random = new Random(1);
   const after = (damaged: Uint8Array) =>

@@ -43,11 +43,25 @@ const mutants: readonly Mutant[] = [
     replace: "basis",
   },
   {
-    name: "rw-14-update-rounds",
-    description: "An update writes the other columns back as JavaScript values.",
-    file: core("row-codec/row-format.ts"),
-    search: "if (!columns[i]!.isExact(row[names[i]!])) return false;",
-    replace: "if (columns[i] === undefined) return false;",
+    name: "is-14-read-sees-later-rows",
+    description: "In a cluster, a read of a whole table sees rows that were written while it waited.",
+    file: session("cluster-state.ts"),
+    search: "const intent = frozen(given);",
+    replace: "const intent = given ?? frozen;",
+  },
+  {
+    name: "is-14-arguments-shared",
+    description: "In a cluster, an operation that waits uses arguments that its caller has changed since.",
+    file: session("cluster-table.ts"),
+    search: "const copy = copyOf(given) as A;",
+    replace: "const copy = given;",
+  },
+  {
+    name: "tb-9-own-rows-shorten-page",
+    description: "In a cluster, a page lacks rows if the transaction has deleted some of its range.",
+    file: session("tables/shard-table.ts"),
+    search: "query.limit + (buffer?.rows.length ?? 0)",
+    replace: "query.limit",
   },
   {
     name: "rw-15-key-rounded",
@@ -60,6 +74,9 @@ const mutants: readonly Mutant[] = [
 
 export const rowApiMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: vitestTrial(5, { root: "testkit", args: "src/transaction-suite" }),
+  trial: vitestTrial(5, {
+    root: "testkit",
+    args: "src/transaction-suite src/simulator/cluster/client-rows.test.ts",
+  }),
   mutants,
 };

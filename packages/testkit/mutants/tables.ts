@@ -51,9 +51,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-7-update-checked-late",
     description: "An update with a taken unique value is kept, and fails the whole transaction.",
-    file: core("row-api/range-reads.ts"),
-    search: "if (values.includes(null)) continue;",
-    replace: "if (values.includes(null) || changed !== undefined) continue;",
+    file: core("row-api/keyed-table.ts"),
+    search: "if (open.table.hasUniqueCell(cells)) checkUnique(open, wanted, cells, found);",
+    replace: "",
   },
   {
     name: "tb-8-leaving-row-overlooked",
@@ -100,9 +100,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-9-no-cursor",
     description: "A full page has no cursor.",
-    file: core("row-api/range-reads.ts"),
-    search: "rows.numRows === limit;",
-    replace: "rows.numRows > limit;",
+    file: core("row-api/table-ranges.ts"),
+    search: "found.length === query.limit ?",
+    replace: "found.length > query.limit ?",
   },
   {
     name: "tb-10-reverse-not-reversed",

@@ -4,10 +4,10 @@
  * sees the newest version.
  */
 
-import { checkKey, type IsolationLevel, KhonsuError, type Runtime } from "@khonsu/core";
+import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { ownKeyOf } from "@khonsu/core/tables";
-import { type ConflictPolicy, type RowChange, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
+import { type Baselines, cellsOfRow, doRowsFit, ownKeyOf } from "@khonsu/core/tables";
+import { type ConflictPolicy, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
 import { type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
@@ -30,7 +30,14 @@ import type { SeenRow } from "./row-reads.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
 import { TableReads } from "./tables/table-reads.ts";
-import { applyIntent, type Intent, replacesRows, WriteBuffer, withSettledKey } from "./write-buffer.ts";
+import {
+  applyIntent,
+  frozen,
+  type Intent,
+  replacesRows,
+  WriteBuffer,
+  withSettledKey,
+} from "./write-buffer.ts";
 
 /**
  * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction
@@ -152,7 +159,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** The value of `key` after the transaction's own write. */
-  async applied(intent: Intent, key: string): Promise<StoredValue | undefined> {
+  async applied(given: Intent, key: string): Promise<StoredValue | undefined> {
+    const intent = frozen(given);
     this.refuseUploaded(key);
     if (intent.kind === "put" || intent.kind === "delete") return applyIntent(intent, undefined, key);
     const { value } = await this.committed(key);
@@ -339,33 +347,45 @@ export class ClusterState extends ScopedState<ClusterHost> {
    * The baseline of a row change under read committed: the version of the table in which the row, or the
    * whole table, was last read.
    */
-  rowBaseline(table: string, keyColumn: string, row: KeyValue): RowChange["baselines"] {
+  rowBaseline(table: string, keyColumn: string, row: KeyValue): Baselines | undefined {
     if (this.isolation !== "read-committed") return undefined;
     const whole = this.reads.get(table)?.version;
     const alone = this.reads.rows.get(table, keyColumn, row)?.version;
     if (whole === undefined && alone === undefined) return undefined;
     const version = Math.max(whole ?? 0, alone ?? 0) as CommitTimestamp;
-    return { row: version, any: version };
+    return { row: version, table: version };
   }
 
   /**
    * The committed state of a row as of the snapshot. Undefined if rows of the table cannot be read
    * individually, so that the caller has to read the table.
    */
-  async committedRow(table: string, keyColumn: string, row: KeyValue): Promise<SeenRow | undefined> {
+  committedRow(table: string, keyColumn: string, row: KeyValue): MaybePromise<SeenRow | undefined> {
     const isNewest = this.isolation === "read-committed";
     const known = isNewest ? undefined : this.reads.rows.get(table, keyColumn, row);
-    if (known !== undefined) return known;
-    if ((!isNewest && this.reads.get(table) !== undefined) || !(await this.takesRows(table)))
-      return undefined;
+    if (known !== undefined || (!isNewest && this.reads.get(table) !== undefined)) return known;
+    return this.#fetchRow(table, keyColumn, row);
+  }
+
+  async #fetchRow(table: string, keyColumn: string, row: KeyValue): Promise<SeenRow | undefined> {
+    if (!this.supportsTables(table) && !(await this.takesRows(table))) return undefined;
     const query = this.supportsTables(table) ? "" : undefined;
     const response = await this.fetchRows({ key: table, keyColumn, rows: [row], query });
     const { found, version } = response;
     // The table has no such column, or a key is duplicated. Reading the whole table shows which.
     if (found === undefined && version > 0) return undefined;
-    const seen = { version, found: found && toBatch(decodeRows(found)) };
     this.followKeys();
-    if (query !== undefined && seen.found !== undefined) this.tables.note(response, seen.found);
+    let seen: SeenRow = { version, found: undefined };
+    if (found !== undefined) {
+      const batch = toBatch(decodeRows(found));
+      const head = query === undefined ? undefined : this.tables.note(response, batch);
+      // Each response with nested columns has its own schema, to which the row type would be bound again.
+      const { schema } = head !== undefined && doRowsFit(head.schema, batch.schema) ? head : batch;
+      seen = {
+        version,
+        found: { schema, cells: batch.numRows === 0 ? undefined : cellsOfRow(schema, batch, 0) },
+      };
+    }
     this.reads.rows.add(table, keyColumn, row, seen);
     return seen;
   }

@@ -1,9 +1,84 @@
-/** The rows of one table, as returned by `tx.table` in a cluster transaction. */
-import type { RowType, TableValues, Unchecked } from "@khonsu/core";
-import { AsyncTable } from "@khonsu/core/tables";
-import type { ConflictPolicy } from "@khonsu/core/transactions";
+/**
+ * The rows of one table, as returned by `tx.table` in a cluster transaction. It runs the methods of
+ * `KeyedTable`, which documents them, in call order.
+ */
+import {
+  type IndexContext,
+  type IndexValues,
+  KeyedTable,
+  type NewRow,
+  type Page,
+  type PageOptions,
+  type RangeOptions,
+  type Row,
+  type RowChanges,
+  type RowTableContext,
+  type RowType,
+  type TableValues,
+  type Unchecked,
+} from "@khonsu/core";
+import {
+  type BoundOf,
+  bindingOf,
+  bindTable,
+  emptyTable,
+  rowTypeOf,
+  type SomeRowType,
+} from "@khonsu/core/tables";
+import { type RowPolicy, silence } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
-import { ShardRows } from "./tables/shard-rows.ts";
+import { findRow } from "./tables/find-row.ts";
+import { certainOwnHead, ownHead } from "./tables/own-tables.ts";
+import { SHARD_TABLES } from "./tables/shard-table.ts";
+import { MissingRead, TableOperation } from "./tables/table-operation.ts";
+import { isByRow, lastRowsOf } from "./write-buffer.ts";
+
+type AnyTable = KeyedTable<Row, string, unknown>;
+
+/** An index of a table in a cluster. */
+export interface ClusterIndex<R extends object, V extends IndexValues = Unchecked>
+  extends IndexContext<R, V> {
+  /**
+   * Returns the first row with this value. For an index on several columns, pass an array of values.
+   *
+   * @example
+   * ```ts
+   * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
+   * ```
+   */
+  get(value: V["value"]): Promise<R | undefined>;
+  /**
+   * Returns rows in index order.
+   *
+   * @example
+   * ```ts
+   * const { rows, cursor } = await client.transact((tx) =>
+   *   tx.table("orders", Order).by("byCustomer").page({ prefix: [42], limit: 20 }),
+   * );
+   * ```
+   */
+  page(options?: PageOptions<BoundOf<V>>): Promise<Page<R>>;
+  /**
+   * Counts the rows in a range of the index. Default: all rows.
+   *
+   * @example
+   * ```ts
+   * const count = await client.transact((tx) =>
+   *   tx.table("orders", Order).by("byCustomer").count({ prefix: [42] }),
+   * );
+   * ```
+   */
+  count(range?: RangeOptions<BoundOf<V>>): Promise<number>;
+  /**
+   * Deletes the rows in a range of the index, and returns how many were deleted.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).by("byCustomer").delete({ prefix: [42] }));
+   * ```
+   */
+  delete(range: RangeOptions<BoundOf<V>>): Promise<number>;
+}
 
 export class ClusterTable<
   R extends object,
@@ -11,15 +86,273 @@ export class ClusterTable<
   Key = R[K],
   I extends string = string,
   X extends TableValues = Unchecked,
-> extends AsyncTable<R, K, Key, I, X> {
+> implements RowTableContext<R, K, Key, I, X>
+{
+  readonly #state: ClusterState;
+  readonly #scope: number;
+  readonly #name: string;
+  /** Undefined if the table's own columns are used. Then each operation has to read them first. */
+  readonly #type: SomeRowType | undefined;
+  readonly #policy: RowPolicy;
+
   /** @internal */
   constructor(
     state: ClusterState,
     scope: number,
     name: string,
     type: RowType<R, K, Key, I> | undefined,
-    policy: ConflictPolicy,
+    policy: RowPolicy,
   ) {
-    super(state, scope, name, type, new ShardRows(state, name, policy));
+    this.#state = state;
+    this.#scope = scope;
+    this.#name = name;
+    this.#type = type as SomeRowType | undefined;
+    this.#policy = policy;
   }
+
+  /**
+   * Returns the row with this key, including the transaction's own changes. The caller may modify the object.
+   *
+   * @example
+   * ```ts
+   * const order = await client.transact((tx) => tx.table("orders", Order).get(7));
+   * ```
+   */
+  get(key: Key): Promise<R | undefined> {
+    return silence(this.#get(key));
+  }
+
+  async #get(key: Key): Promise<R | undefined> {
+    const [state, name, type] = [this.#state, this.#name, this.#type];
+    if (type === undefined) return this.#read((table, given) => table.get(given) as R | undefined, key);
+    state.checkUsable(this.#scope);
+    const { keyColumn } = type;
+    const wanted = bindingOf(type, type.schema).keyOf(key);
+    // Later operations do not wait for this read, so that several rows are fetched at once.
+    const find = () =>
+      findRow(state, name, keyColumn, certainOwnHead(state, name)?.schema ?? type.schema, wanted);
+    const found = await (state.operations.isIdle ? find() : state.operations.read(async () => find()));
+    if (found === undefined) return undefined;
+    const table = emptyTable(name, found.schema, undefined, keyColumn);
+    const binding = bindTable(type, table);
+    return found.cells && (binding.rowOf(table.rows, found.cells) as R);
+  }
+
+  /**
+   * Returns all rows as of the call, including the transaction's own changes.
+   *
+   * @example
+   * ```ts
+   * const orders = await client.transact(async (tx) => [...(await tx.table("orders", Order).rows())]);
+   * ```
+   */
+  rows(): Promise<Iterable<R>> {
+    return this.#read((table) => table.rows() as Iterable<R>, undefined);
+  }
+
+  /**
+   * Adds the row. Rejects with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).insert({ id: 7, customer: 42, total: 1050 }));
+   * ```
+   */
+  insert(row: R | NewRow<R>): Promise<void> {
+    return this.#write((table, given) => table.insert(given), { ...row } as Row, keyOfRow);
+  }
+
+  /**
+   * Adds the row, or replaces the one with its key. An absent table is created. The commit rejects if the row
+   * does not fit the table or violates a unique index.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).upsert({ id: 7, customer: 42, total: 990 }));
+   * ```
+   * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
+   * column. The table is left unchanged.
+   */
+  upsert(row: R | NewRow<R>): void {
+    this.#state.checkWritable(this.#scope);
+    const type = this.#type;
+    const check = (given: Row) => type && bindingOf(type, type.schema).cellsOfRow(given, this.#name);
+    void this.#start((table, given) => table.upsert(given), row as Row, check);
+  }
+
+  /**
+   * Updates the given columns of a row, and returns whether the row existed.
+   *
+   * @example
+   * ```ts
+   * const existed = await client.transact((tx) => tx.table("orders", Order).update(7, { total: 990 }));
+   * ```
+   */
+  update(key: Key, changes: RowChanges<R, K>): Promise<boolean> {
+    const given = [key, { ...changes } as Row] as const;
+    return this.#write(
+      (table, [wanted, columns]) => table.update(wanted, columns),
+      given,
+      () => key,
+    );
+  }
+
+  /**
+   * Deletes the row with this key, if it exists.
+   *
+   * @example
+   * ```ts
+   * await client.transact((tx) => tx.table("orders", Order).delete(7));
+   * ```
+   */
+  delete(key: Key): Promise<void> {
+    return this.#write((table, given) => table.delete(given), key);
+  }
+
+  /**
+   * Returns rows in primary key order.
+   *
+   * @example
+   * ```ts
+   * const { rows, cursor } = await client.transact((tx) => tx.table("orders", Order).page({ limit: 20 }));
+   * ```
+   */
+  page(options: PageOptions<BoundOf<X["key"]>> = {}): Promise<Page<R>> {
+    return this.#index("").page(options);
+  }
+
+  /**
+   * Counts the rows in a key range. Default: all rows.
+   *
+   * @example
+   * ```ts
+   * const count = await client.transact((tx) => tx.table("orders", Order).count({ from: [100] }));
+   * ```
+   */
+  count(range: RangeOptions<BoundOf<X["key"]>> = {}): Promise<number> {
+    return this.#index("").count(range);
+  }
+
+  /**
+   * Deletes the rows in a key range, and returns how many were deleted.
+   *
+   * @example
+   * ```ts
+   * const deleted = await client.transact((tx) => tx.table("orders", Order).deleteRange({ to: [100] }));
+   * ```
+   */
+  deleteRange(range: RangeOptions<BoundOf<X["key"]>>): Promise<number> {
+    return this.#index("").delete(range);
+  }
+
+  /**
+   * Returns a handle for a secondary index of the table.
+   *
+   * @example
+   * ```ts
+   * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
+   * ```
+   */
+  by<N extends I>(index: N): ClusterIndex<R, X["indexes"][N]> {
+    return this.#index(index);
+  }
+
+  /** @param index "" for the primary key */
+  #index(index: string): ClusterIndex<R> {
+    const of = (table: AnyTable) => table.by(index);
+    return {
+      get: (value) => this.#read((table, given) => of(table).get(given) as R | undefined, value),
+      page: (options = {}) => this.#read((table, given) => of(table).page(given) as Page<R>, options),
+      count: (range = {}) => this.#read((table, given) => of(table).count(given), range),
+      delete: (range) => this.#write((table, given) => of(table).delete(given), range),
+    };
+  }
+
+  #read<A, T>(method: (table: AnyTable, given: A) => T, given: A): Promise<T> {
+    // Awaiting the result marks a failure as handled, so it does not fail the commit.
+    const read = async () => {
+      this.#state.checkUsable(this.#scope);
+      return await this.#start(method, given);
+    };
+    return silence(read());
+  }
+
+  /** @param keyIn the key of the row that the method reads */
+  #write<A, T>(
+    method: (table: AnyTable, given: A) => T,
+    given: A,
+    keyIn?: (given: A, type: SomeRowType) => unknown,
+  ): Promise<T> {
+    const prefetch = keyIn && ((copy: A) => this.#prefetch(copy, keyIn));
+    return this.#state.startWrite(this.#scope, () => {
+      const result = this.#start(method, given, prefetch);
+      // `Promise.resolve` would subscribe to the queue's promise, as if the caller had handled its failure.
+      return result instanceof Promise ? result : Promise.resolve(result);
+    });
+  }
+
+  /**
+   * Runs a method at once if it needs no request, and else in the transaction's queue.
+   *
+   * @param beforeQueuing gets the copy of the arguments that the method will get
+   */
+  #start<A, T>(
+    method: (table: AnyTable, given: A) => T,
+    given: A,
+    beforeQueuing?: (copy: A) => unknown,
+  ): T | Promise<T> {
+    const { operations } = this.#state;
+    const operation = new TableOperation(this.#state);
+    let first: MissingRead | undefined;
+    if (operations.isIdle) {
+      const result = operation.attempt(() => method(this.#handleFor(operation), given));
+      if (!(result instanceof MissingRead)) return result;
+      first = result;
+      silence(first.arrival);
+    }
+    const copy = copyOf(given) as A;
+    beforeQueuing?.(copy);
+    const finish = () => operation.finish(() => method(this.#handleFor(operation), copy), first);
+    return operations.modify(finish, (result) => result);
+  }
+
+  #handleFor(operation: TableOperation): AnyTable {
+    const [name, policy] = [this.#name, this.#policy];
+    const head = () => operation.awaited("head", () => ownHead(this.#state, name));
+    const type = (this.#type ?? rowTypeOf(name, head(), policy.keyColumn)) as SomeRowType<Row>;
+    return new KeyedTable(SHARD_TABLES, operation, this.#scope, name, type, policy);
+  }
+
+  /** Operations that wait in the queue still fetch their rows in parallel. */
+  async #prefetch<A>(given: A, keyIn: (given: A, type: SomeRowType) => unknown): Promise<void> {
+    const [state, name, type] = [this.#state, this.#name, this.#type];
+    // Under read committed each read is a new request.
+    if (type === undefined || state.operations.isIdle || state.isolation === "read-committed") return;
+    try {
+      const key = bindingOf(type, type.schema).keyOf(keyIn(given, type));
+      const intent = state.writes.get(name)?.intent;
+      const isOwn = lastRowsOf(intent, type.keyColumn)?.find(key) !== undefined;
+      if (isByRow(intent, type.keyColumn) && !isOwn) await state.committedRow(name, type.keyColumn, key);
+    } catch {
+      // The operation itself reports the failure.
+    }
+  }
+}
+
+function keyOfRow(row: Row, { isKeyArray, keyColumns }: SomeRowType): unknown {
+  return isKeyArray ? keyColumns.map((name) => row[name]) : row[keyColumns[0]!];
+}
+
+/** The caller may change its arguments while the operation waits. */
+function copyOf(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOf);
+  if (value instanceof Date) return structuredClone(value);
+  if (value instanceof Map) return new Map(copyOf([...value]) as [unknown, unknown][]);
+  // `Buffer.prototype.slice` does not copy.
+  if (ArrayBuffer.isView(value)) return "length" in value ? Uint8Array.prototype.slice.call(value) : value;
+  // Other classes, such as the vectors and rows of apache-arrow, may have private state.
+  const prototype = Object.getPrototypeOf(value);
+  if (prototype !== Object.prototype && prototype !== null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, copyOf(each)]));
 }

@@ -22,7 +22,6 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,
   BatchTable,
-  batchOfFound,
   declaredTable,
   describeTable,
   type ListOptions,
@@ -51,8 +50,8 @@ import { validateReads } from "./commit.ts";
 import type { RescueReport } from "./rescue-report.ts";
 import { addRows, queueUpsert } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
-import { changeRows, ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
-import { ShardRows } from "./tables/shard-rows.ts";
+import { ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
+import { shardBatches } from "./tables/shard-batches.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
 import type { Intent } from "./write-buffer.ts";
@@ -410,34 +409,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const state = this.#state;
     state.checkUsable(this.#scope);
     checkKey(key);
-    const policy = rowPolicy(state.policy, undefined);
-    const rows = new ShardRows(state, key, policy);
-    return new BatchTable(this, key, {
-      defaultKey: rows.defaultKey,
-      isLocal: false,
-      isWritten: () => state.writes.get(key) !== undefined,
-      keepsInferredKeys: () => state.supportsTables(key),
-      head: () =>
-        state.operations.modify(
-          () => rows.head(),
-          (head) => head,
-        ),
-      find: async (type, keys) =>
-        batchOfFound(await Promise.all(keys.map((row) => state.operations.read(() => rows.find(type, row))))),
-      select: async (keyColumn, query) => (await rows.select(keyColumn, query))?.rows,
-      readAll: () => this.#value(key),
-      changesSince: (since) =>
-        state.operations.read(async () => {
-          // Under read committed a later write has to be based on the rows that were read (RW-11).
-          const needsRows = state.isolation === "read-committed" && !state.isReadOnly;
-          const isRemote = state.writes.get(key) === undefined && state.consistency !== "available";
-          return isRemote && !needsRows ? state.tables.changesSince(key, since) : undefined;
-        }),
-      write: (keyColumn, { schema }, writes) => {
-        this.#checkWritable(key);
-        state.operations.write(() => changeRows(state, key, keyColumn, schema, writes, policy));
-      },
-    });
+    return new BatchTable(this, key, shardBatches(state, this.#scope, key));
   }
 
   #changeDefinition(key: string, changeOf: () => TableChange): Promise<void> {

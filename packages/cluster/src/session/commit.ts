@@ -4,7 +4,7 @@
  */
 
 import type { TransactionId } from "@khonsu/2pc";
-import type { ConflictDetail, WriteConflict } from "@khonsu/core";
+import { type ConflictDetail, isKhonsuError, type WriteConflict } from "@khonsu/core";
 import { constraintViolated } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
@@ -97,7 +97,13 @@ export async function commitWrites(
   let deadline: number | undefined;
   let namesViolations = false;
   for (;;) {
-    let requests: ReadonlyMap<number, ShardTransaction> = await shardTransactions(tx, namesViolations);
+    let requests: ReadonlyMap<number, ShardTransaction>;
+    try {
+      requests = await shardTransactions(tx, namesViolations);
+    } catch (error) {
+      if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) await confirmRefusal(tx, undefined);
+      throw error;
+    }
     if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
       attempt.uploads ??= new CommitUploads(tx, session);
       requests = await attempt.uploads.apply(requests);
@@ -166,12 +172,12 @@ export async function commitWrites(
 }
 
 /**
- * TB-6: a shard refuses rows without knowing whether the reads in other shards, from which they may have been
- * computed, are outdated. Under repeatable read only the reads of written keys would have conflicted.
+ * TB-6: a shard or the client refuses rows without knowing whether the reads in other shards are outdated,
+ * from which they may have been computed. Under repeatable read only those of written keys would conflict.
  *
  * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if they are. If no shard responds, the refusal stands.
  */
-async function confirmRefusal(tx: ClusterState, refusedKey: string): Promise<void> {
+async function confirmRefusal(tx: ClusterState, refusedKey: string | undefined): Promise<void> {
   const matters = ({ key }: { readonly key: string }) =>
     key !== refusedKey && tx.writes.get(key) !== undefined;
   const ofWrittenKeys = (all: Validation): Validation => ({

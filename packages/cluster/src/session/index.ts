@@ -18,7 +18,7 @@ export type { WatchPosition, WatchStart } from "../watch/watch-position.ts";
 export type { ClusterTransactOptions } from "./attempts.ts";
 export { ClusterSession } from "./cluster-session.ts";
 export type { Consistency } from "./cluster-state.ts";
-export { ClusterTable } from "./cluster-table.ts";
+export { type ClusterIndex, ClusterTable } from "./cluster-table.ts";
 export { ClusterTransaction } from "./cluster-transaction.ts";
 export type { SessionPosition } from "./seen-times.ts";
 export type { ClusterSessionOptions, ClusterTransactionOptions, ConnectionState } from "./session-host.ts";

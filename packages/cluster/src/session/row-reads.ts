@@ -1,14 +1,21 @@
 /** The individual rows that a transaction has read. Reading a row again returns the same result. */
-import { isSameKeyName } from "@khonsu/core/tables";
+import { type CellRow, isSameKeyName } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
+import type { Schema } from "apache-arrow";
 import { byCodeUnits, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
+
+export interface FoundRow {
+  /** The columns of the table. */
+  readonly schema: Schema;
+  /** Undefined if the row is absent. */
+  readonly cells: CellRow | undefined;
+}
 
 export interface SeenRow {
   /** The version of the table that was read. */
   readonly version: VersionIdentity;
-  /** The row alone, or an empty batch with the table's columns. Undefined: there is no table. */
-  readonly found: RecordBatch | undefined;
+  /** Undefined: there is no table. */
+  readonly found: FoundRow | undefined;
 }
 
 interface SeenRows {
@@ -24,11 +31,14 @@ export class RowReads {
   readonly #tables: SeenRows[] = [];
   /** The index ranges and the definitions that were read. */
   readonly #queries: RowsRead[] = [];
+  #knownQueries: Set<string> | undefined = undefined;
 
   /** @param query as in `RowsRead` */
   addQuery(key: string, keyColumn: string, query: string): void {
-    const isKnown = this.#queries.some((each) => each.query === query && each.key === key);
-    if (!isKnown) this.#queries.push({ key, keyColumn, rows: [], query });
+    this.#knownQueries ??= new Set();
+    const { size } = this.#knownQueries;
+    if (this.#knownQueries.add(`${key.length} ${key}${query}`).size > size)
+      this.#queries.push({ key, keyColumn, rows: [], query });
   }
 
   get(key: string, keyColumn: string, row: KeyValue): SeenRow | undefined {

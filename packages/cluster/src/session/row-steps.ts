@@ -1,13 +1,7 @@
 /** Row-level changes as a shard receives them. Those that conflict in the same way share one step. */
-import { batchOfWrites, columnsOfKey } from "@khonsu/core/tables";
-import { ChangedRow, DELETED, type RowChange, type RowsOperation } from "@khonsu/core/transactions";
+import { batchOfProjected, type ClientRows, type PendingRow } from "@khonsu/core/tables";
 import { encodeBatches, RowList } from "@khonsu/core/values";
-import { type RecordBatch, Schema } from "apache-arrow";
 import type { Baseline, Operation, RowsStep } from "../shard/transaction.ts";
-import { isOfRowType, namedResolution } from "./write-buffer.ts";
-
-/** The schemas of the key columns alone, by the schema of the rows and the key column. */
-const keySchemas = new WeakMap<Schema, Map<string, Schema>>();
 
 /**
  * @param baseline the baseline of rows that have none of their own
@@ -16,67 +10,36 @@ const keySchemas = new WeakMap<Schema, Map<string, Schema>>();
  * @param takesRecords whether it has `RECORDS_VERSION`
  */
 export function toRowsOperation(
-  rows: RowsOperation,
+  rows: ClientRows,
   baseline: Baseline,
   isReadBack: boolean,
   supportsTables = false,
   takesRecords = false,
 ): Operation {
-  const groups = new Map<string, RowChange[]>();
-  for (const change of rows.effective()) {
-    const { baselines, isNew, isReadBack, policy, row } = change;
-    const name = `${policy.onConflict} ${baselines?.row} ${isReadBack} ${row === DELETED || (isNew && "new")}`;
+  const groups = new Map<string, PendingRow[]>();
+  for (const change of rows.rows) {
+    const { baselines, cells, isNew, isReadBack, onConflict } = change;
+    const name = `${onConflict} ${baselines?.row} ${isReadBack} ${cells && isNew} ${rows.columnsNameOf(change)}`;
     const group = groups.get(name);
     if (group === undefined) groups.set(name, [change]);
     else group.push(change);
   }
-  const { keyColumn, schema } = rows;
-  const steps = [...groups.values()].map((changes): RowsStep => {
+  const steps = Array.from(groups.values(), (changes): RowsStep => {
     const first = changes[0]!;
     // A step either puts rows or deletes them.
-    const isDeletion = first.row === DELETED;
-    const batch = isDeletion ? keysOf(schema, keyColumn, changes) : batchOfWrites(schema, changes);
-    const bytes = takesRecords ? RowList.encode(batch) : encodeBatches([batch]);
+    const isDeletion = first.cells === undefined;
+    const projected = rows.project(changes);
+    const record = takesRecords ? RowList.encode(projected.schema, projected.rows) : undefined;
+    const bytes = record ?? encodeBatches([batchOfProjected(projected)]);
     return {
       put: isDeletion ? undefined : bytes,
       deleted: isDeletion ? bytes : undefined,
-      onConflict: namedResolution(first.policy.onConflict),
-      baseline: first.baselines?.row ?? baseline,
+      onConflict: first.onConflict,
+      baseline: (first.baselines?.row as Baseline) ?? baseline,
       isReadBack: isReadBack || first.isReadBack,
-      isPartial: (supportsTables && isOfRowType(changes)) || undefined,
+      isPartial: supportsTables || undefined,
       isNew: (supportsTables && !isDeletion && first.isNew) || undefined,
     };
   });
-  return { kind: "rows", keyColumn, steps };
-}
-
-function keysOf(schema: Schema, keyColumn: string, deletions: readonly RowChange[]): RecordBatch {
-  const keys = keySchemaOf(schema, keyColumn);
-  const rowOf = (plainKey: unknown) =>
-    keys.fields.length === 1
-      ? { [keys.fields[0]!.name]: plainKey }
-      : Object.fromEntries(keys.fields.map(({ name }, i) => [name, (plainKey as unknown[])[i]]));
-  return batchOfWrites(
-    keys,
-    deletions.map(({ key, plainKey }) => ({ key, plainKey, row: new ChangedRow(key, rowOf(plainKey), -1) })),
-  );
-}
-
-function keySchemaOf(schema: Schema, keyColumn: string): Schema {
-  let known = keySchemas.get(schema);
-  if (known === undefined) {
-    known = new Map();
-    keySchemas.set(schema, known);
-  }
-  let keys = known.get(keyColumn);
-  if (keys === undefined) {
-    const fieldOf = (name: string) => schema.fields.find((field) => field.name === name);
-    keys = new Schema(
-      (fieldOf(keyColumn) === undefined ? columnsOfKey(keyColumn) : [keyColumn]).map(
-        (name) => fieldOf(name)!,
-      ),
-    );
-    known.set(keyColumn, keys);
-  }
-  return keys;
+  return { kind: "rows", keyColumn: rows.keyColumn, steps };
 }

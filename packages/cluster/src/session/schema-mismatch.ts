@@ -1,7 +1,6 @@
 /** Finds the column that caused a schema mismatch. A shard's refusal has only the key and the error code. */
 import { isKhonsuError } from "@khonsu/core";
-import { batchOfWrites, conformRows, emptyBatchOf } from "@khonsu/core/tables";
-import { DELETED, RowsOperation } from "@khonsu/core/transactions";
+import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu/core/tables";
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
@@ -18,14 +17,12 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
       ? [{ rows: toBatch(intent.value), isPartial: false }]
       : stepsOf(intent).flatMap((step) => {
           if ("change" in step) return [];
-          if (!(step instanceof RowsOperation)) return { rows: toBatch(step.rows), isPartial: false };
-          return {
-            rows: batchOfWrites(
-              step.schema,
-              step.effective().filter(({ row }) => row !== DELETED),
-            ),
+          if (!(step instanceof ClientRows)) return { rows: toBatch(step.rows), isPartial: false };
+          const puts = step.rows.filter(({ cells }) => cells !== undefined);
+          return Array.from(Map.groupBy(puts, (row) => step.columnsNameOf(row)).values(), (rows) => ({
+            rows: batchOfProjected(step.project(rows)),
             isPartial: true,
-          };
+          }));
         });
   try {
     const schema = (await committedSchema(tx, key, intent)) ?? written[0]?.rows.schema;
@@ -48,8 +45,8 @@ async function committedSchema(tx: ClusterState, key: string, intent: Intent): P
   const [step] = stepsOf(intent);
   if (step !== undefined && !("change" in step) && step.keyColumn !== undefined) {
     const row =
-      step instanceof RowsOperation
-        ? step.effective()[0]?.key
+      step instanceof ClientRows
+        ? step.rows[0]?.key
         : keysIn(toBatch(step.rows).slice(0, 1), step.keyColumn, key)[0];
     const seen =
       row === undefined || row === null ? undefined : await tx.committedRow(key, step.keyColumn, row);

@@ -20,6 +20,7 @@ import {
   isOfRows,
   mergeBy,
   namedResolution,
+  putValueOf,
   toOperation,
   upsertedRows,
   type WriteIntent,
@@ -103,12 +104,12 @@ function isOfWholeValue({ definition, onConflict, operation: { kind } }: Write):
 
 /** Most writes need no request to a shard, and then no promise. An error is a rejection in either case. */
 function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Write | Promise<Write> {
-  const { intent, expected } = write;
+  const { intent, expected, key } = write;
   if (intent.kind === "rows" || intent.kind === "merge") return toWriteOfRows(tx, write, shard);
-  if (intent.kind === "put" && write.ownsDefinition === true)
-    return toPutWithDefinition(tx, write, intent.value, shard);
   try {
-    const operation = toOperation(intent)!;
+    if (intent.kind === "put" && write.ownsDefinition === true)
+      return toPutWithDefinition(tx, write, putValueOf(intent, key), shard);
+    const operation = toOperation(intent, key)!;
     const baseline = expected ?? baselineOf(tx, write, shard);
     return baseline instanceof Promise
       ? baseline.then((found) => writeOf(write, operation, found))
@@ -129,7 +130,7 @@ async function toPutWithDefinition(
   const isKept = own !== undefined || (await tx.tables.keepsDefinitions(write.key));
   const put = writeOf(
     write,
-    toOperation({ kind: "put", value })!,
+    toOperation({ kind: "put", value }, write.key)!,
     write.expected ?? (await baselineOf(tx, write, shard)),
   );
   return isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put;
@@ -157,7 +158,7 @@ async function toWriteOfRows(tx: ClusterState, made: WriteIntent, shard: number)
         : upsertedRows(intent, { onConflict: namedResolution(policy.onConflict), baseline, isReadBack });
     return writeOf(write, operation, undefined);
   }
-  const operation = toOperation(intent, tx.supportsTables(key));
+  const operation = toOperation(intent, key, tx.supportsTables(key));
   if (operation !== undefined)
     return writeOf(write, operation, expected ?? (await baselineOf(tx, write, shard)));
   // This reads the key, on which the baseline then depends.
@@ -165,7 +166,7 @@ async function toWriteOfRows(tx: ClusterState, made: WriteIntent, shard: number)
   const based = write.basis === "unread" ? { ...write, basis: undefined } : write;
   if (value !== undefined && write.ownsDefinition === true)
     return toPutWithDefinition(tx, based, value, shard);
-  const whole = toOperation(value === undefined ? { kind: "delete" } : { kind: "put", value })!;
+  const whole = toOperation(value === undefined ? { kind: "delete" } : { kind: "put", value }, key)!;
   return writeOf(write, whole, expected ?? (await baselineOf(tx, based, shard)));
 }
 

@@ -1,24 +1,23 @@
 /**
  * The writes of a transaction before its commit: one intent for each key. An intent is replaced and never
- * mutated, so that a savepoint is a position in the list of replaced intents.
+ * mutated, except that changes of single rows are added to its last `ClientRows`.
  */
 
 import type { BatchInput, ConflictResolution } from "@khonsu/core";
 import {
   applyTableChange,
-  batchOfWrites,
+  batchOfProjected,
+  ClientRows,
+  emptyBatchOf,
   encodeTableChange,
   isOwnStep,
+  isSameKeyName,
   mergeRows,
+  type PendingRow,
+  type Savepoints,
   type TableChange,
 } from "@khonsu/core/tables";
-import {
-  type ConflictPolicy,
-  DELETED,
-  type RowChange,
-  RowsOperation,
-  type UndoableWrites,
-} from "@khonsu/core/transactions";
+import type { ConflictPolicy, UndoableWrites } from "@khonsu/core/transactions";
 import {
   appendRows,
   encodeBatches,
@@ -27,7 +26,7 @@ import {
   toBatch,
   toRecordBatch,
 } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { RecordBatch } from "apache-arrow";
 import type { MergeBy, NamedResolution, Operation, RowsStep, VersionIdentity } from "../shard/transaction.ts";
 import type { Basis } from "./read-log.ts";
 import type { SentRows } from "./uploads/upload.ts";
@@ -46,16 +45,17 @@ interface DefinitionStep {
   readonly keyColumn?: undefined;
 }
 
-/** A `RowsOperation` holds row-level changes, which follow other changes to the whole value. */
-type MergeStep = MergeRows | RowsOperation | DefinitionStep;
+/** `ClientRows` are row-level changes, which follow other changes to the whole value. */
+export type MergeStep = MergeRows | ClientRows | DefinitionStep;
 
 export type Intent =
-  | { readonly kind: "put"; readonly value: StoredValue }
+  /** `rows` are changes on top of the value. */
+  | { readonly kind: "put"; readonly value: StoredValue; readonly rows?: ClientRows }
   | { readonly kind: "delete" }
   | { readonly kind: "merge"; readonly steps: readonly MergeStep[] }
   | { readonly kind: "ensure" }
   /** Row-level changes, identified by one key column. */
-  | { readonly kind: "rows"; readonly rows: RowsOperation };
+  | { readonly kind: "rows"; readonly rows: ClientRows };
 
 export interface WriteIntent {
   readonly key: string;
@@ -85,14 +85,13 @@ export function withRows(
   isDefaultKey = false,
 ): Intent {
   const batch = toRecordBatch(rows);
-  if (former?.kind === "put") return { kind: "put", value: mergeRows(former.value, batch, keyColumn, key) };
+  if (former?.kind === "put")
+    return { kind: "put", value: mergeRows(putValueOf(former, key), batch, keyColumn, key) };
   if (former?.kind === "delete") return { kind: "put", value: appendRows(undefined, batch, keyColumn, key) };
   const steps = stepsOf(former);
   const last = steps.at(-1);
   const isSameKind =
-    last !== undefined &&
-    "rows" in last &&
-    (last.isDefaultKey === true ? isDefaultKey : last.keyColumn === keyColumn);
+    isAddition(last) && (last.isDefaultKey === true ? isDefaultKey : last.keyColumn === keyColumn);
   if (!isSameKind || isOwnStep(last.rows.schema, batch.schema, isDeclared)) {
     const step = { rows: appendRows(undefined, batch, keyColumn, key), keyColumn };
     return {
@@ -109,7 +108,7 @@ export function withRows(
 /** The first step, if it is an upsert that names no key column. */
 export function defaultKeyStep(intent: Intent | undefined): MergeRows | undefined {
   const [step] = stepsOf(intent);
-  return step !== undefined && "rows" in step && step.isDefaultKey === true ? step : undefined;
+  return isAddition(step) && step.isDefaultKey === true ? step : undefined;
 }
 
 /** Reads need the same step each time, for which the merged rows are cached. */
@@ -128,30 +127,45 @@ export function withSettledKey(intent: Intent, ownKey: string | undefined): Inte
   return { kind: "merge", steps: stepsOf(intent).with(0, settled) };
 }
 
-/** The intent after changing individual rows. */
-export function withChanges(
+function isAddition(step: MergeStep | undefined): step is MergeRows {
+  return step !== undefined && !(step instanceof ClientRows) && "rows" in step;
+}
+
+/** The changes of single rows that end the intent, if they are by this key. */
+export function lastRowsOf(intent: Intent | undefined, keyColumn: string): ClientRows | undefined {
+  const last = intent?.kind === "merge" ? intent.steps.at(-1) : intent && "rows" in intent && intent.rows;
+  return last instanceof ClientRows && isSameKeyName(last.keyColumn, keyColumn) ? last : undefined;
+}
+
+/** Whether the intent changes nothing but single rows by this key. */
+export function isByRow(intent: Intent | undefined, keyColumn: string): boolean {
+  if (intent === undefined || intent.kind === "ensure") return true;
+  return intent.kind === "rows" && isSameKeyName(intent.rows.keyColumn, keyColumn);
+}
+
+/** The intent that ends with `rows`. @param isReplacing whether they take the position of `lastRowsOf` */
+export function withLastRows(
   former: Intent | undefined,
+  rows: ClientRows,
+  isReplacing: boolean,
   key: string,
-  keyColumn: string,
-  schema: Schema,
-  changes: RowChange[],
 ): Intent {
-  if (former?.kind === "rows" && former.rows.continuesWith(keyColumn, schema)) {
-    return { kind: "rows", rows: former.rows.with(changes, schema, keyColumn) };
-  }
-  const rows = new RowsOperation(key, keyColumn, schema, changes);
-  if (former === undefined || former.kind === "ensure") return { kind: "rows", rows };
-  if (former.kind === "merge" || former.kind === "rows") {
-    const steps = stepsOf(former);
-    const last = steps.at(-1);
-    const isContinued = last instanceof RowsOperation && last.continuesWith(keyColumn, schema);
-    return {
-      kind: "merge",
-      steps: isContinued ? steps.with(-1, last.with(changes, schema, keyColumn)) : [...steps, rows],
-    };
-  }
-  const value = rows.merge(former.kind === "put" ? former.value : undefined);
-  return value === undefined ? { kind: "delete" } : { kind: "put", value };
+  if (former?.kind === "delete") return { kind: "put", value: emptyBatchOf(rows.schema), rows };
+  if (former?.kind === "put")
+    return { kind: "put", value: isReplacing ? former.value : putValueOf(former, key), rows };
+  const earlier = stepsOf(former).slice(0, isReplacing ? -1 : undefined);
+  return earlier.length === 0 ? { kind: "rows", rows } : { kind: "merge", steps: [...earlier, rows] };
+}
+
+export function putValueOf({ rows, value }: Extract<Intent, { kind: "put" }>, key: string): StoredValue {
+  return rows?.appliedTo(value, key) ?? value;
+}
+
+/** The intent as it is now, for a read that finishes after later writes or a rollback. */
+export function frozen(intent: Intent): Intent {
+  if (intent.kind !== "merge" && intent.kind !== "rows") return intent;
+  const steps = stepsOf(intent).map((step) => (step instanceof ClientRows ? step.frozen() : step));
+  return { kind: "merge", steps };
 }
 
 export function stepsOf(intent: Intent | undefined): readonly MergeStep[] {
@@ -167,16 +181,16 @@ export function applyIntent(
 ): StoredValue | undefined {
   switch (intent.kind) {
     case "put":
-      return intent.value;
+      return putValueOf(intent, key);
     case "delete":
       return undefined;
     case "ensure":
       return base;
     case "rows":
-      return intent.rows.merge(base);
+      return intent.rows.appliedTo(base, key);
     case "merge":
       return intent.steps.reduce<StoredValue | undefined>((value, step) => {
-        if (step instanceof RowsOperation) return step.merge(value);
+        if (step instanceof ClientRows) return step.appliedTo(value, key);
         if ("change" in step) return redefined(step, value, key);
         return value === undefined ? step.rows : merged(step, value, key);
       }, base);
@@ -225,13 +239,13 @@ export function replacesRows(intent: Intent): boolean {
  * The intent as the shard receives it. Undefined if it deletes individual rows in a way that only the client
  * can apply, on the whole value.
  */
-export function toOperation(intent: Intent, supportsTables = false): Operation | undefined {
+export function toOperation(intent: Intent, key: string, supportsTables = false): Operation | undefined {
   switch (intent.kind) {
     case "put":
-      return { kind: "put", value: encode(intent.value) };
+      return { kind: "put", value: encode(putValueOf(intent, key)) };
     case "rows":
     case "merge": {
-      const steps = stepsOf(intent).map((step) => toMerge(step, supportsTables));
+      const steps = stepsOf(intent).flatMap((step) => toMerge(step, supportsTables));
       return steps.includes(undefined) ? undefined : { kind: "merge", steps: steps as MergeRowsSent[] };
     }
     default:
@@ -251,7 +265,7 @@ export function isOfRows({ expected, intent, policy, uploaded }: WriteIntent): b
   if (expected !== undefined || typeof policy.onConflict === "function") return false;
   if (intent.kind === "rows") return true;
   const [step, ...more] = intent.kind === "merge" ? intent.steps : [];
-  if (step === undefined || !("rows" in step) || more.length > 0) return false;
+  if (!isAddition(step) || more.length > 0) return false;
   return step.keyColumn !== undefined && rowCount(step.rows) <= ROWS_BY_KEY_MAX;
 }
 
@@ -279,29 +293,28 @@ export function onlyUpsert(intent: Intent): MergeRows {
 
 type MergeRowsSent = Extract<Operation, { kind: "merge" }>["steps"][number];
 
-function toMerge(step: MergeStep, supportsTables: boolean): MergeRowsSent | undefined {
+function toMerge(step: MergeStep, supportsTables: boolean): MergeRowsSent | MergeRowsSent[] | undefined {
   if ("change" in step) return { ...encodeTableChange(step.change), keyColumn: undefined };
-  if (!(step instanceof RowsOperation)) return { ...step, rows: encode(step.rows) };
-  const changes = step.effective();
-  if (changes.some(({ row, isNew }) => row === DELETED || (isNew && supportsTables))) return undefined;
-  const rows = encode(batchOfWrites(step.schema, changes));
-  return {
-    rows,
+  if (isAddition(step)) return { ...step, rows: encode(step.rows) };
+  if (step.rows.some(({ cells, isNew }) => cells === undefined || (isNew && supportsTables)))
+    return undefined;
+  // Neighbouring rows with the same columns share a step.
+  const runs: PendingRow[][] = [];
+  for (const row of step.rows) {
+    const run = runs.at(-1);
+    if (run !== undefined && step.columnsNameOf(run[0]!) === step.columnsNameOf(row)) run.push(row);
+    else runs.push([row]);
+  }
+  return runs.map((run) => ({
+    rows: encode(batchOfProjected(step.project(run))),
     keyColumn: step.keyColumn,
-    isPartial: (supportsTables && isOfRowType(changes)) || undefined,
-  };
-}
-
-/** Only the rows of a row type have plain keys. The others came through `tx.upsert`. */
-export function isOfRowType(changes: readonly RowChange[]): boolean {
-  return changes.some(({ plainKey }) => plainKey !== undefined);
+    isPartial: supportsTables || undefined,
+  }));
 }
 
 /** Whether the write has an `insert`, whose conflicts are never resolved (TB-6). */
 export function hasInserts(intent: Intent): boolean {
-  return stepsOf(intent).some(
-    (step) => step instanceof RowsOperation && step.effective().some(({ isInsert }) => isInsert),
-  );
+  return stepsOf(intent).some((step) => step instanceof ClientRows && step.inserts > 0);
 }
 
 /** The client calls a resolver function itself, so the shard has to report the conflict. */
@@ -318,16 +331,12 @@ function encode(value: StoredValue): Uint8Array {
   return encodeBatches([toBatch(value)]);
 }
 
-interface Replaced {
-  readonly key: string;
-  readonly intent: WriteIntent | undefined;
-}
-
-export class WriteBuffer implements UndoableWrites {
+export class WriteBuffer implements Savepoints, UndoableWrites {
   readonly #intents = new Map<string, WriteIntent>();
-  /** The intents that were replaced since the oldest open savepoint. */
-  #replaced: Replaced[] = [];
-  #savepoints = 0;
+  /** How to undo the writes since the oldest open savepoint. */
+  #undos: (() => void)[] = [];
+  /** The number of open savepoints. */
+  savepoints = 0;
 
   get size(): number {
     return this.#intents.size;
@@ -339,8 +348,17 @@ export class WriteBuffer implements UndoableWrites {
 
   set(intent: WriteIntent): void {
     const { key } = intent;
-    if (this.#savepoints > 0) this.#replaced.push({ key, intent: this.#intents.get(key) });
-    this.#intents.set(intent.key, intent);
+    if (this.savepoints > 0) {
+      const former = this.#intents.get(key);
+      this.onRollback(() =>
+        former === undefined ? this.#intents.delete(key) : this.#intents.set(key, former),
+      );
+    }
+    this.#intents.set(key, intent);
+  }
+
+  onRollback(undo: () => void): void {
+    this.#undos.push(undo);
   }
 
   /** Drops a write. A savepoint does not restore it. */
@@ -353,19 +371,15 @@ export class WriteBuffer implements UndoableWrites {
   }
 
   savepoint(): number {
-    this.#savepoints++;
-    return this.#replaced.length;
+    this.savepoints++;
+    return this.#undos.length;
   }
 
   rollbackTo(mark: number): void {
-    while (this.#replaced.length > mark) {
-      const { key, intent } = this.#replaced.pop()!;
-      if (intent === undefined) this.#intents.delete(key);
-      else this.#intents.set(key, intent);
-    }
+    while (this.#undos.length > mark) this.#undos.pop()!();
   }
 
   release(): void {
-    if (--this.#savepoints === 0) this.#replaced = [];
+    if (--this.savepoints === 0) this.#undos = [];
   }
 }

@@ -3,9 +3,10 @@ import { rowType } from "@khonsu/core";
 import { Table as EngineTable, RowStore } from "@khonsu/core/engine";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeTableChange } from "@khonsu/core/tables";
-import { appendRows, decodeBatches, RowList, toBatch } from "@khonsu/core/values";
+import { appendRows, decodeBatches, toBatch } from "@khonsu/core/values";
 import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
+import { encodeList } from "../../../core/test/row-changes.ts";
 import { change, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
 import { toSeen } from "../session/cluster-state.ts";
 import { changedRows, WatchedTables } from "../watch/watched-tables.ts";
@@ -28,8 +29,8 @@ const items = (ids: readonly number[], count: number) => Item.toBatch(ids.map((i
 function record(ids: readonly number[], count: number, deleted: readonly number[] = []): Operation {
   const step = { onConflict: "fail", baseline: "snapshot", isReadBack: false } as const;
   const steps = [
-    { ...step, put: RowList.encode(items(ids, count)), deleted: undefined },
-    ...deleted.map((id) => ({ ...step, put: undefined, deleted: RowList.encode(items([id], 0)) })),
+    { ...step, put: encodeList(items(ids, count)), deleted: undefined },
+    ...deleted.map((id) => ({ ...step, put: undefined, deleted: encodeList(items([id], 0)) })),
   ];
   return { kind: "rows", keyColumn: "id", steps };
 }
@@ -64,7 +65,7 @@ test("TX-52: a shard below the feature version refuses a record, as the releases
 
 test("TX-52: only a row-level write may be a record", () => {
   const log = logOf();
-  const rows = RowList.encode(items([1], 1));
+  const rows = encodeList(items([1], 1));
   const steps = [{ rows, keyColumn: "id" }];
   expect(log.commit({ kind: "merge", steps })).toBe("KHONSU_STORAGE_CORRUPT");
   const define = encodeTableChange({ kind: "define", schema: Item.schema, key: ["id"], indexes: [] });

@@ -3,7 +3,7 @@
 import { DataType, type Field, type Schema, TimeUnit } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
-import { checkKeyUnchanged } from "../row-api/row-changes.ts";
+import { KhonsuError } from "../errors.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { checkDigits } from "../row-codec/decimal-digits.ts";
 import {
@@ -154,7 +154,7 @@ export class CellBinding {
       else if (value === undefined) continue;
       else if (!this.#isKey[number]) this.#convert(cells, number, value, table);
       // A changed copy of a row has its key too, which is no change.
-      else if (!this.#isPartOfKey(key, number, value)) checkKeyUnchanged(name, changes);
+      else if (!this.#isPartOfKey(key, number, value)) throw keyChanged(name);
     }
     return cells;
   }
@@ -269,4 +269,9 @@ export class CellBinding {
       throw columnMismatch(table, undefined, this.type.schema.fields[number]);
     return cell;
   }
+}
+
+function keyChanged(column: string): KhonsuError {
+  const message = `Cannot change ${JSON.stringify(column)}: it is the key of the row`;
+  return new KhonsuError("KHONSU_INVALID_BATCH", message);
 }

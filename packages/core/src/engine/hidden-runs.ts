@@ -49,3 +49,15 @@ export class HiddenRuns {
     return run;
   }
 }
+
+export type RunsByIndex = WeakMap<object, HiddenRuns>;
+
+export function hiddenRunsIn(
+  known: RunsByIndex,
+  index: object,
+  snapshot: number,
+  buffer: RowBuffer | undefined,
+): HiddenRuns {
+  if (!known.has(index)) known.set(index, new HiddenRuns());
+  return known.get(index)!.validFor(snapshot, buffer);
+}

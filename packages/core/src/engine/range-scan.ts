@@ -9,7 +9,7 @@ import { comparePrefixes } from "../table-index/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";
-import { entryOf, type Found, type TableReader } from "./table-reader.ts";
+import { entryOf, type Found, keyOf, type TableReader } from "./table-reader.ts";
 import type { UndoRecord } from "./undo-log.ts";
 
 /**
@@ -92,6 +92,34 @@ function withChangedRows(reader: TableReader, index: number, query: IndexQuery, 
       others.push(table.rowAt(record.key!, snapshot) as CellRow);
     return !isInOrder || others.length < limit;
   });
+  return merged(reader, index, query, range, unchanged, others);
+}
+
+/**
+ * The result of a query, given the committed rows that it selects if its limit is raised by the number of the
+ * buffered rows. The reader's table may be empty, unless these lack cells.
+ */
+export function withOwnRows(
+  reader: Omit<TableReader, "hiddenRunsOf">,
+  index: number,
+  query: IndexQuery,
+  committed: readonly CellRow[],
+): CellRow[] {
+  const { table, buffer } = reader;
+  const unchanged = committed.filter((cells) => buffer!.find(keyOf(table, cells)!) === undefined);
+  return merged(reader as TableReader, index, query, query, unchanged.slice(0, query.limit), []) as CellRow[];
+}
+
+/** The first rows among `unchanged`, which are in order, `others`, and the buffered rows in `range`. */
+function merged(
+  reader: TableReader,
+  index: number,
+  { limit, isReverse }: IndexQuery,
+  range: IndexRange,
+  unchanged: Found[],
+  others: readonly CellRow[],
+): Found[] {
+  const { table, buffer } = reader;
   const own = buffer === undefined ? [] : OwnEntries.select(reader, index, range, isReverse, limit);
   if (others.length + own.length === 0) return unchanged;
   const sorted = [...unchanged, ...others, ...own].map((row) => ({ row, entry: entryOf(table, index, row) }));

@@ -140,20 +140,28 @@ function newOrderOf(store: RowStore, rows: readonly PendingRow[], buffer: RowBuf
   return values === store.ordered ? undefined : { values, batches };
 }
 
-/** The rows for a table that has replaced the one that the transaction saw. Columns match by name (TB-3). */
-function convertRows(rows: readonly PendingRow[], from: Table, to: Table): PendingRow[] {
-  const converted = rows.map(({ cells }) => cells && to.noCells());
+/** Copies of rows for another table than the one that the transaction saw. Columns match by name (TB-3). */
+export function convertRows(rows: readonly PendingRow[], from: Table, to: Table): PendingRow[] {
+  const all = rows.map(({ cells }) => cells);
+  const converted = doRowsFit(to.schema, from.schema) ? all : convertCells(all, from, to);
+  return rows.map((row, i) =>
+    Object.assign(new PendingRow(row.key, undefined, -1, "fail"), row, {
+      cells: converted[i],
+      seenRowId: -1,
+    }),
+  );
+}
+
+function convertCells(rows: readonly (Cells | undefined)[], from: Table, to: Table): (Cells | undefined)[] {
+  const converted = rows.map((cells) => cells && to.noCells());
   for (const [i, field] of from.schema.fields.entries()) {
-    const written = rows.flatMap(({ cells }) => (cells?.[i] === undefined ? [] : [cells[i]]));
+    const written = rows.flatMap((cells) => (cells?.[i] === undefined ? [] : [cells[i]]));
     const position = to.schema.fields.findIndex(({ name }) => name === field.name);
     if (position < 0 && written.some((cell) => cell !== null))
       throw columnMismatch(to.name, undefined, field);
     if (position < 0 || written.length === 0) continue;
     conformColumn(to.schema.fields[position]!, field, from.rows.types[i]!.build(written), to.name);
-    for (const [row, cells] of converted.entries())
-      if (cells !== undefined) cells[position] = (rows[row]!.cells as Cells)[i];
+    for (const [row, cells] of converted.entries()) if (cells !== undefined) cells[position] = rows[row]![i];
   }
-  return rows.map(({ key, onConflict, origin }, i) =>
-    Object.assign(new PendingRow(key, converted[i], -1, onConflict), { origin }),
-  );
+  return converted;
 }

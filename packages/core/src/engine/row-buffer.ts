@@ -42,6 +42,8 @@ export class PendingRow implements RowChange {
   declare origin: "insert" | "append" | "other";
   /** Whether the transaction has read the row after this write. */
   declare isReadBack: boolean;
+  /** Whether the transaction has deleted the row before, so that it keeps no cell of the committed one. */
+  declare isNew: boolean;
   /** Whether the resolution of a conflict has dropped the change. */
   declare isIgnored: boolean;
   declare baselines: Baselines | undefined;
@@ -55,6 +57,7 @@ export class PendingRow implements RowChange {
     this.rowId = -1;
     this.origin = "other";
     this.isReadBack = false;
+    this.isNew = false;
     this.isIgnored = false;
     this.baselines = undefined;
     this.position = 0;
@@ -212,5 +215,6 @@ function follow(row: PendingRow, earlier: PendingRow): void {
   row.position = earlier.position;
   if (row.seenRowId < 0) row.seenRowId = earlier.seenRowId;
   row.isReadBack = earlier.isReadBack;
+  row.isNew = earlier.isNew || earlier.cells === undefined;
   if (earlier.origin !== "other") row.origin = earlier.origin;
 }

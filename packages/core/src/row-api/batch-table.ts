@@ -2,31 +2,27 @@
  * Rows of a table as batches with their exact bits, for SQL. Reads and writes conflict by row, as those of
  * `tx.table` do, and the same code runs in every kind of store.
  */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
-import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
-import { isKhonsuError } from "../errors.ts";
+import { ROW_WRITES_MAX, rowsOfBatch } from "../engine/batch-rows.ts";
+import { PendingRow, type RowResolution, type Savepoints } from "../engine/row-buffer.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
-import { columnsOf } from "../row-codec/plain-columns.ts";
-import type { Row } from "../row-codec/row-codec.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
 import { keysIn } from "../table/incoming-rows.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
-import type { RowWrite } from "../table/row-write.ts";
-import { deletionsOf, findRows } from "../table/rows-by-key.ts";
+import { findRows } from "../table/rows-by-key.ts";
 import type { StoredValue } from "../table/stored-value.ts";
 import { FIRST, type IndexQuery, LAST } from "../table-index/index-range.ts";
 import { type SortValue, sortReader } from "../table-index/sort-value.ts";
 import type { TableVersion } from "../table-rules/table-difference.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
-import { tableBy } from "./row-access.ts";
-import { type FoundRow, upsertsOf } from "./row-changes.ts";
-import { type TableMetadata, typeByKey } from "./table-metadata.ts";
+import type { TableAccess } from "./table-access.ts";
+import type { TableMetadata } from "./table-metadata.ts";
 
 /**
  * The operations that a store supplies for one table in one transaction. Reads include the transaction's
@@ -35,18 +31,50 @@ import { type TableMetadata, typeByKey } from "./table-metadata.ts";
  */
 export interface BatchAccess {
   readonly defaultKey: string | undefined;
-  /** Whether the table is in this thread, so a lookup needs no request and a deletion no plain key. */
+  /** Whether the table is in this thread, so a lookup needs no request. */
   readonly isLocal: boolean;
   isWritten(): boolean;
   /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
   keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
   head(): MaybePromise<TableMetadata | undefined>;
-  find(type: SomeRowType, keys: readonly KeyValue[]): MaybePromise<RecordBatch | undefined>;
+  find(keyColumn: string, keys: readonly KeyValue[]): MaybePromise<RecordBatch | undefined>;
   select(keyColumn: string, query: IndexQuery): MaybePromise<RecordBatch | undefined>;
   readAll(): MaybePromise<StoredValue | undefined>;
   changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
-  write(keyColumn: string, rows: RecordBatch, writes: readonly RowWrite[]): void;
+  /** Calls `writeRows`. @param schema the columns of the table if the key is absent */
+  write(keyColumn: string, schema: Schema, changes: BatchChanges): void;
+}
+
+/** @internal */
+export interface BatchChanges {
+  readonly deleted: readonly KeyValue[];
+  readonly puts: RecordBatch;
+  /** Whether the rows may lack columns, which then keep their values. */
+  readonly isPartial: boolean;
+  readonly isInsert: (key: KeyValue | null) => boolean;
+}
+
+/**
+ * Adds the changes to a transaction, row by row.
+ *
+ * @internal
+ * @throws KhonsuError as `rowsOfBatch`
+ */
+export function writeRows(
+  open: TableAccess,
+  { deleted, puts, isPartial, isInsert }: BatchChanges,
+  policy: ConflictPolicy,
+  savepoints: Savepoints,
+): void {
+  const onConflict = policy.onConflict as RowResolution;
+  const { rows, source } = rowsOfBatch(open.table, puts, isPartial, onConflict);
+  for (const key of deleted) open.write(new PendingRow(key, undefined, -1, onConflict), policy);
+  for (const row of rows) {
+    if (isInsert(row.key)) row.origin = "insert";
+    open.write(row, policy);
+  }
+  if (rows.length > 0 && source !== undefined) open.buffer!.addSource(source, savepoints);
 }
 
 /** Above this many values, one full table read is cheaper than a lookup per value. */
@@ -161,20 +189,13 @@ export class BatchTable {
     for (const index of [keyIndexOf(keyColumn), ...unique])
       await this.#checkUnique({ ...head, keyColumn }, index, old, rows);
     const kept = new Set(old.numRows === 0 ? [] : keys);
-    let deletions = deletionsOf(old, keyColumn, name).filter(({ key }) => !kept.has(key));
-    const type = typeByKey(head, keyColumn);
-    if (!this.#access.isLocal && deletions.some(({ key, plainKey }) => !isKeyOf(type, plainKey, key))) {
-      // A deletion is sent as a plain key, which cannot hold every timestamp exactly (TB-4).
-      const table = tableBy((await this.#access.readAll())!, keyColumn, name);
-      this.#tx.write(name, table.apply(deletions, name).toBatch());
-      deletions = [];
-    }
-    const isLarge = rows.numRows > ROW_WRITES_MAX;
     const replaced = new Set(keysIn(old, keyColumn, name));
-    const puts = (isLarge ? [] : upsertsOf(rows, keyColumn, name)).map((write) =>
-      replaced.has(write.key) ? write : { ...write, isInsert: true },
-    );
-    if (deletions.length + puts.length > 0) this.#access.write(keyColumn, rows, [...deletions, ...puts]);
+    const deleted = [...replaced].filter((key) => !kept.has(key)) as KeyValue[];
+    const isLarge = rows.numRows > ROW_WRITES_MAX;
+    const puts = isLarge || rows.numRows === 0 ? emptyBatchOf(rows.schema) : rows;
+    const isInsert = (key: KeyValue | null) => !replaced.has(key);
+    if (deleted.length + puts.numRows > 0)
+      this.#access.write(keyColumn, rows.schema, { deleted, puts, isPartial: true, isInsert });
     if (isLarge && old.numRows === 0) this.#tx.append(name, rows);
     else if (isLarge) this.#tx.upsert(name, rows, { keyColumn });
   }
@@ -210,8 +231,8 @@ export class BatchTable {
       if (value === undefined) return emptyBatchOf(head.schema);
       return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
     }
-    const type = typeByKey(head, head.keyColumn!) as SomeRowType;
-    if (index.name === "") return (await access.find(type, [...wanted.keys()])) ?? emptyBatchOf(head.schema);
+    if (index.name === "")
+      return (await access.find(head.keyColumn!, [...wanted.keys()])) ?? emptyBatchOf(head.schema);
     const lookUp = (row: number) => {
       const bound = values.slice(row, row + 1);
       return this.between(head, index, bound, bound, Number.POSITIVE_INFINITY);
@@ -219,27 +240,6 @@ export class BatchTable {
     const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
     return found.length === 0 ? emptyBatchOf(head.schema) : concatWidening(found);
   }
-}
-
-function isKeyOf(type: SomeRowType<Row>, plainKey: unknown, key: KeyValue | null): boolean {
-  try {
-    return type.keyOfStored(plainKey) === key;
-  } catch (error) {
-    // The plain key is beyond the range of its column.
-    if (isKhonsuError(error)) return false;
-    throw error;
-  }
-}
-
-/** Undefined if no row was found. @internal */
-export function batchOfFound(rows: readonly (FoundRow | undefined)[]): RecordBatch | undefined {
-  const batches = rows
-    .filter((row) => row !== undefined)
-    .map(
-      ({ exact, binding: { schema }, stored }) =>
-        exact ?? batchOfColumns(schema, columnsOf(schema, [stored])),
-    );
-  return batches.length === 0 ? undefined : concatWidening(batches);
 }
 
 /** The values of those columns of the index that the batch has. */

@@ -1,15 +1,12 @@
 /** The reads and writes of `BatchTable` in an embedded store. */
 import type { RecordBatch } from "apache-arrow";
-import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
-import { rowsOfBatch } from "../engine/batch-rows.ts";
-import { PendingRow, RowBuffer, type RowResolution } from "../engine/row-buffer.ts";
+import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { differenceAfter } from "../engine/table-difference.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { rowPolicy } from "../store/options.ts";
-import { DELETED } from "../table/changed-row.ts";
 import { differenceSince, type TableVersion } from "../table-rules/table-difference.ts";
 import {
   definingValue,
@@ -20,7 +17,7 @@ import {
 } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { startOf, stepsOf } from "../transaction/writes.ts";
-import type { BatchAccess } from "./batch-table.ts";
+import { type BatchAccess, writeRows } from "./batch-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
@@ -64,7 +61,7 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     isWritten: () => state.entry(name) !== undefined,
     keepsInferredKeys: () => true,
     head: () => readHead(state, name),
-    find: ({ keyColumn }, keys) => {
+    find: (keyColumn, keys) => {
       const reader = open(keyColumn);
       return batchOfFound(
         reader,
@@ -80,24 +77,10 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
       return contents && batchOfContents(contents);
     },
     changesSince: (since) => changesSince(state, scope, name, since),
-    write: (keyColumn, batch, writes) => {
+    write: (keyColumn, schema, changes) => {
       state.checkWritable(scope);
-      const policy = rowPolicy(state.policy, undefined);
-      const onConflict = policy.onConflict as RowResolution;
-      const writer = OpenTable.of(state, name, keyColumn, batch.schema);
-      const hasPuts = writes.some(({ row }) => row !== DELETED);
-      const { rows, source } = rowsOfBatch(
-        writer.table,
-        hasPuts ? batch : emptyBatchOf(batch.schema),
-        true,
-        onConflict,
-      );
-      for (const { key, row, isInsert } of writes) {
-        const pending = row === DELETED ? new PendingRow(key, undefined, -1, onConflict) : rows[row.row]!;
-        if (isInsert === true) pending.origin = "insert";
-        writer.write(pending, policy);
-      }
-      if (hasPuts && source !== undefined) writer.buffer!.addSource(source, state.writes);
+      const writer = OpenTable.of(state, name, keyColumn, schema);
+      writeRows(writer, changes, rowPolicy(state.policy, undefined), state.writes);
     },
   };
 }

@@ -1,23 +1,21 @@
-/** Row access to one table, as returned by `tx.table` in an embedded store. All methods are synchronous. */
+/**
+ * Row access to one table, as returned by `tx.table` in an embedded store. All methods are synchronous. The
+ * client of a cluster calls them too, and again if a read was missing, so each does all its reads first.
+ */
 
 import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { bindingOf, bindTable, type CellBinding } from "../engine/cell-binding.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
-import { Table } from "../engine/table.ts";
 import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
-import { batchesOfContents, definitionOf } from "../engine/value.ts";
 import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
 import { defineOf } from "../table-rules/table-change.ts";
 import type { RowPolicy } from "../transaction/conflict-policy.ts";
-import { definingValue, readContents } from "../transaction/reads.ts";
-import type { TransactionState } from "../transaction/transaction-state.ts";
-import { changeDefinition } from "./definition-writes.ts";
-import { OpenTable } from "./open-table.ts";
+import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
 import type {
   IndexContext,
   NewRow,
@@ -78,21 +76,24 @@ export class KeyedTable<
   X extends TableValues = Unchecked,
 > implements RowTableContext<R, K, Key, I, X>
 {
-  readonly #state: TransactionState;
+  readonly #source: TableSource;
+  readonly #state: UsableState;
   readonly #scope: number;
   readonly #name: string;
   readonly #type: SomeRowType;
   readonly #policy: RowPolicy;
-  #open: OpenTable | undefined = undefined;
+  #open: TableAccess | undefined = undefined;
 
   /** @internal */
   constructor(
-    state: TransactionState,
+    source: TableSource,
+    state: UsableState,
     scope: number,
     name: string,
     type: RowType<R, K, Key, I>,
     policy: RowPolicy,
   ) {
+    this.#source = source;
     this.#state = state;
     this.#scope = scope;
     this.#name = name;
@@ -127,8 +128,8 @@ export class KeyedTable<
    * ```
    */
   rows(): Iterable<R> {
-    const contents = readContents(this.#state, this.#scope, this.#name);
-    return contents === undefined ? [] : (this.#type.each(batchesOfContents(contents)) as Iterable<R>);
+    const batches = this.#source.batches(this.#state, this.#scope, this.#name);
+    return batches === undefined ? [] : (this.#type.each(batches) as Iterable<R>);
   }
 
   /**
@@ -191,8 +192,7 @@ export class KeyedTable<
    * @throws KhonsuError as `get` and `insert`.
    */
   update(key: Key, changes: RowChanges<R, K>): boolean {
-    const state = this.#state;
-    state.checkWritable(this.#scope);
+    this.#state.checkWritable(this.#scope);
     const open = this.#opened();
     const binding = this.#bind(open);
     const cells = binding.cellsOfChanges(changes, key, this.#name);
@@ -203,7 +203,7 @@ export class KeyedTable<
     if (open.table.hasUniqueCell(cells)) checkUnique(open, wanted, cells, found);
     const onConflict = this.#policy.onConflict;
     // A row that may replace the row of another transaction does so whole.
-    const mayReplace = onConflict === "replace" || onConflict === "append" || state.active.isReadCommitted;
+    const mayReplace = onConflict === "replace" || onConflict === "append" || open.writesWholeRows;
     const written = mayReplace ? binding.completed(cells, cellsOf(open.table, found)) : cells;
     open.write(new PendingRow(wanted, written, open.rowIdOf(found), onConflict), this.#policy);
     return true;
@@ -276,15 +276,15 @@ export class KeyedTable<
     };
   }
 
-  #opened(): OpenTable {
+  #opened(): TableAccess {
     const known = this.#open;
     if (known?.isCurrent === true) return known;
-    const open = OpenTable.of(this.#state, this.#name, this.#type.keyColumn, this.#type.schema);
+    const open = this.#source.open(this.#state, this.#name, this.#type.keyColumn, this.#type.schema);
     this.#open = open;
     return open;
   }
 
-  #openToAdd(row: object): OpenTable {
+  #openToAdd(row: object): TableAccess {
     const open = this.#opened();
     if (!this.#type.isDeclaring || open.table.definition !== undefined) return open;
     // A row that is refused must not declare the table.
@@ -293,17 +293,16 @@ export class KeyedTable<
   }
 
   /** The indexes of a declared table serve a row type with another key too. */
-  #ranges(): OpenTable {
+  #ranges(): TableAccess {
     const state = this.#state;
     state.checkUsable(this.#scope);
     if (this.#open?.isCurrent === true && this.#open.table.definition !== undefined) return this.#open;
-    const value = state.host.hasDefinitions ? definingValue(state, this.#name) : undefined;
-    const isOtherKey =
-      value instanceof Table && value.definition !== undefined && value.keyColumn !== this.#type.keyColumn;
-    return isOtherKey ? OpenTable.of(state, this.#name, value.keyColumn, value.schema) : this.#opened();
+    const declared = this.#source.declared(state, this.#name);
+    if (declared === undefined || declared.keyColumn === this.#type.keyColumn) return this.#opened();
+    return this.#source.open(state, this.#name, declared.keyColumn!, declared.schema);
   }
 
-  #bind(open: OpenTable): CellBinding {
+  #bind(open: TableAccess): CellBinding {
     if (open.table.binding?.type === this.#type) return open.table.binding;
     try {
       return bindTable(this.#type, open.table);
@@ -314,7 +313,7 @@ export class KeyedTable<
     }
   }
 
-  #pendingOf({ table }: OpenTable, cells: Cells): PendingRow {
+  #pendingOf({ table }: TableAccess, cells: Cells): PendingRow {
     return new PendingRow(table.primary.layout.keyOf(cells), cells, -1, this.#policy.onConflict);
   }
 
@@ -339,10 +338,10 @@ export class KeyedTable<
   }
 
   /** The first write through a row type with indexes or a composite key declares the table. */
-  #declare({ table }: OpenTable): boolean {
+  #declare({ table }: TableAccess): boolean {
     if (!this.#type.isDeclaring || table.definition !== undefined) return false;
-    if (definitionOf(definingValue(this.#state, this.#name)) !== undefined) return false;
-    changeDefinition(this.#state, this.#name, defineOf(this.#type));
+    if (this.#source.declared(this.#state, this.#name) !== undefined) return false;
+    this.#source.define(this.#state, this.#name, defineOf(this.#type));
     return true;
   }
 }

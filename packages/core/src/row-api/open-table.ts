@@ -9,7 +9,7 @@
 import type { Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import { HiddenRuns } from "../engine/hidden-runs.ts";
+import { type HiddenRuns, hiddenRunsIn } from "../engine/hidden-runs.ts";
 import type { RowIndex } from "../engine/indexes/row-index.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { type Baselines, type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
@@ -28,8 +28,9 @@ import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
 import { definingValue, readCommitted, tableReadsOf, visibleVersion } from "../transaction/reads.ts";
 import { RowReadTimes, type TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, startRowWrites, stepsOf } from "../transaction/writes.ts";
+import type { TableAccess } from "./table-access.ts";
 
-export class OpenTable implements TableReader {
+export class OpenTable implements TableAccess, TableReader {
   declare table: Table;
   declare readonly snapshot: number;
   /** The transaction's changes on top of `table`. */
@@ -117,7 +118,10 @@ export class OpenTable implements TableReader {
     return this.below !== undefined || this.buffer !== undefined;
   }
 
-  /** Records a read of the definition, which each other read includes. */
+  get writesWholeRows(): boolean {
+    return this.state.active.isReadCommitted;
+  }
+
   noteRead(): TableReads | undefined {
     if (this.reads === null) {
       const { state, version } = this;
@@ -149,7 +153,6 @@ export class OpenTable implements TableReader {
     return own.cells && completeRow(this, own);
   }
 
-  /** @param index the number of the query's index */
   select(index: number, query: IndexQuery): readonly Found[] {
     const { table } = this;
     const reads = this.noteRead();
@@ -185,12 +188,9 @@ export class OpenTable implements TableReader {
   hiddenRunsOf(index: RowIndex): HiddenRuns {
     const state = this.state;
     state.hiddenRuns ??= new WeakMap();
-    const runs = state.hiddenRuns.get(index) ?? new HiddenRuns();
-    state.hiddenRuns.set(index, runs);
-    return runs.validFor(this.snapshot, this.buffer);
+    return hiddenRunsIn(state.hiddenRuns, index, this.snapshot, this.buffer);
   }
 
-  /** The id that `PendingRow.seenRowId` may have for a row that was found. */
   rowIdOf(found: Found | undefined): number {
     return typeof found === "number" && (this.buffer?.table ?? this.table) === this.table ? found : -1;
   }

@@ -6,7 +6,7 @@ import { keyNameOf } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { checkCount } from "../store/options.ts";
-import { entryColumns } from "../table-index/index-entries.ts";
+import { entryColumns } from "../table/definition.ts";
 import { unknownIndex } from "../table-index/index-errors.ts";
 import {
   type Bound,

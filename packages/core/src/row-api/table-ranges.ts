@@ -1,4 +1,4 @@
-/** Pages, counts and uniqueness checks over the indexes of a table in an embedded store. */
+/** Pages, counts and uniqueness checks over the indexes of a table. */
 
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { bindTable } from "../engine/cell-binding.ts";
@@ -6,7 +6,6 @@ import type { Cells } from "../engine/cells/cell.ts";
 import { cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { encodeCursor } from "../table-index/index-range.ts";
-import type { OpenTable } from "./open-table.ts";
 import {
   checkPageOptions,
   checkRangeOptions,
@@ -14,11 +13,12 @@ import {
   type QueryBuilder,
   queryBuilder,
 } from "./range-query.ts";
+import type { TableAccess } from "./table-access.ts";
 import type { Page, PageOptions, RangeOptions } from "./table-api.ts";
 
 /** @param index "" for the primary key */
 export function pageOf(
-  open: OpenTable,
+  open: TableAccess,
   type: SomeRowType,
   index: string,
   options: PageOptions,
@@ -35,7 +35,7 @@ export function pageOf(
 }
 
 export function firstOf(
-  open: OpenTable,
+  open: TableAccess,
   type: SomeRowType,
   index: string,
   value: unknown,
@@ -49,7 +49,7 @@ export function firstOf(
   return found.length === 0 ? undefined : binding.rowOf(table.rows, found[0]!);
 }
 
-export function countOf(open: OpenTable, type: SomeRowType, index: string, range: RangeOptions): number {
+export function countOf(open: TableAccess, type: SomeRowType, index: string, range: RangeOptions): number {
   checkRangeOptions("count", range);
   const query = builderOf(open, type, index)?.range(range);
   return query === undefined ? 0 : open.count(open.table.indexNumber(index), query);
@@ -57,7 +57,7 @@ export function countOf(open: OpenTable, type: SomeRowType, index: string, range
 
 /** The rows that a deletion of a range affects. */
 export function rowsIn(
-  open: OpenTable,
+  open: TableAccess,
   type: SomeRowType,
   index: string,
   range: RangeOptions,
@@ -77,7 +77,7 @@ export function rowsIn(
  * @param found the row that an update changes
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
  */
-export function checkUnique(open: OpenTable, key: KeyValue, cells: Cells, found: Found | undefined): void {
+export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, found: Found | undefined): void {
   const { table } = open;
   for (let i = 0; i < table.uniqueIndexes.length; i++) {
     const number = table.uniqueIndexes[i]!;
@@ -94,19 +94,19 @@ export function checkUnique(open: OpenTable, key: KeyValue, cells: Cells, found:
 }
 
 /** Undefined if the table is absent. */
-function builderOf(open: OpenTable, type: SomeRowType, index: string): QueryBuilder | undefined {
+function builderOf(open: TableAccess, type: SomeRowType, index: string): QueryBuilder | undefined {
   open.noteRead();
   return open.exists ? queryBuilder(type, open.table, index, open.table.name) : undefined;
 }
 
-function rowsOf(open: OpenTable, type: SomeRowType, found: readonly Found[]): object[] {
+function rowsOf(open: TableAccess, type: SomeRowType, found: readonly Found[]): object[] {
   const binding = bindTable(type, open.table);
   if (type.mayRoundKeys) checkExactKeys(open, type, found);
   return binding.rowsOf(open.table.rows, found);
 }
 
 /** RW-15. The row type reports a key that JavaScript cannot hold when it reads the row from a batch. */
-function checkExactKeys({ table }: OpenTable, type: SomeRowType, found: readonly Found[]): void {
+function checkExactKeys({ table }: TableAccess, type: SomeRowType, found: readonly Found[]): void {
   const binding = bindTable(type, table);
   const doubtful = found.filter((row) => !binding.hasExactKey(table.rows, row));
   if (doubtful.length > 0)

@@ -1,43 +1,110 @@
 /**
- * Rows of a table in a transaction that can only read and write tables as a whole. It gives the same results
- * as a store that certifies rows, but more conflicts. Such a store does not support definitions.
+ * `tx.table` for a kind of store that can only read and write tables as a whole. It gives the same results as
+ * a store that certifies rows, but more conflicts. Such a store does not support definitions.
  */
+import type { RecordBatch } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { Draft } from "../engine/draft.ts";
+import { HiddenRuns } from "../engine/hidden-runs.ts";
+import { countRows, selectRows } from "../engine/range-scan.ts";
+import { NO_SAVEPOINTS, RowBuffer } from "../engine/row-buffer.ts";
+import { batchOfValue, NEWEST, tableBy } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
-import { DEFAULT_POLICY } from "../store/options.ts";
-import { batchOfWrites } from "../table-rules/table-writes.ts";
+import type { Row } from "../row-codec/row-codec.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
+import { DEFAULT_POLICY, rowPolicy } from "../store/options.ts";
+import type { ScopedState } from "../transaction/scoped-state.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
-import type { TableAccess } from "./async-table.ts";
-import { exactRowOf, selectionIn, tableBy } from "./row-access.ts";
-import { headOf } from "./table-metadata.ts";
+import { KeyedTable } from "./keyed-table.ts";
+import type { TableAccess, TableSource } from "./table-access.ts";
+import type { RowTableContext } from "./table-api.ts";
+import { headOf, rowTypeOf } from "./table-metadata.ts";
 
-export function wholeTableAccess(
-  tx: Pick<TransactionContext, "read" | "write" | "upsert">,
+type AnyTable = KeyedTable<Row, string, unknown>;
+
+export function wholeTable(
+  tx: Pick<TransactionContext, "read" | "write">,
+  state: ScopedState,
   name: string,
-  options: Pick<MergeOptions, "onConflict"> = {},
-): TableAccess {
-  const readBy = async (keyColumn: string) => {
-    const batch = await tx.read(name);
-    return batch && tableBy(batch, keyColumn, name);
+  type: SomeRowType<Row> | undefined,
+  options: Pick<MergeOptions, "onConflict"> | undefined,
+): RowTableContext<Row, string, unknown> {
+  const policy = rowPolicy(DEFAULT_POLICY, options);
+  const apply = <T>(batch: RecordBatch | undefined, method: (table: AnyTable) => T): T => {
+    const source = new BatchSource(batch);
+    const used = type ?? rowTypeOf(name, headOf(batch), policy.keyColumn);
+    const result = method(new KeyedTable(source, state, state.scope, name, used, policy));
+    const draft = new Draft(name, batch, NEWEST, batch);
+    if (source.buffer !== undefined) draft.change(source.buffer);
+    if (draft.value !== batch) tx.write(name, batchOfValue(draft.value!, NEWEST), options);
+    return result;
+  };
+  const run = <T>(method: (table: AnyTable) => T): Promise<T> =>
+    state.operations.modify(
+      async () => tx.read(name),
+      (batch) => apply(batch, method),
+    );
+  const runWith = <A, T>(given: A, method: (table: AnyTable, copy: A) => T): Promise<T> => {
+    const copy = { ...given };
+    return run((table) => method(table, copy));
   };
   return {
-    defaultKey: DEFAULT_POLICY.keyColumn,
-    head: async () => headOf(await tx.read(name)),
-    find: async (type, key) => exactRowOf(await tx.read(name), name, type, key),
-    readAll: async () => tx.read(name),
-    select: async (keyColumn, query) => {
-      const table = await readBy(keyColumn);
-      return table && selectionIn(table, query, name);
-    },
-    count: async (keyColumn, range) => (await readBy(keyColumn))?.count(range, name) ?? 0,
-    declare: () => Promise.reject(keepsNoDefinitions(name)),
-    write: ({ schema, keyColumn }, writes) =>
-      tx.upsert(name, batchOfWrites(schema, writes), { ...options, keyColumn }),
-    prepareDeletions: async ({ keyColumn }, writes) => {
-      const table = await readBy(keyColumn);
-      const left = table?.apply(writes, name);
-      return left === table ? () => {} : () => tx.write(name, left!.toBatch(), options);
-    },
+    get: (key) => run((table) => table.get(key)),
+    rows: () => run((table) => table.rows()),
+    insert: (row) => runWith(row, (table, copy) => table.insert(copy)),
+    upsert: (row) => void runWith(row, (table, copy) => table.upsert(copy)),
+    update: (key, changes) => runWith(changes, (table, copy) => table.update(key, copy)),
+    delete: (key) => run((table) => table.delete(key)),
+    page: (page) => run((table) => table.page(page)),
+    count: (range) => run((table) => table.count(range)),
+    deleteRange: (range) => run((table) => table.deleteRange(range)),
+    by: (index) => ({
+      get: (value) => run((table) => table.by(index).get(value)),
+      page: (page) => run((table) => table.by(index).page(page)),
+      count: (range) => run((table) => table.by(index).count(range)),
+      delete: (range) => run((table) => table.by(index).delete(range)),
+    }),
   };
+}
+
+/** Serves one operation, which reads nothing after its first write. */
+class BatchSource implements TableSource {
+  buffer: RowBuffer | undefined = undefined;
+  readonly #batch: RecordBatch | undefined;
+
+  constructor(batch: RecordBatch | undefined) {
+    this.#batch = batch;
+  }
+
+  open(...[, name, keyColumn, schema]: Parameters<TableSource["open"]>): TableAccess {
+    const table = tableBy(this.#batch ?? emptyBatchOf(schema), keyColumn, name, NEWEST);
+    const reader = { table, snapshot: NEWEST, buffer: undefined, hiddenRunsOf: () => new HiddenRuns() };
+    return {
+      ...reader,
+      exists: this.#batch !== undefined,
+      isCurrent: true,
+      writesWholeRows: true,
+      noteRead: () => {},
+      find: (key) => table.rowAt(key, NEWEST),
+      select: (index, query) => selectRows(reader, index, query, null),
+      count: (index, range) => countRows(reader, index, range),
+      rowIdOf: () => -1,
+      write: (row) => {
+        this.buffer ??= new RowBuffer(table, keyColumn);
+        this.buffer.write(row, NO_SAVEPOINTS);
+      },
+    };
+  }
+
+  declared(): undefined {}
+
+  define(_: unknown, name: string): never {
+    throw keepsNoDefinitions(name);
+  }
+
+  batches(): readonly RecordBatch[] | undefined {
+    return this.#batch && [this.#batch];
+  }
 }
 
 export function keepsNoDefinitions(table: string): KhonsuError {

@@ -3,17 +3,11 @@
  */
 import { type Data, DataType, type Schema, TimeUnit } from "apache-arrow";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
-import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import { columnCodec } from "./column-codec.ts";
 import type { StoredRow } from "./stored-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
 const codecsOfSchema = new WeakMap<Schema, readonly ColumnCodec[]>();
-
-/** Whether a table can keep rows of the schema as plain objects. */
-export function isFlat({ fields }: Schema): boolean {
-  return fields.every(({ type }) => flatLayoutOf(type) !== undefined);
-}
 
 export function codecsOf(schema: Schema): readonly ColumnCodec[] {
   let codecs = codecsOfSchema.get(schema);

@@ -78,13 +78,6 @@ export class RowFormat {
     return row;
   }
 
-  /** Whether writing a row that was read reproduces the same bits. */
-  isExact(row: StoredRow): boolean {
-    const { names, columns } = this;
-    for (let i = 0; i < names.length; i++) if (!columns[i]!.isExact(row[names[i]!])) return false;
-    return true;
-  }
-
   #makersForRow(): RowMakers {
     if (this.#rowsUntilCompiled > 0 && --this.#rowsUntilCompiled === 0) {
       this.#makers = compiledMakers(this.names, this.columns) ?? this.#makers;

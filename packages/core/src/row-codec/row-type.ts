@@ -7,7 +7,7 @@ import { refuseUnknownOptions, warnOfUnknownOptions } from "../unknown-options.t
 import { type Columns, type ColumnType, describeColumn, toStored, type ValueOf } from "./column-types.ts";
 import { joinKey, keyNameOf } from "./composite-key.ts";
 import type { TableValues, TableValuesOf, Unchecked } from "./index-values.ts";
-import { isFlat, type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
+import { type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
 import { RowBinding } from "./row-binding.ts";
 import { RowCodec } from "./row-codec.ts";
 import type { RowFormat } from "./row-format.ts";
@@ -130,8 +130,6 @@ export class RowType<
   readonly isDeclaring: boolean;
   /** @internal */
   declare readonly decimals: readonly Field[];
-  /** @internal */
-  readonly isFlat: boolean;
   /** The conversion of each column that has one. @internal */
   readonly columnTypes: readonly (ColumnType | undefined)[];
   /** Whether a caller gives the key as an array. @internal */
@@ -165,7 +163,6 @@ export class RowType<
       Object.entries(indexes).map(([name, index]) => [name, checkedIndex(schema, name, index)]),
     );
     this.isDeclaring = names.length > 1 || Object.keys(indexes).length > 0;
-    this.isFlat = isFlat(schema);
     this.mayRoundKeys = this.#positions.some((position) =>
       DataType.isTimestamp(schema.fields[position]!.type),
     );
@@ -285,45 +282,20 @@ export class RowType<
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key columns cannot hold it
    */
   keyFrom(key: unknown): KeyValue {
-    return this.keyOfStored(this.storedKey(key));
-  }
-
-  /**
-   * A caller's key with checked, stored values: one value, or an array for a key of several columns.
-   *
-   * @internal
-   */
-  storedKey(key: unknown): unknown {
     const positions = this.#positions;
-    if (!this.isKeyArray) return this.#storedPart(positions[0]!, key);
-    if (!Array.isArray(key) || key.length !== positions.length) {
+    if (this.isKeyArray && (!Array.isArray(key) || key.length !== positions.length)) {
       const message = `Cannot use the key: it must be an array with the values of ${this.keyColumns.join(", ")}`;
       throw new KhonsuError("KHONSU_INVALID_BATCH", message);
     }
-    const parts = positions.map((position, i) => this.#storedPart(position, key[i]));
-    return parts.length === 1 ? parts[0] : parts;
+    const given = this.isKeyArray ? (key as unknown[]) : [key];
+    const parts = positions.map((position, i) => this.#keyReaders[i]!(this.#storedPart(position, given[i])));
+    return (parts.length === 1 ? parts[0] : joinKey(parts))!;
   }
 
   #storedPart(position: number, value: unknown): unknown {
     return this.format.columns[position]!.keep(
       this.#hasConversions ? this.storedValue(position, value) : value,
     );
-  }
-
-  /**
-   * The stored key of a stored row, as `storedKey` returns it.
-   *
-   * @internal
-   */
-  storedKeyOf(row: StoredRow): unknown {
-    return this.keyColumns.length === 1 ? row[this.keyColumns[0]!] : this.keyColumns.map((name) => row[name]);
-  }
-
-  /** @internal */
-  keyOfStored(key: unknown): KeyValue {
-    const readers = this.#keyReaders;
-    if (readers.length === 1) return readers[0]!(key)!;
-    return joinKey(readers.map((read, i) => read((key as unknown[])[i])))!;
   }
 
   /**

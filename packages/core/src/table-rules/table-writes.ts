@@ -5,19 +5,14 @@
 
 import type { RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
-import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";
-import { columnsOf } from "../row-codec/plain-columns.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
-import type { StoredRow } from "../row-codec/stored-rows.ts";
-import { ChangedRow, DELETED } from "../table/changed-row.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { keysIn } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import type { RowWrite } from "../table/row-write.ts";
 import { Rows } from "../table/rows.ts";
 import { appendRows, type StoredValue, tableOver, toBatch } from "../table/stored-value.ts";
 import { conformBatch, type Replaced } from "./conform.ts";
@@ -120,55 +115,6 @@ export function conformRows(
     return tableOver(base, column).lookUp(keys, key);
   };
   return conformBatch(base.schema, rows, key, { isPartial, replaced });
-}
-
-/**
- * The writes of a row type, with rows that have the columns of `base`. @param schema the schema of the writes
- */
-export function conformWrites<W extends RowWrite>(
-  base: StoredValue,
-  writes: readonly W[],
-  schema: Schema,
-  keyColumn: string,
-  key: string,
-): { readonly writes: readonly RowWrite[]; readonly schema: Schema } {
-  const puts = writes.filter(({ row }) => row !== DELETED);
-  const isNew = (row: number) => puts[row]!.isNew === true;
-  const batch = conformRows(base, batchOfWrites(schema, puts), keyColumn, key, true, isNew);
-  let at = 0;
-  const conformed = writes.map(({ key: row, plainKey, row: changed }) => ({
-    key: row,
-    plainKey,
-    row: changed === DELETED ? DELETED : new ChangedRow(row, batch, at++),
-  }));
-  return { writes: conformed, schema: batch.schema };
-}
-
-/**
- * The rows of writes that are not deletions, in order. They are plain objects, or rows of batches.
- * @internal
- */
-export function batchOfWrites(schema: Schema, writes: readonly RowWrite[]): RecordBatch {
-  const plain = (part: readonly RowWrite[]) =>
-    batchOfColumns(
-      schema,
-      columnsOf(
-        schema,
-        part.map(({ row }) => row.source as StoredRow),
-      ),
-    );
-  const parts: RecordBatch[] = [];
-  for (let start = 0, end = 1; start < writes.length; start = end++) {
-    const first = writes[start]!.row;
-    const continues = ({ row }: RowWrite) =>
-      first.row < 0 ? row.row < 0 : row.source === first.source && row.row === first.row + end - start;
-    while (end < writes.length && continues(writes[end]!)) end++;
-    const batch = first.source as RecordBatch;
-    parts.push(
-      first.row < 0 ? plain(writes.slice(start, end)) : batch.slice(first.row, first.row + end - start),
-    );
-  }
-  return parts.length === 0 ? plain([]) : concatWidening(parts);
 }
 
 /**

@@ -87,3 +87,8 @@ export function constraintViolated(table: string, index: string, value: string |
   );
   return Object.assign(error, { table, index, value: value ?? "null" });
 }
+
+/** The indexed columns, and then the other columns of the key, which break ties (TB-9). */
+export function entryColumns(key: readonly string[], on: readonly string[]): string[] {
+  return [...on, ...key.filter((name) => !on.includes(name))];
+}

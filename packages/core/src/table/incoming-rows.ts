@@ -1,49 +1,23 @@
-/** The rows of a batch that is being written to a table. Plain rows stay plain. */
+/** The keys of the rows in a batch. */
 
 import type { RecordBatch } from "apache-arrow";
 import { isSameKey, type KeyReader, type KeyValue } from "../arrow/key-value.ts";
 import { HashIndex } from "../engine/indexes/hash-index.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { plainKeyReader } from "../row-codec/plain-columns.ts";
-import { type StoredRow, storedRowsOf } from "../row-codec/stored-rows.ts";
-import { ChangedRow } from "./changed-row.ts";
+import { storedRowsOf } from "../row-codec/stored-rows.ts";
 import { duplicateKey, type KeyColumns, keyColumnIndex, keysReader } from "./key-column.ts";
 
-export class IncomingRows {
-  readonly batch: RecordBatch;
-  readonly keyAt: KeyReader;
-  readonly plain: readonly StoredRow[] | undefined;
-
-  /**
-   * @param column the position of the key column
-   * @param plain the rows of the batch as plain rows. Default: the plain rows that it holds
-   */
-  constructor(batch: RecordBatch, column: KeyColumns, plain = storedRowsOf(batch)) {
-    this.batch = batch;
-    this.plain = plain;
-    if (plain === undefined) {
-      this.keyAt = keysReader(batch.data.children, column);
-    } else if (typeof column !== "number") {
-      const { schema } = batch;
-      const partOf = (row: number, at: number) =>
-        plainKeyReader(schema, at)(plain[row]![schema.fields[at]!.name]);
-      this.keyAt = (row) => joinKey(column.map((at) => partOf(row, at)));
-    } else {
-      const { name } = batch.schema.fields[column]!;
-      const read = plainKeyReader(batch.schema, column);
-      this.keyAt = (row) => read(plain[row]![name]);
-    }
-  }
-
-  get length(): number {
-    return this.batch.numRows;
-  }
-
-  rowAt(row: number, key: KeyValue | null = this.keyAt(row)): ChangedRow {
-    return this.plain === undefined
-      ? new ChangedRow(key, this.batch, row)
-      : new ChangedRow(key, this.plain[row]!, -1);
-  }
+/** Plain rows stay plain. */
+function keyReaderOf(batch: RecordBatch, column: KeyColumns): KeyReader {
+  const plain = storedRowsOf(batch);
+  if (plain === undefined) return keysReader(batch.data.children, column);
+  const { schema } = batch;
+  const partOf = (row: number, at: number) =>
+    plainKeyReader(schema, at)(plain[row]![schema.fields[at]!.name]);
+  return typeof column === "number"
+    ? (row) => partOf(row, column)
+    : (row) => joinKey(column.map((at) => partOf(row, at)));
 }
 
 /**
@@ -54,9 +28,9 @@ export class IncomingRows {
  * @internal
  */
 export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyValue | null)[] {
-  const incoming = new IncomingRows(rows, keyColumnIndex(rows.schema, keyColumn, key));
+  const keyAt = keyReaderOf(rows, keyColumnIndex(rows.schema, keyColumn, key));
   const keys = new Array<KeyValue | null>(rows.numRows);
-  for (let row = 0; row < keys.length; row++) keys[row] = incoming.keyAt(row);
+  for (let row = 0; row < keys.length; row++) keys[row] = keyAt(row);
   return keys;
 }
 
@@ -74,10 +48,11 @@ export function firstDuplicate(keys: readonly (KeyValue | null)[]): number {
   return -1;
 }
 
-/** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two of the rows have the same key */
-export function assertUnique(rows: IncomingRows, column: KeyColumns, name: string): void {
-  if (rows.length < 2) return;
-  const keys = Array.from({ length: rows.length }, (_, row) => rows.keyAt(row));
+/** Returns `keysIn`. @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key */
+export function assertUnique(rows: RecordBatch, keyColumn: string, name: string): (KeyValue | null)[] {
+  const keys = keysIn(rows, keyColumn, name);
   const row = firstDuplicate(keys);
-  if (row >= 0) throw duplicateKey(rows.batch.schema, column, keys[row]!, name);
+  if (row >= 0)
+    throw duplicateKey(rows.schema, keyColumnIndex(rows.schema, keyColumn, name), keys[row]!, name);
+  return keys;
 }

@@ -7,7 +7,7 @@ import { Data, type DataType, type RecordBatch, type Schema } from "apache-arrow
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { Cell, CellRow } from "../engine/cells/cell.ts";
+import { type Cell, type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import { ByteReader, ByteWriter } from "../engine/cells/cell-codec.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { type CellType, readNaN, writeNaN } from "../engine/cells/flat-cells.ts";
@@ -16,7 +16,7 @@ import { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { KhonsuError } from "../errors.ts";
 import { flatSchemaOf } from "../ipc/flat-schema.ts";
 import { beginsWith } from "../ipc/flat-stream.ts";
-import { decodeBatches, decodeSchema, encodeBatches } from "../ipc/ipc.ts";
+import { decodeBatches, decodeSchema } from "../ipc/ipc.ts";
 import { keysIn } from "./incoming-rows.ts";
 import { keyColumnIndex, positionsOf } from "./key-column.ts";
 import { fromChunks, toBatch } from "./stored-value.ts";
@@ -57,24 +57,20 @@ export class RowList {
     this.#bytes = bytes;
   }
 
-  /** The rows as a change record if they suit one, or else as `encodeBatches` encodes them. */
-  static encode(batch: RecordBatch): Uint8Array {
-    const { data, numRows, schema } = batch;
-    const isSmall = numRows > 0 && numRows <= RECORD_ROWS_MAX && data.byteLength <= RECORD_BYTES_MAX;
-    if (!isSmall || !suitsRecord(schema)) return encodeBatches([batch]);
+  /** The rows as a change record; undefined if they do not suit one. */
+  static encode(schema: Schema, rows: readonly CellRow[]): Uint8Array | undefined {
+    if (rows.length === 0 || rows.length > RECORD_ROWS_MAX || !suitsRecord(schema)) return undefined;
     const types = schema.fields.map(({ type }) => cellTypeOf(type));
-    const changes = Array.from({ length: numRows }, (_, row) => ({
-      rowId: -1,
-      key: undefined,
-      cells: types.map((type, i) => type.read(data.children[i]!, row)),
-    }));
+    if (sizeOfCell(rows) > RECORD_BYTES_MAX || !rows.every((cells) => fits(cells, types, schema)))
+      return undefined;
     writer.clear();
     for (const byte of MARK) writer.byte(byte);
     writer.blob(flatSchemaOf(schema)!.message);
-    encodeChanges(writer, changes);
-    const isValid =
-      writer.length <= RECORD_BYTES_MAX && changes.every(({ cells }) => fits(cells, types, schema));
-    return isValid ? writer.bytes.slice(0, writer.length) : encodeBatches([batch]);
+    encodeChanges(
+      writer,
+      rows.map((cells) => ({ rowId: -1, key: undefined, cells })),
+    );
+    return writer.length <= RECORD_BYTES_MAX ? writer.bytes.slice(0, writer.length) : undefined;
   }
 
   static isRecord(bytes: Uint8Array): boolean {

@@ -4,13 +4,11 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { PendingRow } from "../engine/row-buffer.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
-import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { ChangePart } from "./change-part.ts";
-import { DELETED } from "./changed-row.ts";
 import { keysIn } from "./incoming-rows.ts";
 import { keyColumnIndex } from "./key-column.ts";
-import type { RowWrite } from "./row-write.ts";
 import { Rows } from "./rows.ts";
 import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
 
@@ -54,8 +52,9 @@ export function deleteRows(
   isLogged = false,
 ): StoredValue {
   const table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
-  const writes = new Map(deletionsOf(keys, keyColumn, key).map((write) => [write.key, write]));
-  return table.apply([...writes.values()], key, isLogged);
+  const deleted = [...new Set(keysIn(keys, keyColumn, key))].filter((each) => each !== null);
+  const rows = deleted.map((each) => new PendingRow(each, undefined, -1, "fail"));
+  return table.apply(rows, [], key, isLogged);
 }
 
 /**
@@ -86,13 +85,9 @@ export function keyedBy(value: StoredValue | undefined, keyColumn: string): Rows
   return hasKey ? tableToChange(value, value.column, keyColumn) : undefined;
 }
 
-/** The deletions of the rows with the keys in a batch. */
-export function deletionsOf(keys: RecordBatch, keyColumn: string, key: string): RowWrite[] {
-  const column = keyColumnIndex(keys.schema, keyColumn, key);
-  const plainAt = (at: number, row: number) => codecsOf(keys.schema)[at]!.read(keys.data.children[at]!, row);
-  return keysIn(keys, keyColumn, key).flatMap((each, row) => {
-    if (each === null) return [];
-    const plainKey = typeof column === "number" ? plainAt(column, row) : column.map((at) => plainAt(at, row));
-    return [{ key: each, row: DELETED, plainKey }];
-  });
+/** The value as a table by a key column. @internal */
+export function tableBy(value: StoredValue, keyColumn: string, key: string): Rows {
+  if (value instanceof Rows && value.keyColumn === keyColumn) return value;
+  const rows = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
+  return rows === value ? rows : rows.keyedAs(keyColumn);
 }

@@ -5,7 +5,6 @@
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
-import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
@@ -17,6 +16,7 @@ import { isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
+import { hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";
 import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { resolveChanges } from "../engine/resolve-changes.ts";
@@ -25,12 +25,10 @@ import { NO_SAVEPOINTS, PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { CHUNK_ROWS } from "../engine/rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
-import { cellsOf, entryOf, type TableReader } from "../engine/table-reader.ts";
+import { cellsOf, entryOf, type Found, type TableReader } from "../engine/table-reader.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
-import { columnsOf } from "../row-codec/plain-columns.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
-import type { StoredRow } from "../row-codec/stored-rows.ts";
 import { type Bound, type IndexQuery, type IndexRange, isInRange } from "../table-index/index-range.ts";
 import type { SortValue } from "../table-index/sort-value.ts";
 import { continueHistory } from "../table-rules/change-history.ts";
@@ -38,12 +36,10 @@ import type { Replaced } from "../table-rules/conform.ts";
 import { finish, type Steps } from "../table-rules/steps.ts";
 import { type SizeBounds, sizeBoundsOf, uniformSizeBounds } from "./capacity.ts";
 import type { ChangePart } from "./change-part.ts";
-import { DELETED } from "./changed-row.ts";
 import { encodeDefinition, type TableDefinition } from "./definition.ts";
 import { firstDuplicate, keysIn } from "./incoming-rows.ts";
 import { type KeyColumns, keyNameAt } from "./key-column.ts";
 import type { RowTable, TableChunk } from "./row-table.ts";
-import type { RowWrite } from "./row-write.ts";
 
 /** New rows with this many bytes go into a copy of the table, because an undo log keeps them in the heap. */
 const UNLOGGED_BYTES_MIN = 2 ** 20;
@@ -52,6 +48,8 @@ const BYTES_PER_COPIED_ROW = 32;
 
 /** The tables over single batches: a batch becomes the same table each time, so that it is indexed once. */
 const tablesOfBatch = new WeakMap<RecordBatch, Rows>();
+
+const readsOfBuffer = new WeakMap<RowBuffer, { readonly revision: Revision; readonly runs: RunsByIndex }>();
 
 /** @internal */
 export type AddedRows = RecordBatch | readonly CellRow[];
@@ -333,6 +331,16 @@ export class Rows implements RowTable {
   }
 
   /**
+   * @internal
+   * @throws KhonsuError as `assertUniqueKeys`
+   */
+  cellsAt(key: KeyValue, name: string): CellRow | undefined {
+    const { table, snapshot } = this.#reader(name);
+    const found = table.rowAt(key, snapshot);
+    return found === undefined ? undefined : cellsOf(table, found);
+  }
+
+  /**
    * The entries that the rows with these keys have in an index, as far as they exist.
    *
    * @internal
@@ -402,11 +410,8 @@ export class Rows implements RowTable {
    * @internal
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_UNSUPPORTED_TYPE`
    */
-  select(given: IndexQuery, name: string): RecordBatch {
-    const reader = this.#reader(name);
-    const { table } = reader;
-    const [number, query] = checkedRange(table, given);
-    const found = selectRows(reader, number, query, table.indexes[number]!.exactKeyOf(query));
+  select(query: IndexQuery, name: string): RecordBatch {
+    const [table, found] = this.#select(query, name, undefined);
     // The cells of all rows at once could fill the heap.
     const parts = Array.from({ length: Math.ceil(found.length / CHUNK_ROWS) || 1 }, (_, i) =>
       this.#batchOf(found.slice(i * CHUNK_ROWS, (i + 1) * CHUNK_ROWS).map((row) => cellsOf(table, row))),
@@ -415,11 +420,30 @@ export class Rows implements RowTable {
   }
 
   /**
+   * Like `select`, as cells.
+   *
    * @internal
+   * @param buffer changes on top of the table, with its columns
+   */
+  selectCells(query: IndexQuery, name: string, buffer?: RowBuffer): CellRow[] {
+    const [table, found] = this.#select(query, name, buffer);
+    return found.map((row) => cellsOf(table, row));
+  }
+
+  #select(given: IndexQuery, name: string, buffer: RowBuffer | undefined): [Table, Found[]] {
+    const reader = this.#reader(name, buffer);
+    const { table } = reader;
+    const [number, query] = checkedRange(table, given);
+    return [table, selectRows(reader, number, query, table.indexes[number]!.exactKeyOf(query))];
+  }
+
+  /**
+   * @internal
+   * @param buffer as for `selectCells`
    * @throws KhonsuError as `select`
    */
-  count(range: IndexRange, name: string): number {
-    const reader = this.#reader(name);
+  count(range: IndexRange, name: string, buffer?: RowBuffer): number {
+    const reader = this.#reader(name, buffer);
     return countRows(reader, ...checkedRange(reader.table, range));
   }
 
@@ -441,7 +465,7 @@ export class Rows implements RowTable {
       return finish(this.appendingCopy(batch, name));
     const { table } = this.#revision;
     table.name = name;
-    return this.#change(rowsOfBatch(table, batch, false, "fail").rows, [batch], name);
+    return this.apply(rowsOfBatch(table, batch, false, "fail").rows, [batch], name);
   }
 
   /**
@@ -470,26 +494,17 @@ export class Rows implements RowTable {
   /**
    * The table with some rows changed.
    *
-   * @param writes at most one for each key, of rows that fit
+   * @param rows at most one for each key, with the columns of the table. The caller no longer uses them.
+   * @param sources the batches that the rows came from
    * @param isLogged whether to make a new version even if only absent rows are deleted
    * @throws KhonsuError as `upsert`
    * @internal
    */
-  apply(writes: readonly RowWrite[], name: string, isLogged = false): Rows {
-    const { rows: store, schema } = this.#revision.table;
-    const puts = writes.flatMap(({ row }) => (row === DELETED ? [] : [row]));
-    const sources = new Set(puts.flatMap(({ row, source }) => (row < 0 ? [] : [source as RecordBatch])));
-    for (const source of sources) checkRows(source);
-    const kept = puts.flatMap(({ row, source }) => (row < 0 ? [source as StoredRow] : []));
-    const plain = kept.length === 0 ? undefined : batchOfColumns(schema, columnsOf(schema, kept));
-    let next = 0;
-    const rows = writes.map(({ key, row }) => {
-      if (row === DELETED) return new PendingRow(key, undefined, -1, "fail");
-      const cells =
-        row.row < 0 ? store.cellsOf(plain!, next++) : store.cellsOf(row.source as RecordBatch, row.row);
-      return new PendingRow(key, cells, -1, "fail");
-    });
-    return this.#change(rows, [...sources], name, isLogged);
+  apply(rows: readonly PendingRow[], sources: readonly RecordBatch[], name: string, isLogged = false): Rows {
+    // Indexes are built before the first change, so that they hold for every revision of the table.
+    if (this.declaration === undefined) this.assertUniqueKeys(name);
+    else this.verify(name);
+    return this.#withRoomFor(rows.length, name).#write(rows, sources, isLogged);
   }
 
   /**
@@ -514,7 +529,7 @@ export class Rows implements RowTable {
     // Measuring the result instead would apply the record.
     this.#byteLength = this.byteLength;
     const sources = ordered && parts.flatMap(({ isDeletion, list }) => (isDeletion ? [] : [list.batch]));
-    return this.#change(rows, sources ?? [], name, true);
+    return this.apply(rows, sources ?? [], name, true);
   }
 
   /**
@@ -587,7 +602,7 @@ export class Rows implements RowTable {
     if (!this.#hasUniqueKeys(name)) return this.#withDuplicates(batch, name);
     const taken = this.#firstTaken(batch, name);
     const { table } = this.#revision;
-    if (taken < 0) return this.#change(rowsOfBatch(table, batch, false, "fail", true).rows, [batch], name);
+    if (taken < 0) return this.apply(rowsOfBatch(table, batch, false, "fail", true).rows, [batch], name);
     if (table.definition !== undefined)
       throw table.violation(table.primary, table.rows.cellsOf(batch, taken));
     return finish(this.appendingCopy(batch, name));
@@ -671,11 +686,18 @@ export class Rows implements RowTable {
     return this.#revision.rows();
   }
 
-  #reader(name: string): TableReader {
+  #reader(name: string, buffer?: RowBuffer): TableReader {
     // The undo log finds a row by its key.
     const reader = this.#revision.reader(this.#hasDuplicates);
     reader.table.name = name;
-    return reader;
+    if (buffer === undefined) return reader;
+    // What a buffer knows about the rows below it holds for one version.
+    if (readsOfBuffer.get(buffer)?.revision !== this.#revision) {
+      readsOfBuffer.set(buffer, { revision: this.#revision, runs: new WeakMap() });
+      buffer.entries = undefined;
+    }
+    const { runs } = readsOfBuffer.get(buffer)!;
+    return { ...reader, buffer, hiddenRunsOf: (index) => hiddenRunsIn(runs, index, reader.snapshot, buffer) };
   }
 
   #batchOf(rows: readonly CellRow[]): RecordBatch {
@@ -708,19 +730,6 @@ export class Rows implements RowTable {
       this.#hasDuplicates = true;
     }
     return !this.#hasDuplicates;
-  }
-
-  /** @param sources the batches that the rows came from */
-  #change(
-    rows: readonly PendingRow[],
-    sources: readonly RecordBatch[],
-    name: string,
-    isLogged = false,
-  ): Rows {
-    // Indexes are built before the first change, so that they hold for every revision of the table.
-    if (this.declaration === undefined) this.assertUniqueKeys(name);
-    else this.verify(name);
-    return this.#withRoomFor(rows.length, name).#write(rows, sources, isLogged);
   }
 
   #withDuplicates(batch: RecordBatch, name: string): Rows {

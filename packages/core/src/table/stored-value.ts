@@ -14,7 +14,7 @@ import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { continueHistory } from "../table-rules/change-history.ts";
 import { addSizeBounds, fits, fitsOffsets, type SizeBounds, sizeBoundsOf } from "./capacity.ts";
 import { ChunkedValue } from "./chunked-value.ts";
-import { assertUnique, IncomingRows } from "./incoming-rows.ts";
+import { assertUnique } from "./incoming-rows.ts";
 import { type KeyColumns, keyColumnIndex } from "./key-column.ts";
 import { Rows } from "./rows.ts";
 
@@ -69,8 +69,8 @@ export function appendRows(
 ): StoredValue {
   if (value === undefined) {
     if (keyColumn !== undefined) {
-      const column = keyColumnIndex(rows.schema, keyColumn, key);
-      if (rows.numRows > 1) assertUnique(new IncomingRows(rows, column), column, key);
+      if (rows.numRows > 1) assertUnique(rows, keyColumn, key);
+      else keyColumnIndex(rows.schema, keyColumn, key);
     }
     return rows;
   }
@@ -99,14 +99,10 @@ export function mergeToBatch(
   const chunks = chunksOf(value);
   const column = keyColumns(value, rows, keyColumn, key);
   assertSchemaFits(value.schema, rows.schema, key);
-  const incoming = new IncomingRows(rows, column);
-  assertUnique(incoming, column, key);
+  const keys = assertUnique(rows, keyColumn, key);
   // In a table over one batch, row ids equal positions.
   const table = Rows.over(toBatch(value), column);
-  const matches = Array.from({ length: rows.numRows }, (_, row) => {
-    const found = incoming.keyAt(row);
-    return found === null ? -1 : table.find(found, key);
-  });
+  const matches = keys.map((each) => (each === null ? -1 : table.find(each, key)));
   const [model] = chunks;
   return gatherRows(model!, [...chunks, retypeBatch(rows, model!)], mergeRanges(chunks, matches));
 }

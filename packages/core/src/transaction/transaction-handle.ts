@@ -5,10 +5,9 @@
 
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
-import { AsyncTable } from "../row-api/async-table.ts";
 import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
 import { describeTable, headOf } from "../row-api/table-metadata.ts";
-import { keepsNoDefinitions, wholeTableAccess } from "../row-api/whole-table.ts";
+import { keepsNoDefinitions, wholeTable } from "../row-api/whole-table.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
@@ -73,8 +72,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   ): RowTableContext<Row, string, unknown> {
     this.state.checkUsable(this.scope);
     checkKey(key);
-    const access = wholeTableAccess(this as unknown as TransactionContext, key, options);
-    return new AsyncTable(this.state, this.scope, key, type, access);
+    return wholeTable(this as unknown as TransactionContext, this.state, key, type, options);
   }
 
   /**

@@ -20,6 +20,7 @@ import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
 import { embeddedBatches, readHead } from "../row-api/embedded-batches.ts";
+import { EMBEDDED_TABLES } from "../row-api/embedded-tables.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import type { TableDescription } from "../row-api/table-api.ts";
@@ -270,7 +271,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     state.checkUsable(this.#scope);
     checkKey(key);
     const used = type ?? rowTypeOf(key, readHead(state, key), state.policy.keyColumn);
-    return new KeyedTable(state, this.#scope, key, used, rowPolicy(state.policy, options));
+    return new KeyedTable(EMBEDDED_TABLES, state, this.#scope, key, used, rowPolicy(state.policy, options));
   }
 
   /**

@@ -24,10 +24,9 @@ import {
 } from "../../../testkit/src/values/index.ts";
 import { isKeyType, type KeyValue, keyReader } from "../../src/arrow/key-value.ts";
 import { RowCodec } from "../../src/index.ts";
-import type { StoredRow } from "../../src/row-codec/stored-rows.ts";
-import { ChangedRow, DELETED } from "../../src/table/changed-row.ts";
 import { Rows } from "../../src/table/rows.ts";
 import { appendRows, toBatch } from "../../src/table/stored-value.ts";
+import { deletionOf, upsertOf } from "../row-changes.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 
 interface Item {
@@ -66,7 +65,7 @@ const readAll = (table: Rows) => table.batches().flatMap((batch) => items.rows(b
 
 /** The table without the row with this key. */
 function without(table: Rows, key: KeyValue): Rows {
-  return table.apply([{ key, row: DELETED, plainKey: key }], "t");
+  return table.apply([deletionOf(key)], [], "t");
 }
 
 test("any sequence of changes leaves each version equal to a Map model", () => {
@@ -203,11 +202,8 @@ test("corrupt rows are rejected before anything changes", () => {
 test("a table returns rows and chunks by row id", () => {
   const rows = Array.from({ length: 300 }, (_, id) => randomItem(new Random(id), id));
   const base = Rows.over(items.toBatch(rows), 0);
-  const put = (id: number) => {
-    const row = randomItem(new Random(-id), id);
-    return { key: id, plainKey: id, row: new ChangedRow(id, row as unknown as StoredRow, -1) };
-  };
-  const next = base.apply([put(70), { key: 65, plainKey: 65, row: DELETED }, put(1000)], "t");
+  const put = (id: number) => upsertOf(items, randomItem(new Random(-id), id));
+  const next = base.apply([put(70), deletionOf(65), put(1000)], [], "t");
   expect([next.places, next.numRows, next.has(65), next.has(300), next.has(301)]).toEqual([
     301,
     300,

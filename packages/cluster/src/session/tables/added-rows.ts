@@ -1,12 +1,21 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
-import { keyNameAfter, ownKeyOf, type TableMetadata, upsertsOf } from "@khonsu/core/tables";
+import {
+  checkUniqueKeys,
+  doRowsFit,
+  keyNameAfter,
+  ownKeyOf,
+  type TableMetadata,
+  writeRows,
+} from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { appendRows } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
-import { defaultKeyStep, mayChangeRows, stepsOf, withRows } from "../write-buffer.ts";
-import { changeRows, seenOwnHead } from "./own-tables.ts";
+import { defaultKeyStep, lastRowsOf, mayChangeRows, stepsOf, withRows } from "../write-buffer.ts";
+import { seenOwnHead } from "./own-tables.ts";
+import { ShardTable } from "./shard-table.ts";
+import { TableOperation } from "./table-operation.ts";
 
 /** Adds an upsert to the transaction, after the operations that were called before it. */
 export function queueUpsert(
@@ -58,16 +67,19 @@ export function addRows(
   const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
   const keyColumn = isDefaultKey ? (keyAfterWrites(state, key, head) ?? givenKey) : givenKey;
   const former = state.writes.get(key)?.intent;
-  const isByRow =
-    keyColumn !== undefined &&
-    mayChangeRows(former, batch, policy) &&
-    (state.hasRowBaselines(key) ||
-      (former?.kind === "rows" && former.rows.continuesWith(keyColumn, batch.schema)));
-  if (isByRow) {
-    changeRows(state, key, keyColumn, batch.schema, upsertsOf(batch, keyColumn, key), policy);
-    return;
-  }
   const isDeclared = head?.definition !== undefined;
+  if (keyColumn !== undefined && mayChangeRows(former, batch, policy)) {
+    const rows = lastRowsOf(former, keyColumn);
+    const isJoined =
+      rows !== undefined && (state.tables.isKnown(key) || doRowsFit(rows.schema, batch.schema));
+    if (isJoined || state.hasRowBaselines(key)) {
+      checkUniqueKeys(batch, keyColumn, key, false);
+      const table = new ShardTable(new TableOperation(state), key, keyColumn, rows?.schema ?? batch.schema);
+      const changes = { deleted: [], puts: batch, isPartial: isDeclared, isInsert: () => false };
+      writeRows(table, changes, policy, state.writes);
+      return;
+    }
+  }
   state.setWrite(key, withRows(former, batch, keyColumn, key, isDeclared, isDefaultKey), policy);
 }
 

@@ -1,36 +1,39 @@
 /** The writes of a transaction on a cluster that depend on the definition of their table, or change it. */
+import type { MaybePromise } from "@khonsu/core";
 import {
   applyTableChange,
+  ClientRows,
   changesNullability,
   definitionOf,
   emptyBatchOf,
+  emptyTable,
   headOf,
-  isSameKeyName,
+  keyNameAfter,
   replaceRows,
+  rowsOfBatch,
+  type Table,
   type TableChange,
   type TableMetadata,
-  upsertsOf,
   withDefinition,
 } from "@khonsu/core/tables";
-import { type ConflictPolicy, RowChange, RowsOperation, type RowWrite } from "@khonsu/core/transactions";
+import { andThen } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import { NULLABILITY_VERSION } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import {
   type Intent,
   isOfRows,
+  type MergeStep,
   onlyUpsert,
   stepsOf,
-  withChanges,
   withDefinitionChange,
 } from "../write-buffer.ts";
 
 const emptyTables = new WeakMap<TableMetadata, StoredValue>();
 
 /** A table without rows. It is the same object for the same head. */
-export function emptyTableOf(head: TableMetadata, key: string): StoredValue {
+function emptyTableOf(head: TableMetadata, key: string): StoredValue {
   let table = emptyTables.get(head);
   if (table === undefined) {
     const rows = emptyBatchOf(head.schema);
@@ -41,19 +44,25 @@ export function emptyTableOf(head: TableMetadata, key: string): StoredValue {
 }
 
 /** The columns and the definition that the key has for the transaction. */
-export async function ownHead(state: ClusterState, key: string): Promise<TableMetadata | undefined> {
-  const intent = state.writes.get(key)?.intent;
-  const isReplaced = intent?.kind === "put" || intent?.kind === "delete";
-  return headAfter(
-    intent,
-    isReplaced && state.writes.get(key)!.ownsDefinition ? undefined : await state.tables.head(key),
-    key,
-    state,
-  );
+export function ownHead(state: ClusterState, key: string): MaybePromise<TableMetadata | undefined> {
+  const written = state.writes.get(key);
+  const isReplaced = replacesValue(written?.intent) && written!.ownsDefinition === true;
+  const committed = isReplaced ? undefined : state.tables.head(key);
+  return andThen(committed, (head) => headAfter(written?.intent, head, key, state));
+}
+
+function replacesValue(intent: Intent | undefined): boolean {
+  return intent?.kind === "put" || intent?.kind === "delete";
+}
+
+/** Like `knownOwnHead`. Null if it depends on a committed table that has not been read. */
+export function certainOwnHead(state: ClusterState, key: string): TableMetadata | undefined | null {
+  const isCertain = state.tables.isKnown(key) || replacesValue(state.writes.get(key)?.intent);
+  return isCertain ? knownOwnHead(state, key) : null;
 }
 
 /** Like `ownHead`, as far as earlier reads have shown it. */
-export function knownOwnHead(state: ClusterState, key: string): TableMetadata | undefined {
+function knownOwnHead(state: ClusterState, key: string): TableMetadata | undefined {
   return headAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
 }
 
@@ -72,19 +81,38 @@ function headAfter(
   if (intent?.kind === "put") {
     const keepsDefinition =
       state.writes.get(key)!.ownsDefinition !== true && committed?.definition !== undefined;
-    return keepsDefinition ? committed : headOf(intent.value);
+    if (keepsDefinition) return committed;
+    const head = headOf(intent.value)!;
+    const { rows } = intent;
+    if (rows === undefined || head.definition !== undefined) return head;
+    return { ...head, keyColumn: keyNameAfter(head.keyColumn, rows.keyColumn) };
   }
-  let head = committed;
-  for (const step of stepsOf(intent)) {
-    if ("change" in step) head = headOf(applyTableChange(head && emptyTableOf(head, key), step.change, key));
-    else
-      head ??= {
-        schema: step instanceof RowsOperation ? step.schema : step.rows.schema,
-        definition: undefined,
-        keyColumn: step.keyColumn,
-      };
-  }
-  return head;
+  return intent?.kind === "rows" && committed !== undefined
+    ? committed
+    : stepsOf(intent).reduce((head, step) => headAfterStep(head, step, key), committed);
+}
+
+/** Each operation on a row needs the head, and row types are bound to its schema. */
+const headsOfStep = new WeakMap<MergeStep, readonly [TableMetadata | undefined, TableMetadata | undefined]>();
+
+function headAfterStep(
+  before: TableMetadata | undefined,
+  step: MergeStep,
+  key: string,
+): TableMetadata | undefined {
+  if (before !== undefined && !("change" in step)) return before;
+  const known = headsOfStep.get(step);
+  if (known !== undefined && known[0] === before) return known[1];
+  const after =
+    "change" in step
+      ? headOf(applyTableChange(before && emptyTableOf(before, key), step.change, key))
+      : {
+          schema: step instanceof ClientRows ? step.schema : step.rows.schema,
+          definition: undefined,
+          keyColumn: step.keyColumn,
+        };
+  headsOfStep.set(step, [before, after]);
+  return after;
 }
 
 /**
@@ -110,7 +138,7 @@ export async function prepareDefinition(
     const former = state.writes.get(key);
     const own =
       former?.intent.kind === "put"
-        ? { kind: "put" as const, value: ownValue(state, key, former.intent.value) }
+        ? { ...former.intent, value: ownValue(state, key, former.intent.value) }
         : former?.intent;
     // A change of the definition alone applies to whatever rows are committed by then (TB-13).
     const policy = former?.policy ?? { ...state.policy, onConflict: "replace" };
@@ -149,46 +177,32 @@ export async function requireDefinitions(state: ClusterState, key: string): Prom
  */
 export function ownValue(state: ClusterState, key: string, rows: StoredValue): StoredValue {
   const head = knownOwnHead(state, key);
-  return head?.definition === undefined || definitionOf(rows) !== undefined
-    ? rows
-    : replaceRows(emptyTableOf(head, key), rows, key);
+  if (head?.definition === undefined || definitionOf(rows) !== undefined) return rows;
+  if (ownValues.get(rows)?.head !== head)
+    ownValues.set(rows, { head, value: replaceRows(emptyTableOf(head, key), rows, key) });
+  return ownValues.get(rows)!.value;
 }
 
-/** Adds row-level writes to the transaction, each with its own baseline under read committed. */
-export function changeRows(
-  state: ClusterState,
-  table: string,
-  keyColumn: string,
-  schema: Schema,
-  writes: readonly RowWrite[],
-  policy: ConflictPolicy,
-): void {
-  const former = joinable(state, table, keyColumn);
-  const own =
-    former?.kind === "rows" && isSameKeyName(former.rows.keyColumn, keyColumn) ? former.rows : undefined;
-  const changes = writes.map((write) => {
-    const { key } = write;
-    const baselines =
-      key === null ? undefined : (own?.find(key)?.baselines ?? state.rowBaseline(table, keyColumn, key));
-    return new RowChange(write, policy, baselines);
-  });
-  state.setWrite(table, withChanges(former, table, keyColumn, schema, changes), policy);
-}
+/** Each read of a row needs the value, which is indexed once. */
+const ownValues = new WeakMap<StoredValue, { readonly head: TableMetadata; readonly value: StoredValue }>();
 
 /**
  * The transaction's write of a table, to which row changes are added. An upsert with `ignore` becomes row
  * changes too, since both would otherwise write the whole table, and any conflict would drop all their rows.
  */
-function joinable(state: ClusterState, table: string, keyColumn: string): Intent | undefined {
-  const write = state.writes.get(table);
-  // Under read committed an upsert has one basis for all its rows, which row changes cannot keep.
+export function writeToContinue(state: ClusterState, key: string, { keyColumn }: Table): Intent | undefined {
+  const write = state.writes.get(key);
+  if (write?.intent.kind === "put")
+    return { ...write.intent, value: ownValue(state, key, write.intent.value) };
+  // Under read committed an upsert has one basis for all its rows, which changes of rows cannot keep.
   const isIgnored = write?.policy.onConflict === "ignore" && state.isolation !== "read-committed";
   if (!isIgnored || write.intent.kind !== "merge" || !isOfRows(write)) return write?.intent;
   const upsert = onlyUpsert(write.intent);
   if (upsert.keyColumn !== keyColumn || upsert.rows.numRows === 0) return write.intent;
   const batch = toBatch(upsert.rows);
-  const changes = upsertsOf(batch, keyColumn, table).map(
-    (each) => new RowChange(each, write.policy, undefined),
-  );
-  return withChanges(undefined, table, keyColumn, batch.schema, changes);
+  const buffer = new ClientRows(emptyTable(key, batch.schema, undefined, keyColumn), keyColumn);
+  const { rows, source } = rowsOfBatch(buffer.table, batch, false, "ignore");
+  buffer.fill(rows);
+  if (source !== undefined) buffer.sources = [source];
+  return { kind: "rows", rows: buffer };
 }

@@ -1,12 +1,13 @@
 /** The committed definitions and index ranges that a transaction on a cluster reads. */
 
-import type { IsolationLevel } from "@khonsu/core";
+import type { IsolationLevel, MaybePromise } from "@khonsu/core";
 import {
   decodeDefinition,
   doRowsFit,
   encodeDefinition,
   encodeQuery,
   type IndexQuery,
+  type TableDefinition,
   type TableMetadata,
   type TableVersion,
   withDefinition,
@@ -65,6 +66,11 @@ export class TableReads {
     return this.#heads.get(key);
   }
 
+  /** Whether a read has shown the head, or that the table is absent. */
+  isKnown(key: string): boolean {
+    return this.#heads.has(key);
+  }
+
   /** Whether a read or `peek` has shown the head, or that the table is absent. */
   hasSeen(key: string): boolean {
     return this.#heads.has(key) || this.#peeked.has(key);
@@ -90,10 +96,13 @@ export class TableReads {
   }
 
   /** The columns and the definition. That does not count as a read yet, unless the table is absent. */
-  async head(key: string): Promise<TableMetadata | undefined> {
+  head(key: string): MaybePromise<TableMetadata | undefined> {
     const isKept =
       this.#state.isolation !== "read-committed" || this.#heads.get(key)?.definition !== undefined;
-    if (isKept && this.#heads.has(key)) return this.#heads.get(key);
+    return isKept && this.#heads.has(key) ? this.#heads.get(key) : this.#fetchHead(key);
+  }
+
+  async #fetchHead(key: string): Promise<TableMetadata | undefined> {
     const found = (await this.keepsDefinitions(key))
       ? await this.#call({ key, keyColumn: "", rows: [], query: "" })
       : undefined;
@@ -225,10 +234,22 @@ export class TableReads {
 /** Later reads need the same object, for which the results of the transaction's writes are cached. */
 const declaredValues = new WeakMap<StoredValue, StoredValue>();
 
+const DEFINITIONS_MAX = 256;
+const definitions = new Map<string, TableDefinition>();
+
+/** The same object for the same text, since tables and query builders are cached by it. */
+function definitionIn(text: string): TableDefinition {
+  if (!definitions.has(text)) {
+    if (definitions.size === DEFINITIONS_MAX) definitions.clear();
+    definitions.set(text, decodeDefinition(text));
+  }
+  return definitions.get(text)!;
+}
+
 function headIn({ definition, keyColumn }: FoundRows, schema: Schema): TableMetadata {
   return {
     schema,
-    definition: definition === undefined ? undefined : decodeDefinition(definition),
+    definition: definition === undefined ? undefined : definitionIn(definition),
     keyColumn,
   };
 }

@@ -1,5 +1,15 @@
 /** The cells of every Arrow type. This file has the types with children, and `flat-cells.ts` the others. */
-import { type Data, DataType, Dictionary, type FixedSizeList, Int32, type Union, Vector } from "apache-arrow";
+import {
+  type Data,
+  DataType,
+  Dictionary,
+  type FixedSizeList,
+  Int32,
+  type RecordBatch,
+  type Schema,
+  type Union,
+  Vector,
+} from "apache-arrow";
 import { isNullAt } from "../../arrow/bitmap.ts";
 import { asBytes, build, newArray } from "../../arrow/build-data.ts";
 import { childTypes, layoutOf } from "../../arrow/layout.ts";
@@ -31,6 +41,11 @@ export function cellTypeOf(type: DataType): CellType {
     cellTypes.set(type, cellType);
   }
   return cellType;
+}
+
+/** A row of a batch, by the types of a schema that the batch fits. */
+export function cellsOfRow({ fields }: Schema, { data }: RecordBatch, row: number): Cell[] {
+  return fields.map(({ type }, i) => cellTypeOf(type).read(data.children[i]!, row));
 }
 
 function createCellType(type: DataType): CellType {

@@ -1,0 +1,98 @@
+/** Finds one row for a transaction on a cluster, among its own writes and the committed rows. */
+import type { MaybePromise } from "@khonsu/core";
+import {
+  type CellRow,
+  doRowsFit,
+  emptyTable,
+  type PendingRow,
+  tableBy,
+  withMissingCells,
+} from "@khonsu/core/tables";
+import { andThen } from "@khonsu/core/transactions";
+import type { KeyValue, StoredValue } from "@khonsu/core/values";
+import type { Schema } from "apache-arrow";
+import type { ClusterState } from "../cluster-state.ts";
+import type { FoundRow } from "../row-reads.ts";
+import { isByRow, lastRowsOf, stepsOf } from "../write-buffer.ts";
+import { ownValue } from "./own-tables.ts";
+
+/**
+ * The row as of this call, whatever the transaction writes while it is fetched. Undefined: there is no table.
+ *
+ * @param schema the columns that the caller needs
+ */
+export function findRow(
+  state: ClusterState,
+  name: string,
+  keyColumn: string,
+  schema: Schema,
+  key: KeyValue,
+): MaybePromise<FoundRow | undefined> {
+  const written = state.writes.get(name);
+  const buffer = lastRowsOf(written?.intent, keyColumn);
+  const own = buffer?.find(key);
+  const hasOnlyRows = isByRow(written?.intent, keyColumn);
+  if (own !== undefined) own.isReadBack = true;
+  if (!hasOnlyRows) written!.isReadBack = true;
+  if (
+    own !== undefined &&
+    hasOnlyRows &&
+    (own.cells === undefined || isComplete(own, buffer!.schema, schema))
+  )
+    return { schema, cells: own.cells as CellRow | undefined };
+  const below = hasOnlyRows
+    ? committedRow(state, name, keyColumn, key)
+    : andThen(valueBelow(state, name, keyColumn), (value) => rowIn(value, name, keyColumn, key));
+  if (own === undefined) return below;
+  return andThen(below, (found) => {
+    const table = found === undefined ? buffer!.table : emptyTable(name, found.schema, undefined, keyColumn);
+    const { cells } = buffer!.rowsFor(table, [own])[0]!;
+    const complete = cells && withMissingCells(cells, found?.cells ?? []).map((cell) => cell ?? null);
+    return { schema: found?.schema ?? table.schema, cells: complete };
+  });
+}
+
+function isComplete({ cells }: PendingRow, own: Schema, needed: Schema): boolean {
+  return !cells!.includes(undefined) && doRowsFit(needed, own);
+}
+
+function committedRow(
+  state: ClusterState,
+  name: string,
+  keyColumn: string,
+  key: KeyValue,
+): MaybePromise<FoundRow | undefined> {
+  return andThen(state.committedRow(name, keyColumn, key), (seen) =>
+    seen === undefined
+      ? state.committed(name).then(({ value }) => rowIn(value, name, keyColumn, key))
+      : seen.found,
+  );
+}
+
+function rowIn(
+  value: StoredValue | undefined,
+  name: string,
+  keyColumn: string,
+  key: KeyValue,
+): FoundRow | undefined {
+  return value && { schema: value.schema, cells: tableBy(value, keyColumn, name).cellsAt(key, name) };
+}
+
+/** The whole value for the transaction, without the changes by this key that it has made last. */
+export function valueBelow(
+  state: ClusterState,
+  name: string,
+  keyColumn: string,
+): MaybePromise<StoredValue | undefined> {
+  state.refuseUploaded(name);
+  const written = state.writes.get(name);
+  const intent = written?.intent;
+  const hasRows = lastRowsOf(intent, keyColumn) !== undefined;
+  if (intent !== undefined && intent.kind !== "ensure") written!.isReadBack = true;
+  if (intent?.kind === "delete") return undefined;
+  if (intent?.kind === "put") {
+    const value = ownValue(state, name, intent.value);
+    return hasRows ? value : (intent.rows?.appliedTo(value, name) ?? value);
+  }
+  return state.applied({ kind: "merge", steps: stepsOf(intent).slice(0, hasRows ? -1 : undefined) }, name);
+}

@@ -1,0 +1,57 @@
+/** The reads and writes of `BatchTable` in a transaction on a cluster. */
+import { type BatchAccess, batchOfProjected, writeRows } from "@khonsu/core/tables";
+import { rowPolicy } from "@khonsu/core/transactions";
+import { concatWidening } from "@khonsu/core/values";
+import type { ClusterState } from "../cluster-state.ts";
+import { findRow } from "./find-row.ts";
+import { certainOwnHead, ownHead } from "./own-tables.ts";
+import { ShardTable } from "./shard-table.ts";
+import { TableOperation } from "./table-operation.ts";
+
+/** `BatchTable` reads rows only after `head` has found the table. */
+export function shardBatches(state: ClusterState, scope: number, key: string): BatchAccess {
+  const { operations } = state;
+  const policy = rowPolicy(state.policy, undefined);
+  const schemaOf = () => certainOwnHead(state, key)!.schema;
+  return {
+    defaultKey: policy.keyColumn,
+    isLocal: false,
+    isWritten: () => state.writes.get(key) !== undefined,
+    keepsInferredKeys: () => state.supportsTables(key),
+    head: () =>
+      operations.modify(
+        async () => ownHead(state, key),
+        (head) => head,
+      ),
+    find: async (keyColumn, keys) => {
+      const reads = keys.map((row) =>
+        operations.read(async () => findRow(state, key, keyColumn, schemaOf(), row)),
+      );
+      const found = (await Promise.all(reads)).filter((row) => row?.cells !== undefined);
+      // Under read committed the columns may change between two rows.
+      const parts = Map.groupBy(found, (row) => row!.schema);
+      const batches = Array.from(parts, ([schema, rows]) =>
+        batchOfProjected({ schema, rows: rows.map((row) => row!.cells!), sources: [] }),
+      );
+      return batches.length === 0 ? undefined : concatWidening(batches);
+    },
+    select: (keyColumn, query) =>
+      new TableOperation(state).finish((operation) => {
+        const open = new ShardTable(operation, key, keyColumn, schemaOf());
+        return open.table.rows.batchOfRows(open.select(open.table.indexNumber(query.index), query));
+      }),
+    readAll: () => operations.read(() => state.value(key)),
+    changesSince: (since) =>
+      operations.read(async () => {
+        // Under read committed a later write has to be based on the rows that were read (RW-11).
+        const needsRows = state.isolation === "read-committed" && !state.isReadOnly;
+        const isRemote = state.writes.get(key) === undefined && state.consistency !== "available";
+        return isRemote && !needsRows ? state.tables.changesSince(key, since) : undefined;
+      }),
+    write: (keyColumn, schema, changes) => {
+      state.checkWritable(scope);
+      const open = () => new ShardTable(new TableOperation(state), key, keyColumn, schema);
+      operations.write(() => writeRows(open(), changes, policy, state.writes));
+    },
+  };
+}

@@ -1,0 +1,202 @@
+/**
+ * A table as a transaction on a cluster sees it by one key, for `KeyedTable`.
+ *
+ * If the transaction has changed at most rows by that key, the shard supplies single rows and ranges.
+ * Otherwise the client reads the whole value, and applies the transaction's writes to it.
+ */
+import {
+  type CellRow,
+  ClientRows,
+  cellsOfRow,
+  doRowsFit,
+  emptyTable,
+  encodeQuery,
+  type IndexQuery,
+  type IndexRange,
+  type PendingRow,
+  rangeRead,
+  type Table,
+  type TableAccess,
+  type TableSource,
+  tableBy,
+  withOwnRows,
+} from "@khonsu/core/tables";
+import type { ConflictPolicy } from "@khonsu/core/transactions";
+import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
+import type { Schema } from "apache-arrow";
+import type { ClusterState } from "../cluster-state.ts";
+import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-buffer.ts";
+import { findRow, valueBelow } from "./find-row.ts";
+import { certainOwnHead, ownHead, prepareDefinition, writeToContinue } from "./own-tables.ts";
+import type { TableOperation } from "./table-operation.ts";
+
+export const SHARD_TABLES: TableSource<TableOperation> = {
+  open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
+  declared(operation, name) {
+    const head = operation.awaited("head", () => ownHead(operation.state, name));
+    return head?.definition === undefined ? undefined : head;
+  },
+  define(operation, name, change) {
+    operation.awaited("define", () => prepareDefinition(operation.state, name, change))();
+  },
+  batches(operation, _, name) {
+    const value = operation.awaited("all", () => operation.state.value(name));
+    return value && chunksOf(value);
+  },
+};
+
+export class ShardTable implements TableAccess {
+  readonly table: Table;
+  readonly exists: boolean;
+  /** A shard may have to resolve a conflict, or to create the row again. */
+  readonly writesWholeRows = true;
+  buffer: ClientRows | undefined;
+  readonly #operation: TableOperation;
+  readonly #state: ClusterState;
+  readonly #name: string;
+  /** Whether `table` has the columns of the table, and not just those that the caller expects. */
+  readonly #isKnown: boolean;
+  #written: WriteIntent | undefined;
+
+  constructor(operation: TableOperation, name: string, keyColumn: string, schema: Schema) {
+    const { state } = operation;
+    const head = certainOwnHead(state, name);
+    const actual = operation.schema;
+    const isExpected = actual === undefined || (head !== null && head?.schema === actual);
+    this.table = isExpected
+      ? emptyTable(name, head?.schema ?? schema, head?.definition, keyColumn)
+      : emptyTable(name, actual, undefined, keyColumn);
+    this.exists = head !== undefined;
+    this.#operation = operation;
+    this.#state = state;
+    this.#name = name;
+    this.#isKnown = head !== null || actual !== undefined;
+    this.#written = state.writes.get(name);
+    this.buffer = lastRowsOf(this.#written?.intent, keyColumn);
+  }
+
+  get isCurrent(): boolean {
+    return this.#written === this.#state.writes.get(this.#name);
+  }
+
+  /** A shard treats each read of rows as a read of the definition. */
+  noteRead(): void {}
+
+  rowIdOf(): number {
+    return -1;
+  }
+
+  find(key: KeyValue): CellRow | undefined {
+    const { keyColumn, schema } = this.table;
+    const found = this.#operation.awaited("row", () =>
+      findRow(this.#state, this.#name, keyColumn, schema, key),
+    );
+    if (found !== undefined) this.#expect(found.schema);
+    return found?.cells;
+  }
+
+  select(index: number, query: IndexQuery): readonly CellRow[] {
+    const buffer = this.#fittingBuffer();
+    const found = this.#selectAtShard(index, query, buffer);
+    return found ?? this.#wholeTable().selectCells(query, this.#name, buffer);
+  }
+
+  count(index: number, range: IndexRange): number {
+    const [state, name] = [this.#state, this.#name];
+    const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
+    const buffer = this.#fittingBuffer();
+    const { definition, keyColumn } = this.table;
+    if (this.#written === undefined && definition !== undefined) {
+      const found = this.#operation.awaited("count", () => state.tables.range(name, keyColumn, query, true));
+      if (found !== undefined) {
+        state.reads.rows.addQuery(name, keyColumn, encodeQuery(query));
+        return found.count;
+      }
+    }
+    return this.#selectAtShard(index, query, buffer)?.length ?? this.#wholeTable().count(range, name, buffer);
+  }
+
+  write(row: PendingRow, policy: ConflictPolicy): void {
+    const [state, name] = [this.#state, this.#name];
+    const { keyColumn } = this.table;
+    const isReadCommitted = state.isolation === "read-committed";
+    const isContinued = this.buffer?.hasColumnsOf(this.table) === true && this.isCurrent;
+    if (!isContinued) this.#startBuffer(policy);
+    else if (isReadCommitted || policy !== this.#written!.policy)
+      state.setWrite(name, this.#written!.intent, policy);
+    this.#written = state.writes.get(name);
+    const buffer = this.buffer!;
+    if (buffer.keyColumn !== keyColumn) buffer.useKey(keyColumn, state.writes);
+    if (isReadCommitted && row.key !== null)
+      row.baselines = buffer.find(row.key)?.baselines ?? state.rowBaseline(name, keyColumn, row.key);
+    buffer.write(row, state.writes);
+  }
+
+  /** Earlier rows with other columns are converted if the table's are known, and else stay a step apart. */
+  #startBuffer(policy: ConflictPolicy): void {
+    const { table } = this;
+    const former = writeToContinue(this.#state, this.#name, table);
+    const last = lastRowsOf(former, table.keyColumn);
+    const continued = last?.hasColumnsOf(table) ? last : this.#isKnown ? last?.convertedTo(table) : undefined;
+    this.buffer = continued ?? new ClientRows(table, table.keyColumn);
+    const intent = withLastRows(former, this.buffer, continued !== undefined, this.#name);
+    this.#state.setWrite(this.#name, intent, policy);
+  }
+
+  /** The buffer with the columns of the table. */
+  #fittingBuffer(): ClientRows | undefined {
+    const { buffer, table } = this;
+    return buffer === undefined || doRowsFit(table.schema, buffer.schema)
+      ? buffer
+      : buffer.convertedTo(table);
+  }
+
+  /** Undefined if the whole table has to be read. */
+  #selectAtShard(index: number, query: IndexQuery, buffer: ClientRows | undefined): CellRow[] | undefined {
+    const [state, name, { table }] = [this.#state, this.#name, this];
+    const { definition, keyColumn, primary } = table;
+    if (definition === undefined || buffer?.isPartial || !isByRow(this.#written?.intent, keyColumn))
+      return undefined;
+    // Each of the transaction's changes can remove one of the shard's rows from the range.
+    const wider = { ...query, limit: query.limit + (buffer?.rows.length ?? 0) };
+    const fetched = this.#operation.awaited(encodeQuery(wider), () =>
+      state.tables.range(name, keyColumn, wider, false),
+    );
+    if (fetched === undefined) return undefined;
+    const { head, rows, version } = fetched;
+    // Under read committed the definition may have changed since the query was built.
+    if (head.definition !== definition) this.#operation.restartWith(head.schema);
+    this.#expect(head.schema);
+    let found: CellRow[] = Array.from({ length: rows.numRows }, (_, row) =>
+      cellsOfRow(table.schema, rows, row),
+    );
+    if (buffer !== undefined) found = withOwnRows({ table, snapshot: 0, buffer }, index, query, found);
+    if (query.limit === 0) return found;
+    // A read that stopped at its limit depends only on the range up to its last row (TB-8).
+    const end =
+      found.length === query.limit ? table.indexes[index]!.layout.entryOf(found.at(-1)!) : undefined;
+    state.reads.rows.addQuery(name, keyColumn, encodeQuery({ ...query, ...rangeRead(query, end) }));
+    if (buffer === undefined && state.isolation !== "read-committed") return found;
+    for (const cells of found) {
+      const key = primary.layout.keyOf(cells)!;
+      const own = this.buffer?.find(key);
+      if (own !== undefined) own.isReadBack = true;
+      // A later write of the row is based on this read (RW-11).
+      else if (state.isolation === "read-committed")
+        state.reads.rows.add(name, keyColumn, key, { version, found: undefined });
+    }
+    return found;
+  }
+
+  /** The table below the buffer. All of it counts as read. */
+  #wholeTable(): Rows {
+    const { keyColumn } = this.table;
+    const value = this.#operation.awaited("below", () => valueBelow(this.#state, this.#name, keyColumn));
+    if (value !== undefined) this.#expect(value.schema);
+    return tableBy(value ?? this.table.rows.toBatch(), keyColumn, this.#name);
+  }
+
+  #expect(schema: Schema): void {
+    if (!doRowsFit(this.table.schema, schema)) this.#operation.restartWith(schema);
+  }
+}

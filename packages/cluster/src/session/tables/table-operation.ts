@@ -1,0 +1,77 @@
+/**
+ * Runs a method of `KeyedTable`, which is synchronous, on a table whose rows have to be fetched. A read that
+ * is missing ends the attempt, and the method runs again once the result has arrived. Most attempts need no
+ * request, because the transaction has read the row before.
+ */
+import type { MaybePromise } from "@khonsu/core";
+import type { Schema } from "apache-arrow";
+import type { ClusterState } from "../cluster-state.ts";
+
+/** Thrown to end an attempt. It is no `Error`, since a stack trace would cost more than the attempt. */
+export class MissingRead {
+  /** Resolves when the operation can run again. */
+  readonly arrival: Promise<unknown>;
+
+  constructor(arrival: Promise<unknown>) {
+    this.arrival = arrival;
+  }
+}
+
+export class TableOperation {
+  readonly state: ClusterState;
+  /** Set if the rows that were read have other columns than the transaction expected. */
+  schema: Schema | undefined = undefined;
+  #results: Map<string, unknown> | undefined = undefined;
+
+  constructor(state: ClusterState) {
+    this.state = state;
+  }
+
+  /** The scope of the handle was checked at the call. It may have ended since, if that was not awaited. */
+  checkUsable(): void {
+    this.state.checkUsable(this.state.scope);
+  }
+
+  checkWritable(): void {
+    this.state.checkWritable(this.state.scope);
+  }
+
+  /**
+   * The result of a read.
+   *
+   * @param name identifies the read in later attempts
+   * @throws MissingRead
+   */
+  awaited<T>(name: string, read: () => MaybePromise<T>): T {
+    if (this.#results?.has(name) === true) return this.#results.get(name) as T;
+    const result = read();
+    if (!(result instanceof Promise)) return result;
+    this.#results ??= new Map();
+    throw new MissingRead(result.then((value) => this.#results!.set(name, value)));
+  }
+
+  /** @throws MissingRead */
+  restartWith(schema: Schema): never {
+    // Under read committed two reads may be of different versions, so both are repeated.
+    if (this.schema !== undefined) this.#results = undefined;
+    this.schema = schema;
+    throw new MissingRead(Promise.resolve());
+  }
+
+  attempt<T>(run: (operation: this) => T): T | MissingRead {
+    try {
+      return run(this);
+    } catch (error) {
+      if (error instanceof MissingRead) return error;
+      throw error;
+    }
+  }
+
+  /** Repeats `run` until it has a result. @param first the outcome of an attempt that was already made */
+  async finish<T>(run: (operation: this) => T, first?: MissingRead): Promise<T> {
+    for (let result = first ?? this.attempt(run); ; result = this.attempt(run)) {
+      if (!(result instanceof MissingRead)) return result;
+      await result.arrival;
+    }
+  }
+}

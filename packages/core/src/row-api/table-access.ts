@@ -1,0 +1,58 @@
+/** What `KeyedTable` needs from a kind of store. The embedded store and the client of a cluster supply it. */
+import type { RecordBatch, Schema } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
+import type { Table } from "../engine/table.ts";
+import type { Found } from "../engine/table-reader.ts";
+import type { IndexQuery, IndexRange } from "../table-index/index-range.ts";
+import type { Define } from "../table-rules/table-change.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { TableMetadata } from "./table-metadata.ts";
+
+/**
+ * A table as one transaction sees it by one key. Reads include its own writes, and are recorded.
+ *
+ * @internal
+ */
+export interface TableAccess {
+  /** Defines the positions of cells and the numbers of indexes. Only an embedded store has rows in it. */
+  readonly table: Table;
+  /** The transaction's changes on top of the table. */
+  readonly buffer: RowBuffer | undefined;
+  /** False if the table is known to be absent. */
+  readonly exists: boolean;
+  /** False once the table has to be opened again. */
+  readonly isCurrent: boolean;
+  /** Whether an update writes all columns of its row type. */
+  readonly writesWholeRows: boolean;
+  /** Records a read of the definition, which each other read includes. */
+  noteRead(): unknown;
+  find(key: KeyValue): Found | undefined;
+  /** @param index the number of the query's index */
+  select(index: number, query: IndexQuery): readonly Found[];
+  count(index: number, range: IndexRange): number;
+  /** The id that `PendingRow.seenRowId` may have for a row that was found. */
+  rowIdOf(found: Found | undefined): number;
+  write(row: PendingRow, policy: ConflictPolicy): void;
+}
+
+/** @internal */
+export interface UsableState {
+  checkUsable(scope: number): void;
+  checkWritable(scope: number): void;
+}
+
+/**
+ * The tables of a kind of store. The functions take the transaction, so that it needs no further object.
+ *
+ * @internal
+ */
+export interface TableSource<S extends UsableState = UsableState> {
+  /** @param schema the columns of the table if the key is absent */
+  open(state: S, name: string, keyColumn: string, schema: Schema): TableAccess;
+  /** Undefined unless the table is declared. */
+  declared(state: S, name: string): TableMetadata | undefined;
+  define(state: S, name: string, change: Define): void;
+  /** All rows; undefined if the key is absent. */
+  batches(state: S, scope: number, name: string): readonly RecordBatch[] | undefined;
+}
