@@ -57,8 +57,8 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   }
   if (hasUniqueCells)
     for (const number of table.uniqueIndexes) checkUnique(table, table.indexes[number]!, rows);
-  const ordered = table.rows.ordered && newOrderOf(table.rows, rows, buffer);
-  const record = new TableWrite(table, rows, keyColumn, ordered);
+  const ordered = table.rows.ordered === undefined ? undefined : newOrderOf(table.rows, rows, buffer);
+  const record = TableWrite.of(table, rows, keyColumn, ordered);
   checkCapacity(table, record);
   return record;
 }

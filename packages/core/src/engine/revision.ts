@@ -316,7 +316,7 @@ function recordOf(table: Table, records: readonly UndoRecord[]): ChangeRecord {
     cells: after,
     rowId: key === null ? -1 : table.primary.find(key),
   }));
-  return new TableWrite(table, changes, table.keyColumn, undefined);
+  return TableWrite.of(table, changes, table.keyColumn, undefined);
 }
 
 /** A reader serves one request, so it has nothing to remember. */

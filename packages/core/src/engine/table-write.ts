@@ -20,15 +20,39 @@ export class TableWrite implements ChangeRecord, RowWrites {
   declare segment: HistorySegment | undefined;
   declare private keys: Set<RowChange["key"]> | undefined;
 
-  constructor(table: Table, changes: readonly RowChange[], keyColumn: string, ordered: NewOrder | undefined) {
+  private constructor(
+    table: Table,
+    changes: readonly RowChange[],
+    keyColumn: string,
+    ordered: NewOrder | undefined,
+    size: number,
+    hasEffect: boolean,
+  ) {
     this.table = table;
     this.changes = changes;
     this.keyColumn = keyColumn;
     this.ordered = ordered;
-    this.size = sizeOf(changes, table.rows.sizedPositions);
-    this.hasEffect = hasEffect(changes);
+    this.size = size;
+    this.hasEffect = hasEffect;
     this.segment = undefined;
     this.keys = undefined;
+  }
+
+  /** The loop is not in the constructor, because V8 would then construct the object in a generic way. */
+  static of(table: Table, changes: readonly RowChange[], keyColumn: string, ordered?: NewOrder): TableWrite {
+    const positions = table.rows.sizedPositions;
+    let size = 0;
+    let hasEffect = false;
+    for (let i = 0; i < changes.length; i++) {
+      const { cells, rowId } = changes[i]!;
+      if (cells !== undefined || rowId >= 0) hasEffect = true;
+      if (cells === undefined) continue;
+      for (let j = 0; j < positions.length; j++) {
+        const cell = cells[positions[j]!];
+        if (cell !== undefined) size += typeof cell === "string" ? cell.length : sizeOfCell(cell);
+      }
+    }
+    return new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
   }
 
   apply(timestamp: number, earliestOut: number, tracker: RowTracker | undefined): void {
@@ -55,23 +79,4 @@ export class TableWrite implements ChangeRecord, RowWrites {
       });
     });
   }
-}
-
-function hasEffect(changes: readonly RowChange[]): boolean {
-  for (let i = 0; i < changes.length; i++)
-    if (changes[i]!.rowId >= 0 || changes[i]!.cells !== undefined) return true;
-  return false;
-}
-
-/** The size of the cells at these positions. */
-function sizeOf(changes: readonly RowChange[], positions: readonly number[]): number {
-  let size = 0;
-  for (let i = 0; i < changes.length; i++) {
-    const { cells } = changes[i]!;
-    for (let j = 0; cells !== undefined && j < positions.length; j++) {
-      const cell = cells[positions[j]!];
-      if (cell !== undefined) size += sizeOfCell(cell);
-    }
-  }
-  return size;
 }

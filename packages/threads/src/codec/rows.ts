@@ -33,7 +33,7 @@ export function readRecord(reader: Reader, table: Table): TableWrite {
   const keyColumn = (flags & Flag.keyColumn) === 0 ? table.keyColumn : reader.text();
   const batches = (flags & Flag.ordered) === 0 ? undefined : readBatches(reader);
   const ordered = batches && { values: table.rows.orderedWith(batches)!, batches };
-  return new TableWrite(table, decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
+  return TableWrite.of(table, decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
 }
 
 /** Rows by key, for a table that the commit itself creates or copies, so that they have no ids yet. */
