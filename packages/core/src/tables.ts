@@ -9,7 +9,6 @@ export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy, rowsOfBatch } from "./engine/batch-rows.ts";
 export { bindingOf, bindTable } from "./engine/cell-binding.ts";
 export { type CellRow, withMissingCells } from "./engine/cells/cell.ts";
-export { cellsOfRow } from "./engine/cells/cell-types.ts";
 export { withOwnRows } from "./engine/range-scan.ts";
 export type { Baselines, PendingRow, Savepoints } from "./engine/row-buffer.ts";
 export type { Table } from "./engine/table.ts";

@@ -113,6 +113,8 @@ export class ClusterNode {
       self,
       leaderOf,
       clockOf: (shard) => this.#hosted.get(shard)?.replica.log.machine.clock,
+      readLocally: (shard, at, read, epoch) =>
+        this.#isClosed ? undefined : this.#hosted.get(shard)?.replica.readLocally(at, read, epoch),
       onClockSkew: () => this.clock.doubt(),
     });
     this.coordinators = new CoordinatorDriver({

@@ -9,7 +9,7 @@ import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
 import type { CommitRequest, ServedResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
-import type { ShardAccess } from "../ports/shard-access.ts";
+import type { LocalRead, ShardAccess } from "../ports/shard-access.ts";
 import type { Transport } from "../ports/transport.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
@@ -27,6 +27,7 @@ export interface RouterOptions {
    * The clock of the replica on this node, if there is one. It can serve reads at any snapshot up to there.
    */
   readonly clockOf?: (shard: number) => CommitTimestamp | undefined;
+  readonly readLocally?: LocalRead;
   /** Called when a shard has rejected a timestamp as too far ahead. */
   readonly onClockSkew?: () => void;
   /** The timeout for one node, in milliseconds. Default 2,000. */
@@ -56,6 +57,7 @@ interface PendingCall {
 
 /** @internal */
 export class Router implements ShardAccess {
+  readonly readLocally: LocalRead | undefined;
   readonly #options: RouterOptions;
   readonly #callMs: number;
   readonly #totalMs: number;
@@ -67,6 +69,7 @@ export class Router implements ShardAccess {
   readonly #avoided = new Map<number, { readonly node: number; readonly until: number }>();
 
   constructor(options: RouterOptions) {
+    this.readLocally = options.readLocally;
     this.#options = options;
     this.#timer = new EarliestTimer(options.runtime, (now) => this.#giveUp(now));
     this.#callMs = options.callMs ?? 2000;

@@ -4,8 +4,10 @@
  * and runs the same sessions.
  */
 import type { Result, TransactionId } from "@khonsu/2pc";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Refusal } from "../shard/refusal.ts";
-import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
+import type { FoundCells } from "../shard/tables/table-queries.ts";
+import type { Commitment, RowsRead, ShardTransaction } from "../shard/transaction.ts";
 import type { ServedResponse, ShardRequest } from "./messages.ts";
 import type { KeyPlacement } from "./placement.ts";
 
@@ -18,7 +20,17 @@ export interface ShardAccess {
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
   ask(shard: number, request: ShardRequest, timeoutMs?: number): Promise<ServedResponse>;
+  /** Reads a few rows from a replica in this process. Undefined if that takes a request. @internal */
+  readonly readLocally?: LocalRead | undefined;
 }
+
+/** @internal */
+export type LocalRead = (
+  shard: number,
+  at: CommitTimestamp,
+  read: RowsRead,
+  epoch: number | undefined,
+) => FoundCells | undefined;
 
 export type CommitResult = Result<Commitment, Refusal>;
 

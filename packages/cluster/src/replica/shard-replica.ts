@@ -20,9 +20,12 @@ import {
   type ReadRequest,
   type ReadResult,
   readAt,
+  readCellsAt,
   readNewest,
 } from "../shard/read.ts";
 import type { Applied, Prepared, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
+import type { FoundCells } from "../shard/tables/table-queries.ts";
+import type { RowsRead } from "../shard/transaction.ts";
 import { ROWS_VERSION, requiredVersion } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
@@ -138,6 +141,14 @@ export class ShardReplica {
 
   get consensus(): Consensus {
     return this.#options.consensus;
+  }
+
+  /** See `ShardAccess.readLocally`. */
+  readLocally(at: CommitTimestamp, read: RowsRead, epoch: number | undefined): FoundCells | undefined {
+    const { log } = this.#options;
+    const found = readCellsAt(log.machine, at, read, epoch);
+    if (found !== undefined) log.loadSampler.note({ keys: [], ranges: [], rows: [read] });
+    return found;
   }
 
   /** Serves a request. Never rejects. */

@@ -6,18 +6,23 @@
 
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { type Baselines, cellsOfRow, doRowsFit, ownKeyOf } from "@khonsu/core/tables";
-import { type ConflictPolicy, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
-import { type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
+import { type Baselines, doRowsFit, ownKeyOf } from "@khonsu/core/tables";
+import { andThen, type ConflictPolicy, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
+import { type KeyValue, RowList, type StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
-import { decodeRows } from "../shard/rows-change.ts";
 import type { Moved } from "../shard/shard-migration.ts";
-import type { FoundRows } from "../shard/tables/table-queries.ts";
-import { type PointRead, ROWS_VERSION, type RowsRead, TABLES_VERSION } from "../shard/transaction.ts";
+import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
+import {
+  type PointRead,
+  RECORDS_VERSION,
+  ROWS_VERSION,
+  type RowsRead,
+  TABLES_VERSION,
+} from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { reportedVersion, versionOfOwner } from "./feature-versions.ts";
@@ -27,6 +32,7 @@ import { type Part, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./rescue-snapshot.ts";
 import type { SeenRow } from "./row-reads.ts";
+import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
 import { TableReads } from "./tables/table-reads.ts";
@@ -125,6 +131,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #lastReadAt = 0;
   #isRenewed = false;
   #tables: TableReads | undefined = undefined;
+  #rowRequests: RowRequests | undefined = undefined;
 
   constructor(host: ClusterHost, options: ClusterStateOptions) {
     super(host, options.isManaged);
@@ -364,37 +371,52 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isNewest = this.isolation === "read-committed";
     const known = isNewest ? undefined : this.reads.rows.get(table, keyColumn, row);
     if (known !== undefined || (!isNewest && this.reads.get(table) !== undefined)) return known;
-    return this.#fetchRow(table, keyColumn, row);
+    if (this.supportsTables(table)) return this.#fetchRow(table, keyColumn, row);
+    return this.takesRows(table).then((takesRows) =>
+      takesRows ? this.#fetchRow(table, keyColumn, row) : undefined,
+    );
   }
 
-  async #fetchRow(table: string, keyColumn: string, row: KeyValue): Promise<SeenRow | undefined> {
-    if (!this.supportsTables(table) && !(await this.takesRows(table))) return undefined;
-    const query = this.supportsTables(table) ? "" : undefined;
-    const response = await this.fetchRows({ key: table, keyColumn, rows: [row], query });
-    const { found, version } = response;
-    // The table has no such column, or a key is duplicated. Reading the whole table shows which.
-    if (found === undefined && version > 0) return undefined;
-    this.followKeys();
-    let seen: SeenRow = { version, found: undefined };
-    if (found !== undefined) {
-      const batch = toBatch(decodeRows(found));
-      const head = query === undefined ? undefined : this.tables.note(response, batch);
+  #fetchRow(key: string, keyColumn: string, row: KeyValue): MaybePromise<SeenRow | undefined> {
+    const query = this.supportsTables(key) ? "" : undefined;
+    return andThen(this.fetchCells({ key, keyColumn, rows: [row], query }), (response) => {
+      const { found, version } = response;
+      // The table has no such column, or a key is duplicated. Reading the whole table shows which.
+      if (found === undefined && version > 0) return undefined;
+      const head = found && query !== undefined ? this.tables.note(response, found.schema) : undefined;
       // Each response with nested columns has its own schema, to which the row type would be bound again.
-      const { schema } = head !== undefined && doRowsFit(head.schema, batch.schema) ? head : batch;
-      seen = {
-        version,
-        found: { schema, cells: batch.numRows === 0 ? undefined : cellsOfRow(schema, batch, 0) },
-      };
+      const columns = head !== undefined && doRowsFit(head.schema, found!.schema) ? head : found;
+      const seen = { version, found: columns && { schema: columns.schema, cells: found!.rows[0] } };
+      this.reads.rows.add(key, keyColumn, row, seen);
+      return seen;
+    });
+  }
+
+  /** Like `fetchRows`. A replica in this process serves it at once, if it has reached the snapshot. */
+  fetchCells(read: RowsRead): MaybePromise<FoundCells> {
+    const { seen, shards } = this.host;
+    const { snapshot } = this;
+    const keys = this.followKeys();
+    const shard = (keys ?? shards.placement).shardOf(read.key);
+    this.#checkAlive();
+    const local =
+      snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
+    if (local === undefined) {
+      const takesRecords = reportedVersion(shards, shard) >= RECORDS_VERSION || undefined;
+      return this.fetchRows({ ...read, takesRecords }).then(withCells);
     }
-    this.reads.rows.add(table, keyColumn, row, seen);
-    return seen;
+    this.#noteRead();
+    this.reads.requests++;
+    this.isFresh = false;
+    seen.note(shard, snapshot!);
+    return local;
   }
 
   async fetchRows(read: RowsRead): Promise<FoundRows> {
-    const response = await this.#atOwner(read.key, (part) =>
-      this.fetch(part, { keys: [], ranges: [], rows: [read] }),
-    );
-    return response.rows![0]!;
+    this.#rowRequests ??= new RowRequests((part, request) => this.fetch(part, request));
+    const found = await this.#atOwner(read.key, (part) => this.#rowRequests!.read(part, read));
+    this.followKeys();
+    return found;
   }
 
   /** Whether the shard of `key` accepts row-level changes. */
@@ -526,6 +548,18 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
 export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
   return { shard, version, value: value?.borrow() };
+}
+
+function withCells({ count, definition, found, key, keyColumn, version }: FoundRows): FoundCells {
+  const list = found && new RowList(found);
+  return {
+    key,
+    version,
+    definition,
+    keyColumn,
+    count,
+    found: list && { schema: list.schema, rows: list.cells },
+  };
 }
 
 function unexpected(request: string, kind: string): Error {

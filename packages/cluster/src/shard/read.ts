@@ -6,7 +6,7 @@
 
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import type { KeyValue } from "@khonsu/core/values";
+import { type KeyValue, RowList } from "@khonsu/core/values";
 import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./blockers.ts";
 import { readFootprint } from "./footprint.ts";
 import { type AssumedOutcome, AssumedOutcomes } from "./rescue.ts";
@@ -14,8 +14,8 @@ import { unchangedSince } from "./row-conflicts.ts";
 import type { ShardMigration } from "./shard-migration.ts";
 import { RowError, type ShardValue } from "./shard-value.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
-import type { FoundRows } from "./tables/table-queries.ts";
-import { findChanges, runTableQuery } from "./tables/table-queries.ts";
+import type { FoundCells, FoundRows } from "./tables/table-queries.ts";
+import { findCells, findChanges, runTableQuery } from "./tables/table-queries.ts";
 import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 
@@ -106,6 +106,30 @@ export function readAt(
   const assumed = new AssumedOutcomes(shard, timestamp, request.assumed);
   if (assumed.isContradicted) return { kind: "snapshot-too-old", floor: versions.gcThreshold };
   return readVisible(shard, timestamp, request, (each) => !assumed.has(each.id) && counts(each), assumed);
+}
+
+/**
+ * Like `readAt`, for a client in the process of the replica, which needs no bytes. Undefined unless the rows
+ * are few and can be read at once. `readAt` then tells why.
+ */
+export function readCellsAt(
+  shard: ShardStateMachine,
+  timestamp: CommitTimestamp,
+  read: RowsRead,
+  epoch: number | undefined,
+): FoundCells | undefined {
+  const { versions, clock, migration } = shard;
+  const isServed =
+    timestamp >= versions.gcThreshold && timestamp <= clock && migration.refuse(epoch) === undefined;
+  const counts = (prepared: Prepared) => prepared.timestamp <= timestamp;
+  if (!isServed || preparedOn(shard, { reads: [], ranges: [], rows: [read] }, counts).length > 0)
+    return undefined;
+  const { key } = read;
+  const visible = versions.at(key, timestamp);
+  const found = visible?.value && findCells(visible.value, read);
+  if (found === undefined) return undefined;
+  const { definition, keyColumn } = visible!.value!;
+  return { key, version: versions.identityOf(visible), found, definition, keyColumn, count: undefined };
 }
 
 /**
@@ -261,13 +285,17 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
   if (visible?.value === undefined) return { key, version, since: at, found: undefined };
   if (query !== undefined && read.changedSince !== undefined)
     return { key, version, since: visible.timestamp, ...findChanges(shard, visible.value, version, read) };
-  if (query !== undefined && rows.length === 0) {
-    return { key, version, since: visible.timestamp, ...runTableQuery(visible.value, read) };
-  }
-  const found = findOrNone(visible.value, rows, keyColumn, key);
-  const response = { key, version, since: unchangedSince(visible, keyColumn, rows), found };
+  const cells = read.takesRecords === true ? findCells(visible.value, read) : undefined;
+  const record = cells && RowList.encode(cells.schema, cells.rows);
   const { definition, keyColumn: own } = visible.value;
-  return query === undefined ? response : { ...response, definition, keyColumn: own };
+  if (query !== undefined && rows.length === 0) {
+    const result = record && { found: record, definition, keyColumn: own, count: cells!.rows.length };
+    return { key, version, since: visible.timestamp, ...(result ?? runTableQuery(visible.value, read)) };
+  }
+  const found = record ?? findOrNone(visible.value, rows, keyColumn, key);
+  const since = unchangedSince(visible, keyColumn, rows);
+  if (query === undefined) return { key, version, since, found };
+  return { key, version, since, found, definition, keyColumn: own };
 }
 
 function toEntry(shard: ShardStateMachine, key: string, version: Version<ShardValue> | undefined): ReadEntry {

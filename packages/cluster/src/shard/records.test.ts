@@ -3,7 +3,7 @@ import { rowType } from "@khonsu/core";
 import { Table as EngineTable, RowStore } from "@khonsu/core/engine";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeTableChange } from "@khonsu/core/tables";
-import { appendRows, decodeBatches, toBatch } from "@khonsu/core/values";
+import { appendRows, decodeBatches, RowList, toBatch } from "@khonsu/core/values";
 import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { encodeList } from "../../../core/test/row-changes.ts";
@@ -11,7 +11,7 @@ import { change, merge, put, range, restored, TableLog } from "../../test/table-
 import { toSeen } from "../session/cluster-state.ts";
 import { changedRows, WatchedTables } from "../watch/watched-tables.ts";
 import { changesAfter } from "./changes.ts";
-import { readAt } from "./read.ts";
+import { readAt, readCellsAt } from "./read.ts";
 import { stateHash } from "./state-hash.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 import {
@@ -159,4 +159,29 @@ test("TX-53: the undo log ends at the GC threshold", () => {
   const areLogged = values.map((value) => log.value.changesSince(value) !== undefined);
   expect(areLogged).toEqual([false, false, true, true, true]);
   expect(Item.rows(decodeBatches(values[0]!.find([1], "id", ""))[0]!)).toEqual([{ id: 1, count: 0 }]);
+});
+
+test("TX-52: a read gets a record only if it allows one", () => {
+  const { machine } = logOf();
+  const [record, stream] = [true, undefined].map((takesRecords) => {
+    const rows = [{ key: "table", keyColumn: "id", rows: [2, 9, 1], takesRecords }];
+    const result = readAt(machine, machine.clock, { keys: [], ranges: [], rows });
+    return result.kind === "read" ? result.rows![0]!.found! : expect.unreachable();
+  });
+  expect([record!, stream!].map(RowList.isRecord)).toEqual([true, false]);
+  expect(new RowList(record!).cells).toEqual(new RowList(stream!).cells);
+});
+
+test("TX-18: a client in the replica's process reads at once only what no commit can change any more", () => {
+  const log = logOf();
+  const cellsAt = (row: number, ahead = 0, epoch?: number) => {
+    const at = (log.machine.clock + ahead) as CommitTimestamp;
+    return readCellsAt(log.machine, at, { key: "table", keyColumn: "id", rows: [row] }, epoch)?.found?.rows;
+  };
+  log.commit(record([1], 5));
+  expect([cellsAt(1), cellsAt(1, -1), cellsAt(9)]).toEqual([[[1, 5]], [[1, 0]], []]);
+  expect([cellsAt(1, 1), cellsAt(1, 0, 7)]).toEqual([undefined, undefined]);
+  log.prepare(record([1], 6));
+  log.commit(record([2], 7));
+  expect([cellsAt(1), cellsAt(2)]).toEqual([undefined, [[2, 7]]]);
 });

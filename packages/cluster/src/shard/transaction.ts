@@ -35,6 +35,8 @@ export interface RowsRead {
    * With a query: asks for the rows that differ from this version, in place of its range. 0 for no version.
    */
   readonly changedSince?: number | undefined;
+  /** From `RECORDS_VERSION` on, and only in a read: whether the response may be a `RowList`. */
+  readonly takesRecords?: boolean | undefined;
 }
 
 /** Rows to add to the value of the key. */

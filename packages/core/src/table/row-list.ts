@@ -1,5 +1,5 @@
 /**
- * The rows that a transaction of a cluster puts, or the keys that it deletes, as bytes. A few rows with flat
+ * The rows that a transaction of a cluster reads or puts, or the keys that it deletes. A few rows with flat
  * columns are a change record, which a table applies without building a batch. Any others are a result of
  * `encodeBatches`. docs/internals/spec/change-record.md has the format.
  */
@@ -9,7 +9,7 @@ import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { type Cell, type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import { ByteReader, ByteWriter } from "../engine/cells/cell-codec.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import { cellsOfRow, cellTypeOf } from "../engine/cells/cell-types.ts";
 import { type CellType, readNaN, writeNaN } from "../engine/cells/flat-cells.ts";
 import { decodeChanges, encodeChanges } from "../engine/change-record.ts";
 import { IndexLayout } from "../engine/indexes/index-layout.ts";
@@ -59,8 +59,8 @@ export class RowList {
 
   /** The rows as a change record; undefined if they do not suit one. */
   static encode(schema: Schema, rows: readonly CellRow[]): Uint8Array | undefined {
-    if (rows.length === 0 || rows.length > RECORD_ROWS_MAX || !suitsRecord(schema)) return undefined;
-    const types = schema.fields.map(({ type }) => cellTypeOf(type));
+    const types = recordTypesOf(schema);
+    if (rows.length === 0 || rows.length > RECORD_ROWS_MAX || types === undefined) return undefined;
     if (sizeOfCell(rows) > RECORD_BYTES_MAX || !rows.every((cells) => fits(cells, types, schema)))
       return undefined;
     writer.clear();
@@ -80,6 +80,13 @@ export class RowList {
   /** The cells of the rows; undefined unless the bytes are a change record. */
   get rows(): readonly CellRow[] | undefined {
     return this.#decoded()?.rows;
+  }
+
+  /** Like `rows`, of any bytes. @throws KhonsuError as `batch` */
+  get cells(): readonly CellRow[] {
+    if (this.rows !== undefined) return this.rows;
+    const { batch } = this;
+    return Array.from({ length: batch.numRows }, (_, row) => cellsOfRow(batch.schema, batch, row));
   }
 
   get schema(): Schema {
@@ -151,21 +158,22 @@ function columnsAt(reader: ByteReader): Columns {
 
 function columnsOf(message: Uint8Array): Columns {
   const schema = decodeSchema(message);
-  if (!suitsRecord(schema)) throw new RangeError("its columns are not flat and narrow");
-  const types = schema.fields.map(({ type }) => cellTypeOf(type));
+  const types = recordTypesOf(schema);
+  if (types === undefined) throw new RangeError("its columns are not flat and narrow");
   return { message: new Uint8Array(message), schema, types, layouts: new Map() };
 }
 
-const suitable = new WeakMap<Schema, boolean>();
+const recordTypes = new WeakMap<Schema, readonly CellType[] | undefined>();
 
-/** A key is found by the names of its columns, so these must differ. */
-function suitsRecord(schema: Schema): boolean {
-  if (!suitable.has(schema)) {
+/** Undefined if the columns suit no record. A key is found by their names, so these must differ. */
+function recordTypesOf(schema: Schema): readonly CellType[] | undefined {
+  if (!recordTypes.has(schema)) {
     const isNarrow = schema.fields.every(({ type }) => new Data(type, 0, 0, 0).stride <= COLUMN_WIDTH_MAX);
     const hasNames = new Set(schema.names).size === schema.fields.length;
-    suitable.set(schema, isNarrow && hasNames && flatSchemaOf(schema) !== undefined);
+    const isSuitable = isNarrow && hasNames && flatSchemaOf(schema) !== undefined;
+    recordTypes.set(schema, isSuitable ? schema.fields.map(({ type }) => cellTypeOf(type)) : undefined);
   }
-  return suitable.get(schema)!;
+  return recordTypes.get(schema);
 }
 
 /** Whether a table that stores the cells would read the same ones. Its indexes rely on that. */

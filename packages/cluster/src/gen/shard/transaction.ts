@@ -116,6 +116,7 @@ type RowsReadMessage = {
   readonly query?: string | undefined;
   readonly isCountOnly?: boolean | undefined;
   readonly changedSince?: number | undefined;
+  readonly takesRecords?: boolean | undefined;
 };
 export type RowsRead = ReturnType<typeof hooks.checkRowsRead>;
 export const RowsRead: wire.Codec<RowsRead> = {
@@ -127,6 +128,7 @@ export const RowsRead: wire.Codec<RowsRead> = {
     if (value.query !== undefined) wire.writeText(writer, 4, value.query);
     if (value.isCountOnly) writer.presentUint(5, value.isCountOnly ? 1 : 0);
     if (value.changedSince !== undefined) writer.presentUint(6, value.changedSince);
+    if (value.takesRecords) writer.presentUint(7, value.takesRecords ? 1 : 0);
   },
   read(reader) {
     let $key: RowsReadMessage["key"] | undefined;
@@ -135,6 +137,7 @@ export const RowsRead: wire.Codec<RowsRead> = {
     let $query: RowsReadMessage["query"] | undefined;
     let $isCountOnly: RowsReadMessage["isCountOnly"] | undefined;
     let $changedSince: RowsReadMessage["changedSince"] | undefined;
+    let $takesRecords: RowsReadMessage["takesRecords"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -144,12 +147,13 @@ export const RowsRead: wire.Codec<RowsRead> = {
         case 4: seen = wire.once(reader, seen, 8, "RowsRead.query"); $query = reader.string(); break;
         case 5: seen = wire.once(reader, seen, 16, "RowsRead.isCountOnly"); $isCountOnly = (reader.bool()) || undefined; break;
         case 6: seen = wire.once(reader, seen, 32, "RowsRead.changedSince"); $changedSince = reader.uint(); break;
+        case 7: seen = wire.once(reader, seen, 64, "RowsRead.takesRecords"); $takesRecords = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`RowsRead has field ${field}`);
       }
     }
     if ($key === undefined) throw reader.malformed("RowsRead has no key");
     if ($keyColumn === undefined) throw reader.malformed("RowsRead has no keyColumn");
-    const value: wire.Mutable<RowsReadMessage> = { key: $key, keyColumn: $keyColumn, rows: $rows, query: $query, isCountOnly: $isCountOnly, changedSince: $changedSince };
+    const value: wire.Mutable<RowsReadMessage> = { key: $key, keyColumn: $keyColumn, rows: $rows, query: $query, isCountOnly: $isCountOnly, changedSince: $changedSince, takesRecords: $takesRecords };
     return hooks.checkRowsRead(value);
   },
 };

@@ -7,7 +7,6 @@
 import {
   type CellRow,
   ClientRows,
-  cellsOfRow,
   doRowsFit,
   emptyTable,
   encodeQuery,
@@ -152,7 +151,11 @@ export class ShardTable implements TableAccess {
   }
 
   /** Undefined if the whole table has to be read. */
-  #selectAtShard(index: number, query: IndexQuery, buffer: ClientRows | undefined): CellRow[] | undefined {
+  #selectAtShard(
+    index: number,
+    query: IndexQuery,
+    buffer: ClientRows | undefined,
+  ): readonly CellRow[] | undefined {
     const [state, name, { table }] = [this.#state, this.#name, this];
     const { definition, keyColumn, primary } = table;
     if (definition === undefined || buffer?.isPartial || !isByRow(this.#written?.intent, keyColumn))
@@ -167,10 +170,8 @@ export class ShardTable implements TableAccess {
     // Under read committed the definition may have changed since the query was built.
     if (head.definition !== definition) this.#operation.restartWith(head.schema);
     this.#expect(head.schema);
-    let found: CellRow[] = Array.from({ length: rows.numRows }, (_, row) =>
-      cellsOfRow(table.schema, rows, row),
-    );
-    if (buffer !== undefined) found = withOwnRows({ table, snapshot: 0, buffer }, index, query, found);
+    const found =
+      buffer === undefined ? rows : withOwnRows({ table, snapshot: 0, buffer }, index, query, rows);
     if (query.limit === 0) return found;
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
     const end =

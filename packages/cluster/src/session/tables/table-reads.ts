@@ -2,6 +2,7 @@
 
 import type { IsolationLevel, MaybePromise } from "@khonsu/core";
 import {
+  type CellRow,
   decodeDefinition,
   doRowsFit,
   encodeDefinition,
@@ -12,11 +13,12 @@ import {
   type TableVersion,
   withDefinition,
 } from "@khonsu/core/tables";
+import { andThen } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
-import type { FoundRows } from "../../shard/tables/table-queries.ts";
+import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
 import { versionOfOwner } from "../feature-versions.ts";
@@ -24,7 +26,7 @@ import type { ReadLog, SeenKey } from "../read-log.ts";
 
 /** The rows that a shard has selected in a declared table. */
 export interface FoundRange {
-  readonly rows: RecordBatch;
+  readonly rows: readonly CellRow[];
   readonly count: number;
   readonly version: VersionIdentity;
   /** Under read committed it may be newer than the head that the query was made for. */
@@ -37,9 +39,9 @@ interface ReadingState {
   readonly reads: ReadLog;
   readonly host: { readonly runtime: OwnerQuery[1]; readonly shards: OwnerQuery[0] };
   committed(key: string): Promise<SeenKey>;
+  fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
   fetchNewestRows(read: RowsRead): Promise<FoundRows>;
-  followKeys(): unknown;
 }
 
 type OwnerQuery = Parameters<typeof versionOfOwner>;
@@ -104,10 +106,10 @@ export class TableReads {
 
   async #fetchHead(key: string): Promise<TableMetadata | undefined> {
     const found = (await this.keepsDefinitions(key))
-      ? await this.#call({ key, keyColumn: "", rows: [], query: "" })
+      ? await this.#state.fetchRows({ key, keyColumn: "", rows: [], query: "" })
       : undefined;
     this.#rowCounts.set(key, found?.count ?? 0);
-    if (found?.found !== undefined) return this.note(found, toBatch(decodeRows(found.found)));
+    if (found?.found !== undefined) return this.note(found, decodeRows(found.found).schema);
     const { value } = await this.#state.committed(key);
     const head = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
     this.#heads.set(key, head);
@@ -115,7 +117,7 @@ export class TableReads {
   }
 
   /** Caches the head that arrived with rows. */
-  note(found: FoundRows, { schema }: RecordBatch): TableMetadata {
+  note(found: FoundCells | FoundRows, schema: Schema): TableMetadata {
     const { key, definition } = found;
     const known = this.#heads.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
@@ -157,12 +159,12 @@ export class TableReads {
    * The rows of a range, or their number. The caller records the read. Undefined: the query does not match
    * the table.
    */
-  async range(
+  range(
     key: string,
     keyColumn: string,
     query: IndexQuery,
     isCountOnly: boolean,
-  ): Promise<FoundRange | undefined> {
+  ): MaybePromise<FoundRange | undefined> {
     const read = {
       key,
       keyColumn,
@@ -170,11 +172,10 @@ export class TableReads {
       query: encodeQuery(query),
       isCountOnly: isCountOnly || undefined,
     };
-    const response = await this.#call(read);
-    const { found, count = 0, version } = response;
-    if (found === undefined) return undefined;
-    const rows = toBatch(decodeRows(found));
-    return { rows, count, version, head: this.note(response, rows) };
+    return andThen(this.#state.fetchCells(read), (response) => {
+      const { found, count = found?.rows.length ?? 0, version } = response;
+      return found && { rows: found.rows, count, version, head: this.note(response, found.schema) };
+    });
   }
 
   /** The number of rows, as a read of the whole table that fetches none. */
@@ -190,7 +191,7 @@ export class TableReads {
   async changesSince(key: string, since: number | undefined): Promise<TableVersion | undefined> {
     if (!(await this.keepsDefinitions(key))) return undefined;
     const query = WHOLE_TABLE_QUERY;
-    const { found, positions, version } = await this.#call({
+    const { found, positions, version } = await this.#state.fetchRows({
       key,
       keyColumn: "",
       rows: [],
@@ -223,12 +224,6 @@ export class TableReads {
       retryable: true,
     });
   }
-
-  async #call(read: RowsRead): Promise<FoundRows> {
-    const found = await this.#state.fetchRows(read);
-    this.#state.followKeys();
-    return found;
-  }
 }
 
 /** Later reads need the same object, for which the results of the transaction's writes are cached. */
@@ -246,7 +241,7 @@ function definitionIn(text: string): TableDefinition {
   return definitions.get(text)!;
 }
 
-function headIn({ definition, keyColumn }: FoundRows, schema: Schema): TableMetadata {
+function headIn({ definition, keyColumn }: FoundCells | FoundRows, schema: Schema): TableMetadata {
   return {
     schema,
     definition: definition === undefined ? undefined : definitionIn(definition),

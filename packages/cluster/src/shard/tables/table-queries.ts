@@ -2,8 +2,16 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { decodeQuery, differenceSince, hasRowInRange, type IndexRange, tableBy } from "@khonsu/core/tables";
+import {
+  type CellRow,
+  decodeQuery,
+  differenceSince,
+  hasRowInRange,
+  type IndexRange,
+  tableBy,
+} from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
+import type { Schema } from "apache-arrow";
 import { RowError, type ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
@@ -31,6 +39,28 @@ export function runTableQuery(
     return { ...head, found: encodeFound(selected, rows.schema), count: selected.numRows };
   } catch (error) {
     if (error instanceof RowError || isKhonsuError(error)) return { ...head, found: undefined };
+    throw error;
+  }
+}
+
+/** More rows are cheaper as Arrow buffers, and as cells they could fill the heap. */
+const CELL_ROWS_MAX = 256;
+
+/** The result of a read of some rows, or of a short range of a declared table. Undefined for any other. */
+export function findCells(value: ShardValue, read: RowsRead): Cells | undefined {
+  const { key, keyColumn, query, rows } = read;
+  const isRange = Boolean(query) && value.definition !== undefined && read.isCountOnly !== true;
+  if (read.changedSince !== undefined || (rows.length === 0 && !isRange)) return undefined;
+  try {
+    const table = tableBy(value.decode(), rows.length > 0 ? keyColumn : value.keyColumn!, key);
+    const { schema } = table;
+    if (rows.length > 0)
+      return { schema, rows: rows.map((row) => table.cellsAt(row, key)).filter((row) => row !== undefined) };
+    const range = decodeQuery(query!);
+    if (range.limit > CELL_ROWS_MAX && table.count(range, key) > CELL_ROWS_MAX) return undefined;
+    return { schema, rows: table.selectCells(range, key) };
+  } catch (error) {
+    if (error instanceof RowError || isKhonsuError(error)) return undefined;
     throw error;
   }
 }
@@ -114,7 +144,8 @@ export interface FoundRows {
   /** None of the rows has changed since this timestamp. Whether one changed earlier is not known. */
   readonly since: CommitTimestamp;
   /**
-   * The rows that exist, in the requested order: a result of `encodeBatches`. Undefined: there is no table.
+   * The rows that exist, in the requested order: a result of `encodeBatches`, or a `RowList` if the read
+   * allows that. Undefined: there is no table.
    */
   readonly found: Uint8Array | undefined;
   /** Only for a query: the definition of a declared table, and the column by which rows were last changed. */
@@ -124,4 +155,15 @@ export interface FoundRows {
   readonly count?: number | undefined;
   /** Only if `found` is the difference from `changedSince`: its updated and deleted positions, as JSON. */
   readonly positions?: string | undefined;
+}
+
+export interface Cells {
+  readonly schema: Schema;
+  readonly rows: readonly CellRow[];
+}
+
+/** `FoundRows` with decoded rows. */
+export interface FoundCells
+  extends Pick<FoundRows, "count" | "definition" | "key" | "keyColumn" | "version"> {
+  readonly found: Cells | undefined;
 }

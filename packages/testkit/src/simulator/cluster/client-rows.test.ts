@@ -13,9 +13,9 @@ import {
   TimestampNanosecond,
   Utf8,
 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Prng } from "../prng.ts";
-import { inCluster } from "./in-cluster.ts";
+import { inCluster, outsideSession } from "./in-cluster.ts";
 
 const [id, group] = [new Int32(), new Int32()];
 const note = optional(new Dictionary(new Utf8(), new Int32()));
@@ -73,8 +73,9 @@ async function run(tx: TransactionContext, name: string, program: Program): Prom
 test("IS-14, TB-9: random operations have the results and effects that they have in an embedded store", () =>
   inCluster({}, async (cluster) => {
     await using db = await Khonsu.open();
-    const session = cluster.node(1).session();
+    const sessions = [cluster.node(1).session(), outsideSession(cluster)];
     for (let seed = 0; seed < howMany(100, 800); seed++) {
+      const session = sessions[(seed >> 1) % 2]!;
       const prng = new Prng(seed);
       const name = `t${seed}`;
       const isolation = (["serializable", "repeatable-read", "read-committed"] as const)[seed % 3];
@@ -171,4 +172,19 @@ test("RW-3: changes through two row types conflict by row", () =>
     expect(await runtime.settle(tx.table("t", Plain).get(1))).toEqual({ id: 1, group: 9, note: "n0" });
     await runtime.settle(session.transact((other) => other.table("t", Plain).update(2, { group: 2 })));
     await runtime.settle(tx.commit());
+  }));
+
+test("rows that are read together take one request, and later ones none inside a node", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = cluster.node(1).session();
+    const rows = Plain.toBatch([0, 1, 2, 3].map((key) => rowOf(key, key)));
+    await runtime.settle(session.transact((tx) => tx.upsert("t", rows)));
+    await runtime.settle(runtime.sleep(500));
+    const ask = vi.spyOn(cluster.node(1).router, "ask");
+    await using tx = session.begin();
+    const table = tx.table("t", Plain);
+    const together = await runtime.settle(Promise.all([2, 9, 0].map((key) => table.get(key))));
+    expect([...together, await table.get(3)].map((row) => row?.group)).toEqual([2, undefined, 0, 3]);
+    expect(ask.mock.calls.filter(([, { kind }]) => kind === "read")).toHaveLength(1);
   }));
