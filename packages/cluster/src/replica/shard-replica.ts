@@ -33,6 +33,7 @@ import { jittered } from "../time/pause.ts";
 import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
+import { ChangeWaits, isChange } from "./change-waits.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
 import type { MemoryEstimate } from "./memory-estimate.ts";
 import type { ShardLog } from "./shard-log.ts";
@@ -112,6 +113,7 @@ export class ShardReplica {
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;
   readonly #certifications: Certifications;
+  readonly #changeWaits: ChangeWaits;
   readonly #features: FeatureSwitch;
   readonly #staleReads: StaleReads;
   readonly #digest: TakenDigest;
@@ -120,6 +122,7 @@ export class ShardReplica {
   constructor(options: ShardReplicaOptions) {
     this.#options = options;
     this.#digest = new TakenDigest(options.runtime);
+    this.#changeWaits = new ChangeWaits(options.log, options.runtime);
     this.throttle = new WriteThrottle(options.runtime);
     this.uploads = new UploadService(options);
     this.advisoryLocks = new AdvisoryLocks(options.runtime);
@@ -540,10 +543,10 @@ export class ShardReplica {
     return upTo > after ? { kind: "changes", commits: [], upTo } : result;
   }
 
-  async #awaitChange({ validation }: Extract<ShardRequest, { kind: "awaitChange" }>): Promise<ShardResponse> {
-    const { log, runtime, timeouts } = this.#options;
-    const isOutdated = () => ["moved", "outdated"].includes(validate(log.machine, validation).kind);
-    await log.until(isOutdated, runtime, timeouts.changeMs);
+  async #awaitChange(request: Extract<ShardRequest, { kind: "awaitChange" }>): Promise<ShardResponse> {
+    const { log, timeouts } = this.#options;
+    const validation = await this.#changeWaits.until(request.validation, timeouts.changeMs);
+    const isOutdated = () => isChange(validate(log.machine, validation));
     // LQ-6: a replica that is partitioned from its group must not confirm that nothing has changed.
     if (!isOutdated()) await this.#options.consensus.readBarrier();
     const { clock } = log.machine;
