@@ -15,6 +15,11 @@ export interface LiveHost<S extends ScopedState, T> extends TransactHost<S, T, T
    */
   watchReads(state: S, onChange: () => void): (() => void) | undefined;
   /**
+   * Whether the reads that were last watched are unchanged. Never rejects. A store that calls `onChange`
+   * before it acknowledges a commit omits this method.
+   */
+  validateReads?(): Promise<boolean>;
+  /**
    * Reports connection state changes until the returned function is called. Only remote stores implement it.
    */
   watchConnection?(listener: (connected: boolean) => void): () => void;

@@ -27,6 +27,18 @@ export interface LiveQuery<R> extends AsyncIterableIterator<R>, Disposable, Asyn
    */
   next(): Promise<IteratorResult<R, undefined>>;
   /**
+   * Whether the last result still includes every commit that the store has acknowledged. The body does not
+   * run. False if that cannot be established, such as during a run or an outage.
+   *
+   * @example
+   * ```ts
+   * using query = db.live((tx) => tx.table("orders", Order).count());
+   * await query.next();
+   * if (!(await query.isCurrent())) await query.next();
+   * ```
+   */
+  isCurrent(): Promise<boolean>;
+  /**
    * Ends the query, even while a call of `next` is waiting. Leaving a `for await` loop calls it.
    *
    * @example

@@ -47,6 +47,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
   #queue: Promise<void> = Promise.resolve();
   /** Undefined before the first run. */
   #startedAt: number | undefined = undefined;
+  #isRunning = false;
   #isDone = false;
 
   constructor(host: LiveHost<S, T>, body: (tx: T) => R | Promise<R>, options: LiveOptions) {
@@ -71,6 +72,14 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
     const next = this.#queue.then(() => this.#next());
     this.#queue = next.then(ignore, ignore);
     return next;
+  }
+
+  async isCurrent(): Promise<boolean> {
+    const { watch } = this.#host;
+    if (this.#isRunning || watch === undefined) return false;
+    // The result of a body without reads never changes.
+    if (watch.unwatch === undefined) return true;
+    return !this.#isDone && !watch.isDue && this.#host.validateReads();
   }
 
   async return(): Promise<IteratorResult<R, undefined>> {
@@ -105,7 +114,9 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
         if (early > 0) await pause(runtime, early, this.#abort);
       }
       this.#startedAt = runtime.now();
+      this.#isRunning = true;
       const value = await transactWithin(this.#host, this.#body, RUN, this.#abort);
+      this.#isRunning = false;
       return this.#isDone ? DONE : { done: false, value };
     } catch (error) {
       const isClosed = last !== undefined && isKhonsuError(error, "KHONSU_STORE_CLOSED");
@@ -122,7 +133,7 @@ class ReadWatch {
   /** Also resolves after `end`. */
   readonly changed: Promise<void>;
   #resolve: () => void = ignore;
-  #isDue = false;
+  isDue = false;
   readonly #nextTurn: NextTurn;
   /** Undefined if the run has read nothing. */
   unwatch: (() => void) | undefined = undefined;
@@ -136,8 +147,8 @@ class ReadWatch {
 
   /** LQ-3: commits within one turn of the event loop cause one run. */
   readonly onChange = (): void => {
-    if (!this.#isDue) this.#nextTurn.add(this.end);
-    this.#isDue = true;
+    if (!this.isDue) this.#nextTurn.add(this.end);
+    this.isDue = true;
   };
 
   readonly end = (): void => {
@@ -171,6 +182,10 @@ class WatchingHost<S extends ScopedState, T> implements TransactHost<S, T, Trans
     this.watch = new ReadWatch(NextTurn.of(this.runtime));
     this.watch.unwatch = this.#host.watchReads(state, this.watch.onChange);
     return this.#host.commit(state, abort);
+  }
+
+  validateReads(): Promise<boolean> | true {
+    return this.#host.validateReads?.() ?? true;
   }
 
   handleOf(state: S): T {

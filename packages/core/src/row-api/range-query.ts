@@ -24,7 +24,7 @@ import type { TableMetadata } from "./table-metadata.ts";
 type AnyRowType = SomeRowType<object>;
 
 const RANGE_OPTIONS = ["prefix", "from", "to"];
-const PAGE_OPTIONS = [...RANGE_OPTIONS, "reverse", "limit", "after"];
+const PAGE_OPTIONS = [...RANGE_OPTIONS, "reverse", "limit", "after", "until"];
 
 export function checkRangeOptions(method: string, range: RangeOptions): void {
   refuseUnknownOptions(method, range, RANGE_OPTIONS);
@@ -103,7 +103,7 @@ export class QueryBuilder {
   }
 
   range(options: PageOptions): IndexQuery {
-    const { prefix, from, to, after, reverse = false, limit = Number.POSITIVE_INFINITY } = options;
+    const { prefix, from, to, after, until, reverse = false, limit = Number.POSITIVE_INFINITY } = options;
     let low = FIRST;
     let high = LAST;
     const narrow = (bound: Bound, isLow: boolean) => {
@@ -119,6 +119,8 @@ export class QueryBuilder {
     if (to !== undefined) narrow({ values: this.#valuesOf(to, "to"), isAfter: false }, false);
     if (after !== undefined)
       narrow({ values: decodeCursor(this.#index, after, this.#columns.length), isAfter: !reverse }, !reverse);
+    if (until !== undefined)
+      narrow({ values: decodeCursor(this.#index, until, this.#columns.length), isAfter: !reverse }, reverse);
     return { index: this.#index, low, high, isReverse: reverse, limit };
   }
 

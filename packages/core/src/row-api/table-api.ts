@@ -33,6 +33,8 @@ export interface PageOptions<B extends readonly unknown[] = Unchecked> extends R
   readonly limit?: number | undefined;
   /** The cursor of the previous page. */
   readonly after?: string | undefined;
+  /** A cursor at which the page ends, including its row. */
+  readonly until?: string | undefined;
 }
 
 export interface Page<R> {

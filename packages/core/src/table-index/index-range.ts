@@ -119,7 +119,10 @@ export function decodeCursor(index: string, cursor: string, length: number): Sor
   } catch {
     // Reported below.
   }
-  throw new KhonsuError("KHONSU_INVALID_RANGE", "Cannot continue: after is not a cursor of this index");
+  throw new KhonsuError(
+    "KHONSU_INVALID_RANGE",
+    "Cannot continue: after or until is not a cursor of this index",
+  );
 }
 
 /** @internal */

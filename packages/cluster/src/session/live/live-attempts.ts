@@ -74,6 +74,11 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
     };
   }
 
+  async validateReads(): Promise<boolean> {
+    const verdicts = await Promise.all(Array.from(this.#waits.values(), (wait) => wait.isValid()));
+    return !verdicts.includes(false);
+  }
+
   watchConnection(listener: (connected: boolean) => void): () => void {
     const { connection } = this.#host;
     this.#report = () => {

@@ -39,6 +39,15 @@ export class ShardWait {
     return true;
   }
 
+  /** Whether the shard's leader confirms that the reads are unchanged. */
+  async isValid(): Promise<boolean> {
+    if (this.isOver || !this.isReachable) return false;
+    return this.#call(true).then(
+      ({ kind }) => kind === "valid",
+      () => false,
+    );
+  }
+
   async #run(): Promise<void> {
     const { runtime } = this.#host;
     let failures = 0;
