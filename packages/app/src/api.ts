@@ -1,11 +1,56 @@
 /** The object through which a program calls an app. Its type is derived from the app's, as a whole. */
+import type { Page } from "@khonsu/core";
+import { toJson } from "./json.ts";
+import { type PagedRows, PageList, type PageRange, type PageSubscription } from "./live/page-list.ts";
+import { type QueryState, type Watch, watchParts } from "./live/query-state.ts";
+import { resultOf } from "./reply.ts";
 
 /** The part of an app's type that callers need. */
 export interface AppType {
   readonly functions: Readonly<
-    Record<string, { readonly types?: { readonly args: unknown; readonly result: unknown } }>
+    Record<
+      string,
+      { readonly kind?: string; readonly types?: { readonly args: unknown; readonly result: unknown } }
+    >
   >;
 }
+
+/** Calls a function. Rejects with an `AppError` or a `CallError`. */
+export type Method<Args, Result> = (
+  ...args: undefined extends Args ? [args?: Args] : [args: Args]
+) => Promise<Result>;
+
+export interface Subscribable<Args, Result> {
+  /**
+   * Calls `listener` with the result, and again whenever it differs, until the returned function is called.
+   * When a mutation of the same client resolves, the listener already has its effects.
+   *
+   * @example
+   * ```ts
+   * const { query, define } = app({ tables: { orders: Order } });
+   * const shop = define({ orderCount: query({ run: ({ tables }) => tables.orders.count() }) });
+   * const api = connectApp<typeof shop>({ addresses: ["127.0.0.1:50052"], token: "eyJhbGciOi…" });
+   * const stop = api.orderCount.subscribe(undefined, ({ data, error }) => console.log(data ?? error));
+   * ```
+   */
+  subscribe(args: Args, listener: (state: QueryState<Result>) => void): () => void;
+}
+
+/** A query that takes the argument `page`, and returns a `Page`. */
+export interface Pageable<Args, Row> {
+  /** Like `subscribe`, for a list that grows by `pageSize` rows. It neither skips nor repeats a row. */
+  subscribePages(
+    args: Args,
+    pageSize: number,
+    listener: (state: QueryState<PagedRows<Row>>) => void,
+  ): PageSubscription;
+}
+
+export type Query<Args, Result> = Method<Args, Result> &
+  Subscribable<Args, Result> &
+  ([Args, Result] extends [{ readonly page: PageRange }, Page<infer Row>]
+    ? Pageable<Omit<Args, "page">, Row>
+    : unknown);
 
 /** One method for each function of the app `A`. */
 export type Api<A extends AppType> = {
@@ -13,9 +58,18 @@ export type Api<A extends AppType> = {
     readonly args: infer Args;
     readonly result: infer Result;
   }
-    ? (...args: undefined extends Args ? [args?: Args] : [args: Args]) => Promise<Result>
+    ? A["functions"][N]["kind"] extends "query"
+      ? Query<Args, Result>
+      : Method<Args, Result>
     : never;
 };
+
+/** The way from a caller to the app. */
+export interface Channel {
+  /** Resolves with the reply. */
+  readonly call: (name: string, args: string | undefined) => Promise<string>;
+  readonly watch: Watch;
+}
 
 /** `await` and `JSON.stringify` look for the first two on any object, and `connectApp` adds the third. */
 const RESERVED_NAMES = ["then", "toJSON", "close"];
@@ -25,14 +79,29 @@ export function isFunctionName(name: string): boolean {
 }
 
 /** A remote caller has only the app's type, so every valid name is a method. */
-export function apiOf<A extends AppType>(call: (name: string, args: unknown) => Promise<unknown>): Api<A> {
+export function apiOf<A extends AppType>(channel: Channel): Api<A> {
   const methods = new Map<string | symbol, unknown>();
   return new Proxy({} as Api<A>, {
     get(own, name) {
       if (Object.hasOwn(own, name)) return Reflect.get(own, name);
       if (!methods.has(name) && typeof name === "string" && isFunctionName(name))
-        methods.set(name, (args: unknown) => call(name, args));
+        methods.set(name, methodOf(name, channel));
       return methods.get(name);
     },
   });
+}
+
+function methodOf(
+  name: string,
+  { call, watch }: Channel,
+): Subscribable<unknown, unknown> & Pageable<object, unknown> {
+  const method = async (args: unknown) =>
+    resultOf(await call(name, args === undefined ? args : toJson(args)));
+  return Object.assign(method, {
+    subscribe: (args, listener) =>
+      watchParts(watch, { name, parts: [args === undefined ? "" : toJson(args)] }, (state) =>
+        listener(state.status === "ready" ? { ...state, data: state.data[0] } : state),
+      ),
+    subscribePages: (args, pageSize, listener) => new PageList(watch, name, args, pageSize, listener),
+  } satisfies ReturnType<typeof methodOf>);
 }

@@ -3,13 +3,14 @@ import { systemRuntime } from "@khonsu/core";
 import { type Api, type AppType, apiOf } from "./api.ts";
 import { AppClient, invalid, type TokenSource } from "./connection/app-client.ts";
 import type { AppSocket } from "./connection/link.ts";
-import { toJson } from "./json.ts";
-import { resultOf } from "./reply.ts";
 
 export interface ConnectAppOptions {
   /** Nodes that run the app, as HTTP or HTTPS URLs, or as "host:port" without TLS. */
   readonly addresses: readonly string[];
-  /** A user's JSON Web Token, or a client's token. A function is asked before each call. Default: none. */
+  /**
+   * A user's JSON Web Token, or a client's token. A function is asked before each call, and every five
+   * seconds while there are subscriptions, so it should remember its token. Default: none.
+   */
   readonly token?: TokenSource;
   /** The time for all attempts of a call, in milliseconds. Default: 30,000. */
   readonly timeoutMs?: number | undefined;
@@ -19,7 +20,7 @@ export interface ConnectAppOptions {
 
 /** The functions of an app in a cluster. */
 export type ConnectedApp<A extends AppType> = Api<A> & {
-  /** Closes the connection. Open calls and later ones fail. */
+  /** Closes the connection. Subscriptions end silently, and calls fail. */
   close(): void;
 };
 
@@ -45,9 +46,7 @@ export function connectApp<A extends AppType>(options: ConnectAppOptions): Conne
   const addresses = options.addresses.map(urlOf);
   const platform = { runtime: systemRuntime, wallClock: Date.now, webSocket };
   const client = new AppClient({ addresses, timeoutMs, token, ...platform });
-  const call = async (name: string, args: unknown) =>
-    resultOf(await client.call(name, args === undefined ? undefined : toJson(args)));
-  return Object.assign(apiOf<A>(call), { close: () => client.close() });
+  return Object.assign(apiOf<A>(client), { close: () => client.close() });
 }
 
 function urlOf(address: string): string {

@@ -72,8 +72,8 @@ export interface FunctionOptions<
 }
 
 /** A query or a mutation. */
-export interface AppFunction<Args = unknown, Result = unknown> {
-  readonly kind: "query" | "mutation";
+export interface AppFunction<Args = unknown, Result = unknown, Kind = "query" | "mutation"> {
+  readonly kind: Kind;
   readonly access: Access;
   readonly route: string;
   readonly args: StandardSchemaV1 | undefined;
@@ -89,19 +89,19 @@ export interface App<F extends Record<string, AppFunction> = Record<string, AppF
   readonly functions: F;
 }
 
-export type FunctionBuilder<T extends TableTypes> = <
+export type FunctionBuilder<T extends TableTypes, Kind = AppFunction["kind"]> = <
   R,
   S extends StandardSchemaV1 | undefined = undefined,
   A extends Access = "user",
 >(
   options: FunctionOptions<T, S, A, R>,
-) => AppFunction<S extends StandardSchemaV1 ? StandardSchemaV1.InferInput<S> : undefined, Awaited<R>>;
+) => AppFunction<S extends StandardSchemaV1 ? StandardSchemaV1.InferInput<S> : undefined, Awaited<R>, Kind>;
 
 export interface AppBuilder<T extends TableTypes> {
   /** Defines a function that only reads. */
-  readonly query: FunctionBuilder<T>;
+  readonly query: FunctionBuilder<T, "query">;
   /** Defines a function that may write. */
-  readonly mutation: FunctionBuilder<T>;
+  readonly mutation: FunctionBuilder<T, "mutation">;
   /** Names the functions. A name is a letter followed by letters, digits and underscores. */
   readonly define: <F extends Record<string, AppFunction>>(functions: F) => App<F>;
 }
@@ -130,8 +130,8 @@ export function app<T extends TableTypes>({ tables, migrations = [] }: AppOption
   const invalid = names.findIndex((name, i) => typeof name !== "string" || names.indexOf(name) < i);
   if (invalid >= 0) throw new TypeError(`Cannot define migration ${invalid + 1}: it needs a unique name`);
   const [defaultRoute = "app"] = Object.keys(tables);
-  const builderOf = (kind: AppFunction["kind"]) =>
-    ((options: AnyOptions) => functionOf(kind, options, defaultRoute)) as FunctionBuilder<T>;
+  const builderOf = <Kind extends AppFunction["kind"]>(kind: Kind) =>
+    ((options: AnyOptions) => functionOf(kind, options, defaultRoute)) as FunctionBuilder<T, Kind>;
   return {
     query: builderOf("query"),
     mutation: builderOf("mutation"),

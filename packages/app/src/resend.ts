@@ -35,7 +35,7 @@ export interface ResenderOptions {
 
 /** Longer than a node's default timeout, so that an attempt is abandoned only if its node is silent. */
 const ATTEMPT_MS = 12_000;
-const CLOSED = refusal("KHONSU_UNAVAILABLE", "The client is closed");
+export const CLOSED = refusal("KHONSU_UNAVAILABLE", "The client is closed");
 const PAUSE_MIN_MS = 20;
 const PAUSE_MAX_MS = 1000;
 

@@ -1,7 +1,7 @@
 /** An app that serves calls on a store. It admits each call, and passes it to a queue or runs it alone. */
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import { type Caller, checkAccess, validArguments } from "./admission.ts";
-import { type Api, apiOf } from "./api.ts";
+import type { Api } from "./api.ts";
 import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
 import { CallError } from "./errors.ts";
@@ -11,9 +11,10 @@ import { Confirmations } from "./execution/confirmations.ts";
 import { MutationQueue } from "./execution/mutation-queue.ts";
 import { OutcomeRoutes } from "./execution/outcome-routes.ts";
 import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "./execution/outcomes.ts";
-import { toJson } from "./json.ts";
+import { localApi } from "./live/local-api.ts";
+import { QuerySource } from "./live/query-source.ts";
 import { type Environment, environmentOf, type StartAppOptions } from "./options.ts";
-import { errorCodeOf, errorReply, refusal, resultOf } from "./reply.ts";
+import { errorCodeOf, errorReply, refusal } from "./reply.ts";
 import { routeFor } from "./route.ts";
 import { prepareStore } from "./schema.ts";
 
@@ -57,9 +58,11 @@ export async function startApp<A extends App>(
 
 export class RunningApp<A extends App = App> implements AsyncDisposable {
   /** Calls as a client with access to all data, which may use internal and public functions. */
-  readonly internal: Api<A> = this.#apiOf({ kind: "client", name: "", isReadOnly: false });
+  readonly internal: Api<A>;
   /** Calls without an identity, which may use public functions. */
-  readonly anonymous: Api<A> = this.#apiOf({ kind: "anonymous" });
+  readonly anonymous: Api<A>;
+  /** @internal */
+  readonly queries: QuerySource;
   readonly #app: A;
   readonly #store: AppStore;
   readonly #environment: Environment;
@@ -78,6 +81,9 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#app = app;
     this.#store = store;
     this.#environment = environment;
+    this.queries = new QuerySource(app, store, environment);
+    this.internal = this.#apiOf({ kind: "client", name: "", isReadOnly: false });
+    this.anonymous = this.#apiOf({ kind: "anonymous" });
     this.#alone = new AloneRunner(store, environment);
     this.#routes = routes;
     this.#confirmations = new Confirmations(store, environment);
@@ -135,6 +141,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   /** Finishes the current batches, and ends all other calls. The store stays open. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.queries.close();
     this.#alone.close();
     this.#confirmations.close();
     await Promise.all(Array.from(this.#queues.values(), (queue) => queue.close()));
@@ -218,9 +225,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   }
 
   #apiOf(caller: Caller): Api<A> {
-    return apiOf(async (name, args) =>
-      resultOf(await this.respond({ name, args: args === undefined ? args : toJson(args), caller })),
-    );
+    return localApi(this.queries, caller, (name, args) => this.respond({ name, args, caller }));
   }
 }
 

@@ -35,6 +35,7 @@ async function perform(subject: TestStore, bodies: Body[], limits: Partial<AppLi
 function poisoned(subject: TestStore, error: Error) {
   let isPoisoned = false;
   const store: AppStore = {
+    live: (body, options) => subject.store.live(body, options),
     transact: (body, options) =>
       subject.store.transact(async (tx) => {
         isPoisoned = false;
@@ -203,6 +204,7 @@ test("a commit in doubt never runs again, and its errors are not sent", async ()
   await using subject = await embedded();
   let runs = 0;
   const store: AppStore = {
+    live: (body, options) => subject.store.live(body, options),
     async transact(body, options) {
       const before = runs;
       const result = await subject.store.transact(body, options);
@@ -220,6 +222,7 @@ test("a call whose read takes long leaves its batch", async () => {
   await using subject = await embedded();
   const has = () => subject.runtime.sleep(400).then(() => true);
   const store: AppStore = {
+    live: (body, options) => subject.store.live(body, options),
     transact: (body, options) => subject.store.transact((tx) => body(Object.assign(tx, { has })), options),
   };
   const bodies: Body[] = [increment, ({ tx }) => tx.has("remote"), increment];

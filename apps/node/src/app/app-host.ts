@@ -18,8 +18,8 @@ import type { HttpRoute } from "../node/http/http-routes.ts";
 import type { Telemetry } from "../node/metrics/telemetry.ts";
 import { authenticatesPeers } from "../node/security/open-to-peers.ts";
 import { AppLog } from "./app-log.ts";
-import { type AppRouteOptions, appRoute } from "./app-route.ts";
-import { AppSocket } from "./app-socket.ts";
+import { appRoute } from "./app-route.ts";
+import { AppSocket, type AppSocketOptions } from "./app-socket.ts";
 import { CallerLimits } from "./caller-limits.ts";
 import { Deployments } from "./deployments.ts";
 import { loadApp } from "./load-app.ts";
@@ -112,7 +112,7 @@ export class AppHost {
 
   routes(access: HttpAccess): AppRoutes {
     const { config, settings, telemetry } = this.#options;
-    const options: AppRouteOptions = {
+    const options: AppSocketOptions = {
       settings,
       limits: new CallerLimits(settings, systemRuntime.now),
       access,
@@ -120,6 +120,12 @@ export class AppHost {
       origins: config.browserOrigins,
       call: (request) => this.#respond(request),
       confirm: (call) => this.#deployments.current?.running.confirm(call),
+      isMutation: (name) => this.#functionOf(name)?.kind === "mutation",
+      source: () => this.#deployments.current?.running.queries,
+      onReload: (listener) => {
+        this.#deployments.listeners.add(listener);
+        return () => this.#deployments.listeners.delete(listener);
+      },
       // Callers choose the names, so only those of functions become labels.
       onReply: (name, code, milliseconds) =>
         telemetry.metrics.functions.onCall(this.#functionOf(name) ? name : "", code, milliseconds),

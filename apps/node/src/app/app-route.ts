@@ -19,8 +19,6 @@ export interface AppRouteOptions extends CallerOptions {
   readonly origins: readonly string[];
   /** Resolves with the reply. */
   readonly call: (request: CallRequest) => Promise<string>;
-  /** The caller has received the reply, and will not send the call again. */
-  readonly confirm: (call: Pick<CallRequest, "name" | "caller"> & { readonly id: string }) => void;
   /** @param code undefined for a result */
   readonly onReply: (name: string, code: string | undefined, milliseconds: number) => void;
 }

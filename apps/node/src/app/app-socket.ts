@@ -2,8 +2,15 @@
  * Serves the WebSocket of one client of the app. Its items are handled in order, each as the caller that the
  * last `token` item has named. Replies that are ready together share a message.
  */
-import { CallError } from "@khonsu/app";
-import { errorCodeOf, errorReply, Fields, isLargerThan, MESSAGE_LENGTH_MAX } from "@khonsu/app/internal";
+import { CallError, type RunningApp } from "@khonsu/app";
+import {
+  errorCodeOf,
+  errorReply,
+  Fields,
+  isLargerThan,
+  MESSAGE_LENGTH_MAX,
+  PART_SEPARATOR,
+} from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
 import {
   type ConnectionInfo,
@@ -16,6 +23,12 @@ import {
 } from "@khonsu/transport-connect/internal";
 import { type AppRouteOptions, argumentsTooLarge } from "./app-route.ts";
 import { type Identity, identify } from "./callers.ts";
+import { SocketSubscriptions, type SubscriptionOptions } from "./socket-subscriptions.ts";
+
+export interface AppSocketOptions extends AppRouteOptions, SubscriptionOptions {
+  readonly confirm: RunningApp["confirm"];
+  readonly isMutation: (name: string) => boolean;
+}
 
 /** A browser runs the timers of a hidden page once a minute. */
 const SILENCE_MS = 150_000;
@@ -26,9 +39,12 @@ const DECODER = new TextDecoder();
 export class AppSocket {
   readonly #stream: MessageStream;
   readonly #connection: ConnectionInfo;
-  readonly #options: AppRouteOptions;
+  readonly #options: AppSocketOptions;
   readonly #unsent: SendQueue<string>;
   readonly #idleTimer: IdleTimer;
+  readonly #subscriptions: SocketSubscriptions;
+  /** Resolved when little is unsent again; undefined unless a query waits for that. */
+  #drained: PromiseWithResolvers<void> | undefined = undefined;
   #token: string | undefined = undefined;
   /** An error if the token was refused. Undefined until it has been checked. */
   #identity: Identity | CallError | undefined = undefined;
@@ -39,7 +55,7 @@ export class AppSocket {
   #isPaused = false;
   #isEnded = false;
 
-  constructor(stream: MessageStream, connection: ConnectionInfo, options: AppRouteOptions) {
+  constructor(stream: MessageStream, connection: ConnectionInfo, options: AppSocketOptions) {
     this.#stream = stream;
     this.#connection = connection;
     this.#options = options;
@@ -49,6 +65,8 @@ export class AppSocket {
       write: (items) => stream.write(prefixed(Buffer.from(items.join("\n")))),
       onSent: () => this.#regulate(),
     });
+    const sink = { send: (item: string) => this.#send(item), ready: () => this.#ready() };
+    this.#subscriptions = new SocketSubscriptions(options, sink);
     this.#idleTimer = new IdleTimer(systemRuntime, SILENCE_MS, () => this.#end());
     this.#idleTimer.begin();
     stream.handlers = {
@@ -83,6 +101,7 @@ export class AppSocket {
           if (error instanceof CallError) return error;
           throw error;
         });
+        if (!(this.#identity instanceof CallError)) this.#subscriptions.setOwner(this.#identity);
         const next = this.#waiting.findIndex((item) => item.startsWith("token "));
         this.#handle(this.#waiting.splice(0, next < 0 ? this.#waiting.length : next));
       }
@@ -90,6 +109,7 @@ export class AppSocket {
       this.#end();
     }
     this.#waiting = undefined;
+    this.#subscriptions.checkOwner();
     this.#regulate();
   }
 
@@ -103,6 +123,12 @@ export class AppSocket {
           break;
         case "confirm":
           this.#confirm(fields);
+          break;
+        case "watch":
+          this.#watch(fields);
+          break;
+        case "unwatch":
+          this.#subscriptions.remove(fields.next());
           break;
         case "token":
           if (items[i] === "token") this.#end();
@@ -118,7 +144,7 @@ export class AppSocket {
   }
 
   async #call(fields: Fields, startedAt: number): Promise<void> {
-    const { call, limits, onReply } = this.#options;
+    const { call, isMutation, limits, onReply } = this.#options;
     const [number, id, name] = [fields.next(), fields.next(), fields.next()];
     let reply: string;
     let open: Disposable | undefined;
@@ -127,6 +153,7 @@ export class AppSocket {
       if (account !== undefined) open = limits.admit(account);
       reply = await call({ name, args: this.#argumentsIn(fields), caller, id });
       this.#unconfirmedCount++;
+      if (!this.#subscriptions.isEmpty && isMutation(name)) await this.#subscriptions.catchUp();
     } catch (error) {
       if (!(error instanceof CallError)) return this.#end();
       reply = errorReply(error);
@@ -135,6 +162,20 @@ export class AppSocket {
     }
     onReply(name, errorCodeOf(reply), systemRuntime.now() - startedAt);
     this.#send(`reply ${number} ${reply}`);
+  }
+
+  #watch(fields: Fields): void {
+    const [number, name] = [fields.next(), fields.next()];
+    try {
+      this.#admitted();
+      this.#subscriptions.add(number, {
+        name,
+        parts: (this.#argumentsIn(fields) ?? "").split(PART_SEPARATOR),
+      });
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      this.#send(`end ${number} ${errorReply(error)}`);
+    }
   }
 
   #confirm(fields: Fields): void {
@@ -162,7 +203,16 @@ export class AppSocket {
     this.#unsent.put(item, item.length + 1);
   }
 
+  #ready(): Promise<void> | undefined {
+    if (this.#unsent.bytes > UNSENT_BYTES_MAX) this.#drained ??= Promise.withResolvers();
+    return this.#drained?.promise;
+  }
+
   #regulate(): void {
+    if (this.#unsent.bytes <= UNSENT_BYTES_MAX) {
+      this.#drained?.resolve();
+      this.#drained = undefined;
+    }
     const isFull = this.#waiting !== undefined || this.#unsent.bytes > UNSENT_BYTES_MAX;
     if (isFull === this.#isPaused) return;
     this.#isPaused = isFull;
@@ -174,6 +224,7 @@ export class AppSocket {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#idleTimer.stop();
+    this.#subscriptions.close();
     this.#unsent.end();
     this.#stream.handlers = NO_HANDLERS;
     this.#stream.end();

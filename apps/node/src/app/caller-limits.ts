@@ -1,14 +1,16 @@
-/** Limits the open calls and the rate of each user, and of each address that calls without a token. */
+/** Limits the open calls, subscriptions and rate of each user, and of each address without a token. */
 import { CallError } from "@khonsu/app";
 
 export interface CallerLimitOptions {
   readonly openCalls: number;
+  readonly subscriptions: number;
   /** A caller who has been idle for a second may also make this many calls at once. */
   readonly callsPerSecond: number;
 }
 
 interface Usage {
   open: number;
+  subscriptions: number;
   /** A token bucket: the calls that could be made at `at`. */
   allowance: number;
   at: number;
@@ -39,29 +41,61 @@ export class CallerLimits {
    * @throws CallError `KHONSU_OVERLOADED`
    */
   admit(caller: string): Disposable {
-    const { callsPerSecond, openCalls } = this.#limits;
+    const { openCalls } = this.#limits;
+    const usage = this.#usageOf(caller);
+    if (usage.open >= openCalls) throw overloaded(`${openCalls} open calls`);
+    this.#spend(usage);
+    usage.open++;
+    return { [Symbol.dispose]: () => void usage.open-- };
+  }
+
+  /**
+   * Counts subscriptions until the result is disposed. For the rate, they are one call.
+   * @throws CallError `KHONSU_OVERLOADED`
+   */
+  subscribe(caller: string, count: number): Disposable {
+    const { subscriptions } = this.#limits;
+    const usage = this.#usageOf(caller);
+    if (usage.subscriptions + count > subscriptions) throw overloaded(`${subscriptions} subscriptions`);
+    this.#spend(usage);
+    usage.subscriptions += count;
+    return {
+      [Symbol.dispose]() {
+        usage.subscriptions -= count;
+      },
+    };
+  }
+
+  #spend(usage: Usage): void {
+    if (usage.allowance < 1) throw overloaded(`${this.#limits.callsPerSecond} calls per second`);
+    usage.allowance--;
+  }
+
+  #usageOf(caller: string): Usage {
+    const { callsPerSecond } = this.#limits;
     const now = this.#now();
     this.#forgetIdle(now);
-    const usage = this.#usages.get(caller) ?? { open: 0, allowance: callsPerSecond, at: now };
+    const usage = this.#usages.get(caller) ?? {
+      open: 0,
+      subscriptions: 0,
+      allowance: callsPerSecond,
+      at: now,
+    };
     this.#usages.set(caller, usage);
     usage.allowance = Math.min(
       callsPerSecond,
       usage.allowance + ((now - usage.at) * callsPerSecond) / SECOND_MS,
     );
     usage.at = now;
-    if (usage.open >= openCalls) throw overloaded(`${openCalls} open calls`);
-    if (usage.allowance < 1) throw overloaded(`${callsPerSecond} calls per second`);
-    usage.open++;
-    usage.allowance--;
-    return { [Symbol.dispose]: () => void usage.open-- };
+    return usage;
   }
 
   /** After a second the allowance is full again, so the caller is like a new one. */
   #forgetIdle(now: number): void {
     if (now - this.#sweptAt < SECOND_MS) return;
     this.#sweptAt = now;
-    for (const [caller, { at, open }] of this.#usages)
-      if (open === 0 && now - at >= SECOND_MS) this.#usages.delete(caller);
+    for (const [caller, { at, open, subscriptions }] of this.#usages)
+      if (open + subscriptions === 0 && now - at >= SECOND_MS) this.#usages.delete(caller);
   }
 }
 

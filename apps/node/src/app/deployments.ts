@@ -31,6 +31,8 @@ export class Deployments {
   current: Deployment | undefined = undefined;
   /** Why the first version will never serve. */
   failure: Error | undefined = undefined;
+  /** Called whenever a version begins to serve. */
+  readonly listeners = new Set<() => void>();
   readonly #options: DeploymentOptions;
   #watcher: FileWatcher | undefined = undefined;
   /** Deployments run one at a time. Never rejects. */
@@ -85,6 +87,7 @@ export class Deployments {
         this.current = { ...loaded, running };
         this.failure = undefined;
         log.info({ version: loaded.version }, "the app serves");
+        for (const listener of this.listeners) listener();
         return;
       } catch (cause) {
         if (this.#isClosed) return;

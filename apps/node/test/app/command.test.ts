@@ -91,13 +91,19 @@ test("a node reloads its app when a file is saved and on a signal, and keeps it 
   save("words.mts", appWith(""));
   await using started = await startOf("words", "--app", inDirectory("words.mts"), "--watch");
   const { address, node } = started;
-  const api = connectApp<{ functions: { word: AppFunction<undefined, string> } }>({ addresses: [address] });
+  const api = connectApp<{ functions: { word: AppFunction<undefined, string, "query"> } }>({
+    addresses: [address],
+  });
   const version = async () => (await (await fetch(`http://${address}/status.json`)).json()).appVersion;
   const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 30_000 });
   const first = await version();
   expect([await api.word(), first]).toEqual(["one", expect.stringMatching(/^\w{12}$/)]);
 
+  const words: unknown[] = [];
+  api.word.subscribe(undefined, ({ data }) => words.push(data));
+  await eventually(() => expect(words).toEqual(["one"]));
   save("word.mts", 'export const word: string = "two";');
+  await eventually(() => expect(words).toEqual(["one", "two"]));
   await eventually(async () => expect(await api.word()).toBe("two"));
   const second = await version();
   expect(second).not.toBe(first);
@@ -112,6 +118,7 @@ test("a node reloads its app when a file is saved and on a signal, and keeps it 
   node.signal("SIGUSR2");
   await eventually(() => expect(failures()).toBeGreaterThan(before));
   expect([await api.word(), await version()]).toEqual(["two", second]);
+  api.close();
 });
 
 test.each([

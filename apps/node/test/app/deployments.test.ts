@@ -12,6 +12,7 @@ test.each(["KHONSU_STORAGE_FORMAT", "KHONSU_UNAVAILABLE", "KHONSU_IN_DOUBT"] as 
     await using db = await Khonsu.open();
     let count = 0;
     const store: AppStore = {
+      live: (body) => db.live(body),
       transact: (body) =>
         count++ === 0 ? Promise.reject(new KhonsuError(code, "Not yet")) : db.transact(body),
     };

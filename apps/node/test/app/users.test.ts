@@ -101,7 +101,7 @@ test.each<[string, Partial<NodeConfigInput>]>([
 
 test("each caller has its own limits on open calls and rate, and idle callers are forgotten", () => {
   let now = 0;
-  const limits = new CallerLimits({ openCalls: 2, callsPerSecond: 4 }, () => now);
+  const limits = new CallerLimits({ subscriptions: 1, openCalls: 2, callsPerSecond: 4 }, () => now);
   const call = (caller: string) => limits.admit(caller)[Symbol.dispose]();
   const open = [limits.admit("ann"), limits.admit("ann")];
   expect(() => call("ann")).toThrow("2 open calls");

@@ -1,9 +1,13 @@
 /** The client behind `connectApp`. It sends each call over the link to a node, and again if that fails. */
+import type { MaybePromise } from "@khonsu/core";
+import type { Channel } from "../api.ts";
 import { CallError } from "../errors.ts";
+import type { WatchListener, WatchRequest } from "../live/subscription.ts";
 import { errorCodeOf, refusal } from "../reply.ts";
-import { Resender, type ResenderOptions } from "../resend.ts";
+import { CLOSED, Resender, type ResenderOptions } from "../resend.ts";
 import { Link, type LinkOptions, unreachable } from "./link.ts";
 import { ARGUMENT_BYTES_MAX, isLargerThan } from "./protocol.ts";
+import { Watches } from "./watches.ts";
 
 export type TokenSource = string | (() => string | undefined | Promise<string | undefined>) | undefined;
 
@@ -13,28 +17,33 @@ export interface AppClientOptions extends ResenderOptions, LinkOptions {
 
 const TOO_LARGE = refusal("KHONSU_FRAME_TOO_LARGE", "The arguments of the call are too large");
 
-export class AppClient {
+export class AppClient implements Channel {
   readonly #options: AppClientOptions;
   readonly #resender: Resender;
   /** By address. After a failure there may be several for a while, until the unused ones close. */
   readonly #links = new Map<string, Link>();
+  readonly #watches: Watches;
   #checkedToken: string | undefined = undefined;
+  #isClosed = false;
 
   constructor(options: AppClientOptions) {
     this.#options = options;
     this.#resender = new Resender(options);
+    const { addresses, runtime } = options;
+    const token = async () => this.#token();
+    this.#watches = new Watches({ addresses, runtime, token, linkTo: (address) => this.#linkTo(address) });
   }
 
   /**
    * @returns the final reply
    * @throws CallError `KHONSU_IN_DOUBT`, `KHONSU_INVALID_OPTION`; the error of the token's function
    */
-  async call(name: string, args: string | undefined): Promise<string> {
+  readonly call = async (name: string, args: string | undefined): Promise<string> => {
     // A node would end the connection, and with it the other calls.
     if (args !== undefined && isLargerThan(args, ARGUMENT_BYTES_MAX)) return TOO_LARGE;
-    const source = this.#options.token;
     // AP-10: an outcome belongs to a user, so all attempts have the same token.
-    const token = this.#checked(typeof source === "function" ? await source() : source);
+    const given = this.#token();
+    const token = given instanceof Promise ? await given : given;
     let link: Link | undefined;
     let id = "";
     const reply = await this.#resender.call(name, args, (attempt) => {
@@ -42,13 +51,30 @@ export class AppClient {
       link = this.#linkTo(attempt.address);
       return link?.call(attempt, token) ?? Promise.resolve(unreachable(attempt.address));
     });
-    if (!errorCodeOf(reply)?.startsWith("KHONSU_")) link?.confirm(name, id, token);
+    if (link === undefined || errorCodeOf(reply)?.startsWith("KHONSU_")) return reply;
+    link.confirm(name, id, token);
+    const following = this.#watches.follow(link);
+    if (following !== undefined) await following;
     return reply;
-  }
+  };
+
+  readonly watch = (request: WatchRequest, listener: WatchListener): (() => void) => {
+    if (!this.#isClosed && !isLargerThan(request.parts.join(), ARGUMENT_BYTES_MAX))
+      return this.#watches.add(request, listener);
+    return this.#options.runtime.schedule(0, () => listener.onEnd(this.#isClosed ? CLOSED : TOO_LARGE));
+  };
 
   close(): void {
+    this.#isClosed = true;
     this.#resender.close();
+    this.#watches.close();
     for (const link of this.#links.values()) link.close();
+  }
+
+  #token(): MaybePromise<string | undefined> {
+    const source = this.#options.token;
+    if (typeof source !== "function") return this.#checked(source);
+    return Promise.resolve(source()).then((token) => this.#checked(token));
   }
 
   #checked(token: string | undefined): string | undefined {

@@ -1,8 +1,9 @@
 /** A client's WebSocket to one node. It does not reconnect: the client replaces a link that has ended. */
 import type { Runtime } from "@khonsu/core";
+import type { WatchRequest } from "../live/subscription.ts";
 import { refusal } from "../reply.ts";
 import type { Attempt } from "../resend.ts";
-import { Fields, MESSAGE_LENGTH_MAX, SOCKET_PATH } from "./protocol.ts";
+import { Fields, MESSAGE_LENGTH_MAX, PART_SEPARATOR, SOCKET_PATH } from "./protocol.ts";
 
 /** The part of the standard `WebSocket` that a client uses. The package `ws` implements it too. */
 export interface AppSocket {
@@ -18,6 +19,14 @@ export interface LinkOptions {
   readonly webSocket: (url: string) => AppSocket;
 }
 
+/** Receives the items for subscriptions. A link with a watcher stays open. */
+export interface LinkWatcher {
+  onReplies(number: number, replies: readonly string[]): void;
+  onEnd(number: number, reply: string): void;
+  onTick(): void;
+  onClose(): void;
+}
+
 interface Request {
   readonly deadline: number;
   readonly resolve: (reply: string) => void;
@@ -31,8 +40,9 @@ const IDLE_TICKS = 2;
 const DECODER = new TextDecoder();
 
 export class Link {
+  readonly address: string;
+  watcher: LinkWatcher | undefined = undefined;
   isEnded = false;
-  readonly #address: string;
   readonly #runtime: Runtime;
   readonly #socket: AppSocket;
   readonly #requests = new Map<number, Request>();
@@ -51,7 +61,7 @@ export class Link {
 
   /** @param address an HTTP or HTTPS URL */
   constructor(address: string, { runtime, webSocket }: LinkOptions) {
-    this.#address = address;
+    this.address = address;
     this.#runtime = runtime;
     const socket = webSocket(address.replace(/^http/i, "ws") + SOCKET_PATH);
     this.#socket = socket;
@@ -85,6 +95,25 @@ export class Link {
     if (token === this.#token) this.#put(`confirm ${id} ${name}`, token);
   }
 
+  /** Returns the number of the subscription. */
+  watch({ name, parts }: WatchRequest, token: string | undefined): number {
+    this.#put(`watch ${++this.#lastNumber} ${name} ${parts.join(PART_SEPARATOR)}`, token);
+    this.#flushSoon();
+    return this.#lastNumber;
+  }
+
+  unwatch(number: number): void {
+    this.#put(`unwatch ${number}`, this.#token);
+    this.#flushSoon();
+  }
+
+  /** Sends the token if the node has another one. */
+  renew(token: string | undefined): void {
+    if (token === this.#token) return;
+    this.#put("ping", token);
+    this.#flushSoon();
+  }
+
   close(): void {
     if (this.isEnded) return;
     this.isEnded = true;
@@ -93,11 +122,12 @@ export class Link {
     this.#socket.close();
     for (const request of this.#requests.values()) this.#fail(request);
     this.#requests.clear();
+    this.watcher?.onClose();
   }
 
   #fail({ reject, resolve }: Request): void {
-    if (this.#isOpen) reject(new Error(`${this.#address} has not replied`));
-    else resolve(unreachable(this.#address));
+    if (this.#isOpen) reject(new Error(`${this.address} has not replied`));
+    else resolve(unreachable(this.address));
   }
 
   #put(item: string, token: string | undefined): void {
@@ -131,21 +161,24 @@ export class Link {
     this.#silentTicks = 0;
     for (const line of message.split("\n")) {
       const fields = new Fields(line);
-      if (fields.next() !== "reply") continue;
-      const number = Number(fields.next());
-      this.#requests.get(number)?.resolve(fields.rest());
-      this.#requests.delete(number);
+      const [kind, number] = [fields.next(), Number(fields.next())];
+      if (kind === "reply") {
+        this.#requests.get(number)?.resolve(fields.rest());
+        this.#requests.delete(number);
+      } else if (kind === "value") this.watcher?.onReplies(number, fields.rest().split(PART_SEPARATOR));
+      else if (kind === "end") this.watcher?.onEnd(number, fields.rest());
     }
   }
 
   /** Counts ticks instead of time, because a browser delays the timers of a hidden page. */
   readonly #tick = (): void => {
-    if (this.#requests.size === 0) this.#idleTicks++;
+    this.#idleTicks = this.#requests.size === 0 && this.watcher === undefined ? this.#idleTicks + 1 : 0;
     if (this.#silentTicks++ > 1 || this.#idleTicks > IDLE_TICKS) this.close();
     if (this.isEnded) return;
     this.#cancelTick = this.#runtime.schedule(TICK_MS, this.#tick);
     this.#unsent.push("ping");
     this.#flush();
+    this.watcher?.onTick();
   };
 
   #expireAt(deadline: number): void {

@@ -3,6 +3,7 @@
  * item per line. An item is a kind and its fields, separated by spaces. Only the last field may contain
  * spaces, and as JSON it contains no line break, so arguments and replies pass without being parsed.
  */
+import { refusal } from "../reply.ts";
 
 /** The number is that of the protocol. No function can have this name. */
 export const SOCKET_PATH = "/app/socket.v1";
@@ -38,3 +39,10 @@ export class Fields {
 export function isLargerThan(text: string, bytesMax: number): boolean {
   return 3 * text.length > bytesMax && new TextEncoder().encode(text).length > bytesMax;
 }
+
+/** Separates the arguments, and the replies, of the parts of a subscription. Compact JSON contains none. */
+export const PART_SEPARATOR = "\t";
+export const OTHER_USER = refusal(
+  "KHONSU_UNAUTHENTICATED",
+  "The subscription has ended: the user has changed",
+);

@@ -8,7 +8,7 @@ import { errorReply, refusal, resultReply } from "../reply.ts";
 import type { OutcomeKey } from "./outcomes.ts";
 
 /** An embedded store, a session or client of a cluster, or a node. */
-export type AppStore = Pick<Store, "transact">;
+export type AppStore = Pick<Store, "transact" | "live">;
 
 /** The defaults of a store may be weaker. */
 export const SERIALIZABLE = { isolation: "serializable", onConflict: "fail" } as const;

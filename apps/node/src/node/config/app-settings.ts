@@ -29,6 +29,13 @@ export const appSettings = z
       .min(1)
       .default(64)
       .describe("The maximum number of open calls per user, or per address without a token."),
+    subscriptions: z
+      .int()
+      .min(1)
+      .default(256)
+      .describe(
+        "The maximum number of live queries and their pages per user, or per address without a token.",
+      ),
     callsPerSecond: z
       .int()
       .min(1)

@@ -1,0 +1,24 @@
+/** A version of an app on its store, as its subscriptions see it. */
+import type { App } from "../definition.ts";
+import type { AppStore } from "../execution/call.ts";
+import type { Environment } from "../options.ts";
+
+export class QuerySource {
+  readonly app: App;
+  readonly store: AppStore;
+  readonly environment: Environment;
+  /** Each running query adds the function that ends it. */
+  readonly onClose = new Set<() => void>();
+  isClosed = false;
+
+  constructor(app: App, store: AppStore, environment: Environment) {
+    this.app = app;
+    this.store = store;
+    this.environment = environment;
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const end of this.onClose) end();
+  }
+}
