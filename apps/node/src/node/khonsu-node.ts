@@ -140,6 +140,7 @@ export class KhonsuNode implements RunningNode {
     this.#reporter = new ClusterReporter({
       status: () => this.status(),
       traffic: this.#telemetry.meter.traffic,
+      functions: () => this.#telemetry.metrics.functions.digests(),
       machines: () => this.#member?.node.replicas.map(({ log }) => log.machine) ?? [],
       call: async (to, timeoutMs) => this.#peers!.call(to, REPORT_CHANNEL, new Uint8Array(), timeoutMs),
     });

@@ -22,6 +22,8 @@ export interface ClusterReport {
   readonly shards: readonly ShardReport[];
   /** The 20 largest tables, largest first. Nodes of earlier releases report none. */
   readonly tables?: readonly TableReport[];
+  /** The functions that have been called, by name. Absent if there are none. */
+  readonly functions?: readonly FunctionReport[];
   /** The transactions of all nodes that respond. */
   readonly transactions: TrafficReport;
   /** The whole cluster over the last two minutes, oldest first. */
@@ -57,6 +59,8 @@ export interface NodeReport {
   /** Problems that need attention although the node serves. */
   readonly warnings?: readonly string[];
   readonly version: string | null;
+  /** A hash of the files of the app that the node serves; absent without one. */
+  readonly appVersion?: string;
   readonly upMs: number | null;
   readonly leads: number;
   readonly replicas: number;
@@ -101,6 +105,19 @@ export interface TableReport {
   /** Empty unless the table is declared. */
   readonly primaryKey: readonly string[];
   readonly indexes: readonly string[];
+}
+
+/** The calls that the responding nodes have received since they started. */
+export interface FunctionReport {
+  /** Empty for the calls of functions that do not exist. */
+  readonly name: string;
+  readonly calls: number;
+  readonly appErrors: number;
+  /** The calls that have ended with any other error. */
+  readonly failures: number;
+  readonly callsPerSecond: number;
+  /** The latency over the last two minutes; null if there was no call. */
+  readonly latencyMs: Quantiles | null;
 }
 
 export interface TrafficReport {

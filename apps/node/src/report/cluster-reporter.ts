@@ -5,6 +5,7 @@
 
 import type { ShardStateMachine } from "@khonsu/cluster";
 import { codeOf, messageOf } from "@khonsu/core/errors";
+import type { FunctionDigest } from "../node/metrics/function-metrics.ts";
 import type { RecentEvents } from "../node/metrics/recent-events.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import type { ClusterReport } from "./cluster-report.ts";
@@ -22,6 +23,8 @@ export interface ClusterReporterOptions {
   readonly traffic: RecentEvents;
   /** The states of the replicas on this node. Default: none. */
   readonly machines?: () => readonly ShardStateMachine[];
+  /** Default: none. */
+  readonly functions?: () => readonly FunctionDigest[];
   /** Calls another node over this channel. */
   readonly call: (node: number, timeoutMs: number) => Promise<Uint8Array>;
 }
@@ -64,9 +67,10 @@ export class ClusterReporter {
   }
 
   #digest(status: NodeStatus): NodeDigest {
-    const { machines, traffic } = this.#options;
+    const { functions, machines, traffic } = this.#options;
     const now = traffic.time();
-    return { ...digestOf(status, traffic.slots(), now), tables: this.#tables.of(machines?.() ?? [], now) };
+    const tables = this.#tables.of(machines?.() ?? [], now);
+    return { ...digestOf(status, traffic.slots(), now), tables, functions: functions?.() ?? [] };
   }
 
   async #call(node: number): Promise<NodeResponse> {

@@ -3,6 +3,7 @@
  */
 import type { MemberStatus, NodeStatus } from "../node/node-status.ts";
 import type { ClusterReport, NodeReport, ShardReport, TableReport, TrafficReport } from "./cluster-report.ts";
+import { functionReports } from "./function-reports.ts";
 import { largest } from "./largest-tables.ts";
 import type { NodeDigest, NodeResponse } from "./node-digest.ts";
 import { shardReports } from "./shard-reports.ts";
@@ -31,6 +32,7 @@ export function makeReport(
   const past = responses.flatMap(({ digest, last }) => digest ?? last ?? []);
   const { latencyMs, samples } = trafficHistory(past, now);
   const { directoryReplicas, prefixSeparator, version } = status.placement;
+  const functions = functionReports(digests);
   return {
     format: 1,
     cluster: status.cluster,
@@ -42,6 +44,7 @@ export function makeReport(
     nodes,
     shards,
     tables: tablesOf(digests, shards),
+    ...(functions.length > 0 && { functions }),
     transactions: { ...trafficOf(digests), latencyMs },
     history: samples,
     clockAheadMs: status.clock.aheadMs,
@@ -86,6 +89,7 @@ function nodeReport(
     problems: digest?.problems ?? (why === undefined || response?.isOlder ? [] : [causeOf(why)]),
     warnings: digest?.warnings ?? [],
     version: digest?.version ?? null,
+    ...(digest?.appVersion !== undefined && { appVersion: digest.appVersion }),
     upMs: digest === undefined ? null : digest.now - digest.startedAt,
     leads: shards.filter(({ leader }) => leader === node).length,
     replicas: shards.filter(({ replicas }) => replicas.includes(node)).length,

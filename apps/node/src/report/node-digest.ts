@@ -1,5 +1,6 @@
 /** A node's contribution to the cluster report: its status, without the parts that others know better. */
 
+import type { FunctionDigest } from "../node/metrics/function-metrics.ts";
 import type { TrafficSlot } from "../node/metrics/recent-events.ts";
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
 import type { TableReport } from "./cluster-report.ts";
@@ -14,7 +15,7 @@ type Reported =
   | "storage"
   | "memory";
 
-export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings"> {
+export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings" | "appVersion"> {
   readonly format: 1;
   /** The time by the clock of `traffic`. */
   readonly now: number;
@@ -25,6 +26,7 @@ export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings"> {
   readonly shards: readonly (HostedShardStatus & { readonly shard: number })[];
   /** The largest tables in these replicas. */
   readonly tables?: readonly TableReport[];
+  readonly functions?: readonly FunctionDigest[];
 }
 
 /** @param time the time by the clock of `traffic` */
@@ -33,6 +35,7 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
   return {
     ...{ format: 1, node, version, startedAt, ready, problems, transactions, storage, memory },
     warnings: status.warnings ?? [],
+    ...(status.appVersion !== undefined && { appVersion: status.appVersion }),
     now: time,
     traffic,
     reaches: status.members.filter(({ link }) => link === "up").map((member) => member.node),

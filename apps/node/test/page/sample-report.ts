@@ -28,7 +28,12 @@ export function sampleReport(second: number, options: SampleOptions = {}): Clust
     const status = statuses.find((status) => status.node === node)!;
     const digest = digestOf(status, traffic(status.now));
     const reaches = node === seenBy ? digest.reaches : [...digest.reaches, ...reachedByOthers];
-    return { node, digest: { ...digest, reaches } };
+    const book = { name: "book", calls: 900, appErrors: 30, failures: node, callsPerSecond: 7 };
+    const functions = [{ ...book, latency: [[44, 840]] as const }];
+    return {
+      node,
+      digest: { ...digest, reaches, functions, appVersion: node < 4 ? "3f9c01d2" : "77ab5e10" },
+    };
   });
   return makeReport(own, responses);
 }

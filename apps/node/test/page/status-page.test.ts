@@ -79,6 +79,8 @@ test("shows the cluster, and loads nothing from other hosts", async (context) =>
   const found = await page.evaluate(() => ({
     arcs: document.querySelectorAll(".ring .arc").length,
     nodes: [...document.querySelectorAll(".nodes tbody tr")].map((row) => row.textContent),
+    functions: [...document.querySelectorAll(".functions tbody tr > *")].map((cell) => cell.textContent),
+    versions: [...document.querySelectorAll(".legend code")].map((code) => code.textContent),
     shards: document.querySelectorAll(".shards tbody tr").length,
     conflicts: [...document.querySelectorAll(".bars .what")].map((what) => what.textContent),
     tiles: Object.fromEntries(
@@ -94,6 +96,8 @@ test("shows the cluster, and loads nothing from other hosts", async (context) =>
   expect(found).toMatchObject({
     arcs: 16,
     shards: 16,
+    functions: ["book", "3,600", "28/s", "120", "10", "2 ms", "2 ms"],
+    versions: ["3f9c01d2", "3f9c01d2", "3f9c01d2", "77ab5e10"],
     conflicts: ["Write–write conflict", "Read–write conflict", "Key held by a prepared transaction"],
     tiles: {
       Commits: expect.stringMatching(/^\d,\d{3}\/s$/),
@@ -277,7 +281,7 @@ test("nothing overflows the viewport, on a phone or a desktop", async (context) 
       page: document.documentElement.scrollWidth,
       tables: [...document.querySelectorAll(".scroll")].map((table) => table.scrollWidth - table.clientWidth),
     }));
-    expect(found).toEqual({ page: width, tables: [0, 0] });
+    expect(found).toEqual({ page: width, tables: [0, 0, 0] });
   }
 });
 

@@ -1,11 +1,28 @@
 /** The calls of each function. They are counted in plain numbers, since labels cost as much as a call. */
+import { systemRuntime } from "@khonsu/core";
 import { Counter, Histogram, type Registry } from "prom-client";
 import { GatheredDurations } from "./gathered-durations.ts";
+import { Counts, RecentEvents, type TrafficSlot } from "./recent-events.ts";
+
+/** The calls of one function that a node has received since its start, as other nodes get them. */
+export interface FunctionDigest {
+  /** Empty for the calls of functions that do not exist. */
+  readonly name: string;
+  readonly calls: number;
+  readonly appErrors: number;
+  /** The calls that have ended with any other error. */
+  readonly failures: number;
+  readonly callsPerSecond: number;
+  /** The calls of the last two minutes. */
+  readonly latency: TrafficSlot["latency"];
+}
 
 interface Tally {
   /** The calls since the last scrape, by result. */
   readonly results: Map<string, number>;
   readonly seconds: GatheredDurations;
+  readonly totals: { calls: number; appErrors: number; failures: number };
+  readonly recent: RecentEvents;
 }
 
 export class FunctionMetrics {
@@ -32,9 +49,21 @@ export class FunctionMetrics {
   /** @param code of the error; undefined for a result. An app may make up any number of its own codes. */
   onCall(name: string, code: string | undefined, milliseconds: number): void {
     const result = code === undefined ? "ok" : code.startsWith("KHONSU_") ? code : "AppError";
-    const { results, seconds } = this.#tallies.get(name) ?? this.#add(name);
+    const { recent, results, seconds, totals } = this.#tallies.get(name) ?? this.#add(name);
     results.set(result, (results.get(result) ?? 0) + 1);
     seconds.add(milliseconds);
+    recent.record(milliseconds);
+    totals.calls++;
+    if (result === "AppError") totals.appErrors++;
+    else if (result !== "ok") totals.failures++;
+  }
+
+  digests(): FunctionDigest[] {
+    return Array.from(this.#tallies, ([name, { recent, totals }]) => {
+      const counts = new Counts();
+      for (const slot of recent.slots()) counts.add(slot);
+      return { name, ...totals, callsPerSecond: recent.rate(), latency: [...counts.latency] };
+    });
   }
 
   /** Must be called before the metrics are read. */
@@ -48,7 +77,8 @@ export class FunctionMetrics {
 
   #add(name: string): Tally {
     const seconds = new GatheredDurations(this.#seconds.labels({ function: name }));
-    const tally = { results: new Map(), seconds };
+    const totals = { calls: 0, appErrors: 0, failures: 0 };
+    const tally = { results: new Map(), seconds, totals, recent: new RecentEvents(systemRuntime.now) };
     this.#tallies.set(name, tally);
     return tally;
   }

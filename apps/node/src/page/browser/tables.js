@@ -7,7 +7,7 @@
  * @typedef {import("../../report/cluster-report.ts").ShardReport} ShardReport
  */
 import { html } from "lit-html";
-import { bytes, count, duration, percent, rate } from "./format.js";
+import { bytes, count, duration, milliseconds, percent, rate } from "./format.js";
 
 /** @type {Readonly<Record<NodeReport["standing"], readonly [level: string, text: string]>>} */
 const STANDINGS = {
@@ -143,6 +143,28 @@ export function storedTables({ tables = [] }) {
         ${cell("Primary key", each.primaryKey.join(", ") || "–", "long")}
         ${cell("Indexes", each.indexes.join(", ") || "–", "long")}
         ${cell("Shard", String(each.shard), "number")}
+      </tr>`,
+    ),
+  );
+}
+
+/** @param {ClusterReport} report */
+export function functionsTable({ functions = [] }) {
+  if (functions.length === 0) return html`<p class="empty">No function has been called yet.</p>`;
+  const numbers = ["Calls", "Rate", "App errors", "Other errors", "p50", "p99"];
+  return table("functions", "Table of functions", [
+    ["Name"],
+    ...numbers.map((title) => /** @type {const} */ ([title, "number"])),
+  ])(
+    functions.map(
+      (each) => html`<tr role="row">
+        <th role="rowheader" scope="row">${each.name || html`<span class="faint">unknown names</span>`}</th>
+        ${cell("Calls", count(each.calls), "number")}
+        ${cell("Rate", `${rate(each.callsPerSecond)}/s`, "number")}
+        ${cell("App errors", count(each.appErrors), "number")}
+        ${cell("Other errors", count(each.failures), each.failures > 0 ? "number warn" : "number")}
+        ${cell("p50", milliseconds(each.latencyMs?.p50), "number")}
+        ${cell("p99", milliseconds(each.latencyMs?.p99), "number")}
       </tr>`,
     ),
   );

@@ -22,7 +22,7 @@ import { nodeColors } from "./colors.js";
 import { conflicts } from "./conflicts.js";
 import { duration, milliseconds, rate } from "./format.js";
 import { ring } from "./ring.js";
-import { badge, nodesTable, shardsTable, storedTables } from "./tables.js";
+import { badge, functionsTable, nodesTable, shardsTable, storedTables } from "./tables.js";
 import { tiles } from "./tiles.js";
 
 const LEVELS = { well: "good", weakened: "warn", stopped: "bad", unreachable: "bad" };
@@ -54,6 +54,7 @@ export function page(view, actions) {
       </div>
     </div>
     ${view.problem === undefined ? health(view, actions, colorOf) : ""}
+    ${app(report, colorOf)}
     <section class="card" aria-labelledby="tables-title"><h2 id="tables-title">Largest tables</h2>${storedTables(report)}</section>
     <section class="card" aria-labelledby="conflicts-title"><h2 id="conflicts-title">Refused attempts by kind</h2>${conflicts(report)}</section>
     <footer>
@@ -82,6 +83,24 @@ function health({ report, selected, isTroubledOnly }, actions, colorOf) {
       </div>
       ${shardsTable(report, colorOf, isTroubledOnly, selected)}
     </section>`;
+}
+
+/**
+ * The version of the app on each node, and the calls of its functions.
+ *
+ * @param {ClusterReport} report
+ * @param {ReturnType<typeof nodeColors>} colorOf
+ */
+function app(report, colorOf) {
+  const serving = report.nodes.filter(({ appVersion }) => appVersion !== undefined);
+  if (serving.length === 0) return "";
+  return html`<section class="card" aria-labelledby="functions-title">
+    <h2 id="functions-title">Functions</h2>
+    <ul class="legend" aria-label="Version of the app on each node">
+      ${serving.map(({ appVersion, node }) => html`<li>${badge(node, colorOf)} version <code>${appVersion}</code></li>`)}
+    </ul>
+    ${functionsTable(report)}
+  </section>`;
 }
 
 /** @param {ClusterReport} report */
