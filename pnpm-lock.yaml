@@ -514,6 +514,52 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
 
+  examples/tickets:
+    dependencies:
+      '@khonsu/app':
+        specifier: workspace:^
+        version: link:../../packages/app
+      '@khonsu/core':
+        specifier: workspace:^
+        version: link:../../packages/core
+      '@khonsu/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+      '@khonsu/react':
+        specifier: workspace:^
+        version: link:../../packages/react
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
+      esbuild:
+        specifier: ^0.28.2
+        version: 0.28.2
+      jose:
+        specifier: ^6.3.1
+        version: 6.3.1
+      react:
+        specifier: ^19.3.1
+        version: 19.3.1
+      react-dom:
+        specifier: ^19.3.1
+        version: 19.3.1(react@19.3.1)
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@khonsu/properties':
+        specifier: workspace:*
+        version: link:../../tools/properties
+      '@types/react':
+        specifier: ^19.3.4
+        version: 19.3.4
+      '@types/react-dom':
+        specifier: ^19.0.0
+        version: 19.3.0(@types/react@19.3.4)
+      puppeteer-core:
+        specifier: ^25.16.0
+        version: 25.16.0(yauzl@3.4.0)
+
   examples/two-stores:
     dependencies:
       '@khonsu/2pc':
@@ -697,6 +743,9 @@ importers:
 
   packages/react:
     dependencies:
+      '@khonsu/app':
+        specifier: workspace:^
+        version: link:../app
       '@khonsu/core':
         specifier: workspace:^
         version: link:../core
@@ -722,6 +771,9 @@ importers:
       react-dom:
         specifier: ^19.3.1
         version: 19.3.1(react@19.3.1)
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
 
   packages/sql:
     dependencies:
@@ -1030,6 +1082,10 @@ importers:
       typescript:
         specifier: ~6.0.3
         version: 6.0.3
+    devDependencies:
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
 
 packages:
 

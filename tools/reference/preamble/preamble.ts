@@ -14,7 +14,7 @@ export { connectApp } from "@khonsu/app/client";
 export { check, date, Khonsu, MemoryStorage, optional, orElse, RowCodec, rowType } from "@khonsu/core";
 export { createFlightServer } from "@khonsu/flight";
 export { startNode } from "@khonsu/node";
-export { useLive } from "@khonsu/react";
+export { useLive, useMutation, usePages, useQuery } from "@khonsu/react";
 export { sql } from "@khonsu/sql";
 export { LevelStorage } from "@khonsu/storage-level";
 export { LevelAcceptorLog } from "@khonsu/storage-level/acceptor-log";
@@ -23,6 +23,7 @@ export type { History } from "@khonsu/testkit/history";
 export { SharedKhonsu } from "@khonsu/threads";
 export { connectCluster } from "@khonsu/transport-connect";
 export { Field, Float64, Int32, Schema, Utf8 } from "apache-arrow";
+export { z } from "zod";
 
 export const Account = rowType({ owner: new Utf8(), balance: new Float64() }, { key: "owner" });
 export const Todo = rowType({ id: new Int32(), title: new Utf8(), done: new Bool() }, { key: "id" });

@@ -1,0 +1,52 @@
+/** Starts a node that runs the app for signed-in users, and the web server of the page. */
+import { randomBytes } from "node:crypto";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { startNode, statusPage } from "@khonsu/node";
+import { AUDIENCE } from "./sign-in.ts";
+import { startWebServer } from "./web-server.ts";
+
+export interface Started {
+  readonly origin: string;
+  /** The password of the node's status page. It opens all data. */
+  readonly adminToken: string;
+  stop(): Promise<void>;
+}
+
+export async function start(directory: string, webPort: number, nodePort: number): Promise<Started> {
+  const [origin, address] = [`http://127.0.0.1:${webPort}`, `127.0.0.1:${nodePort}`];
+  const adminToken = randomBytes(16).toString("hex");
+  const tokens = join(directory, "tokens.json");
+  await mkdir(directory, { recursive: true });
+  await writeFile(tokens, JSON.stringify({ tokens: [{ name: "admin", token: adminToken }] }), {
+    mode: 0o600,
+  });
+
+  const web = await startWebServer(origin, address);
+  const node = await startNode(
+    {
+      node: 1,
+      cluster: "tickets",
+      data: join(directory, "node"),
+      bootstrap: [{ node: 1, address }],
+      log: { level: "warn" },
+      app: { module: join(import.meta.dirname, "app.ts"), watch: true },
+      users: { issuer: origin, audience: AUDIENCE, jwks: `${origin}/jwks.json` },
+      browserOrigins: [origin],
+      // A node with users must close everything else to them.
+      tokens,
+      secret: randomBytes(16).toString("hex"),
+      pages: "clients",
+    },
+    { pages: [statusPage()] },
+  );
+  await node.ready();
+  return {
+    origin,
+    adminToken,
+    async stop() {
+      web.close().closeAllConnections();
+      await node.stop();
+    },
+  };
+}

@@ -1,0 +1,88 @@
+/** Two users book tickets in a headless Chromium. */
+/// <reference lib="dom" />
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { launchBrowser } from "@khonsu/properties/browser";
+import type { Page } from "puppeteer-core";
+import { afterAll, expect, test } from "vitest";
+import { start } from "../src/start.ts";
+
+const { browser, reason } = await launchBrowser();
+if (browser === undefined) process.stderr.write(`The ticket page is not tested: ${reason}\n`);
+const directory = await mkdtemp(join(tmpdir(), "khonsu-tickets-"));
+const probes = [createServer().listen(0, "127.0.0.1"), createServer().listen(0, "127.0.0.1")];
+await Promise.all(probes.map((probe) => once(probe, "listening")));
+const [webPort, nodePort] = probes.map((probe) => (probe.address() as AddressInfo).port) as [number, number];
+await Promise.all(probes.map((probe) => once(probe.close(), "close")));
+let started = await start(directory, webPort, nodePort);
+const errors: string[] = [];
+afterAll(async () => {
+  await browser?.close();
+  await started.stop();
+  await rm(directory, { recursive: true });
+});
+
+const PATIENTLY = { timeout: 60_000 };
+const press = (page: Page, selector: string) =>
+  page.$eval(selector, (button) => (button as HTMLElement).click());
+const book = (page: Page, show: string) => press(page, `[aria-label="Book ${show}"]`);
+const shows = (page: Page, text: string) =>
+  expect.poll(() => page.$eval("body", ({ textContent }) => textContent), PATIENTLY).toContain(text);
+const owns = (page: Page, ...tickets: string[]) => {
+  const shown = () => page.$$eval('[aria-label="My tickets"] b', (all) => all.map((b) => b.textContent));
+  return expect.poll(shown, PATIENTLY).toEqual(tickets);
+};
+
+async function signIn(name: string): Promise<Page> {
+  const page = await browser!.newPage();
+  page.on("pageerror", (error) => errors.push(String(error)));
+  await page.goto(started.origin);
+  await shows(page, "Gala 100 left");
+  await page.type("input", name);
+  await press(page, "form button");
+  await shows(page, "You have no tickets");
+  await shows(page, "Gala 100 left");
+  return page;
+}
+
+test.skipIf(browser === undefined)(
+  "two users see each other's bookings, and only their own tickets",
+  async () => {
+    const [ann, bob] = [await signIn("ann"), await signIn("bob")];
+    await book(ann, "Recital");
+    await shows(bob, "Recital sold out");
+    await owns(ann, "Recital");
+
+    for (const left of [99, 98, 97, 96]) {
+      await book(bob, "Gala");
+      await shows(ann, `Gala ${left} left`);
+    }
+    await owns(bob, "Gala", "Gala", "Gala");
+    await press(bob, '[aria-label="Show older tickets"]');
+    await owns(bob, "Gala", "Gala", "Gala", "Gala");
+    await book(bob, "Gala");
+    await shows(bob, "at most 4 tickets");
+    await shows(bob, "Gala 96 left");
+
+    // The pages reconnect, the migrations do not run again, and the tokens still count.
+    await started.stop();
+    await shows(ann, "Reconnecting");
+    started = await start(directory, webPort, nodePort);
+    await press(ann, '[aria-label="Cancel Recital"]');
+    await shows(bob, "Recital 1 left");
+    await book(bob, "Recital");
+    await owns(bob, "Recital", "Gala", "Gala", "Gala", "Gala");
+    await owns(ann);
+    expect(errors).toEqual([]);
+  },
+);
+
+test("the status needs the administrator's token", async () => {
+  const statusWith = async (token: string) =>
+    (await fetch(`http://127.0.0.1:${nodePort}/`, { headers: { authorization: `Bearer ${token}` } })).status;
+  const userToken = await (await fetch(`${started.origin}/sign-in?name=ann`, { method: "POST" })).text();
+  expect([await statusWith(started.adminToken), await statusWith(userToken)]).toEqual([200, 401]);
+});

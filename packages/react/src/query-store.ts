@@ -1,0 +1,110 @@
+/**
+ * A subscription to a function, with the optimistic updates that are shown over its result. Components that
+ * show the same query with equal arguments share one.
+ */
+import type { QueryState } from "@khonsu/app/client";
+import { shareStructure } from "./share-structure.ts";
+
+export const LOADING_QUERY: QueryState<never> = Object.freeze({
+  status: "loading",
+  data: undefined,
+  error: undefined,
+  connected: true,
+});
+
+/** Starts the subscription, and returns the function that stops it. */
+export type Start<R> = (listener: (state: QueryState<R>) => void) => () => void;
+
+/** The stores that have listeners, by the method of their query. */
+const active = new WeakMap<object, Set<QueryStore<unknown>>>();
+
+export function storesOf(query: object): QueryStore<unknown>[] {
+  return [...(active.get(query) ?? [])];
+}
+
+export class QueryStore<R> {
+  readonly args: unknown;
+  readonly isPaged: boolean;
+  /** What components show. */
+  state: QueryState<R> = LOADING_QUERY;
+  readonly #query: object;
+  readonly #start: Start<R>;
+  readonly #listeners = new Set<() => void>();
+  #stop: () => void = () => {};
+  #received: QueryState<R> = LOADING_QUERY;
+  /**
+   * The result before the first of `#updates`. A newer one may include their mutations already, or not yet,
+   * so it is shown only once they have all ended.
+   */
+  #base: R | undefined = undefined;
+  #updates: { readonly apply: (data: R) => R }[] = [];
+  #pendingCount = 0;
+
+  constructor(query: object, args: unknown, isPaged: boolean, start: Start<R>) {
+    this.#query = query;
+    this.args = args;
+    this.isPaged = isPaged;
+    this.#start = start;
+  }
+
+  /** The subscription runs while there are listeners. */
+  readonly listen = (listener: () => void): (() => void) => {
+    const stores = active.get(this.#query) ?? new Set();
+    active.set(this.#query, stores);
+    if (this.#listeners.size === 0) {
+      this.#stop = this.#start((state) => {
+        this.#received = state;
+        this.#render();
+      });
+      stores.add(this as QueryStore<unknown>);
+    }
+    this.#listeners.add(listener);
+    return () => {
+      if (!this.#listeners.delete(listener) || this.#listeners.size > 0) return;
+      stores.delete(this as QueryStore<unknown>);
+      this.#stop();
+    };
+  };
+
+  /**
+   * Shows the result as changed by `apply`, if there is a result.
+   *
+   * @returns the function to call when the mutation has ended
+   * @throws the error of `apply`, which then has no effect
+   */
+  update(apply: (data: R) => R): (hasSucceeded: boolean) => void {
+    if (this.state.status !== "ready") return () => {};
+    const update = { apply };
+    const data = apply(this.state.data);
+    if (this.#pendingCount++ === 0) this.#base = this.state.data;
+    this.#updates.push(update);
+    this.#show({ ...this.state, data });
+    return (hasSucceeded) => {
+      if (--this.#pendingCount === 0) this.#updates = [];
+      else if (!hasSucceeded) this.#updates = this.#updates.filter((each) => each !== update);
+      this.#render();
+    };
+  }
+
+  #render(): void {
+    const received = this.#received;
+    if (received.status !== "ready" || this.#pendingCount === 0) this.#show(received);
+    else this.#show({ ...received, data: this.#updates.reduce(applyIfPossible, this.#base as R) });
+  }
+
+  #show(next: QueryState<R>): void {
+    const state = shareStructure(this.state, next);
+    if (state === this.state) return;
+    this.state = state;
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+/** An update may depend on an earlier one that has been rolled back. */
+function applyIfPossible<R>(data: R, { apply }: { readonly apply: (data: R) => R }): R {
+  try {
+    return apply(data);
+  } catch {
+    return data;
+  }
+}
