@@ -2,7 +2,8 @@
 import type { Page } from "@khonsu/core";
 import { toJson } from "./json.ts";
 import { type PagedRows, PageList, type PageRange, type PageSubscription } from "./live/page-list.ts";
-import { type QueryState, type Watch, watchParts } from "./live/query-state.ts";
+import { type QueryState, watchParts } from "./live/query-state.ts";
+import type { Watch } from "./live/watch.ts";
 import { resultOf } from "./reply.ts";
 
 /** The part of an app's type that callers need. */

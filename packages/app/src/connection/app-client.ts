@@ -2,7 +2,7 @@
 import type { MaybePromise } from "@khonsu/core";
 import type { Channel } from "../api.ts";
 import { CallError } from "../errors.ts";
-import type { WatchListener, WatchRequest } from "../live/subscription.ts";
+import type { WatchListener, WatchRequest } from "../live/watch.ts";
 import { errorCodeOf, refusal } from "../reply.ts";
 import { CLOSED, Resender, type ResenderOptions } from "../resend.ts";
 import { Link, type LinkOptions, unreachable } from "./link.ts";

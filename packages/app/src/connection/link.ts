@@ -1,6 +1,6 @@
 /** A client's WebSocket to one node. It does not reconnect: the client replaces a link that has ended. */
 import type { Runtime } from "@khonsu/core";
-import type { WatchRequest } from "../live/subscription.ts";
+import type { WatchRequest } from "../live/watch.ts";
 import { refusal } from "../reply.ts";
 import type { Attempt } from "../resend.ts";
 import { Fields, MESSAGE_LENGTH_MAX, PART_SEPARATOR, SOCKET_PATH } from "./protocol.ts";

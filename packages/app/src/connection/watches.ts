@@ -5,8 +5,8 @@
  */
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import type { WatchListener, WatchRequest } from "../live/subscription.ts";
 import { withinCatchUpTime } from "../live/subscriptions.ts";
+import type { WatchListener, WatchRequest } from "../live/watch.ts";
 import { errorCodeOf, refusal } from "../reply.ts";
 import type { Link, LinkWatcher } from "./link.ts";
 import { OTHER_USER } from "./protocol.ts";
@@ -24,6 +24,8 @@ interface Watch {
   readonly listener: WatchListener;
   /** Whose subscription it is; undefined until it is first sent. */
   subject: string | undefined;
+  /** The token with which it was last sent. */
+  token?: string | undefined;
   /** Its number on the link; undefined while it is not on it. */
   number: number | undefined;
 }
@@ -40,8 +42,6 @@ export class Watches implements LinkWatcher {
   #onSettled: (() => void)[] = [];
   #address: string;
   #link: Link | undefined = undefined;
-  /** The token that was last sent for the subscriptions. */
-  #token: string | undefined = undefined;
   #isSending = false;
   #failureCount = 0;
   #cancelRetry: (() => void) | undefined = undefined;
@@ -123,8 +123,9 @@ export class Watches implements LinkWatcher {
     this.#cancelRetry?.();
     this.#cancelRetry = undefined;
     this.#isSending = true;
+    let token: string | undefined;
     try {
-      this.#token = await this.#options.token();
+      token = await this.#options.token();
     } catch (error) {
       const reply = refusal("KHONSU_UNAUTHENTICATED", `Cannot get a token: ${messageOf(error)}`);
       for (const watch of this.#all) if (watch.subject === undefined) watch.listener.onEnd(reply);
@@ -136,28 +137,28 @@ export class Watches implements LinkWatcher {
     if (this.isEmpty) return;
     this.#link ??= this.#options.linkTo(this.#address);
     if (this.#link === undefined) this.onClose();
-    else this.#attachTo(this.#link);
+    else this.#attachTo(this.#link, token);
   }
 
-  #attachTo(link: Link): void {
-    const subject = subjectOf(this.#token);
+  #attachTo(link: Link, token: string | undefined): void {
+    const subject = subjectOf(token);
     link.watcher = this;
-    link.renew(this.#token);
+    link.renew(token);
     for (const watch of this.#all) {
       watch.subject ??= subject;
       if (watch.subject !== subject) this.#end(watch, OTHER_USER);
       else if (watch.number === undefined) {
-        watch.number = link.watch(watch.request, this.#token);
+        watch.token = token;
+        watch.number = link.watch(watch.request, token);
         this.#byNumber.set(watch.number, watch);
       }
     }
   }
 
-  /** The token may have expired between two ticks. Only another one can help. */
+  /** The token may have expired between two ticks, as in a hidden page. Each one gets an attempt. */
   async #renewOrEnd(watch: Watch, reply: string): Promise<void> {
-    const refused = this.#token;
     const isRenewed = await this.#options.token().then(
-      (token) => token !== refused,
+      (token) => token !== watch.token,
       () => true,
     );
     if (isRenewed) this.#retryLater();

@@ -5,7 +5,8 @@
 import type { Page } from "@khonsu/core";
 import { CallError } from "../errors.ts";
 import { toJson } from "../json.ts";
-import { type QueryState, type Watch, watchParts } from "./query-state.ts";
+import { type QueryState, watchParts } from "./query-state.ts";
+import type { Watch } from "./watch.ts";
 
 /** The argument `page` of a paged query, which passes it on to `page` of a table or index. */
 export interface PageRange {

@@ -1,6 +1,6 @@
 /** Turns the replies of a subscription into the states that its consumer sees. */
 import { resultOf } from "../reply.ts";
-import type { WatchListener, WatchRequest } from "./subscription.ts";
+import type { Watch, WatchRequest } from "./watch.ts";
 
 /** The state of a subscription. Check `status` to narrow the type of `data`. */
 export type QueryState<R> = {
@@ -13,10 +13,7 @@ export type QueryState<R> = {
   | { readonly status: "error"; readonly data: undefined; readonly error: Error }
 );
 
-/** Starts a subscription, and returns the function that stops it. The listener is never called at once. */
-export type Watch = (request: WatchRequest, listener: WatchListener) => () => void;
-
-export const LOADING: QueryState<never> = {
+const LOADING: QueryState<never> = {
   status: "loading",
   data: undefined,
   error: undefined,

@@ -9,22 +9,7 @@ import { CallError } from "../errors.ts";
 import { type Call, failureReply, isOutage, runBody, UNAVAILABLE } from "../execution/call.ts";
 import { errorReply } from "../reply.ts";
 import type { QuerySource } from "./query-source.ts";
-
-export interface WatchRequest {
-  readonly name: string;
-  /** The arguments of each part as JSON; "" if there are none. */
-  readonly parts: readonly string[];
-}
-
-export interface WatchListener {
-  /** The reply of each part; "" if it has not changed. */
-  onReplies(replies: readonly string[]): void;
-  /** The subscription has ended with this error reply. */
-  onEnd(reply: string): void;
-  onConnectionChange(connected: boolean): void;
-  /** A promise while the consumer is behind. The query does not run again until it resolves. */
-  ready?(): Promise<void> | undefined;
-}
+import type { WatchListener, WatchRequest } from "./watch.ts";
 
 /** The minimum time between two runs in milliseconds, so that a hot row does not make them fill the node. */
 const RERUN_MS = 50;
