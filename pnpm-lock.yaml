@@ -867,6 +867,9 @@ importers:
         specifier: ^1.1.1
         version: 1.1.1
     devDependencies:
+      '@khonsu/app':
+        specifier: workspace:*
+        version: link:../app
       '@khonsu/paxos':
         specifier: workspace:*
         version: link:../paxos
@@ -962,6 +965,9 @@ importers:
       '@duckdb/node-bindings':
         specifier: 2.0.0-r.1
         version: 2.0.0-r.1
+      '@khonsu/app':
+        specifier: workspace:^
+        version: link:../../packages/app
       '@khonsu/cluster':
         specifier: workspace:^
         version: link:../../packages/cluster
@@ -1028,6 +1034,9 @@ importers:
       vite:
         specifier: ^8.3.8
         version: 8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
     devDependencies:
       '@types/cli-progress':
         specifier: ^3.11.6

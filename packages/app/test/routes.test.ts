@@ -82,6 +82,15 @@ test("versions that name different routes agree on each call, and the last one t
   expect(await hasOutcomes(subject, "last")).toBe(true);
 });
 
+test("a new route does not apply to the ids that a running version has fixed", async () => {
+  await using subject = await embedded();
+  const old = await start(counterOn("old"), subject);
+  await subject.runtime.elapse(6 * MINUTE_MS);
+  const next = await start(counterOn("new"), subject);
+  const request = requestOf(subject);
+  for (const { running } of [old, next]) expect(await send(subject, running, request)).toBe(1);
+});
+
 test("outcomes follow their routes through splits", async () => {
   await using subject = await cluster();
   const { nodes } = subject;

@@ -257,7 +257,7 @@ const CLIENTS: readonly Mutant[] = [
 ];
 
 export const clusterMutants: MutantSuite = {
-  packages: ["cluster", "2pc", "core", "hash-ring", "paxos", "testkit"],
+  packages: ["app", "cluster", "2pc", "core", "hash-ring", "paxos", "testkit"],
   trial: {
     kind: "simulator",
     target: "cluster",

@@ -67,7 +67,7 @@ const mutants: readonly Mutant[] = [
 ];
 
 export const valuesMutants: MutantSuite = {
-  packages: ["cluster", "2pc", "core", "hash-ring", "paxos", "testkit"],
+  packages: ["app", "cluster", "2pc", "core", "hash-ring", "paxos", "testkit"],
   trial: { kind: "simulator", target: "cluster", profile: "lists", seedsMax: 200, minutesMax: 3 },
   mutants,
 };

@@ -4,6 +4,7 @@ import type { TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
 import { Random } from "@khonsu/testkit/values";
 import { Field, Int32, type RecordBatch, Schema } from "apache-arrow";
+import { Calls } from "./calls.ts";
 import {
   type Action,
   type BatchStep,
@@ -46,6 +47,7 @@ export async function runProgram(
 class Run {
   readonly #subject: Subject;
   readonly #values: TableValues;
+  readonly #calls: Calls;
   readonly #model = new SqliteModel();
   /** The tables as a consumer of the watch knows them. */
   readonly #watched = new Map<string, Map<unknown, WholeRow>>();
@@ -53,6 +55,7 @@ class Run {
 
   constructor(subject: Subject, seed: number) {
     this.#subject = subject;
+    this.#calls = new Calls(subject);
     this.#values = new TableValues(seed, subject.blobBytesMax ?? 1000);
   }
 
@@ -93,15 +96,20 @@ class Run {
 
   async #transaction(action: Extract<Action, { kind: "transaction" }>): Promise<void> {
     const { steps, results, isRefused } = this.#model.transaction(action.steps, action.isAborted);
+    const isCall = action.isolation === "serializable" && action.steps.length % 2 === 1;
     const body = async (tx: TransactionContext) => {
-      tx.savepoint("s");
+      // A savepoint would take a call out of its batch.
+      if (!isCall || steps.some(({ kind }) => kind === "rollback")) tx.savepoint("s");
       for (const [at, step] of steps.entries()) {
         if (isRefused && at === steps.length - 1) return void (await this.#step(tx, step));
         assert.deepEqual(await this.#step(tx, step).catch(violation), results[at], `Step ${at} differs`);
       }
       if (action.isAborted) throw ABORTED;
     };
-    const outcome = await this.#transact(body, { isolation: action.isolation }).catch(violation);
+    const running = isCall
+      ? this.#calls.transact(body)
+      : this.#transact(body, { isolation: action.isolation });
+    const outcome = await running.catch(violation);
     assert.equal(outcome, isRefused ? VIOLATED : action.isAborted ? ABORTED : undefined);
   }
 
@@ -215,6 +223,7 @@ class Run {
     await this.end();
     await this.#subject.restart();
     await this.#startWatch();
+    await this.#calls.resendAll();
   }
 
   async #startWatch(): Promise<void> {

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { type Change, Khonsu } from "@khonsu/core";
+import { type Change, Khonsu, type Runtime } from "@khonsu/core";
 import { concatWidening, encodeBatches } from "@khonsu/core/values";
 import type { SqlStore } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
@@ -36,6 +36,8 @@ export interface Commit {
 export interface Subject {
   readonly store: SqlStore & { watch(options: { prefix: string }): Events };
   readonly blobBytesMax?: number;
+  /** Default: that of the platform. */
+  readonly runtime?: Runtime;
   /** Waits for a promise. `needsRealTime`: it waits for another thread too. */
   settle<T>(promise: Promise<T>, needsRealTime?: boolean): Promise<T>;
   /** Writes rows from outside the process. */
@@ -129,6 +131,7 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
   let restarts = seed;
   const subject = {
     store: cluster.node(1).session(),
+    runtime,
     async settle<T>(promise: Promise<T>, needsRealTime = false) {
       let isPending = needsRealTime;
       promise.finally(() => (isPending = false)).catch(() => {});

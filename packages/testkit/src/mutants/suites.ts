@@ -5,9 +5,11 @@ import type { MutantSuite } from "./mutant.ts";
 
 const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   "2pc": async () => (await import("../../mutants/2pc.ts")).twoPhaseMutants,
+  calls: async () => (await import("../../mutants/functions.ts")).callsMutants,
   cluster: async () => (await import("../../mutants/cluster.ts")).clusterMutants,
   comparison: async () => (await import("../../mutants/comparison.ts")).comparisonMutants,
   core: async () => (await import("../../mutants/core.ts")).coreMutants,
+  functions: async () => (await import("../../mutants/functions.ts")).functionsMutants,
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
   recovery: async () => (await import("../../mutants/recovery.ts")).recoveryMutants,
   "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,

@@ -28,8 +28,8 @@ export function checkHistory(profile: Profile, { history: all, staleReads, snaps
   const history = all.filter((operation) => !staleReads.has(operation));
   const strict = history.filter((operation) => !snapshots.has(operation));
   if (model === "read-committed") checkFresh(strict);
-  if (model === "strict-serializable") check(history, "serializable");
-  check(model === "strict-serializable" ? strict : history, model);
+  if (model === "strict-serializable") checkModel(history, "serializable");
+  checkModel(model === "strict-serializable" ? strict : history, model);
 }
 
 /** TX-34, TX-36: the clients of such a history carry their position from one transaction to the next. */
@@ -45,7 +45,7 @@ function checkStaleRead(history: History): void {
   }
 }
 
-function check(history: History, model: Model): void {
+export function checkModel(history: History, model: Model): void {
   const { anomalies } = checkTransactions(history, { model });
   const found = anomalies.find(({ isProscribed }) => isProscribed);
   ensure(found === undefined, found?.kind ?? "", () => found?.explanation ?? "");

@@ -13,6 +13,8 @@ export interface Profile {
   readonly isInTables?: boolean;
   /** Whether further clients change a large table and its indexes, which take a while to build. */
   readonly hasIndexes?: boolean;
+  /** Whether the nodes run an app, whose functions further clients call. */
+  readonly hasCalls?: boolean;
   /** The probability that a replica pauses before it applies an entry. Default 0. */
   readonly slowApplies?: number;
   readonly isolation: "serializable" | "repeatable-read" | "read-committed";
@@ -451,6 +453,16 @@ const TABLE = {
     faultsMs: [2000, 4000],
     checkpointEntries: [200, 1_000],
     restores: 0.002,
+  },
+  calls: {
+    ...BROAD,
+    about: "functions are called and resent, amid crashes, partitions and splits (AP-2, AP-7, AP-15)",
+    hasCalls: true,
+    faults: { ...DELAYS, crash: 6, partition: 6, target: 6 },
+    targetFaults: { transfer: 1, shift: 2 },
+    mayLose: false,
+    transactions: [20, 30],
+    faultsMs: [2000, 4000],
   },
   slow: {
     ...BROAD,

@@ -13,6 +13,7 @@ import { CALM_NETWORK } from "../network.ts";
 import { Prng } from "../prng.ts";
 import type { RunObservation, RunResult, Target } from "../target.ts";
 import { audit, openAccounts } from "./bank.ts";
+import { CallClients } from "./calls/call-clients.ts";
 import { checkMembers, checkShards, isSettled } from "./check-members.ts";
 import { Clients } from "./clients.ts";
 import { checkHealed } from "./healed.ts";
@@ -63,7 +64,7 @@ function describePart(part: ClusterPart): string {
 
 async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promise<RunResult> {
   const { setup } = plan;
-  const { inDoubtMs, manner, restores, retention, slowApplies, tickMs } = PROFILES[setup.profile];
+  const { hasCalls, inDoubtMs, manner, restores, retention, slowApplies, tickMs } = PROFILES[setup.profile];
   const cluster = await TestCluster.open({
     ...setup,
     seed: plan.seed,
@@ -72,6 +73,8 @@ async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promis
     inDoubtMs,
     restores,
     slowApplies,
+    // The outcomes of calls are then in the shard of their route.
+    ...(hasCalls && setup.valueSeed % 2 === 0 && { delimiter: "/" }),
     // If a commit is already in the log but still hidden, the age of data is computed from wall clocks.
     isOnTime: manner.available !== undefined,
     traceLinesMax,
@@ -106,6 +109,7 @@ class ClusterSimulation {
   readonly #clients: Clients;
   readonly #tables: TableClients;
   readonly #indexes: IndexClients | undefined;
+  readonly #calls: CallClients | undefined;
   readonly #injector: FaultInjector;
   readonly #starting = new Set<number>();
   /** The node that stays down at the end. */
@@ -123,6 +127,7 @@ class ClusterSimulation {
       this.#indexes = new IndexClients(cluster, plan.setup.valueSeed);
       cluster.buildStepMs = this.#prng.split("builds").pick([1, 10, 50]);
     }
+    if (PROFILES[plan.setup.profile].hasCalls) this.#calls = new CallClients(cluster, plan.setup.valueSeed);
     const ids = Array.from({ length: nodes }, (_, index) => index + 1);
     const atlas = new FaultAtlas(this.#prng.split("atlas"), { nodes: ids, damagedMax: 1, wipes });
     const surface = faultSurface(cluster, atlas, (node) => this.#restart(node));
@@ -137,6 +142,7 @@ class ClusterSimulation {
     const { values } = this.#clients;
     if (setup.profile === "bank") await runtime.settle(openAccounts(this.#cluster.node(1).session(), values));
     if (this.#indexes !== undefined) await runtime.settle(this.#indexes.load());
+    if (this.#calls !== undefined) await runtime.settle(this.#calls.load());
     const startUs = runtime.scheduler.nowUs;
     const events = parts.flatMap((part) => (part.kind === "fault" ? [part.event] : []));
     this.#injector.schedule(events.map((event) => ({ ...event, atUs: startUs + event.atUs })));
@@ -144,6 +150,7 @@ class ClusterSimulation {
       this.#clients.run(parts.filter((part) => part.kind !== "fault" && part.kind !== "tables")),
       this.#tables.run(parts.filter((part) => part.kind === "tables")),
       this.#indexes?.run(setup.faultsUntilUs / 1_000),
+      this.#calls?.run(setup.faultsUntilUs / 1_000),
     ]);
     working.catch(() => {}); // a rejection is handled where it is awaited below
     await this.#during(runtime.elapse(setup.faultsUntilUs / 1_000));
@@ -206,6 +213,7 @@ class ClusterSimulation {
       ...counts,
       ...this.#tables.counts,
       ...this.#indexes?.counts,
+      ...this.#calls?.counts,
       ...migrations,
       ok: outcomes("ok"),
       fail: outcomes("fail"),
@@ -295,6 +303,7 @@ class ClusterSimulation {
     const through = this.#cluster.ids.find((id) => this.#cluster.isServing(id)) ?? 1;
     await this.#tables.check(through);
     this.#indexes?.check();
+    await this.#calls?.check();
     if (setup.profile === "bank") {
       const isRead = await this.#cluster.runtime.settle(
         audit(this.#cluster.node(through).session(), 20, this.#clients.values),

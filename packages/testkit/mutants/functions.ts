@@ -1,0 +1,165 @@
+// Bugs in the execution of functions (docs/internals/spec/functions.md). The simulator must notice those of
+// `calls`, and the tests of `@khonsu/app` those of `functions`.
+
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
+
+const app = (file: string) => `packages/app/src/${file}`;
+const packages = ["app", "cluster", "2pc", "core", "testkit", "paxos", "hash-ring"];
+
+const underFaults: readonly Mutant[] = [
+  {
+    name: "ap-2-error-not-rolled-back",
+    description: "The writes of a call that throws stay in its batch.",
+    file: app("execution/batch.ts"),
+    search: 'if (end.kind !== "returned") tx.rollbackTo(SAVEPOINT);',
+    replace: 'if (end.kind === "evicted") tx.rollbackTo(SAVEPOINT);',
+  },
+  {
+    name: "ap-2-reply-of-failed-batch",
+    description: "The replies of a batch are sent although its commit has failed.",
+    file: app("execution/mutation-queue.ts"),
+    search: "else if (reply && failure === undefined)",
+    replace: "else if (reply)",
+  },
+  {
+    name: "ap-7-chunks-of-others-unread",
+    description: "A batch does not search the chunks that another node has added.",
+    file: app("execution/outcome-log.ts"),
+    search: "chunks.push(this.#hashesIn(value));",
+    replace: "chunks.push(this.#hashesIn(value).slice(0, 0));",
+  },
+  {
+    name: "ap-7-uncommitted-chunk-known",
+    description: "A queue remembers the chunk of an attempt that has not committed.",
+    file: app("execution/outcome-log.ts"),
+    search: "const chunks = [...(known.get(name) ?? [])];",
+    replace: "const chunks = known.get(name) ?? [];\n    known.set(name, chunks);",
+  },
+  {
+    name: "ap-7-alone-without-entry",
+    description: "A call runs alone without an entry that leads other attempts to its row.",
+    file: app("execution/batch.ts"),
+    search: "if (reply === undefined && key !== undefined) outcomes.reserve(key);",
+    replace: "",
+  },
+  {
+    name: "ap-7-alone-ignores-outcome",
+    description: "A call that runs alone does not look for its outcome.",
+    file: app("execution/alone.ts"),
+    search: "if (stored !== undefined) return stored;",
+    replace: "",
+  },
+  {
+    name: "ap-10-new-id-in-doubt",
+    description: "A client takes a new id although an attempt may have been applied.",
+    file: app("resend.ts"),
+    search: 'code === "KHONSU_OUTCOME_EXPIRED" && doubt === undefined',
+    replace: 'code === "KHONSU_OUTCOME_EXPIRED"',
+  },
+  {
+    name: "ap-13-refused-after-forwarding",
+    description: "A node refuses a call that the leader may have applied.",
+    file: app("forwarding.ts"),
+    search: "return mayBeApplied && isRefusal(errorCodeOf(reply)) ? IN_DOUBT : reply;",
+    replace: "return reply;",
+  },
+  {
+    name: "ap-15-own-route",
+    description: "Each version stores outcomes by the route that it names.",
+    file: app("execution/outcome-routes.ts"),
+    search: "periods.findLast(([fromMs]) => fromMs <= idMs)![1]",
+    replace: "this.#named.find(([each]) => each === name)![1]",
+  },
+  {
+    name: "ap-16-confirmation-drops-id",
+    description: "A confirmation deletes the row of the call.",
+    file: app("execution/outcomes.ts"),
+    search: 'writeOwnRow(tx, outcome, "");',
+    replace: "void outcomeTable(tx, outcome.route).delete(outcome.key);",
+  },
+];
+
+const inTests: readonly Mutant[] = [
+  {
+    name: "ap-2-arguments-shared",
+    description: "A body that runs again gets the arguments that it has changed.",
+    file: app("running-app.ts"),
+    search: "if (isTaken) return validate();",
+    replace: "",
+  },
+  {
+    name: "ap-2-error-not-validated",
+    description: "A call that runs alone sends its error although its reads cannot be validated.",
+    file: app("execution/alone.ts"),
+    search: "if (!isAppError(error)) throw error;",
+    replace: "if (error !== undefined) throw error;",
+  },
+  {
+    name: "ap-3-failed-write-ignored",
+    description: "A call stays in its batch after a write that it did not await has failed.",
+    file: app("execution/call-scope.ts"),
+    search: "this.#hasFailedWrite ||= isWrite;",
+    replace: "",
+  },
+  {
+    name: "ap-4-handle-not-revoked",
+    description: "An evicted run can still write into its batch.",
+    file: app("execution/call-scope.ts"),
+    search: "if (this.#end === undefined) return;",
+    replace: 'if (this.#end === undefined || this.#end.kind === "evicted") return;',
+  },
+  {
+    name: "ap-6-doubt-is-refusal",
+    description: "The calls of a commit in doubt are reported as not applied.",
+    file: app("execution/mutation-queue.ts"),
+    search: "this.#reply(call, IN_DOUBT);",
+    replace: "this.#reply(call, UNAVAILABLE);",
+  },
+  {
+    name: "ap-6-hook-not-guarded",
+    description: "The asynchronous hook of a call that runs alone fails unnoticed.",
+    file: app("execution/alone.ts"),
+    search: "onCommit(guardedHook(hook, call.name, this.#environment))",
+    replace: "onCommit(hook)",
+  },
+  {
+    name: "ap-7-outcome-of-any-caller",
+    description: "An id yields the outcome of another user's call.",
+    file: app("execution/outcomes.ts"),
+    search: "owner = ownerOf(caller);",
+    replace: 'owner = "[]";',
+  },
+  {
+    name: "ap-8-threshold-not-raised",
+    description: "Outcomes are removed, and their ids are not refused.",
+    file: app("execution/outcomes.ts"),
+    search: "if (last > threshold) table.upsert({ key: THRESHOLD, value: last });",
+    replace: "",
+  },
+  {
+    name: "ap-8-removal-unbounded",
+    description: "A removal reads any number of bytes.",
+    file: app("execution/outcomes.ts"),
+    search: " && bytes < REMOVAL_BYTES",
+    replace: "",
+  },
+  {
+    name: "ap-15-period-rewritten",
+    description: "A new route also applies to the ids for which the former one was fixed.",
+    file: app("execution/outcome-routes.ts"),
+    search: "periods.push([row.until, route]);",
+    replace: "periods.push([Math.min(now, row.until), route]);",
+  },
+];
+
+export const callsMutants: MutantSuite = {
+  packages,
+  trial: { kind: "simulator", target: "cluster", profile: "calls", seedsMax: 200, minutesMax: 5 },
+  mutants: underFaults,
+};
+
+export const functionsMutants: MutantSuite = {
+  packages,
+  trial: vitestTrial(5, { root: "app", args: "batches exactly-once routes differential" }),
+  mutants: inTests,
+};
