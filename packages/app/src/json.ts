@@ -40,6 +40,8 @@ function encode(value: unknown, depth: number): unknown {
 
 function encodeObject(value: object, depth: number): unknown {
   if (Array.isArray(value)) return Array.from(value, (item) => encode(item, depth));
+  if (Object.getPrototypeOf(value) === Object.prototype && !("toJSON" in value))
+    return encodeProperties(value, depth);
   if (value instanceof Date) return { $date: value.toISOString() };
   if (value instanceof Uint8Array) return { $bytes: toBase64(value) };
   if (value instanceof Float32Array) return { $vector: encode([...value], depth) };
@@ -49,8 +51,16 @@ function encodeObject(value: object, depth: number): unknown {
   // The contents of maps, promises, errors and the like are not properties, and would be lost silently.
   const kind = Object.prototype.toString.call(value);
   if (kind !== "[object Object]") throw new TypeError(`Cannot encode ${kind}`);
-  const entries = Object.entries(value).filter(([, item]) => item !== undefined);
-  const plain = Object.fromEntries(entries.map(([name, item]) => [name, encode(item, depth)]));
+  return encodeProperties(value, depth);
+}
+
+function encodeProperties(value: object, depth: number): object {
+  const plain: Record<string, unknown> = { ...value };
+  for (const name of Object.keys(plain)) {
+    const item = plain[name];
+    if (item === undefined) delete plain[name];
+    else plain[name] = encode(item, depth);
+  }
   return tagOf(plain) === undefined ? plain : { $object: plain };
 }
 
@@ -65,13 +75,19 @@ function decode(value: unknown, depth: number): unknown {
   return decoded;
 }
 
+/** Changes the parsed object itself. */
 function decodeProperties(value: object, depth: number): object {
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, decode(item, depth)]));
+  const properties = value as Record<string, unknown>;
+  for (const name of Object.keys(properties)) {
+    const item = properties[name];
+    if (typeof item === "object") properties[name] = decode(item, depth);
+  }
+  return value;
 }
 
 /** Undefined if the tag is unknown, or its content does not fit it. */
 function decodeTagged(tag: string, content: unknown, depth: number): unknown {
-  if (tag === "$object" && typeof content === "object" && content !== null)
+  if (tag === "$object" && typeof content === "object" && content !== null && !Array.isArray(content))
     return decodeProperties(content, depth);
   if (tag === "$vector" && Array.isArray(content)) {
     const items = decode(content, depth) as unknown[];
