@@ -1,7 +1,7 @@
 /** The interface that embedded, shared and cluster stores have in common. */
 import type { KeySelection } from "./key.ts";
 import type { LiveStore } from "./live/live-options.ts";
-import type { TransactionOptions, TransactOptions } from "./store/options.ts";
+import type { TransactionOptions, TransactOptions } from "./transaction/options.ts";
 import type { OpenTransaction, TransactionContext } from "./transaction/transaction-context.ts";
 import type { CommitEvent } from "./watch/watcher.ts";
 

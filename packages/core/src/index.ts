@@ -23,16 +23,6 @@ export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./isolation/tim
 export { checkKey, KEY_LENGTH_MAX, type KeySelection, toRange } from "./key.ts";
 export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";
 export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
-export type {
-  IndexContext,
-  NewRow,
-  Page,
-  PageOptions,
-  RangeOptions,
-  RowChanges,
-  RowTableContext,
-  TableDescription,
-} from "./row-api/table-api.ts";
 export {
   type Column,
   type Columns,
@@ -70,6 +60,7 @@ export {
   type RowTypeOptions,
   rowType,
 } from "./row-codec/row-type.ts";
+export { type Runtime, systemRuntime } from "./runtime.ts";
 export { MemoryStorage } from "./storage/memory-storage.ts";
 export type {
   CommitRecord,
@@ -81,16 +72,26 @@ export type {
   Storage,
   StoredEntry,
 } from "./storage/storage.ts";
-export type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } from "./store/options.ts";
-export { type Runtime, systemRuntime } from "./store/runtime.ts";
+export type { LeakReport, OpenOptions } from "./store/open-options.ts";
 export type { ConflictCounts, Stats } from "./store/stats.ts";
 export { Khonsu } from "./store/store.ts";
-export type { AlterOptions, DefineOptions, TableOptions } from "./table-rules/table-change.ts";
+export { Transaction } from "./store/transaction.ts";
+export type { AlterOptions, DefineOptions, TableOptions } from "./table/table-change.ts";
 export { check, orElse } from "./transaction/composition.ts";
 export type { ConflictResolution } from "./transaction/conflict-policy.ts";
+export type { TransactionOptions, TransactOptions } from "./transaction/options.ts";
 export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";
 export type { TransactionStatus } from "./transaction/scoped-state.ts";
-export { Transaction } from "./transaction/transaction.ts";
+export type {
+  IndexContext,
+  NewRow,
+  Page,
+  PageOptions,
+  RangeOptions,
+  RowChanges,
+  RowTableContext,
+  TableDescription,
+} from "./transaction/table-api.ts";
 export type {
   BatchInput,
   MaybePromise,

@@ -6,6 +6,10 @@
 export { refuseUnknownBounds } from "./key.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";
+export { TransactionHandle } from "./store/transaction-handle.ts";
+export { AbortScope } from "./transaction/abort-scope.ts";
+export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
+export { silence } from "./transaction/operation-queue.ts";
 export {
   checkExpectation,
   checkIsolation,
@@ -16,10 +20,7 @@ export {
   scanPlan,
   type UpsertPolicy,
   upsertPolicy,
-} from "./store/options.ts";
-export { AbortScope } from "./transaction/abort-scope.ts";
-export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
-export { silence } from "./transaction/operation-queue.ts";
+} from "./transaction/options.ts";
 export { andThen } from "./transaction/promise.ts";
 export { callResolver, type ErrorClass } from "./transaction/resolver.ts";
 export {
@@ -33,4 +34,3 @@ export {
 } from "./transaction/scoped-state.ts";
 export { type HandleOf, requestRetry, runNested, runOrElse } from "./transaction/scopes.ts";
 export { type Conflict, type TransactHost, transact } from "./transaction/transact.ts";
-export { TransactionHandle } from "./transaction/transaction-handle.ts";

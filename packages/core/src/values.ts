@@ -31,6 +31,7 @@ export {
   uuidOfDigits,
 } from "./arrow/text-types.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";
+export { keysIn } from "./engine/batch-keys.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";
 export { readFlatStream, rememberSchema, writeFlatStream } from "./ipc/flat-stream.ts";
@@ -49,14 +50,13 @@ export {
   type StreamMessage,
 } from "./ipc/stream-message.ts";
 export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capacity.ts";
-export type { ChangePart } from "./table/change-part.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
-export { keysIn } from "./table/incoming-rows.ts";
 export type { KeyColumns } from "./table/key-column.ts";
-export { RowList } from "./table/row-list.ts";
 export type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
-export type { AddedRows, Rows } from "./table/rows.ts";
-export { changeRows, deleteRows, findRows, keyColumnOf, keyedBy } from "./table/rows-by-key.ts";
+export type { ChangePart } from "./values/change-part.ts";
+export { RowList } from "./values/row-list.ts";
+export type { AddedRows, Rows } from "./values/rows.ts";
+export { changeRows, deleteRows, findRows, keyColumnOf, keyedBy } from "./values/rows-by-key.ts";
 export {
   appendRows,
   chunksAddedTo,
@@ -68,5 +68,5 @@ export {
   type StoredValue,
   toBatch,
   toTable,
-} from "./table/stored-value.ts";
-export { type TableRecords, type TableRow, type TableSegment, tableOf } from "./table/table-records.ts";
+} from "./values/stored-value.ts";
+export { type TableRecords, type TableRow, type TableSegment, tableOf } from "./values/table-records.ts";

@@ -13,8 +13,8 @@ import {
   TYPE_CASES,
 } from "../../testkit/src/values/index.ts";
 import { batchOfColumns } from "../src/arrow/batch-of-columns.ts";
-import { ByteReader, ByteWriter, type Cell, RowStore } from "../src/engine/index.ts";
 import { CHUNK_ROWS } from "../src/engine/rows/chunk.ts";
+import { ByteReader, ByteWriter, type Cell, RowStore } from "../src/engine.ts";
 
 const SOURCE_ROWS = 24;
 

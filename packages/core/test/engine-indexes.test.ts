@@ -8,8 +8,8 @@ import type { KeyValue } from "../src/arrow/key-value.ts";
 import { BTree } from "../src/engine/indexes/btree.ts";
 import { EntryList } from "../src/engine/indexes/entry-list.ts";
 import { HashIndex } from "../src/engine/indexes/hash-index.ts";
-import type { Bound, IndexRange } from "../src/table-index/index-range.ts";
-import { comparePrefixes, type SortValue } from "../src/table-index/sort-value.ts";
+import type { Bound, IndexRange } from "../src/table/index-range.ts";
+import { comparePrefixes, type SortValue } from "../src/table/sort-value.ts";
 
 function forSeeds(numRuns: number, check: (random: Random) => void): void {
   fc.assert(

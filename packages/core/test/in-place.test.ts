@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { Khonsu, optional, type RowsCommitRecord, rowType } from "../src/index.ts";
-import { Rows } from "../src/table/rows.ts";
+import { Rows } from "../src/values/rows.ts";
 import { deletionOf, upsertOf } from "./row-changes.ts";
 
 const Item = rowType(

@@ -9,12 +9,12 @@ import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
 import { firstWith } from "../src/row-api/range-query.ts";
-import { RowList } from "../src/table/row-list.ts";
-import { Rows } from "../src/table/rows.ts";
-import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table-index/index-range.ts";
-import { comparePrefixes } from "../src/table-index/sort-value.ts";
-import { mergeInSteps } from "../src/table-rules/merge-in-steps.ts";
-import { finish } from "../src/table-rules/steps.ts";
+import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table/index-range.ts";
+import { comparePrefixes } from "../src/table/sort-value.ts";
+import { finish } from "../src/table/steps.ts";
+import { mergeInSteps } from "../src/values/merge-in-steps.ts";
+import { RowList } from "../src/values/row-list.ts";
+import { Rows } from "../src/values/rows.ts";
 import { deletionOf, encodeList, upsertOf } from "./row-changes.ts";
 
 const Item = rowType({ id: new Int32(), group: new Int32(), code: optional(new Utf8()) }, { key: "id" });

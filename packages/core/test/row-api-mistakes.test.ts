@@ -152,3 +152,12 @@ test("a watch refuses unknown bounds instead of following every key", async () =
     expect(() => db.watch(options)).toThrow(expect.objectContaining({ code: "KHONSU_INVALID_RANGE" }));
   db.watch({ fromTimestamp: 0 as never, bufferCommits: 5, signal: new AbortController().signal });
 });
+
+test("alterTable names the option if rename is null", async () => {
+  await using db = await Khonsu.open();
+  const altering = db.transact((tx) => tx.alterTable("t", { rename: null as never }));
+  await expect(altering).rejects.toMatchObject({
+    code: "KHONSU_INVALID_OPTION",
+    message: expect.stringContaining("rename must be an object"),
+  });
+});

@@ -4,7 +4,7 @@ import type { KeyValue } from "../src/arrow/key-value.ts";
 import { cellsOfRow } from "../src/engine/cells/cell-types.ts";
 import { PendingRow } from "../src/engine/row-buffer.ts";
 import { encodeBatches } from "../src/ipc/ipc.ts";
-import { RowList } from "../src/table/row-list.ts";
+import { RowList } from "../src/values/row-list.ts";
 
 export function upsertOf<R extends { id: number }>(type: { toBatch(rows: R[]): RecordBatch }, row: R) {
   const batch = type.toBatch([row]);

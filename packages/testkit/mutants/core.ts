@@ -436,7 +436,7 @@ const rowsMutants: readonly Mutant[] = [
   {
     name: "tx-52-rounded-float",
     description: "A change record may have a float that its column would round.",
-    file: source("table/row-list.ts"),
+    file: source("values/row-list.ts"),
     search: "cell !== null && !isExact(cell, type.type)",
     replace: "cell === undefined && !isExact(cell, type.type)",
   },

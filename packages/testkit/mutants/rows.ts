@@ -149,7 +149,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-37-absent-row-not-logged",
     description: "The undo log lacks the deletion of an absent row, which the chunks have.",
-    file: "packages/core/src/table/rows.ts",
+    file: "packages/core/src/values/rows.ts",
     search: "!(hasEffect || isLogged)",
     replace: "!hasEffect",
   },
@@ -177,7 +177,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-53-client-takes-table",
     description: "A client in the process of a replica changes the table of that.",
-    file: "packages/core/src/table/rows.ts",
+    file: "packages/core/src/values/rows.ts",
     search: "rows.#isBorrowed = true;",
     replace: "",
   },

@@ -23,7 +23,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-3-upsert-erases-columns",
     description: "An upsert through a row type erases the columns that the row type lacks.",
-    file: core("table-rules/table-writes.ts"),
+    file: core("values/table-writes.ts"),
     search: "isNew(row) ? null : each",
     replace: "row >= 0 ? null : each",
   },
@@ -79,7 +79,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-8-phantom-in-a-shard",
     description: "A shard misses a row that enters a range.",
-    file: core("table/rows.ts"),
+    file: core("values/rows.ts"),
     search: "isIn(before) || isIn(after)",
     replace: "isIn(before) || (after === null && isIn(after))",
   },
@@ -121,14 +121,14 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-12-name-comes-back",
     description: "`defineTable` brings back a column that was renamed.",
-    file: core("table-rules/table-change.ts"),
+    file: core("table/table-change.ts"),
     search: "change.reusesNames !== true && names.includes(each);",
     replace: "change.reusesNames === true && names.includes(each);",
   },
   {
     name: "tb-14-null-stays",
     description: "A column that holds null becomes required.",
-    file: core("table-rules/nullability.ts"),
+    file: core("table/nullability.ts"),
     search: "(before.nullable && !after.nullable)",
     replace: "(!before.nullable && after.nullable)",
   },
@@ -149,7 +149,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-13-duplicate-across-steps",
     description: "A large upsert may name a key twice, in different steps.",
-    file: core("table-rules/merge-in-steps.ts"),
+    file: core("values/merge-in-steps.ts"),
     search: "if (isUpsert) yield* checkingDistinct(table, rows, key);",
     replace: "",
   },

@@ -1,8 +1,16 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { importCycles } from "./import-cycles.ts";
+import { importCycles, upwardImports } from "./import-cycles.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
@@ -12,6 +20,16 @@ const packages = ["apps", "packages", "tools"]
 
 test.each(packages)("%s has no import cycles", (path) => {
   expect(importCycles(join(ROOT, path, "src"))).toEqual([]);
+});
+
+test("no folder of core imports one that architecture.md lists after it", () => {
+  const core = join(ROOT, "packages/core/src");
+  const page = readFileSync(join(ROOT, "docs/internals/architecture.md"), "utf8");
+  const layers = Array.from(page.matchAll(/^\| `([\w-]+)\/` /gm), ([, name]) => name!);
+  const folders = readdirSync(core, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  expect(layers.toSorted()).toEqual(folders.map(({ name }) => name).sort());
+  expect(upwardImports(core, layers)).toEqual([]);
+  expect(upwardImports(core, layers.toReversed())).toContain("engine/table.ts > table/definition.ts");
 });
 
 test("finds cycles of any length, including type imports, and ignores comments", () => {

@@ -3,7 +3,7 @@
  * too.
  */
 import { readdirSync, readFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 
 /** Matches a relative specifier after `from` or `import`, in every form of import. */
 const IMPORTED = /\b(?:from|import)\s*\(?\s*"(\.{1,2}\/[^"]+)"/g;
@@ -12,6 +12,31 @@ const IMPORTED = /\b(?:from|import)\s*\(?\s*"(\.{1,2}\/[^"]+)"/g;
  * The groups of files below `folder` that import each other in a cycle, each sorted, as paths relative to it.
  */
 export function importCycles(folder: string): string[][] {
+  return cyclesOf(importsIn(folder))
+    .map((cycle) => cycle.map((file) => relative(folder, file)).sort())
+    .sort((a, b) => (a[0]! < b[0]! ? -1 : 1));
+}
+
+/**
+ * The imports from a subfolder of `folder` into a later one of `layers`, as "file > file". A subfolder that
+ * is not listed may be imported by none. Tests, and the files directly in `folder`, are exempt.
+ */
+export function upwardImports(folder: string, layers: readonly string[]): string[] {
+  const layerOf = (file: string) => {
+    const [first, ...rest] = relative(folder, file).split(sep);
+    if (rest.length === 0 || first === "..") return Number.NaN;
+    return layers.includes(first!) ? layers.indexOf(first!) : layers.length;
+  };
+  return [...importsIn(folder)]
+    .filter(([file]) => !file.endsWith(".test.ts"))
+    .flatMap(([file, imported]) =>
+      imported
+        .filter((other) => layerOf(other) > layerOf(file))
+        .map((other) => `${relative(folder, file)} > ${relative(folder, other)}`),
+    );
+}
+
+function importsIn(folder: string): Map<string, string[]> {
   const imports = new Map<string, string[]>();
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || !/\.[cm]?tsx?$/.test(entry.name)) continue;
@@ -22,9 +47,7 @@ export function importCycles(folder: string): string[][] {
       [...text.matchAll(IMPORTED)].map(([, path]) => join(dirname(file), path!)),
     );
   }
-  return cyclesOf(imports)
-    .map((cycle) => cycle.map((file) => relative(folder, file)).sort())
-    .sort((a, b) => (a[0]! < b[0]! ? -1 : 1));
+  return imports;
 }
 
 /** The strongly connected components with more than one node, or with an edge to itself (Tarjan 1972). */

@@ -5,10 +5,10 @@ import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
+import { conformBatch } from "../table/conform.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
-import { firstDuplicate, keysIn } from "../table/incoming-rows.ts";
 import { describeKey, duplicateKey, keyColumnIndex } from "../table/key-column.ts";
-import { conformBatch } from "../table-rules/conform.ts";
+import { firstDuplicate, keysIn } from "./batch-keys.ts";
 import { PendingRow, type RowResolution } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
 

@@ -6,15 +6,17 @@
 import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
+import { declaredSchema } from "../arrow/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
+import { appendChunk, appendedChunks } from "../table/chunked-value.ts";
+import { conformBatch, conformWhole } from "../table/conform.ts";
 import type { TableDefinition } from "../table/definition.ts";
+import { keyMismatch } from "../table/definition.ts";
 import { keyColumnIndex, keysReader } from "../table/key-column.ts";
-import { chunksAddedTo, chunksOf, toBatch } from "../table/stored-value.ts";
-import { planTableChange, type TableChange, type TablePlan } from "../table-rules/table-change.ts";
-import { conformWhole, keyMismatch, mergeRows } from "../table-rules/table-writes.ts";
+import { planTableChange, type TableChange, type TablePlan } from "../table/table-change.ts";
 import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
 import type { Derivation, OldRow } from "./history-segment.ts";
 import { resolveChanges } from "./resolve-changes.ts";
@@ -23,6 +25,7 @@ import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import {
   batchesOfContents,
+  batchOfContents,
   batchOfValue,
   contentsOf,
   definitionOf,
@@ -61,11 +64,10 @@ export class Draft {
   add(rows: PlainValue, keyColumn: string | undefined): void {
     const { value } = this;
     if (value === undefined) this.value = rows;
-    else if (keyColumn !== undefined) this.#upsert(this.#tableBy(keyColumn), toBatch(rows), keyColumn);
-    else if (value instanceof Table) this.#append(this.#tableBy(value.keyColumn), toBatch(rows));
-    else
-      for (const chunk of chunksOf(rows))
-        this.value = mergeRows(this.value as PlainValue, chunk, undefined, this.#name) as PlainValue;
+    else if (keyColumn !== undefined)
+      this.#upsert(this.#tableBy(keyColumn), batchOfContents(rows), keyColumn);
+    else if (value instanceof Table) this.#append(this.#tableBy(value.keyColumn), batchOfContents(rows));
+    else for (const chunk of batchesOfContents(rows)) this.#appendChunk(this.value as PlainValue, chunk);
   }
 
   /** @throws KhonsuError as `add`; as `resolveChanges` */
@@ -100,6 +102,13 @@ export class Draft {
     );
     if (sources === undefined) table.derivation = this.#derivationOf(source);
     this.#adopt(table, source, sources);
+  }
+
+  #appendChunk(value: PlainValue, chunk: RecordBatch): void {
+    const fitting = doRowsFit(value.schema, chunk.schema)
+      ? chunk
+      : conformBatch(declaredSchema(value.schema), chunk, this.#name, { isPartial: false });
+    this.value = appendChunk(value, fitting, this.#name);
   }
 
   #append(table: Table, batch: RecordBatch): void {
@@ -167,7 +176,7 @@ export class Draft {
     if (value !== base && value instanceof Table) return value.derivation;
     if (value instanceof Table) return { oldRows: [], addedFrom: value.rows.nextRowId, hasNewOrder: false };
     const isAppended =
-      !(base instanceof Table) && (value === base || chunksAddedTo(base, value) !== undefined);
+      !(base instanceof Table) && (value === base || appendedChunks(base, value) !== undefined);
     return isAppended
       ? {
           oldRows: [],

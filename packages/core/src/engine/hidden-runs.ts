@@ -4,7 +4,7 @@
  *
  * A run stays hidden, since any entry that a later commit adds to it is hidden too.
  */
-import { comparePrefixes, type SortValue } from "../table-index/sort-value.ts";
+import { comparePrefixes, type SortValue } from "../table/sort-value.ts";
 import type { RowBuffer } from "./row-buffer.ts";
 
 type Entry = readonly SortValue[];

@@ -1,6 +1,6 @@
 /** Finds a transaction's own changes in a range of an index: one by one if they are few, or else by entry. */
-import type { IndexRange } from "../table-index/index-range.ts";
-import type { SortValue } from "../table-index/sort-value.ts";
+import type { IndexRange } from "../table/index-range.ts";
+import type { SortValue } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { BufferIndex, PendingRow } from "./row-buffer.ts";

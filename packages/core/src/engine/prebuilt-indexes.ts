@@ -3,7 +3,7 @@
  * so the result is right whatever has happened to the table in between.
  */
 import { isKhonsuError } from "../errors.ts";
-import type { Steps } from "../table-rules/steps.ts";
+import type { Steps } from "../table/steps.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
 import type { Table } from "./table.ts";

@@ -4,8 +4,8 @@
  */
 
 import type { KeyValue } from "../arrow/key-value.ts";
-import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table-index/index-range.ts";
-import { comparePrefixes } from "../table-index/sort-value.ts";
+import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
+import { comparePrefixes } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";

@@ -9,7 +9,7 @@ import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { Outcome } from "../isolation/write-set.ts";
 import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
-import { conformColumn } from "../table-rules/conform.ts";
+import { conformColumn } from "../table/conform.ts";
 import { checkCapacity } from "./capacity.ts";
 import type { Cells } from "./cells/cell.ts";
 import type { NewOrder } from "./change-record.ts";

@@ -12,7 +12,7 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import { finish, type Steps } from "../table-rules/steps.ts";
+import { finish, type Steps } from "../table/steps.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { HiddenRuns } from "./hidden-runs.ts";
 import type { RowStore } from "./rows/row-store.ts";

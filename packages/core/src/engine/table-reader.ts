@@ -1,7 +1,7 @@
 /** A table as one transaction sees it, and the rows that it finds there. */
 
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { SortValue } from "../table-index/sort-value.ts";
+import type { SortValue } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import type { HiddenRuns } from "./hidden-runs.ts";
 import type { RowIndex } from "./indexes/row-index.ts";

@@ -7,7 +7,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { OverwriterVisitor, RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import type { IndexRange } from "../table-index/index-range.ts";
+import type { IndexRange } from "../table/index-range.ts";
 import type { Table } from "./table.ts";
 import type { UndoRecord } from "./undo-log.ts";
 import { TableWaiters } from "./waiters.ts";

@@ -7,6 +7,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "../table/definition.ts";
+import { duplicateIn, unknownIndex } from "../table/index-errors.ts";
 import {
   describeKey,
   duplicateKey,
@@ -14,8 +15,7 @@ import {
   keyColumnIndex,
   positionsOf,
 } from "../table/key-column.ts";
-import { duplicateIn, unknownIndex } from "../table-index/index-errors.ts";
-import { finish, type Steps } from "../table-rules/steps.ts";
+import { finish, type Steps } from "../table/steps.ts";
 import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
 import type { Cell, Cells } from "./cells/cell.ts";

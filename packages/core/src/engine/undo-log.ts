@@ -7,8 +7,8 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
+import type { IndexRange } from "../table/index-range.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import type { IndexRange } from "../table-index/index-range.ts";
 import { type Cell, type Cells, withMissingCells } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";

@@ -1,13 +1,12 @@
 /** The value of a key in an embedded store: a batch, a list of chunks, or a table that changes in place. */
 import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
 import { checkRows } from "../arrow/check-rows.ts";
-import { ChunkedValue } from "../table/chunked-value.ts";
+import { ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 
-/** An immutable value. It has no key column. */
-export type PlainValue = RecordBatch | ChunkedValue;
+export type { PlainValue };
 
 export type Value = PlainValue | Table;
 

@@ -1,7 +1,7 @@
 /** The store interface for `retry` and live queries: a watch on a transaction's read set. */
 import { KhonsuError } from "../errors.ts";
-import type { TransactOptions } from "../store/options.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
+import type { TransactOptions } from "../transaction/options.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
 import type { TransactHost } from "../transaction/transact.ts";
 

@@ -4,8 +4,8 @@
  * these reads have changed and the consumer has requested a result. Each kind of store implements `LiveHost`.
  */
 import { isKhonsuError, KhonsuError } from "../errors.ts";
-import type { TransactOptions } from "../store/options.ts";
 import { AbortScope } from "../transaction/abort-scope.ts";
+import type { TransactOptions } from "../transaction/options.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
 import { pause, type TransactHost, transactWithin } from "../transaction/transact.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";

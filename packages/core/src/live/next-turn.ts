@@ -2,7 +2,7 @@
  * Defers work to a later turn of the event loop, with one timer for all of it. A commit that wakes a live
  * query then only adds an item to a list.
  */
-import type { Runtime } from "../store/runtime.ts";
+import type { Runtime } from "../runtime.ts";
 
 export class NextTurn {
   static readonly #all = new WeakMap<Runtime, NextTurn>();

@@ -7,10 +7,10 @@ import type { Value } from "../engine/value.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { WriteEntry } from "../isolation/write-set.ts";
 import { applyOperation } from "../isolation/write-validation.ts";
-import { DEFAULT_POLICY } from "../store/options.ts";
 import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
+import { DEFAULT_POLICY } from "../transaction/options.ts";
 import type { Manager } from "../transaction/transaction-state.ts";
 
 /** The operation of an effect that has its outcome already. */

@@ -9,10 +9,10 @@ import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "../isolation/active-transaction.ts";
 import { type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import { commitWithinResolver } from "../isolation/write-validation.ts";
-import type { TransactionOptions } from "../store/options.ts";
 import { StoreHost } from "../store/store-host.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
+import type { TransactionOptions } from "../transaction/options.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
 import { evaluate } from "./effects.ts";
 

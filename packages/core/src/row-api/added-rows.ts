@@ -7,12 +7,13 @@ import { Table } from "../engine/table.ts";
 import { definitionOf, isTableBy, type PlainValue } from "../engine/value.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { keyMismatch, mergeRows } from "../table-rules/table-writes.ts";
+import { keyMismatch } from "../table/definition.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
 import { definingValue, visibleVersion } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+import { mergeRows } from "../values/table-writes.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 
 export function append(

@@ -3,7 +3,7 @@
 import { planOf } from "../engine/draft.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
-import { changesNullability, type TableChange } from "../table-rules/table-change.ts";
+import { changesNullability, type TableChange } from "../table/table-change.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import { definingValue, noteDefinitionRead, visibleVersion } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";

@@ -6,8 +6,7 @@ import { differenceAfter } from "../engine/table-difference.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
-import { rowPolicy } from "../store/options.ts";
-import { differenceSince, type TableVersion } from "../table-rules/table-difference.ts";
+import { rowPolicy } from "../transaction/options.ts";
 import {
   definingValue,
   noteDefinitionRead,
@@ -17,6 +16,7 @@ import {
 } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { startOf, stepsOf } from "../transaction/writes.ts";
+import { differenceSince, type TableVersion } from "../values/table-difference.ts";
 import { type BatchAccess, writeRows } from "./batch-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import type { TableMetadata } from "./table-metadata.ts";

@@ -13,9 +13,8 @@ import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
-import { defineOf } from "../table-rules/table-change.ts";
+import { defineOf } from "../table/table-change.ts";
 import type { RowPolicy } from "../transaction/conflict-policy.ts";
-import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
 import type {
   IndexContext,
   NewRow,
@@ -24,7 +23,8 @@ import type {
   RangeOptions,
   RowChanges,
   RowTableContext,
-} from "./table-api.ts";
+} from "../transaction/table-api.ts";
+import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 
 /** An index of a table in an embedded store. */

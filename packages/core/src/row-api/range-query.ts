@@ -5,9 +5,8 @@ import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import { checkCount } from "../store/options.ts";
 import { entryColumns } from "../table/definition.ts";
-import { unknownIndex } from "../table-index/index-errors.ts";
+import { unknownIndex } from "../table/index-errors.ts";
 import {
   type Bound,
   compareBounds,
@@ -15,10 +14,11 @@ import {
   FIRST,
   type IndexQuery,
   LAST,
-} from "../table-index/index-range.ts";
-import { plainSortReader, type SortValue } from "../table-index/sort-value.ts";
+} from "../table/index-range.ts";
+import { plainSortReader, type SortValue } from "../table/sort-value.ts";
+import { checkCount } from "../transaction/options.ts";
+import type { PageOptions, RangeOptions } from "../transaction/table-api.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
-import type { PageOptions, RangeOptions } from "./table-api.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
 type AnyRowType = SomeRowType<object>;

@@ -4,8 +4,8 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { Found } from "../engine/table-reader.ts";
-import type { IndexQuery, IndexRange } from "../table-index/index-range.ts";
-import type { Define } from "../table-rules/table-change.ts";
+import type { IndexQuery, IndexRange } from "../table/index-range.ts";
+import type { Define } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 

@@ -6,10 +6,10 @@ import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { keyColumnOf } from "../table/rows-by-key.ts";
-import type { StoredValue } from "../table/stored-value.ts";
-import { definitionOf } from "../table-rules/table-writes.ts";
-import type { TableDescription } from "./table-api.ts";
+import type { TableDescription } from "../transaction/table-api.ts";
+import { keyColumnOf } from "../values/rows-by-key.ts";
+import type { StoredValue } from "../values/stored-value.ts";
+import { definitionOf } from "../values/table-writes.ts";
 
 /** @internal */
 export interface TableMetadata {

@@ -5,7 +5,8 @@ import { bindTable } from "../engine/cell-binding.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import { encodeCursor } from "../table-index/index-range.ts";
+import { encodeCursor } from "../table/index-range.ts";
+import type { Page, PageOptions, RangeOptions } from "../transaction/table-api.ts";
 import {
   checkPageOptions,
   checkRangeOptions,
@@ -14,7 +15,6 @@ import {
   queryBuilder,
 } from "./range-query.ts";
 import type { TableAccess } from "./table-access.ts";
-import type { Page, PageOptions, RangeOptions } from "./table-api.ts";
 
 /** @param index "" for the primary key */
 export function pageOf(

@@ -12,12 +12,12 @@ import { batchOfValue, NEWEST, tableBy } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import { DEFAULT_POLICY, rowPolicy } from "../store/options.ts";
+import { DEFAULT_POLICY, rowPolicy } from "../transaction/options.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
+import type { RowTableContext } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import { KeyedTable } from "./keyed-table.ts";
 import type { TableAccess, TableSource } from "./table-access.ts";
-import type { RowTableContext } from "./table-api.ts";
 import { headOf, rowTypeOf } from "./table-metadata.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;

@@ -7,10 +7,9 @@ import { Table } from "../engine/table.ts";
 import { batchOfValue, NEWEST, type PlainValue, type Value } from "../engine/value.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
-import type { OpenOptions } from "../store/options.ts";
 import { decodeDefinition } from "../table/definition.ts";
-import { fromChunks } from "../table/stored-value.ts";
-import type { StoredEntry } from "./storage.ts";
+import { fromChunks } from "../values/stored-value.ts";
+import type { LoadProgress, Storage, StoredEntry } from "./storage.ts";
 
 /**
  * @returns the timestamp of the last commit.
@@ -18,14 +17,15 @@ import type { StoredEntry } from "./storage.ts";
  * else.
  */
 export async function loadStorage(
-  { storage, onLoadProgress }: OpenOptions,
+  storage: Storage | undefined,
+  onProgress: ((progress: LoadProgress) => void) | undefined,
   visit: (key: string, timestamp: CommitTimestamp, value: Value) => void,
 ): Promise<CommitTimestamp> {
   if (storage?.load === undefined) return BEFORE_ANY;
   try {
     return await storage.load(
       (entry) => visit(entry.key, entry.timestamp, loadedValue(entry)),
-      onLoadProgress === undefined ? {} : { onProgress: onLoadProgress },
+      onProgress === undefined ? {} : { onProgress },
     );
   } catch (cause) {
     if (isKhonsuError(cause)) throw cause;

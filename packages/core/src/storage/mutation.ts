@@ -12,8 +12,8 @@ import { TableView } from "../engine/table-view.ts";
 import type { TableWrite } from "../engine/table-write.ts";
 import { definitionOf, type PlainValue, type Value } from "../engine/value.ts";
 import { encodeDefinition } from "../table/definition.ts";
-import { chunksAddedTo, chunksOf } from "../table/stored-value.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
+import { chunksAddedTo, chunksOf } from "../values/stored-value.ts";
 import type { CommittedValue } from "../watch/commit-history.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 

@@ -6,14 +6,14 @@
 import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { awaitChange, type LiveHost } from "../live/live-host.ts";
+import type { Runtime } from "../runtime.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { TransactOptions } from "../transaction/options.ts";
 import type { Conflict } from "../transaction/transact.ts";
-import { Transaction } from "../transaction/transaction.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
-import type { TransactOptions } from "./options.ts";
-import type { Runtime } from "./runtime.ts";
 import type { StoreHost } from "./store-host.ts";
+import { Transaction } from "./transaction.ts";
 
 const IMMEDIATE_RETRIES = 8;
 const BACKOFF_CAP_MS = 50;

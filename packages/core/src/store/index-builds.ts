@@ -4,11 +4,11 @@
  */
 import type { Table } from "../engine/table.ts";
 import { isTableBy, NEWEST } from "../engine/value.ts";
-import type { Steps } from "../table-rules/steps.ts";
+import type { Runtime } from "../runtime.ts";
+import type { Steps } from "../table/steps.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
-import type { Runtime } from "./runtime.ts";
 
 /** A smaller table is indexed within the commit, in a few milliseconds. */
 const SLICED_ROWS_MIN = 20_000;

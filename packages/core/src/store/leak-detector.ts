@@ -4,9 +4,9 @@
  * began.
  */
 
-import type { Transaction } from "../transaction/transaction.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
-import type { LeakReport } from "./options.ts";
+import type { LeakReport } from "./open-options.ts";
+import type { Transaction } from "./transaction.ts";
 
 interface Tracked {
   readonly state: TransactionState;

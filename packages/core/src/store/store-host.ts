@@ -10,28 +10,28 @@ import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
 import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
+import { type Runtime, systemRuntime } from "../runtime.ts";
 import { loadStorage } from "../storage/load-storage.ts";
 import type { Storage } from "../storage/storage.ts";
 import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
-import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
-import type { WatchOptions } from "../watch/watch.ts";
-import type { Watch } from "../watch/watcher.ts";
-import { CommitCounters } from "./commit-counters.ts";
-import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
 import {
   checkCount,
   checkIsolation,
   checkTransactOptions,
   DEFAULT_POLICY,
   mergePolicy,
-  type OpenOptions,
   type TransactionOptions,
-} from "./options.ts";
+} from "../transaction/options.ts";
+import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
+import type { WatchOptions } from "../watch/watch.ts";
+import type { Watch } from "../watch/watcher.ts";
+import { CommitCounters } from "./commit-counters.ts";
+import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
+import type { OpenOptions } from "./open-options.ts";
 import { Publication } from "./publication.ts";
-import { type Runtime, systemRuntime } from "./runtime.ts";
 import type { Stats } from "./stats.ts";
 
 /** The versions that a store starts with. */
@@ -53,7 +53,7 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
     hasDefinitions ||= definitionOf(value) !== undefined;
     manager.load(key, timestamp, value);
   };
-  manager.startAfter(await loadStorage(options, load));
+  manager.startAfter(await loadStorage(options.storage, options.onLoadProgress, load));
   return { manager, hasDefinitions };
 }
 

@@ -2,15 +2,16 @@
 
 import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
 import { live } from "../live/live-query.ts";
+import type { TransactionOptions, TransactOptions } from "../transaction/options.ts";
 import { transact } from "../transaction/transact.ts";
-import { Transaction } from "../transaction/transaction.ts";
 import type { WatchOptions } from "../watch/watch.ts";
 import type { Watch } from "../watch/watcher.ts";
 import { Attempts } from "./attempts.ts";
 import { isDevelopment, LeakDetector } from "./leak-detector.ts";
-import type { LeakReport, OpenOptions, TransactionOptions, TransactOptions } from "./options.ts";
+import type { LeakReport, OpenOptions } from "./open-options.ts";
 import type { Stats } from "./stats.ts";
 import { loadStore, StoreHost } from "./store-host.ts";
+import { Transaction } from "./transaction.ts";
 
 const NO_OPTIONS: TransactOptions = {};
 

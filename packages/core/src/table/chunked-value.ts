@@ -17,6 +17,7 @@ import { wholeRanges } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./capacity.ts";
+import { continueHistory } from "./change-history.ts";
 
 /** The number of chunks of similar size that are merged into one. */
 const FAN_OUT = 64;
@@ -157,4 +158,23 @@ export class ChunkedValue {
 
 function sizeClass(batch: RecordBatch): number {
   return Math.floor(Math.log2(Math.max(batch.numRows, 1)) / Math.log2(FAN_OUT));
+}
+
+/** An immutable value. It has no key column. */
+export type PlainValue = RecordBatch | ChunkedValue;
+
+/** @throws KhonsuError as `ChunkedValue.append` */
+export function appendChunk(value: PlainValue, rows: RecordBatch, key: string): ChunkedValue {
+  const longer = chunked(value).append(rows, key);
+  continueHistory(value, longer, longer.numRows, { changed: [] });
+  return longer;
+}
+
+/** See `ChunkedValue.chunksAddedTo`. */
+export function appendedChunks(base: PlainValue, value: PlainValue): readonly RecordBatch[] | undefined {
+  return value instanceof ChunkedValue ? value.chunksAddedTo(chunked(base)) : undefined;
+}
+
+function chunked(value: PlainValue): ChunkedValue {
+  return value instanceof ChunkedValue ? value : ChunkedValue.of(value);
 }

@@ -92,3 +92,8 @@ export function constraintViolated(table: string, index: string, value: string |
 export function entryColumns(key: readonly string[], on: readonly string[]): string[] {
   return [...on, ...key.filter((name) => !on.includes(name))];
 }
+
+export function keyMismatch(table: string, key: readonly string[], used: readonly string[]): KhonsuError {
+  const why = `its primary key is (${key.join(", ")}), not (${used.join(", ")})`;
+  return new KhonsuError("KHONSU_SCHEMA_MISMATCH", `Cannot change ${JSON.stringify(table)}: ${why}`);
+}

@@ -1,18 +1,7 @@
 /** Finds the key column of a schema, and builds the errors for missing, unsuitable or duplicate keys. */
-import {
-  type Data,
-  DataType,
-  type Decimal,
-  type Dictionary,
-  Precision,
-  type Schema,
-  Type,
-  util,
-} from "apache-arrow";
-import { integerKey, isKeyType, type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { type Data, type DataType, type Decimal, type Dictionary, type Schema, Type } from "apache-arrow";
+import { isKeyType, type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { layoutOf } from "../arrow/layout.ts";
-import type { Cell } from "../engine/cells/cell.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { KhonsuError } from "../errors.ts";
 import {
   columnsOfKey,
@@ -67,21 +56,6 @@ export function keysReader(columns: readonly Data[], column: KeyColumns): KeyRea
   if (typeof column === "number") return keyReader(columns[column]!);
   const readers = column.map((position) => keyReader(columns[position]!));
   return (row) => joinKey(readers.map((read) => read(row)));
-}
-
-/** The cells of the key columns of a row with this key. */
-export function cellsOfKey({ fields }: Schema, column: KeyColumns, key: KeyValue): Cell[] {
-  if (typeof column === "number") return [cellOfPart(fields[column]!.type, key)];
-  return splitKey(key as string).map((part, i) => cellOfPart(fields[column[i]!]!.type, part));
-}
-
-/** @param part a key, or its text */
-function cellOfPart(type: DataType, part: KeyValue): Cell {
-  if (DataType.isDictionary(type)) return cellOfPart(type.dictionary, part);
-  if (DataType.isBool(type)) return Number(String(part) === "true");
-  if (DataType.isFloat(type))
-    return type.precision === Precision.HALF ? util.float64ToUint16(Number(part)) : Number(part);
-  return (cellTypeOf(type).storage === "bytes" ? part : integerKey(BigInt(part))) as Cell;
 }
 
 /** @param value the key that two rows have */

@@ -1,7 +1,7 @@
 /** Ends a call of `transact` at its timeout or by its signal, regardless of what the call is waiting for. */
 
 import { KhonsuError } from "../errors.ts";
-import type { Runtime } from "../store/runtime.ts";
+import type { Runtime } from "../runtime.ts";
 import { Ending } from "./ending.ts";
 
 export class AbortScope extends Ending implements Disposable {

@@ -13,9 +13,9 @@ import { Table } from "../engine/table.ts";
 import { NEWEST, type PlainValue, type Value } from "../engine/value.ts";
 import type { Outcome } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { appendRows, toBatch } from "../table/stored-value.ts";
-import { isOwnStep } from "../table-rules/conform.ts";
-import type { TableChange } from "../table-rules/table-change.ts";
+import { isOwnStep } from "../table/conform.ts";
+import type { TableChange } from "../table/table-change.ts";
+import { appendRows, toBatch } from "../values/stored-value.ts";
 
 export interface AddedRows {
   readonly rows: PlainValue;

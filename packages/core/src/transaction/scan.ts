@@ -8,7 +8,7 @@ import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { RangeRead } from "../isolation/range-tracker.ts";
 import type { VersionChain } from "../isolation/version-chain.ts";
-import type { ScanPlan } from "../store/options.ts";
+import type { ScanPlan } from "./options.ts";
 import { noteAllRows } from "./reads.ts";
 import type { TransactionState } from "./transaction-state.ts";
 

@@ -6,9 +6,9 @@
  */
 
 import { type ConflictDetail, KhonsuError } from "../errors.ts";
-import { checkTransactOptions, type TransactOptions } from "../store/options.ts";
-import type { Runtime } from "../store/runtime.ts";
+import type { Runtime } from "../runtime.ts";
 import { AbortScope } from "./abort-scope.ts";
+import { checkTransactOptions, type TransactOptions } from "./options.ts";
 import { isPromise } from "./promise.ts";
 import { type BodyOutcome, failed, outcomeOf, runBody } from "./run-body.ts";
 import type { ScopedState } from "./scoped-state.ts";

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { WriteEntry } from "../isolation/write-set.ts";
-import { DEFAULT_POLICY } from "../store/options.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
+import { DEFAULT_POLICY } from "../transaction/options.ts";
 import { CommitHistory, committedOf } from "./commit-history.ts";
 
 function deleted(...keys: readonly string[]): Entry[] {

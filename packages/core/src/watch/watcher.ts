@@ -11,7 +11,7 @@ import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import { toBatch } from "../table/stored-value.ts";
+import { toBatch } from "../values/stored-value.ts";
 import type { Committed, CommittedValue } from "./commit-history.ts";
 
 /** A commit's change to one key. */

@@ -11,7 +11,7 @@ import {
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { Khonsu, type Transaction } from "../../src/index.ts";
-import { loadRows } from "../../src/table-rules/table-transfer.ts";
+import { loadRows } from "../../src/row-api/table-transfer.ts";
 
 const INDEXED = new Dictionary(new Utf8(), new Int8());
 const indices = (...data: number[]) =>

@@ -24,8 +24,8 @@ import {
 } from "../../../testkit/src/values/index.ts";
 import { isKeyType, type KeyValue, keyReader } from "../../src/arrow/key-value.ts";
 import { RowCodec } from "../../src/index.ts";
-import { Rows } from "../../src/table/rows.ts";
-import { appendRows, toBatch } from "../../src/table/stored-value.ts";
+import { Rows } from "../../src/values/rows.ts";
+import { appendRows, toBatch } from "../../src/values/stored-value.ts";
 import { deletionOf, upsertOf } from "../row-changes.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 

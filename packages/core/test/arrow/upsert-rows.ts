@@ -1,6 +1,6 @@
 /** Upserts the rows of one batch into another, and reports whether any of them replaced a row. */
 import type { RecordBatch } from "apache-arrow";
-import { appendRows, rowCount, toBatch } from "../../src/table/stored-value.ts";
+import { appendRows, rowCount, toBatch } from "../../src/values/stored-value.ts";
 
 export type UpsertResult =
   /** No key of the incoming rows appears in the base, so all of them are appended. */

@@ -34,7 +34,7 @@ import {
   type StoredValue,
   toBatch,
   toTable,
-} from "../../src/table/stored-value.ts";
+} from "../../src/values/stored-value.ts";
 import { batchOfColumns, columnsOf, tuplesOf } from "./batches.ts";
 import { upsertRows } from "./upsert-rows.ts";
 

@@ -7,7 +7,7 @@ import { doesTypeFit } from "../../arrow/schema.ts";
 import { columnCodec } from "../../row-codec/column-codec.ts";
 import { nullIn } from "../../row-codec/row-binding.ts";
 import type { SomeRowType } from "../../row-codec/row-type.ts";
-import { conformColumn } from "../../table-rules/conform.ts";
+import { conformColumn } from "../../table/conform.ts";
 import type { Column } from "../rows/columns.ts";
 import { bytesOfCell, type Cell, cellOfText, textOfCell } from "./cell.ts";
 import { cellTypeOf } from "./cell-types.ts";

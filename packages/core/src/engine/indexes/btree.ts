@@ -4,8 +4,8 @@
  *
  * A node is freed when it is empty, and never merged. Each node knows how many entries it has below it.
  */
-import type { Bound, IndexRange } from "../../table-index/index-range.ts";
-import type { SortValue } from "../../table-index/sort-value.ts";
+import type { Bound, IndexRange } from "../../table/index-range.ts";
+import type { SortValue } from "../../table/sort-value.ts";
 import { prefetched } from "../rows/prefetch.ts";
 
 /** The rows of an index. */

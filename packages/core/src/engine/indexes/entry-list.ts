@@ -2,8 +2,8 @@
  * Index entries that are not in the table's own index, in order: those of old rows, or of a transaction's
  * changes. It is a sorted sequence in blocks, like a B-tree of two levels.
  */
-import { type Bound, type IndexRange, isBefore } from "../../table-index/index-range.ts";
-import type { SortValue } from "../../table-index/sort-value.ts";
+import { type Bound, type IndexRange, isBefore } from "../../table/index-range.ts";
+import type { SortValue } from "../../table/sort-value.ts";
 
 interface Item<T> {
   readonly entry: readonly SortValue[];

@@ -3,8 +3,8 @@ import type { Schema } from "apache-arrow";
 import type { KeyValue } from "../../arrow/key-value.ts";
 import { joinKey } from "../../row-codec/composite-key.ts";
 import { entryColumns, type IndexDefinition } from "../../table/definition.ts";
-import type { Bound, IndexRange } from "../../table-index/index-range.ts";
-import { compareValues, type SortValue } from "../../table-index/sort-value.ts";
+import type { Bound, IndexRange } from "../../table/index-range.ts";
+import { compareValues, type SortValue } from "../../table/sort-value.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
 import { type CellType, cellTypeOf } from "../cells/cell-types.ts";
 

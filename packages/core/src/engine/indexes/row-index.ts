@@ -5,13 +5,13 @@
 import { DataType } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
 import { joinKey, partEnd, partStart } from "../../row-codec/composite-key.ts";
-import { sortedRowIds } from "../../table-index/build-index.ts";
-import type { IndexRange } from "../../table-index/index-range.ts";
-import { comparePrefixes, compareValues, type SortValue } from "../../table-index/sort-value.ts";
-import { finish, type Steps } from "../../table-rules/steps.ts";
+import type { IndexRange } from "../../table/index-range.ts";
+import { comparePrefixes, compareValues, type SortValue } from "../../table/sort-value.ts";
+import { finish, type Steps } from "../../table/steps.ts";
 import type { Cells } from "../cells/cell.ts";
 import type { RowStore } from "../rows/row-store.ts";
 import { BTree, type SortedRows } from "./btree.ts";
+import { sortedRowIds } from "./build-index.ts";
 import { ConsecutiveKeys } from "./consecutive-keys.ts";
 import { HashIndex, type KeyedRows } from "./hash-index.ts";
 import type { IndexLayout } from "./index-layout.ts";

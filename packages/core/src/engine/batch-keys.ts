@@ -2,11 +2,11 @@
 
 import type { RecordBatch } from "apache-arrow";
 import { isSameKey, type KeyReader, type KeyValue } from "../arrow/key-value.ts";
-import { HashIndex } from "../engine/indexes/hash-index.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { plainKeyReader } from "../row-codec/plain-columns.ts";
 import { storedRowsOf } from "../row-codec/stored-rows.ts";
-import { duplicateKey, type KeyColumns, keyColumnIndex, keysReader } from "./key-column.ts";
+import { duplicateKey, type KeyColumns, keyColumnIndex, keysReader } from "../table/key-column.ts";
+import { HashIndex } from "./indexes/hash-index.ts";
 
 /** Plain rows stay plain. */
 function keyReaderOf(batch: RecordBatch, column: KeyColumns): KeyReader {

@@ -10,12 +10,11 @@ import { hasDictionaries } from "../arrow/index-types.ts";
 import { mergeRanges } from "../arrow/merge-ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
+import { assertUnique } from "../engine/batch-keys.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
-import { continueHistory } from "../table-rules/change-history.ts";
-import { addSizeBounds, fits, fitsOffsets, type SizeBounds, sizeBoundsOf } from "./capacity.ts";
-import { ChunkedValue } from "./chunked-value.ts";
-import { assertUnique } from "./incoming-rows.ts";
-import { type KeyColumns, keyColumnIndex } from "./key-column.ts";
+import { addSizeBounds, fits, fitsOffsets, type SizeBounds, sizeBoundsOf } from "../table/capacity.ts";
+import { appendChunk, appendedChunks, ChunkedValue } from "../table/chunked-value.ts";
+import { type KeyColumns, keyColumnIndex } from "../table/key-column.ts";
 import { Rows } from "./rows.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
@@ -77,10 +76,7 @@ export function appendRows(
   if (keyColumn !== undefined) {
     return tableToChange(value, keyColumns(value, rows, keyColumn, key), keyColumn).upsert(rows, key);
   }
-  if (value instanceof Rows) return value.append(rows, key);
-  const longer = (value instanceof ChunkedValue ? value : ChunkedValue.of(value)).append(rows, key);
-  continueHistory(value, longer, longer.numRows, { changed: [] });
-  return longer;
+  return value instanceof Rows ? value.append(rows, key) : appendChunk(value, rows, key);
 }
 
 /**
@@ -162,6 +158,5 @@ export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
  */
 export function chunksAddedTo(base: StoredValue, value: StoredValue): readonly RecordBatch[] | undefined {
   if (value instanceof Rows) return value.addedTo(tableOver(base, value.column));
-  if (!(value instanceof ChunkedValue) || base instanceof Rows) return undefined;
-  return value.chunksAddedTo(base instanceof ChunkedValue ? base : ChunkedValue.of(base));
+  return base instanceof Rows ? undefined : appendedChunks(base, value);
 }

@@ -1,16 +1,12 @@
-/** The options of a store, a transaction, a scan and a write, and their validation. */
+/** The options of a transaction, a scan and a write, and their validation. */
 
 import { KhonsuError } from "../errors.ts";
 import type { IsolationLevel } from "../isolation/active-transaction.ts";
 import type { KeyRange } from "../isolation/predicate.ts";
-import type { VersionStore } from "../isolation/version-store.ts";
 import { refuseUnknownBounds, toRange } from "../key.ts";
-import type { LoadProgress, Storage } from "../storage/storage.ts";
-import type { StoredValue } from "../table/stored-value.ts";
-import type { ConflictPolicy, ConflictResolution, RowPolicy } from "../transaction/conflict-policy.ts";
-import type { MergeOptions, ScanOptions, WriteOptions } from "../transaction/transaction-context.ts";
 import { warnOfUnknownOptions } from "../unknown-options.ts";
-import type { Runtime } from "./runtime.ts";
+import type { ConflictPolicy, ConflictResolution, RowPolicy } from "./conflict-policy.ts";
+import type { MergeOptions, ScanOptions, WriteOptions } from "./transaction-context.ts";
 
 /** The options of a transaction. The store's options are the defaults. */
 export interface TransactionOptions {
@@ -36,40 +32,6 @@ export interface TransactOptions extends TransactionOptions {
   /** The time limit in milliseconds for all attempts, including pauses and waits. Default: no limit. */
   readonly timeout?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-}
-
-export interface OpenOptions {
-  /** Where commits are stored. Default: none, so the store is in memory only. */
-  readonly storage?: Storage | undefined;
-  /** Default: "serializable". */
-  readonly isolation?: IsolationLevel | undefined;
-  /** Default: "fail". */
-  readonly onConflict?: ConflictResolution | undefined;
-  /** Default: "id", for batches that have such a column. `null`: none. */
-  readonly keyColumn?: string | null | undefined;
-  /** The default for `transact`. Default: 100. */
-  readonly maxRetries?: number | undefined;
-  /** How many commits the store keeps for a `watch` that begins in the past. Default: 1024. */
-  readonly watchHistoryCommits?: number | undefined;
-  /**
-   * Reports transactions that were begun manually and never ended. Default: true unless NODE_ENV is
-   * "production".
-   */
-  readonly detectLeaks?: boolean | undefined;
-  /** Called for each leaked transaction. Default: a warning on the console. */
-  readonly onLeak?: ((leak: LeakReport) => void) | undefined;
-  readonly onLoadProgress?: ((progress: LoadProgress) => void) | undefined;
-  /** The clock, timers and random numbers. Default: those of the platform. */
-  readonly runtime?: Runtime | undefined;
-  /** Where the versions of keys are kept. Default: in memory. */
-  readonly versionStore?: VersionStore<StoredValue> | undefined;
-}
-
-/** A transaction that was open when the garbage collector freed its handle. It has been rolled back. */
-export interface LeakReport {
-  readonly transactionId: string;
-  /** The stack trace of the call that began it. */
-  readonly begunAt: string;
 }
 
 const LEVELS: readonly unknown[] = ["read-committed", "repeatable-read", "serializable"];

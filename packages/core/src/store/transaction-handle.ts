@@ -5,18 +5,18 @@
 
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
-import type { RowTableContext, TableDescription } from "../row-api/table-api.ts";
 import { describeTable, headOf } from "../row-api/table-metadata.ts";
 import { keepsNoDefinitions, wholeTable } from "../row-api/whole-table.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
-import type { AlterOptions, DefineOptions, TableOptions } from "../table-rules/table-change.ts";
-import { andThen, type MaybePromise } from "./promise.ts";
-import { isResolverRunning } from "./resolver.ts";
-import type { ScopedState, TransactionStatus } from "./scoped-state.ts";
-import { requestRetry, runNested, runOrElse } from "./scopes.ts";
-import type { MergeOptions, TransactionContext } from "./transaction-context.ts";
+import type { AlterOptions, DefineOptions, TableOptions } from "../table/table-change.ts";
+import { andThen, type MaybePromise } from "../transaction/promise.ts";
+import { isResolverRunning } from "../transaction/resolver.ts";
+import type { ScopedState, TransactionStatus } from "../transaction/scoped-state.ts";
+import { requestRetry, runNested, runOrElse } from "../transaction/scopes.ts";
+import type { RowTableContext, TableDescription } from "../transaction/table-api.ts";
+import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 
 /**
  * The class has no fields, and gets its state from the subclass. V8 constructs an object several times faster

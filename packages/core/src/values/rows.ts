@@ -12,6 +12,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, doRowsFit } from "../arrow/schema.ts";
+import { firstDuplicate, keysIn } from "../engine/batch-keys.ts";
 import { isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
@@ -29,17 +30,16 @@ import { cellsOf, entryOf, type Found, type TableReader } from "../engine/table-
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
-import { type Bound, type IndexQuery, type IndexRange, isInRange } from "../table-index/index-range.ts";
-import type { SortValue } from "../table-index/sort-value.ts";
-import { continueHistory } from "../table-rules/change-history.ts";
-import type { Replaced } from "../table-rules/conform.ts";
-import { finish, type Steps } from "../table-rules/steps.ts";
-import { type SizeBounds, sizeBoundsOf, uniformSizeBounds } from "./capacity.ts";
+import { type SizeBounds, sizeBoundsOf, uniformSizeBounds } from "../table/capacity.ts";
+import { continueHistory } from "../table/change-history.ts";
+import type { Replaced } from "../table/conform.ts";
+import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
+import { type Bound, type IndexQuery, type IndexRange, isInRange } from "../table/index-range.ts";
+import { type KeyColumns, keyNameAt } from "../table/key-column.ts";
+import type { RowTable, TableChunk } from "../table/row-table.ts";
+import type { SortValue } from "../table/sort-value.ts";
+import { finish, type Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
-import { encodeDefinition, type TableDefinition } from "./definition.ts";
-import { firstDuplicate, keysIn } from "./incoming-rows.ts";
-import { type KeyColumns, keyNameAt } from "./key-column.ts";
-import type { RowTable, TableChunk } from "./row-table.ts";
 
 /** New rows with this many bytes go into a copy of the table, because an undo log keeps them in the heap. */
 const UNLOGGED_BYTES_MIN = 2 ** 20;

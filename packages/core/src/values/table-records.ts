@@ -5,8 +5,8 @@ import { restoreRows } from "../engine/restore-table.ts";
 import { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { plainKeyName } from "../row-codec/composite-key.ts";
-import { decodeDefinition } from "./definition.ts";
-import type { TableChunk } from "./row-table.ts";
+import { decodeDefinition } from "../table/definition.ts";
+import type { TableChunk } from "../table/row-table.ts";
 import { Rows } from "./rows.ts";
 
 /** Rows with consecutive ids. @internal */

@@ -1,7 +1,7 @@
 /** The effects of a row change on other transactions, for a store that certifies by comparing versions. */
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { AddedRows, Rows } from "../table/rows.ts";
-import { type IndexRange, isInRange, orderedName } from "../table-index/index-range.ts";
+import { type IndexRange, isInRange, orderedName } from "../table/index-range.ts";
+import type { AddedRows, Rows } from "./rows.ts";
 
 /**
  * Whether one of the rows with these keys is in the range. A commit affects a read of the range if that holds

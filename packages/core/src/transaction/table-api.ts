@@ -2,7 +2,7 @@
 
 import type { DataType } from "apache-arrow";
 import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
-import type { MaybePromise } from "../transaction/promise.ts";
+import type { MaybePromise } from "./promise.ts";
 
 /** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */
 export type RowChanges<R extends object, K extends keyof R> = {

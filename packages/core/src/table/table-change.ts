@@ -1,19 +1,15 @@
 /** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
 import { Field, type RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
-import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
-import { type IndexDefinition, isNames, type TableDefinition } from "../table/definition.ts";
-import { keyColumnIndex } from "../table/key-column.ts";
-import type { Rows } from "../table/rows.ts";
-import { chunksOf, type StoredValue, tableOver } from "../table/stored-value.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
+import { type IndexDefinition, isNames, keyMismatch, type TableDefinition } from "./definition.ts";
 import { withOwnDictionaryIds } from "./dictionary-ids.ts";
+import { keyColumnIndex } from "./key-column.ts";
 import { columnWithNull, withNullability } from "./nullability.ts";
-import { definitionOf, keyMismatch } from "./table-writes.ts";
 
 /** The options of `alterTable`. Indexes are dropped first, then columns are dropped, and then renamed. */
 export interface AlterOptions {
@@ -100,35 +96,12 @@ export function defineOf(type: DefiningType | TableOptions): Define {
 export function alterOf(options: AlterOptions): Alter {
   refuseUnknownOptions("alterTable", options, ["rename", "drop", "dropIndexes"]);
   const { rename = {}, drop = [], dropIndexes = [] } = options;
-  const isRenaming = typeof rename === "object" && !Array.isArray(rename) && isNames(Object.values(rename));
+  const isRenaming =
+    typeof rename === "object" && rename !== null && !Array.isArray(rename) && isNames(Object.values(rename));
   if (!isRenaming || !isNames(drop) || !isNames(dropIndexes)) {
     throw invalid("rename must be an object of names, and drop and dropIndexes must be arrays of names");
   }
   return { kind: "alter", rename: Object.entries(rename), drop: [...drop], dropIndexes: [...dropIndexes] };
-}
-
-/**
- * The table after the change: `base` itself if nothing is missing. The result has yet to pass `Rows.verify`,
- * which builds its new indexes.
- *
- * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`,
- *   `KHONSU_INVALID_OPTION`
- * @internal
- */
-export function applyTableChange(base: StoredValue | undefined, change: TableChange, key: string): Rows {
-  const facts = base && {
-    schema: base.schema,
-    definition: definitionOf(base),
-    hasRows: () => base.numRows > 0,
-    batches: () => chunksOf(base),
-  };
-  const plan = planTableChange(facts, change, key);
-  if (plan === undefined) return base as Rows;
-  const value = base ?? emptyBatchOf(plan.schema);
-  const keyColumns = (facts?.definition ?? plan.definition).key;
-  const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
-  const { definition, schema, sources } = plan;
-  return table.declared(definition, sources && { schema, sources });
 }
 
 /** What a change of the definition depends on. */
@@ -150,7 +123,8 @@ export interface TablePlan {
 /**
  * @param base undefined if there is no such table
  * @returns undefined if the table is already as the change asks
- * @throws KhonsuError as `applyTableChange`
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`,
+ *   `KHONSU_INVALID_OPTION`
  */
 export function planTableChange(
   base: TableFacts | undefined,

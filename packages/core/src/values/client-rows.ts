@@ -2,19 +2,21 @@
  * The write buffer of a transaction whose table is in a shard. Its cells have the positions of an empty table
  * with the same columns, or with those of a row type while the client has not seen the table.
  */
-import { type RecordBatch, Schema } from "apache-arrow";
+import { DataType, Precision, type RecordBatch, Schema, util } from "apache-arrow";
 import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { integerKey, type KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
-import type { CellRow } from "../engine/cells/cell.ts";
+import type { Cell, CellRow } from "../engine/cells/cell.ts";
+import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { convertRows } from "../engine/resolve-changes.ts";
 import { type PendingRow, RowBuffer, type Savepoints } from "../engine/row-buffer.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
-import { isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";
-import { checkKeyColumn } from "../table-rules/table-writes.ts";
-import type { TableDefinition } from "./definition.ts";
-import { cellsOfKey, keyColumnIndex, positionsOf } from "./key-column.ts";
+import { isSameKeyName, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import { type KeyColumns, keyColumnIndex, positionsOf } from "../table/key-column.ts";
 import { type StoredValue, tableToChange } from "./stored-value.ts";
+import { checkKeyColumn } from "./table-writes.ts";
 
 /** Some columns of some rows. @internal */
 export interface ProjectedRows {
@@ -172,4 +174,19 @@ export function emptyTable(
   }
   table.name = name;
   return table;
+}
+
+/** The cells of the key columns of a row with this key. */
+function cellsOfKey({ fields }: Schema, column: KeyColumns, key: KeyValue): Cell[] {
+  if (typeof column === "number") return [cellOfPart(fields[column]!.type, key)];
+  return splitKey(key as string).map((part, i) => cellOfPart(fields[column[i]!]!.type, part));
+}
+
+/** @param part a key, or its text */
+function cellOfPart(type: DataType, part: KeyValue): Cell {
+  if (DataType.isDictionary(type)) return cellOfPart(type.dictionary, part);
+  if (DataType.isBool(type)) return Number(String(part) === "true");
+  if (DataType.isFloat(type))
+    return type.precision === Precision.HALF ? util.float64ToUint16(Number(part)) : Number(part);
+  return (cellTypeOf(type).storage === "bytes" ? part : integerKey(BigInt(part))) as Cell;
 }

@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import process from "node:process";
 import { expect, test } from "vitest";
-import { finish } from "../table-rules/steps.ts";
+import { comparePrefixes, type SortValue } from "../../table/sort-value.ts";
+import { finish } from "../../table/steps.ts";
 import { sortedRowIds } from "./build-index.ts";
-import { comparePrefixes, type SortValue } from "./sort-value.ts";
 
 const KINDS: Record<string, SortValue[]> = {
   text: ["", "\0", "a", "abcdef", "abcdef\0", "abcdefg", "abcdefghijklm", "abcdefghijkln", "\xff", null],

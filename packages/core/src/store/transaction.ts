@@ -23,35 +23,42 @@ import { embeddedBatches, readHead } from "../row-api/embedded-batches.ts";
 import { EMBEDDED_TABLES } from "../row-api/embedded-tables.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
-import type { TableDescription } from "../row-api/table-api.ts";
 import { describeTable, rowTypeOf } from "../row-api/table-metadata.ts";
+import { type ListOptions, selectionOf, type TableSummary } from "../row-api/table-transfer.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
-import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../store/options.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { FIRST, LAST } from "../table-index/index-range.ts";
+import { FIRST, LAST } from "../table/index-range.ts";
 import {
   type AlterOptions,
   alterOf,
   type DefineOptions,
   strictDefineOf,
   type TableOptions,
-} from "../table-rules/table-change.ts";
-import { type ListOptions, selectionOf, type TableSummary } from "../table-rules/table-transfer.ts";
-import type { Entry } from "./conflict-policy.ts";
-import { definingValue, readCommitted, readContents, readOwn, readVersion, timestampOf } from "./reads.ts";
-import { scanRange } from "./scan.ts";
+} from "../table/table-change.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
+import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../transaction/options.ts";
+import {
+  definingValue,
+  readCommitted,
+  readContents,
+  readOwn,
+  readVersion,
+  timestampOf,
+} from "../transaction/reads.ts";
+import { scanRange } from "../transaction/scan.ts";
+import type { TableDescription } from "../transaction/table-api.ts";
 import type {
   BatchInput,
   MergeOptions,
   OpenTransaction,
   ScanOptions,
   WriteOptions,
-} from "./transaction-context.ts";
+} from "../transaction/transaction-context.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import { ensure, put, stepsOf } from "../transaction/writes.ts";
 import { TransactionHandle } from "./transaction-handle.ts";
-import type { TransactionState } from "./transaction-state.ts";
-import { ensure, put, stepsOf } from "./writes.ts";
 
 export class Transaction extends TransactionHandle implements OpenTransaction {
   readonly #state: TransactionState;

@@ -3,13 +3,13 @@
  * The steps depend only on the numbers of rows, so every replica reports the same duplicate.
  */
 import type { RecordBatch } from "apache-arrow";
+import { keysIn } from "../engine/batch-keys.ts";
 import { isBulk } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
-import { keysIn } from "../table/incoming-rows.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import type { Rows } from "../table/rows.ts";
-import { appendRows, type StoredValue, tableOver } from "../table/stored-value.ts";
-import type { Steps } from "./steps.ts";
+import type { Steps } from "../table/steps.ts";
+import type { Rows } from "./rows.ts";
+import { appendRows, type StoredValue, tableOver } from "./stored-value.ts";
 import { definitionOf } from "./table-writes.ts";
 
 const STEP_ROWS = 8192;

@@ -7,6 +7,7 @@ import { Data, type DataType, type RecordBatch, type Schema } from "apache-arrow
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { keysIn } from "../engine/batch-keys.ts";
 import { type Cell, type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import { ByteReader, ByteWriter } from "../engine/cells/cell-codec.ts";
 import { cellsOfRow, cellTypeOf } from "../engine/cells/cell-types.ts";
@@ -17,8 +18,7 @@ import { KhonsuError } from "../errors.ts";
 import { flatSchemaOf } from "../ipc/flat-schema.ts";
 import { beginsWith } from "../ipc/flat-stream.ts";
 import { decodeBatches, decodeSchema } from "../ipc/ipc.ts";
-import { keysIn } from "./incoming-rows.ts";
-import { keyColumnIndex, positionsOf } from "./key-column.ts";
+import { keyColumnIndex, positionsOf } from "../table/key-column.ts";
 import { fromChunks, toBatch } from "./stored-value.ts";
 
 /** "KREC". No Arrow stream begins like that. */

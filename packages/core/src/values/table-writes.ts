@@ -3,19 +3,19 @@
  * embedded store, a thread's replica and a shard all call these functions.
  */
 
-import type { RecordBatch, Schema } from "apache-arrow";
-import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import type { RecordBatch } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { declaredSchema } from "../arrow/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
-import { KhonsuError } from "../errors.ts";
+import { keysIn } from "../engine/batch-keys.ts";
 import { columnsOfKey, isInferredKey, isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
-import type { TableDefinition } from "../table/definition.ts";
-import { keysIn } from "../table/incoming-rows.ts";
+import { conformBatch, conformWhole, type Replaced } from "../table/conform.ts";
+import { keyMismatch, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import { Rows } from "../table/rows.ts";
-import { appendRows, type StoredValue, tableOver, toBatch } from "../table/stored-value.ts";
-import { conformBatch, type Replaced } from "./conform.ts";
+import { planTableChange, type TableChange } from "../table/table-change.ts";
+import { Rows } from "./rows.ts";
+import { appendRows, chunksOf, type StoredValue, tableOver, toBatch } from "./stored-value.ts";
 
 /** Undefined unless the value is a declared table. @internal */
 export function definitionOf(value: StoredValue | undefined): TableDefinition | undefined {
@@ -56,13 +56,6 @@ export function replaceRows(base: StoredValue | undefined, rows: StoredValue, ke
   if (definition === undefined) return rows;
   if (definitionOf(rows) === definition) return rows;
   return declaredTable(conformWhole(base!.schema, toBatch(rows), key), definition, key);
-}
-
-/** The rows with exactly the columns of a declared table, to replace all its rows. @internal */
-export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string): RecordBatch {
-  const schema = declaredSchema(tableSchema);
-  const fitting = conformBatch(schema, rows, key, { isPartial: true });
-  return fitting.schema === schema ? fitting : batchOfColumns(schema, fitting.data.children);
 }
 
 /**
@@ -127,7 +120,25 @@ export function checkKeyColumn(base: StoredValue | undefined, keyColumn: string,
   }
 }
 
-export function keyMismatch(table: string, key: readonly string[], used: readonly string[]): KhonsuError {
-  const why = `its primary key is (${key.join(", ")}), not (${used.join(", ")})`;
-  return new KhonsuError("KHONSU_SCHEMA_MISMATCH", `Cannot change ${JSON.stringify(table)}: ${why}`);
+/**
+ * The table after the change: `base` itself if nothing is missing. The result has yet to pass `Rows.verify`,
+ * which builds its new indexes.
+ *
+ * @throws KhonsuError as `planTableChange`
+ * @internal
+ */
+export function applyTableChange(base: StoredValue | undefined, change: TableChange, key: string): Rows {
+  const facts = base && {
+    schema: base.schema,
+    definition: definitionOf(base),
+    hasRows: () => base.numRows > 0,
+    batches: () => chunksOf(base),
+  };
+  const plan = planTableChange(facts, change, key);
+  if (plan === undefined) return base as Rows;
+  const value = base ?? emptyBatchOf(plan.schema);
+  const keyColumns = (facts?.definition ?? plan.definition).key;
+  const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
+  const { definition, schema, sources } = plan;
+  return table.declared(definition, sources && { schema, sources });
 }

@@ -4,11 +4,11 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { keysIn } from "../engine/batch-keys.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
+import { keyColumnIndex } from "../table/key-column.ts";
 import type { ChangePart } from "./change-part.ts";
-import { keysIn } from "./incoming-rows.ts";
-import { keyColumnIndex } from "./key-column.ts";
 import { Rows } from "./rows.ts";
 import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
 

@@ -4,8 +4,8 @@ import { hasDictionaries } from "../arrow/index-types.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
-import { Rows } from "../table/rows.ts";
-import { fromChunks } from "../table/stored-value.ts";
+import { Rows } from "./rows.ts";
+import { fromChunks } from "./stored-value.ts";
 import { withDefinition } from "./table-writes.ts";
 
 /** Smaller chunks are combined, because each takes at least one chunk of the table. */

@@ -3,7 +3,7 @@
 import { Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { decodeBatches, encodeBatches } from "../ipc/ipc.ts";
-import { isIndex, isNames, malformed, parseObject } from "../table/definition.ts";
+import { isIndex, isNames, malformed, parseObject } from "./definition.ts";
 import type { TableChange } from "./table-change.ts";
 
 /** @internal */

@@ -1,8 +1,8 @@
 /** The errors that name an index. */
 import type { Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
-import { constraintViolated, type IndexDefinition, type TableDefinition } from "../table/definition.ts";
-import { showKey } from "../table/key-column.ts";
+import { constraintViolated, type IndexDefinition, type TableDefinition } from "./definition.ts";
+import { showKey } from "./key-column.ts";
 import type { SortValue } from "./sort-value.ts";
 
 /** The error for two rows with these values in a unique index. */

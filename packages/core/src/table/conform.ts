@@ -6,6 +6,7 @@ import { type Data, DataType, type Field, type RecordBatch, type Schema } from "
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/check-rows.ts";
 import { gatherColumns } from "../arrow/gather.ts";
+import { declaredSchema } from "../arrow/index-types.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
@@ -106,4 +107,11 @@ export function isOwnStep(former: Schema, rows: Schema, isDeclared: boolean): bo
   const isAmongFormer = ({ name, type }: Field) =>
     former.fields.some((field) => field.name === name && haveSameValues(field.type, type));
   return isDeclared || (former.fields.length === rows.fields.length && rows.fields.every(isAmongFormer));
+}
+
+/** The rows with exactly the columns of a declared table, to replace all its rows. @internal */
+export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string): RecordBatch {
+  const schema = declaredSchema(tableSchema);
+  const fitting = conformBatch(schema, rows, key, { isPartial: true });
+  return fitting.schema === schema ? fitting : batchOfColumns(schema, fitting.data.children);
 }

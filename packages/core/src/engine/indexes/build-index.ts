@@ -4,7 +4,7 @@
  * Rows are sorted by abbreviated keys, which are numbers in a typed array. Rows with equal keys are then
  * sorted by the next piece of the same value, or by the next column.
  */
-import type { SortValue } from "./sort-value.ts";
+import type { SortValue } from "../../table/sort-value.ts";
 
 /** The rows to sort. Their ids are below `nextRowId`. */
 interface IndexEntries {

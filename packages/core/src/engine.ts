@@ -1,0 +1,26 @@
+/**
+ * The entry point `@khonsu/core/engine`: the parts of the table engine that a log or a storage needs to write
+ * and replay changes. Start at `table.ts`. The entry point is not meant for applications, and may change in
+ * any release.
+ */
+
+export type { Cell, Cells } from "./engine/cells/cell.ts";
+export { ByteReader, ByteWriter } from "./engine/cells/cell-codec.ts";
+export {
+  type ChangeRecord,
+  checkCells,
+  decodeCells,
+  decodeChanges,
+  encodeCells,
+  encodeChanges,
+  type RowChange,
+} from "./engine/change-record.ts";
+export { declaredTable } from "./engine/draft.ts";
+export { restoreRows, rowsOfTable, viewOfRows } from "./engine/restore-table.ts";
+export { NO_SAVEPOINTS, PendingRow, RowBuffer } from "./engine/row-buffer.ts";
+export { RowStore } from "./engine/rows/row-store.ts";
+export { Table } from "./engine/table.ts";
+export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
+export { TableWrite } from "./engine/table-write.ts";
+export type { PlainValue, Value } from "./engine/value.ts";
+export type { TableMutation } from "./storage/mutation.ts";

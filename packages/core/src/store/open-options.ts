@@ -1,0 +1,41 @@
+/** The options of `Khonsu.open`. */
+import type { IsolationLevel } from "../isolation/active-transaction.ts";
+import type { VersionStore } from "../isolation/version-store.ts";
+import type { Runtime } from "../runtime.ts";
+import type { LoadProgress, Storage } from "../storage/storage.ts";
+import type { ConflictResolution } from "../transaction/conflict-policy.ts";
+import type { StoredValue } from "../values/stored-value.ts";
+
+export interface OpenOptions {
+  /** Where commits are stored. Default: none, so the store is in memory only. */
+  readonly storage?: Storage | undefined;
+  /** Default: "serializable". */
+  readonly isolation?: IsolationLevel | undefined;
+  /** Default: "fail". */
+  readonly onConflict?: ConflictResolution | undefined;
+  /** Default: "id", for batches that have such a column. `null`: none. */
+  readonly keyColumn?: string | null | undefined;
+  /** The default for `transact`. Default: 100. */
+  readonly maxRetries?: number | undefined;
+  /** How many commits the store keeps for a `watch` that begins in the past. Default: 1024. */
+  readonly watchHistoryCommits?: number | undefined;
+  /**
+   * Reports transactions that were begun manually and never ended. Default: true unless NODE_ENV is
+   * "production".
+   */
+  readonly detectLeaks?: boolean | undefined;
+  /** Called for each leaked transaction. Default: a warning on the console. */
+  readonly onLeak?: ((leak: LeakReport) => void) | undefined;
+  readonly onLoadProgress?: ((progress: LoadProgress) => void) | undefined;
+  /** The clock, timers and random numbers. Default: those of the platform. */
+  readonly runtime?: Runtime | undefined;
+  /** Where the versions of keys are kept. Default: in memory. */
+  readonly versionStore?: VersionStore<StoredValue> | undefined;
+}
+
+/** A transaction that was open when the garbage collector freed its handle. It has been rolled back. */
+export interface LeakReport {
+  readonly transactionId: string;
+  /** The stack trace of the call that began it. */
+  readonly begunAt: string;
+}
