@@ -7,7 +7,8 @@ import { ClusterError } from "../errors.ts";
 import { type Definition, type Entry, Frame } from "../gen/backup/backup.ts";
 import { encodeParts } from "../session/uploads/parts.ts";
 import { assertWellFormed, encode } from "../wire/fields.ts";
-import { digestAfter, preamble, seal, TABLES_FORMAT, VALUE_BYTES_MAX } from "./framing.ts";
+import { checksumOf } from "../wire/frames.ts";
+import { digestAfter, frameOf, preamble, TABLES_FORMAT, VALUE_BYTES_MAX } from "./framing.ts";
 
 /** The progress of a backup or a restore. */
 export interface BackupProgress {
@@ -131,9 +132,9 @@ class Sealer {
   digest = 0;
 
   seal(content: Frame): Uint8Array {
-    const { frame, checksum } = seal(encode(Frame, content), this.frames);
+    const frame = frameOf(encode(Frame, content), this.frames);
     this.frames += 1;
-    this.digest = digestAfter(this.digest, checksum);
+    this.digest = digestAfter(this.digest, checksumOf(frame));
     return frame;
   }
 }

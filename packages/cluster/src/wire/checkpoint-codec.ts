@@ -13,9 +13,9 @@ import type {
   ShardCheckpoint,
 } from "../shard/state-machine.ts";
 import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
-import { toFrames } from "./checkpoint-frames.ts";
 import { CheckpointReader, type TableEntry } from "./checkpoint-reader.ts";
 import { encode } from "./fields.ts";
+import { toFrames } from "./frames.ts";
 import { WireWriter } from "./wire-writer.ts";
 
 /** The format is the feature version of the shard. */

@@ -1,5 +1,6 @@
 /** Reads the records of a checkpoint, and checks that all are present and in order. */
 import { compareTransactionIds, type Entry } from "@khonsu/2pc";
+import { ClusterError } from "../errors.ts";
 import {
   type CheckpointEnd,
   type CheckpointHeader,
@@ -17,8 +18,9 @@ import {
   type ShardTransaction,
 } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
-import { corrupt, FrameReader } from "./checkpoint-frames.ts";
+import { ByteQueue } from "./byte-queue.ts";
 import { decode } from "./fields.ts";
+import { FrameReader } from "./frames.ts";
 
 export type TableEntry = Entry<ShardTransaction, Commitment, Refusal>;
 
@@ -30,7 +32,10 @@ export type CheckpointRest = Omit<ShardCheckpoint, "entries">;
 
 /** Reads a checkpoint as its bytes arrive, and emits each version as soon as it is complete. */
 export class CheckpointReader {
-  readonly #bytes = new FrameReader();
+  readonly #incoming = new ByteQueue();
+  readonly #frames = new FrameReader(this.#incoming, corrupt);
+  /** The payloads of complete frames that have not been consumed yet. */
+  readonly #bytes = new ByteQueue();
   readonly #format: number;
   readonly #onVersion: (entry: CheckpointEntry) => void;
   readonly #outcomes: TableEntry[] = [];
@@ -58,7 +63,8 @@ export class CheckpointReader {
    */
   push(bytes: Uint8Array): void {
     try {
-      this.#bytes.push(bytes);
+      this.#incoming.push(bytes);
+      for (const { payload } of this.#frames.frames()) this.#bytes.push(payload);
       while (!this.#isComplete && this.#next());
     } catch (cause) {
       if (cause instanceof Error && "code" in cause && cause.code === "KHONSU_CHECKPOINT_CORRUPT")
@@ -72,7 +78,7 @@ export class CheckpointReader {
    */
   end(): CheckpointRest {
     if (this.#header === undefined || !this.#isComplete) throw corrupt("it is cut short");
-    if (!this.#bytes.isEmpty) throw corrupt("there is data after its end");
+    if (this.#bytes.length > 0 || !this.#frames.isEmpty) throw corrupt("there is data after its end");
     const { format, shard, clock, gcFloor, idFloor = -1, migration, fragments } = this.#header;
     return {
       shard,
@@ -205,4 +211,8 @@ function toTableEntry({ id, state }: OutcomeEntry): TableEntry {
     case "aborted":
       return { state: "aborted", id, reason: state.reason };
   }
+}
+
+function corrupt(what: string, cause?: unknown): ClusterError {
+  return new ClusterError("KHONSU_CHECKPOINT_CORRUPT", `Cannot read the checkpoint: ${what}`, { cause });
 }
