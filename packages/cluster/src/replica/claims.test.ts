@@ -101,3 +101,14 @@ test("a transaction that waits for the locks of row writers holds back only thos
   expect(claims.admit({ ...WRITER, kind: "prepare" })).toBeDefined();
   expect(claims.insist(WRITER, { holder, key: "table" })).toBe(0);
 });
+
+test("a commit is not compared with the claims on other keys", () => {
+  const { claims } = setUp();
+  for (let i = 0; i < 100; i++) claims.note(attempt(ROW, `key ${i}`, `key ${i}`), refusedAt(`key ${i}`));
+  let comparisons = 0;
+  const writes = () => ++comparisons && WRITER.request.writes;
+  const request = Object.defineProperty({ ...WRITER.request }, "writes", { get: writes });
+  claims.admit({ ...WRITER, request });
+  claims.note({ ...WRITER, request }, { kind: "committed" } as ShardStatus);
+  expect(comparisons).toBeLessThan(10);
+});

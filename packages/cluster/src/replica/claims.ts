@@ -15,6 +15,7 @@ import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { WHOLE_TABLE_QUERY } from "../shard/tables/whole-table.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
+import { NO_ITEMS } from "../wire/codec.ts";
 
 type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
 
@@ -28,6 +29,8 @@ const [NOTHING, ROWS, PART, WHOLE] = [0, 1, 2, 3];
 const WRITTEN = { rows: ROWS, merge: PART, put: WHOLE, delete: WHOLE, ensure: WHOLE };
 
 interface Claim extends Obstacle {
+  /** Older claims have lower numbers. */
+  readonly number: number;
   readonly read: number;
   readonly written: number;
   /** The last attempt, and its locks on the key once they were needed. */
@@ -53,8 +56,9 @@ export interface Hold extends Obstacle {
 export class Claims {
   readonly #runtime: Runtime;
   readonly #log: { readonly machine: ShardStateMachine };
-  /** The oldest first. */
-  readonly #claims = new Set<Claim>();
+  /** By `indexKeyOf`, so that a transaction passes only over the claims that can concern it. */
+  readonly #claims = new Map<string | undefined, Set<Claim>>();
+  #count = 0;
 
   constructor(runtime: Runtime, log: { readonly machine: ShardStateMachine }) {
     this.#runtime = runtime;
@@ -63,7 +67,7 @@ export class Claims {
 
   /** @returns undefined if the transaction may be proposed immediately */
   admit({ kind, request }: Certification): Hold | undefined {
-    for (const claim of this.#claims) {
+    for (const claim of this.#concerning(request)) {
       const isHeld = claim.heldUntil !== undefined;
       if (isPeer(request, claim)) {
         if (!isHeld) continue;
@@ -96,7 +100,7 @@ export class Claims {
   /** Records the result of a certification. */
   note({ id, request }: Certification, status: ShardStatus): void {
     if (status.kind === "committed" || status.kind === "prepared") {
-      for (const claim of this.#claims) {
+      for (const claim of this.#concerning(request)) {
         if (!isPeer(request, claim)) continue;
         // Another shard may still refuse a prepared claimant, whose next attempt needs the hold here too.
         const isRetried = claim.heldUntil !== undefined && claim.attemptedAt !== undefined;
@@ -120,14 +124,29 @@ export class Claims {
     this.#noteAttempt(claim);
   }
 
+  /** At least the claims of which the transaction is a peer or a rival, the oldest first. */
+  #concerning({ ranges, reads, rows = NO_ITEMS, writes }: ShardTransaction): readonly Claim[] {
+    if (this.#claims.size === 0) return NO_ITEMS;
+    const found = new Set(this.#claims.get(undefined));
+    const add = (key: string | undefined) => {
+      for (const claim of this.#claims.get(key) ?? NO_ITEMS) found.add(claim);
+    };
+    if (ranges.length > 0) for (const key of this.#claims.keys()) add(key);
+    else for (const used of [reads, rows, writes]) for (const { key } of used) add(key);
+    return [...found].sort((a, b) => a.number - b.number);
+  }
+
   #claim(holder: TransactionId, transaction: ShardTransaction, key: Claim["key"]): Claim {
     const [read, written] = [readOf(transaction, key), writtenOf(transaction, key)];
-    for (const claim of this.#claims) {
+    const indexKey = indexKeyOf({ key, read, written });
+    const claims = this.#claims.get(indexKey) ?? new Set();
+    for (const claim of claims) {
       const isSame = claim.read === read && claim.written === written && typeof claim.key === typeof key;
       if (isSame && overlaps(claim.key, key))
         return Object.assign(claim, { holder, key, transaction, locks: undefined });
     }
     const claim: Claim = {
+      number: this.#count++,
       holder,
       key,
       read,
@@ -141,7 +160,7 @@ export class Claims {
       waiting: [],
       cancelExpiry: () => {},
     };
-    this.#claims.add(claim);
+    this.#claims.set(indexKey, claims.add(claim));
     return claim;
   }
 
@@ -181,10 +200,16 @@ export class Claims {
   }
 
   #release(claim: Claim): void {
-    this.#claims.delete(claim);
+    const claims = this.#claims.get(indexKeyOf(claim));
+    if (claims?.delete(claim) && claims.size === 0) this.#claims.delete(indexKeyOf(claim));
     claim.cancelExpiry();
     for (const resolve of claim.waiting) resolve();
   }
+}
+
+/** Undefined for a range, and for a key that the claimant does not use, which makes everyone its peer. */
+function indexKeyOf({ key, read, written }: Pick<Claim, "key" | "read" | "written">): string | undefined {
+  return typeof key === "string" && read + written !== NOTHING ? key : undefined;
 }
 
 function isPeer(transaction: ShardTransaction, { key, read, written }: Claim): boolean {
