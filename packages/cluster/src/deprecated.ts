@@ -92,7 +92,7 @@ export type {
 export type {
   /** @deprecated Use `ChangeMode`. */
   ChangeMode as RowRules,
-} from "./shard/shard-value.ts";
+} from "./shard/transaction.ts";
 export {
   /** @deprecated Use `decodeShardResponse`. */
   decodeShardResponse as decodeShardAnswer,

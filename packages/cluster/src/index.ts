@@ -30,7 +30,7 @@ export type { Certification } from "./replica/certifications.ts";
 export * from "./replica/index.ts";
 export { IndexBuilds } from "./replica/index-builds.ts";
 export type { LoadSampler, SampledRequest, Touching } from "./replica/load-sampler.ts";
-export type { MemoryEstimate } from "./replica/memory-estimate.ts";
+export type { MemoryBudget, MemoryEstimate } from "./replica/memory-estimate.ts";
 export type { ShardLog } from "./replica/shard-log.ts";
 export type { ShardReplica } from "./replica/shard-replica.ts";
 export type { SharedCommits } from "./replica/shared-commits.ts";
@@ -58,10 +58,9 @@ export type {
   ShardMigrationState,
   ShardOwnership,
 } from "./shard/shard-migration.ts";
-export type { ChangeMode } from "./shard/shard-value.ts";
 export type { FoundRows } from "./shard/tables/table-queries.ts";
 export type { ValueSummary } from "./shard/tables/table-summary.ts";
-export type { Baseline, RowsRead, RowsStep, UploadReference } from "./shard/transaction.ts";
+export type { Baseline, ChangeMode, RowsRead, RowsStep, UploadReference } from "./shard/transaction.ts";
 export type { UploadPiece } from "./shard/uploads/uploads.ts";
 export type { RestoredVersion, Versions } from "./shard/versions.ts";
 export * from "./time/index.ts";

@@ -7,7 +7,8 @@ import { howMany } from "@khonsu/properties/how-many";
 import { type Table, tableFromArrays } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { RowError, ShardValue } from "../src/shard/shard-value.ts";
+import { RowError } from "../src/shard/row-error.ts";
+import { ShardValue } from "../src/shard/shard-value.ts";
 
 const TRAILER_BYTES = 16;
 

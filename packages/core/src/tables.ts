@@ -44,6 +44,7 @@ export {
   decodeTableChange,
   type EncodedChange,
   encodeTableChange,
+  isAlteration,
   isStrictChange,
 } from "./table/change-codec.ts";
 export { conformWhole, isOwnStep } from "./table/conform.ts";

@@ -5,8 +5,9 @@
 
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32, Utf8 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
+import { RowStore } from "../src/engine/rows/row-store.ts";
 import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
 import { firstWith } from "../src/row-api/range-query.ts";
 import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table/index-range.ts";
@@ -213,4 +214,21 @@ test("TB-13: an index build starts again if the rows change during a pause", () 
   for (const _ of steps);
   const group = { ...firstWith("byGroup", [3]), limit: Infinity };
   expect([next.count(group, "t"), table.count(group, "t")]).toEqual([2856, 2857]);
+});
+
+test("a large range is copied from the columns, also where rows were changed since its version", () => {
+  const rows = Array.from({ length: 13_000 }, (_, id) => ({
+    id,
+    group: id % 7,
+    code: id % 5 ? `c${id}` : null,
+  }));
+  const first = declared(rows);
+  const changed = { id: 9000, group: 1, code: "changed" };
+  const second = first.upsert(Item.toBatch([changed]), "t");
+  const cellsRead = vi.spyOn(RowStore.prototype, "row");
+  const reversed = Item.rows(second.select({ ...ALL, isReverse: true }, "t"));
+  expect(cellsRead.mock.calls.length).toBeLessThan(4096);
+  cellsRead.mockRestore();
+  expect(shown(reversed)).toBe(shown(rows.with(9000, changed).reverse()));
+  expect(shown(Item.rows(first.select(ALL, "t")))).toBe(shown(rows));
 });

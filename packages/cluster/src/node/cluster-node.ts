@@ -15,7 +15,7 @@ import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Transport } from "../ports/transport.ts";
 import { ClockHistory } from "../replica/clock-history.ts";
-import type { MemoryEstimate } from "../replica/memory-estimate.ts";
+import { MemoryBudget, type MemoryEstimate } from "../replica/memory-estimate.ts";
 import { ShardLog } from "../replica/shard-log.ts";
 import { DEFAULT_TIMEOUTS, type SessionTimeouts, ShardReplica } from "../replica/shard-replica.ts";
 import {
@@ -90,6 +90,7 @@ export class ClusterNode {
   readonly turnBoard: AdvisoryLockTable = this.advisoryLocks;
   readonly #options: ClusterNodeOptions;
   readonly #retention: Retention;
+  readonly #memory: MemoryBudget | undefined;
   readonly #hosted = new Map<number, Hosted>();
   #cancelRecovery: () => void = () => {};
   #cancelPurge: () => void = () => {};
@@ -99,6 +100,7 @@ export class ClusterNode {
   private constructor(options: ClusterNodeOptions) {
     const { placement, transport, runtime, self, wallClock, tickMs } = options;
     this.#options = options;
+    this.#memory = options.hasMemoryFor && new MemoryBudget(options.hasMemoryFor);
     this.#retention = { ...DEFAULT_RETENTION, ...options.retention };
     this.clock = new HybridClock(wallClock, NODE_MAX_AHEAD_MS, () => runtime.now());
     const local: Transport = {
@@ -239,7 +241,7 @@ export class ClusterNode {
       timeouts: { ...DEFAULT_TIMEOUTS, ...timeouts },
       positionMs: Math.max(POSITION_MIN_MS, this.#retention.snapshotMs / 4),
       uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
-      hasMemoryFor: this.#options.hasMemoryFor,
+      memory: this.#memory,
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
     const history = new ClockHistory(Math.max(snapshotMs, snapshotMaxMs, outcomeMs));

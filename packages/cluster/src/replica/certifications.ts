@@ -19,7 +19,7 @@ import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
-import { estimateMemory, type MemoryEstimate } from "./memory-estimate.ts";
+import { estimateMemory, type MemoryBudget } from "./memory-estimate.ts";
 import type { ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
@@ -33,7 +33,7 @@ export interface CertificationsOptions {
   /** How long a transaction waits for the holders of its keys, in milliseconds. */
   readonly lockMs: number;
   readonly throttle?: WriteThrottle;
-  readonly hasMemoryFor?: ((estimate: MemoryEstimate) => boolean) | undefined;
+  readonly memory?: MemoryBudget | undefined;
 }
 
 /**
@@ -66,10 +66,8 @@ export class Certifications {
     const now = this.#options.runtime.now();
     const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
-    const proposed =
-      this.#refuseTooLarge(request) ??
-      this.#build(request)?.then(() => this.#admit(request)) ??
-      this.#admit(request);
+    // The first proposal has reserved the memory.
+    const proposed = known === undefined ? this.#reserve(request) : this.#build(request);
     const entry: PendingCertification = { since: now, status: undefined };
     this.#inProgress.set(id, entry);
     const end = () => {
@@ -94,22 +92,30 @@ export class Certifications {
     return entry.status;
   }
 
-  /** TX-54. Undefined: the transaction fits into the memory. */
-  #refuseTooLarge({ id, kind, request }: Certification): Promise<Applied> | undefined {
-    const { hasMemoryFor, log } = this.#options;
-    const estimate = hasMemoryFor && estimateMemory(request, kind === "prepare", log.machine);
-    if (estimate === undefined || log.machine.statusOf(id).kind !== "unknown" || hasMemoryFor!(estimate))
-      return undefined;
-    return Promise.resolve(refused({ kind: "unmergeable", key: estimate.key, code: "KHONSU_STORAGE_FULL" }));
+  /** TX-54: refuses a transaction that does not fit into the memory. */
+  #reserve(request: Certification): Promise<unknown> {
+    const { log, memory } = this.#options;
+    const estimate = memory && estimateMemory(request.request, request.kind === "prepare", log);
+    const isNew = () => log.machine.statusOf(request.id).kind === "unknown";
+    if (estimate === undefined || !isNew()) return this.#build(request);
+    const refusal = { kind: "unmergeable", key: estimate.key, code: "KHONSU_STORAGE_FULL" } as const;
+    return memory!.spend(
+      estimate,
+      () => this.#build(request),
+      () => (isNew() ? refused(refusal) : undefined),
+    );
   }
 
-  /** TB-15: resolves once this replica has built the indexes of the transaction. Undefined: it has none. */
-  #build({ id, request }: Certification): Promise<unknown> | undefined {
+  /** TB-15: the transaction is admitted once this replica has built its indexes. */
+  #build(request: Certification): Promise<unknown> {
     const { consensus, log } = this.#options;
-    const writes = writesToBuild(request, log.machine);
-    if (writes.length === 0 || log.machine.statusOf(id).kind !== "unknown") return undefined;
+    const writes = writesToBuild(request.request, log.machine);
+    if (writes.length === 0 || log.machine.statusOf(request.id).kind !== "unknown")
+      return this.#admit(request);
     const announced = writes.map((write) => consensus.propose(encodeCommand({ kind: "build", write })));
-    return Promise.all(announced).then(() => log.builds?.offerTo(writes));
+    return Promise.all(announced)
+      .then(() => log.builds?.offerTo(writes))
+      .then(() => this.#admit(request));
   }
 
   #admit(request: Certification): Promise<unknown> {

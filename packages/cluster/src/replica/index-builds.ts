@@ -4,7 +4,7 @@
  * commit then only corrects the entries of the rows that have changed. No build is part of the state.
  */
 import type { Runtime } from "@khonsu/core";
-import { applyTableChange, decodeTableChange, type Steps } from "@khonsu/core/tables";
+import { applyTableChange, decodeTableChange, isAlteration, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
@@ -28,11 +28,13 @@ interface Build {
   endedAt: number | undefined;
 }
 
-/** The writes to announce before the transaction is proposed, without their rows. */
+/**
+ * The writes to announce before the transaction is proposed, without their rows. An alteration adds no index.
+ */
 export function writesToBuild({ writes }: ShardTransaction, machine: ShardStateMachine): Write[] {
   if (machine.featureVersion < BUILDS_VERSION) return [];
   return writes
-    .filter(changesDefinition)
+    .filter((write) => changesIn(write).some(({ change }) => !isAlteration(change!)))
     .filter(({ key }) => (machine.versions.newest(key)?.value?.byteLength ?? 0) >= LARGE_BYTES)
     .map((write) => ({ ...write, operation: { kind: "merge", steps: changesIn(write) } }));
 }
@@ -52,9 +54,13 @@ export class IndexBuilds {
   }
 
   /** A retry of the transaction finds the build of its first attempt, unless that has taken it. */
-  start(write: Write, versions: Versions): void {
+  has(write: Write): boolean {
     const known = this.#builds.get(nameOf(write));
-    if (known !== undefined && (known.endedAt === undefined || known.table?.isIndexed === true)) return;
+    return known !== undefined && (known.endedAt === undefined || known.table?.isIndexed === true);
+  }
+
+  start(write: Write, versions: Versions): void {
+    if (this.has(write)) return;
     function* building(): Steps<void> {
       const base = versions.newest(write.key)?.value;
       let table = base && (yield* base.decoding());

@@ -3,12 +3,19 @@
  * replica, and again at each restart. The constants are rounded up from measurements.
  */
 import { isKhonsuError } from "@khonsu/core";
-import { decodeDefinition, decodeTableChange, isBulk, isHeavy } from "@khonsu/core/tables";
+import {
+  decodeDefinition,
+  decodeTableChange,
+  type IndexDefinition,
+  isBulk,
+  isHeavy,
+} from "@khonsu/core/tables";
 import { decodeBatches, RowList, rowCount } from "@khonsu/core/values";
-import { RowError } from "../shard/shard-value.ts";
+import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
+import type { ShardLog } from "./shard-log.ts";
 
 /** The additional memory that a replica needs while it applies an entry, in bytes. */
 export interface MemoryEstimate {
@@ -18,12 +25,45 @@ export interface MemoryEstimate {
   readonly bufferBytes: number;
 }
 
+type Shard = Pick<ShardLog, "builds" | "machine">;
+
 /** The objects that describe a changed row, each of its cells, and each of its locks. */
 const [ROW_BYTES, CELL_BYTES, LOCK_BYTES] = [400, 40, 500];
 /** An entry of an index, or a row while it is sorted. */
 const ENTRY_BYTES = 40;
 /** Less is never refused, so that a full node can still delete rows. */
 const ESTIMATED_BYTES_MIN = 2 ** 22;
+
+/** The memory that the entries of all shards of a node need between their proposal and their application. */
+export class MemoryBudget {
+  readonly #hasMemoryFor: (estimate: MemoryEstimate) => boolean;
+  /** Each promise resolves once its reservation has been removed. */
+  readonly #reserved = new Map<Promise<unknown>, MemoryEstimate>();
+
+  constructor(hasMemoryFor: (estimate: MemoryEstimate) => boolean) {
+    this.#hasMemoryFor = hasMemoryFor;
+  }
+
+  /**
+   * Reserves the memory while `propose` runs. An entry that does not fit beside the others waits for them.
+   *
+   * @param refuse is called instead if the entry does not fit alone
+   */
+  async spend<T>(estimate: MemoryEstimate, propose: () => Promise<T>, refuse: () => T): Promise<T> {
+    while (!this.#hasMemoryFor([...this.#reserved.values()].reduce(sumOf, estimate))) {
+      if (this.#reserved.size === 0) return refuse();
+      await Promise.race(this.#reserved.keys());
+    }
+    const result = propose();
+    const ended: Promise<unknown> = Promise.allSettled([result]).then(() => this.#reserved.delete(ended));
+    this.#reserved.set(ended, estimate);
+    return result;
+  }
+}
+
+function sumOf(a: MemoryEstimate, b: MemoryEstimate): MemoryEstimate {
+  return { heapBytes: a.heapBytes + b.heapBytes, bufferBytes: a.bufferBytes + b.bufferBytes };
+}
 
 /**
  * @param takesLocks whether the transaction is going to be prepared here
@@ -32,12 +72,12 @@ const ESTIMATED_BYTES_MIN = 2 ** 22;
 export function estimateMemory(
   transaction: ShardTransaction,
   takesLocks: boolean,
-  machine: ShardStateMachine,
+  shard: Shard,
 ): (MemoryEstimate & { readonly key: string }) | undefined {
   let [key, most, heapBytes, bufferBytes] = ["", 0, 0, 0];
   for (const write of transaction.writes) {
     try {
-      const own = estimateWrite(write, transaction, takesLocks, machine);
+      const own = estimateWrite(write, transaction, takesLocks, shard);
       if (own === undefined) continue;
       heapBytes += own.heapBytes;
       bufferBytes += own.bufferBytes;
@@ -54,7 +94,7 @@ function estimateWrite(
   write: Write,
   transaction: ShardTransaction,
   takesLocks: boolean,
-  machine: ShardStateMachine,
+  { builds, machine }: Shard,
 ): MemoryEstimate | undefined {
   const { key, operation } = write;
   const base = machine.versions.newest(key)?.value;
@@ -75,15 +115,14 @@ function estimateWrite(
     .filter(({ length }) => length > 0)
     .flatMap((payload) => (RowList.isRecord(payload) ? new RowList(payload).batch : decodeBatches(payload)));
   const rows = batches.reduce((sum, { numRows }) => sum + numRows, 0);
-  const indexes = definition === "" ? [] : [...decodeDefinition(definition).indexes];
-  for (const { change, rows: columns } of operation.kind === "merge" ? operation.steps : []) {
-    const decoded = change === undefined ? undefined : decodeTableChange({ change, rows: columns });
-    if (decoded?.kind !== "define") continue;
-    indexes.push(...decoded.indexes.filter(({ name }) => indexes.every((index) => index.name !== name)));
-  }
-  // TB-15: a new definition copies the indexes for the build, and again for the commit.
-  const isCopied = isRedefined || isBulk(rows, tableRows);
-  const entries = (isCopied ? tableRows + rows : rows) * ((isRedefined ? 2 : 1) * (indexes.length + 1) + 1);
+  const { indexes, kept } = indexesAfter(write, definition);
+  // TB-15: a new definition copies the indexes that stay. Before that, a build copies them too, and sorts the
+  // rows for the new ones.
+  const isBuilt = (definition !== "" && indexes.length === kept) || builds?.has(write) === true;
+  const built = isRedefined && isBuilt && rows === 0 ? 0 : indexes.length + 2;
+  const entries = isRedefined
+    ? (tableRows + rows) * (kept + 1 + built)
+    : (isBulk(rows, tableRows) ? tableRows + rows : rows) * built;
   const oldBytes = isByKey ? Math.min(rows, tableRows) * oldRowBytes : 0;
   const bufferBytes = entries * ENTRY_BYTES + oldBytes;
   // A bulk merge passes its rows through the heap in small steps. Other changes keep all old and new cells.
@@ -94,6 +133,21 @@ function estimateWrite(
   const columns = Math.max(table?.schema.fields.length ?? 0, batches[0]?.numCols ?? 0);
   const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES;
   return { heapBytes: bytes + rows * rowBytes + oldBytes, bufferBytes };
+}
+
+/** The secondary indexes after a write, and how many of them exist already. */
+function indexesAfter({ operation }: Write, definition: string) {
+  const existing = definition === "" ? [] : decodeDefinition(definition).indexes;
+  let indexes = existing;
+  for (const { change, rows } of operation.kind === "merge" ? operation.steps : []) {
+    const decoded = change === undefined ? undefined : decodeTableChange({ change, rows });
+    if (decoded?.kind === "alter")
+      indexes = indexes.filter(({ name }) => !decoded.dropIndexes.includes(name));
+    if (decoded?.kind !== "define") continue;
+    const isNew = ({ name }: IndexDefinition) => indexes.every((index) => index.name !== name);
+    indexes = [...indexes, ...decoded.indexes.filter(isNew)];
+  }
+  return { indexes, kept: indexes.filter((index) => existing.includes(index)).length };
 }
 
 /** The encoded rows of a write, including those that were uploaded. */

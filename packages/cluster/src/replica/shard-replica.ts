@@ -35,7 +35,7 @@ import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { ChangeWaits, isChange } from "./change-waits.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
-import type { MemoryEstimate } from "./memory-estimate.ts";
+import type { MemoryBudget } from "./memory-estimate.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
 import { StaleReads } from "./stale-reads.ts";
@@ -57,7 +57,7 @@ export interface ShardReplicaOptions {
   /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
   readonly positionMs?: number;
   readonly uploads?: Partial<UploadLimits> | undefined;
-  readonly hasMemoryFor?: ((estimate: MemoryEstimate) => boolean) | undefined;
+  readonly memory?: MemoryBudget | undefined;
 }
 
 /** How long a replica waits, in milliseconds. */

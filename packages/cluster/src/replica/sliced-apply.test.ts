@@ -12,7 +12,6 @@ import { change, merge, pictures, put, range, TableLog, verdictOf, writeOf } fro
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { stateHash } from "../shard/state-hash.ts";
-import { offerIndexes, takingIndexes } from "../shard/tables/precomputed.ts";
 import { LATEST_VERSION, type Operation } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
@@ -251,15 +250,6 @@ test("TB-15: rows whose text has changed during a build get new entries", async 
   }
   const rows = sliced.machine.versions.newest("table")!.value!.decode() as Rows;
   expect(idsBySeat(rows)).toBe("5,0,2,3,4,6,7,8,1");
-});
-
-test("TB-15: no table is kept under the empty rows that all decoded alterations share", () => {
-  const step = encodeTableChange({ kind: "alter", rename: [], drop: [], dropIndexes: ["bySeat"] });
-  const adoptingIndexesOf = vi.fn(() => []);
-  const table = { adoptingIndexesOf } as unknown as Rows;
-  offerIndexes([{ ...step, keyColumn: undefined }], table);
-  Array.from(takingIndexes(step, table));
-  expect(adoptingIndexesOf).not.toHaveBeenCalled();
 });
 
 test("large new rows are not kept in the undo log, which is in the heap", () => {

@@ -16,13 +16,20 @@ import { footprintOf } from "./footprint.ts";
 import type { LockTable, Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
+import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
-import { type ChangeMode, RowError, ShardValue } from "./shard-value.ts";
+import { ShardValue } from "./shard-value.ts";
 import { withOwnKey } from "./tables/own-key.ts";
 import { precomputing, resultOf } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import { fittingChanges, merged, replaced, type WriteMode, withRows } from "./tables/table-writes.ts";
-import { type ShardTransaction, TABLES_VERSION, WIDENING_VERSION, type Write } from "./transaction.ts";
+import {
+  type ChangeMode,
+  type ShardTransaction,
+  TABLES_VERSION,
+  WIDENING_VERSION,
+  type Write,
+} from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
 const SHOWN_LENGTH_MAX = 200;
@@ -127,14 +134,14 @@ export function* precomputeWrites(transaction: ShardTransaction, context: Certif
   const { isolation, supportsTables = false, snapshot, writes } = transaction;
   if (isolation === "serializable" && outdatedRead(transaction, context) !== undefined) return;
   if (obstacleTo(transaction, context) !== undefined) return;
-  const featureVersion = { ...voteMode(context), supportsTables };
+  const mode = { ...voteMode(context), supportsTables };
   for (const write of writes) {
     if (write.operation.kind === "rows") continue;
     const isConflict = isConflicting(write, snapshot, context.versions);
     if (isConflict && refuseConflict(transaction, write, context) !== undefined) return;
     if (isConflict && write.onConflict === "ignore") continue;
     const base = context.versions.newest(write.key)?.value;
-    if (!(yield* precomputing(write, base, written(write, isConflict, base, featureVersion)))) return;
+    if (!(yield* precomputing(write, base, written(write, isConflict, base, mode)))) return;
     yield;
   }
 }
@@ -244,7 +251,7 @@ export function resolveWrites(
   versions: Versions,
   { version, isVote = false }: ChangeMode,
 ): Certified | Extract<Refusal, { kind: "unmergeable" }> {
-  const featureVersion = { version, isVote, supportsTables };
+  const mode = { version, isVote, supportsTables };
   let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
   for (const given of writes) {
@@ -259,14 +266,14 @@ export function resolveWrites(
     try {
       const base = versions.newest(key)?.value;
       if (operation.kind === "rows") {
-        const changes = fittingChanges(base, write, operation, dropped, featureVersion);
+        const changes = fittingChanges(base, write, operation, dropped, mode);
         if (changes.length === 0) continue;
         const isByKey = isSameKeyName(base?.keyColumn, operation.keyColumn);
-        const value = ShardValue.change(base, changes, key, featureVersion);
+        const value = ShardValue.change(base, changes, key, mode);
         installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;
       }
-      const value = resultOf(write, base, written(write, isConflict, base, featureVersion));
+      const value = resultOf(write, base, written(write, isConflict, base, mode));
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
       return unmergeable(key, error, supportsTables);
@@ -295,7 +302,7 @@ function* written(
   write: Write,
   isConflict: boolean,
   base: ShardValue | undefined,
-  featureVersion: WriteMode,
+  mode: WriteMode,
 ): Steps<ShardValue | undefined> {
   const { key, operation, onConflict, mergeBy } = write;
   switch (operation.kind) {
@@ -306,13 +313,13 @@ function* written(
     case "rows":
       return base;
     case "merge":
-      return yield* merged(base, write, operation.steps, featureVersion);
+      return yield* merged(base, write, operation.steps, mode);
     case "put": {
       if (!isConflict || onConflict !== "append") return yield* replaced(base, write, operation);
       const working = mergeBy?.isDefaultKey === true ? ownKeyOf(base) : undefined;
       const own = base?.definition === undefined ? working : base.keyColumn;
       const by = own === undefined ? mergeBy : { keyColumn: own, isRequired: true };
-      return yield* withRows(base, operation.value, by, key, featureVersion);
+      return yield* withRows(base, operation.value, by, key, mode);
     }
   }
 }

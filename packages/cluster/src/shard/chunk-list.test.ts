@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
 import { rowType } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { defineOf, encodeTableChange } from "@khonsu/core/tables";
 import { toBatch } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
@@ -54,6 +55,30 @@ test("the chunks of purged versions are freed, and their parts keep the hash and
     expect(machine.versions.newest("table")!.value).toMatchObject({ chunkCount, hash });
     expect(machine.versions.retained().map(({ value }) => value!.changes()?.length)).toEqual([1, 1, 1, 1]);
     for (const back of [3, 0, 1]) expect(sizesAt(machine, back)).toBe(sizesAt(unpurged.machine, back));
+  }
+});
+
+test("a table that is declared after its load frees the streams, although no row changes", () => {
+  const define = encodeTableChange(defineOf({ key: "id" }));
+  const [log, unpurged] = [0, 1].map(() => {
+    const each = new TableLog(HELD_ROWS_VERSION, { supportsTables: true });
+    for (const from of [0, 150]) each.commit(merge(pictures(range(from, from + 150), 1000)));
+    each.commit({ kind: "merge", steps: [{ ...define, keyColumn: undefined }] });
+    return each;
+  }) as [TableLog, TableLog];
+  purge(log);
+  unpurged.apply(decodeCommand(log.entries.at(-1)!));
+  expect([log.value.hasHeldRows, unpurged.value.hasHeldRows]).toEqual([true, false]);
+  const machines = [log.machine, restored(log.machine)];
+  for (const _ of range(0, 2)) {
+    for (const machine of machines) {
+      expect([stateHash(machine), sizesAt(machine)]).toEqual([
+        stateHash(unpurged.machine),
+        sizesAt(unpurged.machine),
+      ]);
+    }
+    unpurged.commit(change(pictures([7], 7)));
+    for (const machine of machines) machine.apply(decodeCommand(unpurged.entries.at(-1)!));
   }
 });
 

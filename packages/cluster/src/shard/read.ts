@@ -11,8 +11,9 @@ import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./blockers.
 import { readFootprint } from "./footprint.ts";
 import { type AssumedOutcome, AssumedOutcomes } from "./rescue.ts";
 import { unchangedSince } from "./row-conflicts.ts";
+import { RowError } from "./row-error.ts";
 import type { ShardMigration } from "./shard-migration.ts";
-import { RowError, type ShardValue } from "./shard-value.ts";
+import type { ShardValue } from "./shard-value.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { FoundCells, FoundRows } from "./tables/table-queries.ts";
 import { findCells, findChanges, runTableQuery } from "./tables/table-queries.ts";

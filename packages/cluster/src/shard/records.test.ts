@@ -101,6 +101,22 @@ test("TX-53: a vote applies nothing, and a late decision only its own record", (
   expect(Item.rows(toBatch(before.decode())).map(({ id }) => id)).toEqual([0, 1, 2, 12]);
 });
 
+test("TX-53: a row that is deleted and put again moves to the end, without a copy of the table", () => {
+  const log = logOf();
+  const applied = countApplied();
+  const steps = [change(undefined, [0]), record([0], 7)].flatMap((each) =>
+    each.kind === "rows" ? each.steps : [],
+  );
+  const { id } = log.prepare({ kind: "rows", keyColumn: "id", steps });
+  log.commit(record([1, 3], 1));
+  const before = log.value;
+  log.decide(id);
+  expect([shown(log.machine), shown(log.machine, 1)]).toEqual(["1:1 2:0 0:7 3:1", "1:0 2:0 0:7"]);
+  expect(applied()).toEqual([2]);
+  expect(shown(restored(log.machine))).toBe(shown(log.machine));
+  expect(Item.rows(toBatch(before.decode())).map(({ id }) => id)).toEqual([0, 1, 2, 3]);
+});
+
 test("TX-37: the deletion of an absent row conflicts, whether or not the undo log has it", () => {
   const log = logOf();
   const snapshot = log.machine.clock;

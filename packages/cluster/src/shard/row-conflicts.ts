@@ -7,9 +7,11 @@ import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { isSameKeyName } from "@khonsu/core/tables";
 import { encodeBatches, fromChunks, type KeyValue, RowList, toBatch } from "@khonsu/core/values";
+import { chunksAfterCompaction } from "./legacy/compaction.ts";
 import { firstChangedSince } from "./legacy/first-change.ts";
+import { wrapRowErrors } from "./row-error.ts";
 import { changedRows, keysOfChange, listOf, type RowsChange } from "./rows-change.ts";
-import { type ShardValue, wrapRowErrors } from "./shard-value.ts";
+import type { ShardValue } from "./shard-value.ts";
 import { readTableChunk } from "./table-chunks.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
 import {
@@ -141,7 +143,10 @@ function writtenSince(
  * else. A commit that creates the value counts as an append.
  */
 function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): KeyValue[] | undefined {
-  const chunks = older?.value === undefined ? value?.chunks() : value && chunksAdded(value, older.value);
+  const chunks =
+    older?.value === undefined
+      ? value?.chunks()
+      : value && (value.chunksBehind(older.value) ?? chunksAfterCompaction(value.chunks(), older.value.hash));
   if (chunks === undefined || chunks.length === 0) return undefined;
   const changes: RowsChange[] = [];
   for (const bytes of chunks) {
@@ -160,18 +165,6 @@ function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): 
     if (isKhonsuError(error)) return undefined;
     throw error;
   }
-}
-
-/** The chunks that follow the rows of `older`, even if the commit has compacted those first. */
-function chunksAdded(value: ShardValue, older: ShardValue): readonly Uint8Array[] | undefined {
-  const added = value.chunksBehind(older);
-  if (added !== undefined) return added;
-  const chunks = value.chunks();
-  const compacted = chunks.findIndex((bytes) => {
-    const chunk = readTableChunk(bytes);
-    return chunk?.kind !== "table" || chunk.hash !== older.hash;
-  });
-  return compacted > 0 ? chunks.slice(compacted) : undefined;
 }
 
 /**

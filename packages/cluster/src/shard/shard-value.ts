@@ -37,16 +37,10 @@ import { violated } from "../errors.ts";
 import { ChunkList } from "./chunk-list.ts";
 import { type OnRows, plainDefinition, withChanges, withChunks } from "./decode-chunks.ts";
 import { compactedParts, isCompactionDue } from "./legacy/compaction.ts";
-import { assertReleasedAccepts, releasedAfter, releasedAfterChange } from "./legacy/released-chunks.ts";
+import { releasedAfterMerge, releasedAfterVote, releasedOf, withReleased } from "./legacy/released-chunks.ts";
 import type { ReleasedDictionaries } from "./legacy/released-dictionaries.ts";
-import {
-  changedRows,
-  decodeRows,
-  keysOfChange,
-  type Origin,
-  partsOf,
-  type RowsChange,
-} from "./rows-change.ts";
+import { RowError, wrapRowErrors, wrapRowErrorsInSteps } from "./row-error.ts";
+import { decodeRows, keysOfChange, type Origin, partsOf, type RowsChange } from "./rows-change.ts";
 import {
   changeChunk,
   countWith,
@@ -58,31 +52,13 @@ import {
 } from "./table-chunks.ts";
 import { encodeFound } from "./tables/found-rows.ts";
 import {
+  type ChangeMode,
   HELD_ROWS_VERSION,
   LATEST_VERSION,
   type MergeBy,
   ROWS_VERSION,
   WIDENING_VERSION,
 } from "./transaction.ts";
-
-/** The rules by which rows are combined. */
-export interface ChangeMode {
-  /** The feature version of the shard. */
-  readonly version: number;
-  /** Whether the shard is about to vote. Rows that it has accepted before are never refused (TX-40). */
-  readonly isVote?: boolean;
-}
-
-/** An error in the rows themselves, which is the same on every replica. */
-export class RowError extends Error {
-  override readonly name = "RowError";
-  override readonly cause: KhonsuError;
-
-  constructor(cause: KhonsuError) {
-    super(cause.message);
-    this.cause = cause;
-  }
-}
 
 /** The combined rows of a larger value are encoded for each read, so that a replica holds no second copy. */
 const CACHED_BYTES_MAX = 2 ** 20;
@@ -111,8 +87,6 @@ export class ShardValue {
   #changedKeys: ReadonlySet<KeyValue> | undefined;
   #rows: Uint8Array | undefined;
   #hasDictionaries: boolean | undefined;
-  /** Used only before `WIDENING_VERSION`, for values with dictionaries. */
-  #released: ReleasedDictionaries | undefined;
 
   private constructor(
     before: ShardValue | undefined,
@@ -220,16 +194,14 @@ export class ShardValue {
     const after = yield* wrapRowErrorsInSteps(mergeInSteps(before, batch, column, key));
     yield;
     const isAppended = rowCount(after) === rowCount(before) + batch.numRows;
-    const released = base.#releasedBy(mode)?.put(before, batch, column);
-    if (released !== undefined && mode.isVote === true)
-      wrapRowErrors(() => assertReleasedAccepts(released, batch, key));
+    const released = releasedAfterMerge(base, batch, column, key, mode);
     if (column === undefined || (isAppended && origin === undefined))
-      return new ShardValue(base, rows, after).#following(released);
+      return withReleased(new ShardValue(base, rows, after), released);
     if (mode.version >= WIDENING_VERSION) {
       const chunk = mergeChunk({ keyColumn: column, put: rows, deleted: undefined, origin });
       return new ShardValue(base.#withoutManyChanges(mode), chunk, after);
     }
-    if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), mode, released);
+    if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), mode.version, released);
     const merged = wrapRowErrors(() => mergeToBatch(base.#decodeAfresh(), batch, column, key));
     return new ShardValue(undefined, encodeBatches([merged]));
   }
@@ -301,7 +273,7 @@ export class ShardValue {
 
   /** The rows of the results of `changeBefore`; undefined if the later changes have to be applied again. */
   #tablesAfter(later: readonly ShardValue[], changes: readonly RowsChange[], key: string, mode: ChangeMode) {
-    if (later.length === 0 || this.#releasedBy(mode) !== undefined) return undefined;
+    if (later.length === 0 || releasedOf(this, mode.version) !== undefined) return undefined;
     const table = keyedBy(this.decode(), changes[0]!.keyColumn);
     const tables = later.map((value) => value.decode() as Rows);
     return wrapRowErrors(() => table?.changeBefore(tables, partsOf(changes), key));
@@ -316,20 +288,6 @@ export class ShardValue {
       value = new ShardValue(value, chunk, chunk === chunks.at(-1) ? rows : undefined);
     value.#changedFrom = start.chunkCount;
     return value;
-  }
-
-  /**
-   * This value with changes to other rows, as one version.
-   *
-   * @param changes by the key column of this value
-   * @throws RowError, ClusterError as thrown by `merge`
-   */
-  with(
-    changes: readonly RowsChange[],
-    key: string,
-    mode: ChangeMode = { version: LATEST_VERSION },
-  ): ShardValue {
-    return this.changeBefore([], changes, key, mode, true)[0]!;
   }
 
   /** @param known the resulting rows, if they are computed already */
@@ -355,21 +313,18 @@ export class ShardValue {
     known?: Rows,
   ): ShardValue | undefined {
     const before = base?.decode();
-    const earlier = base === undefined ? undefined : base.#releasedBy(mode);
+    const earlier = base && releasedOf(base, mode.version);
     if (changes.length !== 1 && (changes.length === 0 || base === undefined || earlier !== undefined))
       return changes.reduce((value, change) => ShardValue.#changed(value, [change], key, mode), base);
     const rows = known ?? wrapRowErrors(() => withChanges(before, changes, key));
     if (rows === undefined) return undefined;
-    const { put } = changes[0]!;
-    const released = earlier && wrapRowErrors(() => releasedAfterChange(earlier, before!, changes[0]!));
-    if (released !== undefined && mode.isVote === true && put !== undefined)
-      wrapRowErrors(() => assertReleasedAccepts(released, changedRows(put), key));
+    const released = earlier && releasedAfterVote(earlier, before!, changes[0]!, key, mode);
     let value = base;
     for (const [i, change] of changes.entries()) {
       const decoded = i === changes.length - 1 ? rows : undefined;
       value = new ShardValue(value, changeChunk(change), decoded, { kind: "change", ...change });
     }
-    return value!.#following(released);
+    return withReleased(value!, released);
   }
 
   /**
@@ -439,11 +394,14 @@ export class ShardValue {
    * @internal
    */
   supersededBy(next: ShardValue): void {
-    const rows = this.#table();
-    if (rows === undefined || next === this || next.chunksBehind(this) === undefined) return;
-    const { definition, hash, keyColumn } = this;
-    this.#chunks.replaceBy({ rows, keyColumn, hash, definition });
-    this.#changedFrom = undefined;
+    if (next === this || next.chunksBehind(this) === undefined) return;
+    // The first table over several streams has a copy of their rows, and may never be superseded itself.
+    const holder = this.isTable || next.isByRow ? this : next;
+    const rows = holder.#table();
+    if (rows === undefined) return;
+    const { definition, hash, keyColumn } = holder;
+    holder.#chunks.replaceBy({ rows, keyColumn, hash, definition });
+    holder.#changedFrom = undefined;
   }
 
   /** The rows of a table, if they are decoded and have a key. */
@@ -457,13 +415,12 @@ export class ShardValue {
    * released clients cannot widen them.
    */
   rows(): readonly Uint8Array[] {
-    const isAsStored =
-      (!this.isTable || this.#isWhole) && (this.chunkCount === 1 || !this.#usesDictionaries());
+    const isAsStored = (!this.isTable || this.#isWhole) && (this.chunkCount === 1 || !this.usesDictionaries);
     if (isAsStored) return this.isTable ? this.chunks().map(rowsOfTable) : this.chunks();
     const streams = this.#streamsOfDeclared();
     if (streams !== undefined) return streams;
     // A table caches the batch that combines its rows, which would be a second copy of a large one.
-    const isCombined = this.byteLength <= CACHED_BYTES_MAX || this.#usesDictionaries();
+    const isCombined = this.byteLength <= CACHED_BYTES_MAX || this.usesDictionaries;
     const rows = this.#rows ?? encodeBatches(isCombined ? [toBatch(this.decode())] : chunksOf(this.decode()));
     if (rows.length <= CACHED_BYTES_MAX) this.#rows = rows;
     return [rows];
@@ -475,7 +432,7 @@ export class ShardValue {
     if (last === undefined || plainDefinition(last) === undefined || this.hasHeldRows) return undefined;
     const streams = this.chunks().slice(0, -1);
     const areAsStored = streams.every((chunk) => readTableChunk(chunk) === undefined);
-    return areAsStored && (streams.length === 1 || !this.#usesDictionaries()) ? streams : undefined;
+    return areAsStored && (streams.length === 1 || !this.usesDictionaries) ? streams : undefined;
   }
 
   /** The chunks that follow those of `older`, if appends or changes produced this value from it. */
@@ -511,20 +468,8 @@ export class ShardValue {
 
   /** The keys of the rows in `changes`. */
   changedKeys(): ReadonlySet<KeyValue> | undefined {
-    this.#changedKeys ??= keysIn(this.changes());
+    this.#changedKeys ??= this.isByRow ? new Set(this.changes()!.flatMap(keysOfChange)) : undefined;
     return this.#changedKeys;
-  }
-
-  /**
-   * The keys of the rows in which this value differs from `older`, if only changes by key lie between them.
-   */
-  keysChangedFrom(older: ShardValue | undefined): ReadonlySet<KeyValue> | undefined {
-    const chunks = older === undefined ? this.chunks() : this.chunksBehind(older);
-    const isByKey =
-      chunks !== undefined &&
-      chunks.length > 0 &&
-      chunks.every((each) => readTableChunk(each)?.kind === "change");
-    return isByKey ? keysIn(chunks.map(readChange)) : undefined;
   }
 
   /** @internal */
@@ -587,7 +532,8 @@ export class ShardValue {
     }
   }
 
-  #usesDictionaries(): boolean {
+  /** @internal */
+  get usesDictionaries(): boolean {
     this.#hasDictionaries ??=
       this.#decoded === undefined
         ? startsWithDictionaries(this.#chunks)
@@ -595,30 +541,20 @@ export class ShardValue {
     return this.#hasDictionaries;
   }
 
-  /** Undefined if these rules refuse nothing because of dictionaries. */
-  #releasedBy({ version }: ChangeMode): ReleasedDictionaries | undefined {
-    if (version >= WIDENING_VERSION || !this.#usesDictionaries()) return undefined;
-    this.#released ??= wrapRowErrors(() => releasedAfter(this.chunks()));
-    return this.#released;
-  }
-
-  #following(released: ReleasedDictionaries | undefined): this {
-    this.#released = released;
-    return this;
-  }
-
   /** This value, or before `HELD_ROWS_VERSION` its compaction if there are many changes. */
-  #withoutManyChanges(mode: ChangeMode): ShardValue {
-    const { version } = mode;
-    const isDue =
-      version < HELD_ROWS_VERSION && isCompactionDue(this.#chunks, () => rowCount(this.decode()), version);
-    return isDue ? this.#asTable(this.decode(), this.hash, mode, this.#releasedBy(mode)) : this;
+  #withoutManyChanges({ version }: ChangeMode): ShardValue {
+    if (
+      version >= HELD_ROWS_VERSION ||
+      !isCompactionDue(this.#chunks, () => rowCount(this.decode()), version)
+    )
+      return this;
+    return this.#asTable(this.decode(), this.hash, version, releasedOf(this, version));
   }
 
   #asTable(
     rows: StoredValue,
     hash: number,
-    { version }: ChangeMode,
+    version: number,
     released: ReleasedDictionaries | undefined,
   ): ShardValue {
     const { definition, keyColumn } = this;
@@ -626,7 +562,7 @@ export class ShardValue {
     let value: ShardValue | undefined;
     for (const part of compactedParts(toBatch(rows), version, compacted?.carrier))
       value = new ShardValue(value, tableChunk({ keyColumn, hash, definition, count: 0, ...part }), rows);
-    return value!.#following(compacted);
+    return withReleased(value!, compacted);
   }
 }
 
@@ -655,13 +591,6 @@ function readChange(chunk: Uint8Array): RowsChange {
   return read;
 }
 
-function keysIn(changes: readonly RowsChange[] | undefined): ReadonlySet<KeyValue> | undefined {
-  if (changes === undefined) return undefined;
-  const keys = new Set<KeyValue>();
-  for (const change of changes) for (const key of keysOfChange(change)) keys.add(key);
-  return keys;
-}
-
 function hashOf(chunks: readonly Uint8Array[], start: number | undefined): number | undefined {
   return chunks.reduce<number | undefined>(
     (before, chunk) => hashWith(before, chunk, readTableChunk(chunk)),
@@ -678,22 +607,4 @@ function keyColumnFor(
   if (by === undefined || by.isRequired) return by?.keyColumn;
   const has = (side: StoredValue) => side.schema.fields.some(({ name }) => name === by.keyColumn);
   return has(rows) && (base === undefined || has(base)) ? by.keyColumn : undefined;
-}
-
-/** Runs an action on rows that came from a client. @throws RowError if they are invalid */
-export function wrapRowErrors<T>(action: () => T): T {
-  try {
-    return action();
-  } catch (error) {
-    throw isKhonsuError(error) ? new RowError(error) : error;
-  }
-}
-
-/** Like `wrapRowErrors`, in steps. */
-export function* wrapRowErrorsInSteps<T>(steps: Steps<T>): Steps<T> {
-  try {
-    return yield* steps;
-  } catch (error) {
-    throw isKhonsuError(error) ? new RowError(error) : error;
-  }
 }

@@ -160,6 +160,14 @@ export const BUILDS_VERSION = HELD_ROWS_VERSION;
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = HELD_ROWS_VERSION;
 
+/** The rules by which rows are combined. */
+export interface ChangeMode {
+  /** The feature version of the shard. */
+  readonly version: number;
+  /** Whether the shard is about to vote. Rows that it has accepted before are never refused (TX-40). */
+  readonly isVote?: boolean;
+}
+
 /** Whether the shard may have to combine rows of the transaction with committed ones. */
 export function mergesRows({ writes }: ShardTransaction): boolean {
   return writes.some(

@@ -20,9 +20,9 @@ import type { ReceivedVersion } from "./command.ts";
 import { RecentChanges, type RecentCommits } from "./recent-changes.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { Ownership, ShardOwnership } from "./shard-migration.ts";
-import { type ChangeMode, ShardValue } from "./shard-value.ts";
+import { ShardValue } from "./shard-value.ts";
 import { Superseded } from "./superseded.ts";
-import { LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
+import { type ChangeMode, LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
 
 export interface RestoredVersion {
   readonly key: string;
@@ -41,7 +41,7 @@ export class Versions {
   readonly #captures = new Set<Capture>();
   /** The ownership status of a key during and after a key migration; undefined if the shard owns all keys. */
   #ownershipOf: ((key: string) => Ownership) | undefined;
-  /** Whether a migration to this shard is in progress. `#standing` is then needed for keys that arrive. */
+  /** Whether a migration to this shard is in progress. `#ownershipOf` is then needed for keys that arrive. */
   #isExpecting = false;
   /** Whether there may be keys that the shard does not own. */
   #hasOthers = false;
@@ -328,12 +328,12 @@ export class Versions {
     key: string,
     timestamp: CommitTimestamp,
     changes: readonly RowsChange[],
-    featureVersion: ChangeMode = { version: LATEST_VERSION },
+    mode: ChangeMode = { version: LATEST_VERSION },
   ): ShardValue | undefined {
     const chain = this.#store.obtain(key);
     let below: Version<ShardValue> | undefined = chain.newest;
     if (below.timestamp < timestamp) {
-      const value = ShardValue.change(below.value, changes, key, featureVersion);
+      const value = ShardValue.change(below.value, changes, key, mode);
       this.install(key, timestamp, value);
       return value;
     }
@@ -347,13 +347,7 @@ export class Versions {
     if (base?.value === undefined || later.some(({ value }) => value?.isByRow !== true))
       throw violated("TX-39", `${key} was written while rows of it were prepared`);
     const laterValues = later.map(({ value }) => value!);
-    const [value, ...rebuilt] = base.value.changeBefore(
-      laterValues,
-      changes,
-      key,
-      featureVersion,
-      isSameVersion,
-    );
+    const [value, ...rebuilt] = base.value.changeBefore(laterValues, changes, key, mode, isSameVersion);
     if (isSameVersion) this.#replace(base, value);
     else this.#insert(base, later[0]!, timestamp, value);
     for (const [i, version] of later.entries()) this.#replace(version, rebuilt[i]);
@@ -458,9 +452,9 @@ export class Versions {
         this.#endRemoving(removing.hasKept);
         return;
       }
-      const ownershipOf = this.#ownershipOf?.(chain.key);
-      if (ownershipOf === "gone") this.#removeChain(chain);
-      else if (ownershipOf === "kept") removing.hasKept = true;
+      const ownership = this.#ownershipOf?.(chain.key);
+      if (ownership === "gone") this.#removeChain(chain);
+      else if (ownership === "kept") removing.hasKept = true;
     }
   }
 

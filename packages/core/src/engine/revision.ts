@@ -311,10 +311,10 @@ export class Revision {
 
 /** The changes that undo records describe, for a table with the rows before them. */
 function recordOf(table: Table, records: readonly UndoRecord[]): ChangeRecord {
-  const changes = records.map(({ key, after }) => ({
+  const changes = records.map(({ key, before, after }) => ({
     key,
     cells: after,
-    rowId: key === null ? -1 : table.primary.find(key),
+    rowId: key === null || before === undefined ? -1 : table.primary.find(key),
   }));
   return TableWrite.of(table, changes, table.keyColumn, undefined);
 }

@@ -27,6 +27,11 @@ export function isStrictChange(change: string): boolean {
   return change.includes('"isStrict":true');
 }
 
+/** Whether an encoded change is one of `alterTable`. Never throws. @internal */
+export function isAlteration(change: string): boolean {
+  return change.includes('"kind":"alter"');
+}
+
 /**
  * @internal
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless it is a result of `encodeTableChange`

@@ -413,9 +413,15 @@ export class Rows implements RowTable {
   select(query: IndexQuery, name: string): RecordBatch {
     const [table, found] = this.#select(query, name, undefined);
     // The cells of all rows at once could fill the heap.
-    const parts = Array.from({ length: Math.ceil(found.length / CHUNK_ROWS) || 1 }, (_, i) =>
-      this.#batchOf(found.slice(i * CHUNK_ROWS, (i + 1) * CHUNK_ROWS).map((row) => cellsOf(table, row))),
-    );
+    const parts = Array.from({ length: Math.ceil(found.length / CHUNK_ROWS) || 1 }, (_, i) => {
+      const part = found.slice(i * CHUNK_ROWS, (i + 1) * CHUNK_ROWS);
+      const isStored =
+        part.length === CHUNK_ROWS &&
+        !table.rows.hasDictionaries &&
+        part.every((row) => typeof row === "number");
+      const gathered = isStored ? table.rows.gatherRows(part as number[]) : undefined;
+      return gathered ?? this.#batchOf(part.map((row) => cellsOf(table, row)));
+    });
     return parts.length === 1 ? parts[0]! : concatWidening(parts);
   }
 
@@ -518,7 +524,7 @@ export class Rows implements RowTable {
     const rows = this.#rowsOf(parts, name);
     // An `upsert` of no rows does not check the table for duplicate keys.
     if (rows === undefined || rows.length === 0) return undefined;
-    if (firstDuplicate(rows.map(({ key }) => key)) >= 0) return undefined;
+    if (!areIndependent(rows)) return undefined;
     const { ordered } = this.#revision;
     if (parts.length > 1) {
       // An empty table starts its ordered dictionaries again, and a part may overflow before the next one.
@@ -787,7 +793,23 @@ function recordOf(table: Table, rows: readonly PendingRow[], sources: readonly R
   const buffer = new RowBuffer(table, table.keyColumn);
   if (table.rows.ordered !== undefined) for (const each of sources) buffer.addSource(each, NO_SAVEPOINTS);
   buffer.fill(rows);
-  return resolveChanges(buffer, table);
+  const record = resolveChanges(buffer, table);
+  let deleted: Set<number> | undefined;
+  for (const row of rows) {
+    // A row that is put after its deletion is a new one, at the end of the table.
+    if (row.cells !== undefined && deleted?.has(row.rowId)) row.rowId = -1;
+    else if (row.cells === undefined) deleted = (deleted ?? new Set<number>()).add(row.rowId);
+  }
+  return record;
+}
+
+/** Whether each row is changed once, at most after its deletion. */
+function areIndependent(rows: readonly PendingRow[]): boolean {
+  const areDistinct = (some: readonly PendingRow[]) => firstDuplicate(some.map(({ key }) => key)) < 0;
+  if (areDistinct(rows)) return true;
+  const firstPut = rows.findIndex(({ cells }) => cells !== undefined);
+  const puts = rows.slice(firstPut);
+  return puts.every(({ cells }) => cells) && areDistinct(rows.slice(0, firstPut)) && areDistinct(puts);
 }
 
 /** Skips the remaining ids of the last chunk, because rows that start a chunk are not copied. */

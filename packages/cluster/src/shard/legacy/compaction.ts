@@ -75,3 +75,15 @@ function withValuesOf(carrier: RecordBatch, table: RecordBatch): RecordBatch {
   const used = withUsedValues(table, { keepsOrdered: false });
   return gatherRows(used, [carrier, used], [{ source: 1, start: 0, length: used.numRows }]);
 }
+
+/** The chunks that a commit has added, if it has compacted those with this hash first. */
+export function chunksAfterCompaction(
+  chunks: readonly Uint8Array[],
+  hash: number,
+): readonly Uint8Array[] | undefined {
+  const compacted = chunks.findIndex((bytes) => {
+    const chunk = readTableChunk(bytes);
+    return chunk?.kind !== "table" || chunk.hash !== hash;
+  });
+  return compacted > 0 ? chunks.slice(compacted) : undefined;
+}

@@ -3,11 +3,67 @@ import { KhonsuError } from "@khonsu/core";
 import { assertSchemaFits, type StoredValue, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { withChanges, withChunk } from "../decode-chunks.ts";
+import { wrapRowErrors } from "../row-error.ts";
 import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";
 import { readTableChunk } from "../table-chunks.ts";
+import { type ChangeMode, WIDENING_VERSION } from "../transaction.ts";
 import { ReleasedDictionaries } from "./released-dictionaries.ts";
 
-export function releasedAfter(chunks: Iterable<Uint8Array>): ReleasedDictionaries {
+/** A `ShardValue`. */
+interface Value {
+  readonly usesDictionaries: boolean;
+  chunks(): readonly Uint8Array[];
+  decode(): StoredValue;
+}
+
+const states = new WeakMap<Value, ReleasedDictionaries>();
+
+/** Undefined if this feature version refuses no rows of the value because of dictionaries. */
+export function releasedOf(value: Value, version: number): ReleasedDictionaries | undefined {
+  if (version >= WIDENING_VERSION || !value.usesDictionaries) return undefined;
+  if (!states.has(value))
+    states.set(
+      value,
+      wrapRowErrors(() => releasedAfter(value.chunks())),
+    );
+  return states.get(value);
+}
+
+/** Records the state of a new value, so that it need not be computed from all chunks. */
+export function withReleased<V extends Value>(value: V, released: ReleasedDictionaries | undefined): V {
+  if (released !== undefined) states.set(value, released);
+  return value;
+}
+
+/** @throws RowError if the releases refuse the rows at their vote */
+export function releasedAfterMerge(
+  base: Value,
+  rows: RecordBatch,
+  keyColumn: string | undefined,
+  key: string,
+  { isVote, version }: ChangeMode,
+): ReleasedDictionaries | undefined {
+  const released = releasedOf(base, version)?.put(base.decode(), rows, keyColumn);
+  if (released !== undefined && isVote === true) wrapRowErrors(() => assertAccepted(released, rows, key));
+  return released;
+}
+
+/** Like `releasedAfterMerge`, for a change of single rows. */
+export function releasedAfterVote(
+  earlier: ReleasedDictionaries,
+  before: StoredValue,
+  change: RowsChange,
+  key: string,
+  { isVote }: ChangeMode,
+): ReleasedDictionaries {
+  return wrapRowErrors(() => {
+    const released = releasedAfterChange(earlier, before, change);
+    if (isVote === true && change.put !== undefined) assertAccepted(released, changedRows(change.put), key);
+    return released;
+  });
+}
+
+function releasedAfter(chunks: Iterable<Uint8Array>): ReleasedDictionaries {
   let rows: StoredValue | undefined;
   let released: ReleasedDictionaries | undefined;
   for (const chunk of chunks) {
@@ -24,7 +80,7 @@ export function releasedAfter(chunks: Iterable<Uint8Array>): ReleasedDictionarie
 }
 
 /** @param before the rows before the change, which they have accepted */
-export function releasedAfterChange(
+function releasedAfterChange(
   earlier: ReleasedDictionaries,
   before: StoredValue,
   change: RowsChange,
@@ -37,7 +93,7 @@ export function releasedAfterChange(
 }
 
 /** @throws KhonsuError if the releases refuse the rows that have led to this state */
-export function assertReleasedAccepts(released: ReleasedDictionaries, rows: RecordBatch, key: string): void {
+function assertAccepted(released: ReleasedDictionaries, rows: RecordBatch, key: string): void {
   assertSchemaFits(released.schema, rows.schema, key);
   if (!released.isOverflowed) return;
   const message = `Cannot add rows to ${JSON.stringify(key)}: a dictionary has too many values for its indices`;

@@ -4,7 +4,8 @@
  */
 import { finish, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
-import { RowError, type ShardValue } from "../shard-value.ts";
+import { RowError } from "../row-error.ts";
+import type { ShardValue } from "../shard-value.ts";
 import type { MergeStep, ShardTransaction, Write } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 
@@ -51,18 +52,16 @@ export function resultOf(write: Write, base: Result, steps: Steps<Result>): Resu
   return known.result;
 }
 
-/** By the bytes of the step, which stay the same object when uploads are resolved. */
-const offered = new WeakMap<Uint8Array, Rows>();
+const offered = new WeakMap<MergeStep, Rows>();
 
 /** TB-15: `table` is the result of these changes of the definition on an earlier version. */
 export function offerIndexes(steps: readonly MergeStep[], table: Rows): void {
-  // An alteration adds no index. Its empty rows decode to a constant, which would keep the table forever.
-  for (const { rows } of steps) if (rows.length > 0) offered.set(rows, table);
+  for (const step of steps) offered.set(step, table);
 }
 
 /** Gives the result of a change of the definition the indexes that were built for it. */
-export function* takingIndexes(step: Pick<MergeStep, "rows">, table: Rows): Steps<void> {
-  const earlier = offered.get(step.rows);
-  offered.delete(step.rows);
+export function* takingIndexes(step: MergeStep, table: Rows): Steps<void> {
+  const earlier = offered.get(step);
+  offered.delete(step);
   if (earlier !== undefined) yield* table.adoptingIndexesOf(earlier);
 }

@@ -12,7 +12,8 @@ import {
 } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
-import { RowError, type ShardValue } from "../shard-value.ts";
+import { RowError } from "../row-error.ts";
+import type { ShardValue } from "../shard-value.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 import { encodedColumnsOf, encodeFound } from "./found-rows.ts";

@@ -31,9 +31,11 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
+import { wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
 import { changedRows, decodeRows, listOf, type Origin, type RowsChange } from "../rows-change.ts";
-import { type ChangeMode, ShardValue, wrapRowErrors, wrapRowErrorsInSteps } from "../shard-value.ts";
+import { ShardValue } from "../shard-value.ts";
 import {
+  type ChangeMode,
   type MergeBy,
   type MergeStep,
   type Operation,
@@ -103,7 +105,7 @@ export function* merged(
   for (const step of steps) {
     const { change, isPartial, rows } = step;
     if (change !== undefined) {
-      value = yield* redefined(value, { change, rows }, key);
+      value = yield* redefined(value, step, key);
       continue;
     }
     const isDefault = isPartial !== true && mergeBy?.isRequired === false;
@@ -250,15 +252,12 @@ function fitting(
   });
 }
 
-function* redefined(
-  base: ShardValue | undefined,
-  encoded: { change: string; rows: Uint8Array },
-  key: string,
-): Steps<ShardValue> {
+function* redefined(base: ShardValue | undefined, step: MergeStep, key: string): Steps<ShardValue> {
+  const encoded = { change: step.change!, rows: step.rows };
   const before = base && (yield* base.decoding());
   const table = wrapRowErrors(() => applyTableChange(before, decodeTableChange(encoded), key));
   if (table === before) return base!;
-  yield* takingIndexes(encoded, table);
+  yield* takingIndexes(step, table);
   yield* wrapRowErrorsInSteps(table.verifying(key));
   if (base !== undefined) return ShardValue.declared(base, table, encoded);
   // A value starts with rows, which define its columns.

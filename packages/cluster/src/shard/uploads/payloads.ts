@@ -17,8 +17,14 @@ function mapOperation(operation: Operation, replace: (payload: Uint8Array) => Ui
   switch (operation.kind) {
     case "put":
       return { kind: "put", value: replace(operation.value) };
-    case "merge":
-      return { kind: "merge", steps: operation.steps.map((step) => ({ ...step, rows: replace(step.rows) })) };
+    case "merge": {
+      // TB-15: the indexes that were built for a step are found by its identity.
+      const steps = operation.steps.map((step) => {
+        const rows = replace(step.rows);
+        return rows === step.rows ? step : { ...step, rows };
+      });
+      return { kind: "merge", steps };
+    }
     case "rows": {
       const steps = operation.steps.map((step) => ({
         ...step,

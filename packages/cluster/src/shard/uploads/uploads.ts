@@ -16,7 +16,7 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { Refusal } from "../refusal.ts";
-import { RowError, wrapRowErrorsInSteps } from "../shard-value.ts";
+import { RowError, wrapRowErrorsInSteps } from "../row-error.ts";
 import type { ShardTransaction, UploadReference, Write } from "../transaction.ts";
 import { mapPayloads } from "./payloads.ts";
 

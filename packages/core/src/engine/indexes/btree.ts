@@ -53,7 +53,9 @@ export class BTree {
 
   /** @param rowIds in index order */
   static *build(rows: SortedRows, rowIds: Int32Array): Generator<void, BTree, void> {
-    const tree = new BTree(rows, Math.ceil(rowIds.length / (FILLED - 1)) + 1);
+    // Each level may end with a node that is not full. One node too few would make the arrays grow by half.
+    const levels = Math.ceil(Math.log(rowIds.length + 1) / Math.log(FILLED));
+    const tree = new BTree(rows, Math.ceil(rowIds.length / (FILLED - 1)) + Math.max(1, levels));
     let [first, count] = [0, rowIds.length];
     for (let i = 0; i < count; i++) {
       const node = Math.floor(i / FILLED);

@@ -10,7 +10,7 @@ import { gatherColumns } from "../../arrow/gather.ts";
 import { declaredSchema, hasDictionaries } from "../../arrow/index-types.ts";
 import { someType } from "../../arrow/layout.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
-import { type RowRange, wholeRanges } from "../../arrow/ranges.ts";
+import { pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
 import type { Cell, CellRow, Cells } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
@@ -23,6 +23,8 @@ export const ROW_IDS_MAX = 2 ** 30;
 
 /** V8 folds a constant into the code only if it is not imported. */
 const BITS = CHUNK_BITS;
+/** A written column of each is converted to Arrow as a whole. */
+const GATHERED_CHUNKS_MAX = 4;
 const PREFETCHED_ROWS_MIN = 4096;
 /** So many rows are requested together. */
 export const PREFETCHED_ROWS_MAX = 32;
@@ -323,6 +325,19 @@ export class RowStore implements Model {
     const rows: CellRow[] = [];
     for (let rowId = first; rowId < this.nextRowId; rowId++) if (this.has(rowId)) rows.push(this.row(rowId));
     return this.batchOfRows(rows);
+  }
+
+  /** Existing rows in this order, copied from their columns. Undefined if they are in many chunks. */
+  gatherRows(rowIds: readonly number[]): RecordBatch | undefined {
+    const chunks: Chunk[] = [];
+    const ranges: RowRange[] = [];
+    for (const rowId of rowIds) {
+      const chunk = this.chunkOf(rowId);
+      if (!chunks.includes(chunk) && chunks.push(chunk) > GATHERED_CHUNKS_MAX) return undefined;
+      pushRange(ranges, chunks.indexOf(chunk), chunk.slotOf(rowId), 1);
+    }
+    const sources = this.types.map((_, position) => chunks.map((chunk) => chunk.arrowColumn(position)));
+    return this.#batchOf(gatherColumns(this.schema.fields, sources, ranges, "used").columns);
   }
 
   /** A new batch of rows with the columns of this store. */

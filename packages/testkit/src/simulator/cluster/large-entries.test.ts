@@ -102,3 +102,20 @@ test.each<[string, keyof MemoryEstimate, (tx: ClusterTransaction) => Promise<unk
     await runtime.settle(session.transact(body));
   });
 });
+
+test("large entries that do not fit together are applied one after the other", () => {
+  const estimates: number[] = [];
+  const hasMemoryFor = ({ heapBytes }: MemoryEstimate) =>
+    estimates.push(heapBytes) > 0 && heapBytes < 2 ** 23;
+  return inCluster({ hasMemoryFor }, async (cluster) => {
+    const session = await loaded(cluster);
+    estimates.length = 0;
+    const deletions = [0, 12_000].map((from) =>
+      session.transact((tx) => tx.table(EVEN, Seat).deleteRange({ from: [from], to: [from + 12_000] }), {
+        isolation: "repeatable-read",
+      }),
+    );
+    expect(await cluster.runtime.settle(Promise.all(deletions))).toEqual([12_000, 12_000]);
+    expect(estimates.map((bytes) => bytes < 2 ** 23)).toEqual([true, false, true]);
+  });
+});

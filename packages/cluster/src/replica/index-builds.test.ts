@@ -1,0 +1,69 @@
+/**
+ * Tests that a commit uses the indexes that were built for it (TB-15), and needs no memory for them (TX-54).
+ */
+import { rowType } from "@khonsu/core";
+import { alterOf, defineOf, encodeTableChange, type TableChange } from "@khonsu/core/tables";
+import { Int32 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { put, range, TableLog, writeOf } from "../../test/table-log.ts";
+import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
+import { IndexBuilds, writesToBuild } from "./index-builds.ts";
+import { estimateMemory } from "./memory-estimate.ts";
+
+const Seat = rowType({ id: new Int32(), seat: new Int32() }, { key: "id" });
+const seats = Seat.toBatch(range(0, 30_000).map((id) => ({ id, seat: id })));
+const BY_SEAT = { key: "id", indexes: { bySeat: { on: ["seat"] } } };
+
+function transactionOf(change: TableChange): ShardTransaction {
+  const steps = [{ ...encodeTableChange(change), keyColumn: undefined }];
+  const times = { snapshot: 1, proposed: 0, observed: 0 } as Pick<
+    ShardTransaction,
+    "snapshot" | "proposed" | "observed"
+  >;
+  const writes = [writeOf({ kind: "merge", steps })];
+  return {
+    isolation: "serializable",
+    ...times,
+    reads: [],
+    ranges: [],
+    writes,
+    readBack: [],
+    supportsTables: true,
+  };
+}
+
+function loaded() {
+  const [runtime, log] = [new ManualRuntime(), new TableLog(LATEST_VERSION)];
+  log.commit(put(seats));
+  const commit = (request: ShardTransaction) => {
+    const id = { birth: 100, random: 0, home: 0 };
+    return log.machine.apply({ kind: "commit", id, participants: [0], request, votes: undefined }).status
+      ?.kind;
+  };
+  return { runtime, commit, machine: log.machine, builds: new IndexBuilds(runtime) };
+}
+
+test.each([
+  ["with", { ...BY_SEAT, schema: Seat.schema }],
+  ["without", BY_SEAT],
+])("a definition %s columns takes over its build, and a retry is not charged for it", async (_, options) => {
+  const shard = loaded();
+  const { builds, machine, runtime, commit } = shard;
+  const transaction = transactionOf(defineOf(options));
+  expect(estimateMemory(transaction, false, shard)).toBeDefined();
+  const [write] = writesToBuild(transaction, machine);
+  builds.start(write!, machine.versions);
+  await runtime.pass(0);
+  expect(estimateMemory(transaction, false, shard)).toBeUndefined();
+  await builds.offerTo(transaction.writes);
+  expect([builds.has(write!), commit(transaction), builds.has(write!)]).toEqual([true, "committed", false]);
+});
+
+test("dropping an index needs no build, and little memory", () => {
+  const shard = loaded();
+  shard.commit(transactionOf(defineOf(BY_SEAT)));
+  const transaction = transactionOf(alterOf({ dropIndexes: ["bySeat"] }));
+  expect(writesToBuild(transaction, shard.machine)).toEqual([]);
+  expect(estimateMemory(transaction, false, shard)).toBeUndefined();
+});
