@@ -37,6 +37,7 @@ export const SHARD_TABLES: TableSource<TableOperation> = {
   },
   define(operation, name, change) {
     operation.awaited("define", () => prepareDefinition(operation.state, name, change))();
+    operation.forgetReads();
   },
   batches(operation, _, name) {
     const value = operation.awaited("all", () => operation.state.value(name));

@@ -50,6 +50,11 @@ export class TableOperation {
     throw new MissingRead(result.then((value) => this.#results!.set(name, value)));
   }
 
+  /** Called when the operation has changed the table's definition. */
+  forgetReads(): void {
+    this.#results = this.schema = undefined;
+  }
+
   /** @throws MissingRead */
   restartWith(schema: Schema): never {
     // Under read committed two reads may be of different versions, so both are repeated.

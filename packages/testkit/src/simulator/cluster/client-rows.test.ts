@@ -21,6 +21,10 @@ const [id, group] = [new Int32(), new Int32()];
 const note = optional(new Dictionary(new Utf8(), new Int32()));
 const Plain = rowType({ id, group, note }, { key: "id" });
 const Indexed = rowType({ id, group, note }, { key: "id", indexes: { byGroup: { on: ["group"] } } });
+const Wide = rowType(
+  { id, extra: optional(new Int32()), group, note },
+  { key: "id", indexes: { byGroup: { on: ["group"] } } },
+);
 const Narrow = rowType({ group, id }, { key: "id" });
 
 type Step = (tx: TransactionContext, name: string, key: number, value: number) => unknown;
@@ -37,6 +41,9 @@ const STEPS: Record<string, Step> = {
   upsertIndexed: (tx, name, key, value) => tx.table(name, Indexed).upsert(rowOf(key, value)),
   update: (tx, name, key, value) => tx.table(name, Plain).update(key, { note: `u${value}` }),
   updateNarrow: (tx, name, key, value) => tx.table(name, Narrow).update(key, { group: value }),
+  updateWide: (tx, name, key, value) => tx.table(name, Wide).update(key, { group: value }),
+  deleteRangeWide: (tx, name, key) => tx.table(name, Wide).deleteRange({ from: [key], to: [key + 3] }),
+  getOwn: (tx, name, key) => tx.table(name).get(key),
   delete: (tx, name, key) => tx.table(name, Plain).delete(key),
   deleteNarrow: (tx, name, key) => tx.table(name, Narrow).delete(key),
   deleteRange: (tx, name, key) => tx.table(name, Plain).deleteRange({ from: [key], to: [key + 3] }),
