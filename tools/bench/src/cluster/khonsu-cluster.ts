@@ -4,7 +4,7 @@
  */
 import { KeyMap } from "@khonsu/cluster";
 import { configureNodes } from "../../../../apps/node/src/launcher/loopback-cluster.ts";
-import type { NodeProcess } from "../../../../apps/node/src/launcher/node-process.ts";
+import type { NodeProcess, NodeSettings } from "../../../../apps/node/src/launcher/node-process.ts";
 import { MEMBERS, type TestCluster } from "./test-cluster.ts";
 
 /** The default of `placement.shards`. */
@@ -19,10 +19,12 @@ export async function khonsuCluster(
   directory: string,
   count = MEMBERS,
   etcd?: readonly string[],
+  settings: Partial<NodeSettings> = {},
 ): Promise<TestCluster> {
   const nodes = await configureNodes(directory, count, {
     cluster: "bench",
     placement: { shards: SHARDS },
+    ...settings,
     ...(etcd !== undefined && { consensus: { kind: "etcd", endpoints: [...etcd] } }),
   });
   return {

@@ -1,5 +1,6 @@
 /** All suites by name. */
 
+import { calls } from "./calls.ts";
 import { cluster } from "./cluster.ts";
 import { core } from "./core.ts";
 import { durable } from "./durable.ts";
@@ -35,6 +36,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   scaling: suite(scaling, 0.7, 0.3),
   durable: suite(durable, 1, 0.4),
   files: suite(files, 2, 0.3),
+  calls: suite(calls, 3.5, 0.9),
   load: suite(load, 5, 1),
   sql: suite(sql, 8, 2),
   flight: suite(flight, 3, 1),
