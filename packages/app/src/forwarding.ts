@@ -28,6 +28,11 @@ export interface ForwardingOptions {
 const HOPS_MAX = 2;
 /** The interval at which a forwarded call checks whether its leader has been replaced, in milliseconds. */
 const LEADER_CHECK_MS = 100;
+/**
+ * How many such intervals a call waits for a leader. If the nodes ran their calls themselves during an
+ * election, each read would take a round trip afterwards, and their batches would conflict with each other.
+ */
+const ELECTION_CHECKS = 20;
 /** A link serves a limited number of requests at a time, and slow calls must not take them all. */
 const FORWARDED_MAX = 4096;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
@@ -47,49 +52,79 @@ export class Forwarder {
       return local.respond(call);
     const route = routeFor(definition.route, call.args);
     const to = nodeOf(route);
-    if (to === undefined || to === self) return local.respond(call);
+    if (to === self) return local.respond(call);
     return this.#forward(call, definition.kind === "query", route, to, local);
   }
 
-  async #forward(call: ForwardedCall, isQuery: boolean, route: string, to: number, local: RunningApp) {
+  async #forward(
+    call: ForwardedCall,
+    isQuery: boolean,
+    route: string,
+    known: number | undefined,
+    local: RunningApp,
+  ): Promise<string> {
     const isRepeatable = isQuery || call.id !== undefined;
     let mayBeApplied = false;
-    try {
-      const reply = await this.#send(call, to, isRepeatable ? route : undefined);
-      if (reply !== "") {
-        if (!isQuery) local.expectConfirmation(call, reply);
-        return reply;
+    let reply = "";
+    this.#openCount++;
+    let to = known ?? (await this.#leaderBesides(undefined, route));
+    for (let isFirst = true; to !== undefined && to !== this.#options.self; isFirst = false) {
+      try {
+        reply = await this.#send(call, to, isRepeatable ? route : undefined);
+        break;
+      } catch (error) {
+        // A handler fails only before it runs the call, for example on a node of an earlier release.
+        if (codeOf(error) === "KHONSU_PEER_FAILED") break;
+        mayBeApplied = !isQuery;
+        if (!isRepeatable) reply = IN_DOUBT;
+        to = isRepeatable && isFirst ? await this.#leaderBesides(to, route) : undefined;
       }
-    } catch (error) {
-      // A handler fails only before it runs the call, for example on a node of an earlier release.
-      mayBeApplied = !isQuery && codeOf(error) !== "KHONSU_PEER_FAILED";
     }
-    if (mayBeApplied && !isRepeatable) return IN_DOUBT;
-    const reply = await local.respond(call);
+    this.#openCount--;
+    if (reply === "") reply = await local.respond(call);
+    else local.expectConfirmation(call, reply);
     // AP-10: the caller would conclude from a refusal that the call was not applied.
     return mayBeApplied && isRefusal(errorCodeOf(reply)) ? IN_DOUBT : reply;
   }
 
-  /** @param route if given, the request is abandoned once `to` no longer leads it */
-  async #send({ name, args, caller, id, hops = 0 }: ForwardedCall, to: number, route: string | undefined) {
-    const { nodeOf, runtime, send } = this.#options;
-    let cancel = (): void => {};
-    this.#openCount++;
-    try {
-      const response = await new Promise<Uint8Array>((resolve, reject) => {
-        const checkLeader = (): void => {
-          if (nodeOf(route!) === to) cancel = runtime.schedule(LEADER_CHECK_MS, checkLeader);
-          else reject(new Error(`Node ${to} no longer leads`));
-        };
-        if (route !== undefined) cancel = runtime.schedule(LEADER_CHECK_MS, checkLeader);
-        const call: ForwardedCall = { name, args, caller, id, hops: hops + 1 };
-        send(to, encoder.encode(JSON.stringify(call))).then(resolve, reject);
-      });
-      return decoder.decode(response);
-    } finally {
-      this.#openCount--;
-      cancel();
+  /** Undefined if there is none in time. */
+  async #leaderBesides(failed: number | undefined, route: string): Promise<number | undefined> {
+    const { nodeOf, runtime } = this.#options;
+    for (let checks = 0; checks < ELECTION_CHECKS; checks++) {
+      const leader = nodeOf(route);
+      if (leader !== undefined && leader !== failed) return leader;
+      await new Promise<void>((resolve) => runtime.schedule(LEADER_CHECK_MS, resolve));
     }
+    return undefined;
+  }
+
+  /** @param route if given, the request is abandoned once `to` no longer leads it */
+  #send({ name, args, caller, id, hops = 0 }: ForwardedCall, to: number, route: string | undefined) {
+    const { nodeOf, runtime, send } = this.#options;
+    return new Promise<string>((resolve, reject) => {
+      let checksWithout = 0;
+      const checkLeader = (): void => {
+        const leader = nodeOf(route!);
+        // A busy follower may lose its leader for a moment.
+        checksWithout = leader === undefined ? checksWithout + 1 : 0;
+        if ((leader ?? to) === to && checksWithout < ELECTION_CHECKS)
+          cancel = runtime.schedule(LEADER_CHECK_MS, checkLeader);
+        else reject(new Error(`Node ${to} no longer leads`));
+      };
+      const call: ForwardedCall = { name, args, caller, id, hops: hops + 1 };
+      const sent = send(to, encoder.encode(JSON.stringify(call)));
+      let cancel = route === undefined ? undefined : runtime.schedule(LEADER_CHECK_MS, checkLeader);
+      sent.then(
+        (response) => {
+          cancel?.();
+          resolve(decoder.decode(response));
+        },
+        (error) => {
+          cancel?.();
+          reject(error);
+        },
+      );
+    });
   }
 }
 

@@ -148,6 +148,28 @@ describe("a node that forwards a call", () => {
     expect(await forwarded({ id: undefined }, lost)).toEqual(["KHONSU_IN_DOUBT", 1]);
   });
 
+  test("waits for an election, and follows the next leader instead of running it", async () => {
+    await using subject = await embedded();
+    const { runtime } = subject;
+    const definition = counterOn("shop");
+    const [local, leader] = [await start(definition, subject), await start(definition, subject)];
+    await local.running.close();
+    const startedAt = runtime.now();
+    const targets: number[] = [];
+    const forwarder = new Forwarder({
+      self: 1,
+      runtime,
+      nodeOf: () => [undefined, 2, 2, undefined, 3][Math.floor((runtime.now() - startedAt) / 300)],
+      async send(to, body) {
+        const response = await serveForwarded(body, (call) => leader.running.respond(call));
+        if (targets.push(to) === 1) throw lost;
+        return response;
+      },
+    });
+    const replying = forwarder.respond(requestOf(subject), definition.functions.count, local.running);
+    expect([await runtime.settle(replying), targets]).toEqual(['{"result":1}', [2, 3]]);
+  });
+
   test("does not refuse it once the leader may have applied it", async () => {
     expect(await forwarded({}, lost, true)).toEqual(["KHONSU_IN_DOUBT", 1]);
     expect(await forwarded({}, "declines", true)).toEqual(["KHONSU_UNAVAILABLE", 1]);

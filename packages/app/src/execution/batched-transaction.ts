@@ -21,16 +21,35 @@ import type { CallScope } from "./call-scope.ts";
 type AnyRowType = RowType<Row, string, unknown>;
 type AnyTable = RowTableContext<Row, never, unknown>;
 
+const EVICTING = [
+  // These wait, or concern the transaction as a whole.
+  ...(["retry", "orElse", "nested", "savepoint", "rollbackTo", "release", "onRollback"] as const),
+  // These would see the versions from before the batch, or outlive the operation that starts them.
+  ...(["version", "ensure", "scan"] as const),
+  // Only the commit checks these, and by then a later call may have hidden a violation.
+  ...([
+    "write",
+    "delete",
+    "append",
+    "upsert",
+    "update",
+    "defineTable",
+    "alterTable",
+    "describeTable",
+  ] as const),
+];
+type Evicting = (typeof EVICTING)[number];
+
 /** @param name of the function */
 export function batchedTransaction(
   tx: TransactionContext,
   scope: CallScope,
   name: string,
 ): TransactionContext {
-  return new BatchedTransaction(tx, scope, name) as TransactionContext;
+  return new BatchedTransaction(tx, scope, name) as unknown as TransactionContext;
 }
 
-class BatchedTransaction implements Record<keyof TransactionContext, unknown> {
+class BatchedTransaction implements Record<Exclude<keyof TransactionContext, Evicting>, unknown> {
   readonly #tx: TransactionContext;
   readonly #scope: CallScope;
   readonly #name: string;
@@ -66,35 +85,20 @@ class BatchedTransaction implements Record<keyof TransactionContext, unknown> {
     this.#open().onCommit(guardedHook(hook, this.#name, this.#scope.environment));
   }
 
-  readonly #evict = (): never => this.#scope.evict();
-
-  // These wait, or concern the transaction as a whole.
-  readonly retry = this.#evict;
-  readonly orElse = this.#evict;
-  readonly nested = this.#evict;
-  readonly savepoint = this.#evict;
-  readonly rollbackTo = this.#evict;
-  readonly release = this.#evict;
-  readonly onRollback = this.#evict;
-
   get id(): never {
-    return this.#evict();
+    return this.#scope.evict();
   }
 
-  // These would see the versions from before the batch, or outlive the operation that starts them.
-  readonly version = this.#evict;
-  readonly ensure = this.#evict;
-  readonly scan = this.#evict;
-
-  // Only the commit checks these, and by then a later call may have hidden a violation.
-  readonly write = this.#evict;
-  readonly delete = this.#evict;
-  readonly append = this.#evict;
-  readonly upsert = this.#evict;
-  readonly update = this.#evict;
-  readonly defineTable = this.#evict;
-  readonly alterTable = this.#evict;
-  readonly describeTable = this.#evict;
+  // Each call has a handle, so these are shared by the prototype instead of being fields.
+  static {
+    for (const name of EVICTING) {
+      Object.assign(BatchedTransaction.prototype, {
+        [name](this: BatchedTransaction) {
+          this.#scope.evict();
+        },
+      });
+    }
+  }
 
   #open(): TransactionContext {
     this.#scope.checkOpen();

@@ -22,6 +22,7 @@ import {
 type Chunks = (readonly number[])[];
 
 interface OpenWindow {
+  readonly name: string;
   readonly chunks: Chunks;
   /** The new chunk. Neither a key nor JSON contains a tab or a line break, which separate its fields. */
   text: string;
@@ -71,7 +72,7 @@ export class BatchOutcomes {
   readonly #reserved = new Set<string>();
   #threshold: string | undefined = undefined;
   /** Of the key that was looked up last. */
-  #window!: OpenWindow;
+  #window: OpenWindow | undefined = undefined;
   #hash = 0;
 
   constructor(log: OutcomeLog, tx: TransactionContext) {
@@ -81,7 +82,8 @@ export class BatchOutcomes {
 
   /** The reply that the call gets without running; undefined if it has to run. */
   find(key: string): MaybePromise<string | undefined> {
-    const window = this.#windows.get(windowOf(key));
+    const last = this.#window;
+    const window = last !== undefined && key.startsWith(last.name) ? last : this.#windows.get(windowOf(key));
     if (window === undefined) return this.#findInNewWindow(key);
     this.#window = window;
     this.#hash = this.#log.hashOf(key);
@@ -122,8 +124,8 @@ export class BatchOutcomes {
   }
 
   #addEntry(key: string, reply: string): void {
-    this.#window.text += `\n${key}\t${reply}`;
-    this.#window.hashes.push(this.#hash);
+    this.#window!.text += `\n${key}\t${reply}`;
+    this.#window!.hashes.push(this.#hash);
   }
 
   async #findInNewWindow(key: string): Promise<string | undefined> {
@@ -139,13 +141,13 @@ export class BatchOutcomes {
       const { rows } = await table.page({ from: [next], to: [`${name}/`] });
       for (const { value } of rows) chunks.push(this.#hashesIn(value));
     }
-    this.#windows.set(name, { chunks, text: "", hashes: [] });
+    this.#windows.set(name, { name, chunks, text: "", hashes: [] });
     return this.find(key);
   }
 
   async #findInChunks(key: string): Promise<string | undefined> {
     const { route } = this.#log;
-    for (const [number, hashes] of this.#window.chunks.entries()) {
+    for (const [number, hashes] of this.#window!.chunks.entries()) {
       if (!hashes.includes(this.#hash)) continue;
       const row = await outcomeTable(this.#tx, route).get(chunkKey(windowOf(key), number));
       // The snapshot may be older than the chunk. The commit then fails, because it has read its absence.
