@@ -79,9 +79,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-8-phantom-in-a-shard",
     description: "A shard misses a row that enters a range.",
-    file: core("values/rows.ts"),
-    search: "isIn(before) || isIn(after)",
-    replace: "isIn(before) || (after === null && isIn(after))",
+    file: core("values/changed-entries.ts"),
+    search: "if (after !== undefined) entries",
+    replace: "if (after === null) entries",
   },
   {
     name: "tb-8-range-not-locked",

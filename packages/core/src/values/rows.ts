@@ -15,7 +15,7 @@ import { assertRowsFit, doRowsFit } from "../arrow/schema.ts";
 import { firstDuplicate, keysIn } from "../engine/batch-keys.ts";
 import { isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
-import { type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
+import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
 import { hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";
 import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
@@ -34,12 +34,13 @@ import { type SizeBounds, sizeBoundsOf, uniformSizeBounds } from "../table/capac
 import { continueHistory } from "../table/change-history.ts";
 import type { Replaced } from "../table/conform.ts";
 import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
-import { type Bound, type IndexQuery, type IndexRange, isInRange } from "../table/index-range.ts";
+import type { Bound, IndexQuery, IndexRange } from "../table/index-range.ts";
 import { type KeyColumns, keyNameAt } from "../table/key-column.ts";
 import type { RowTable, TableChunk } from "../table/row-table.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
+import { changedEntries } from "./changed-entries.ts";
 
 /** New rows with this many bytes go into a copy of the table, because an undo log keeps them in the heap. */
 const UNLOGGED_BYTES_MIN = 2 ** 20;
@@ -387,11 +388,7 @@ export class Rows implements RowTable {
     const { table } = this.#revision;
     table.name = name;
     const { layout } = table.indexes[table.indexNumber(range.index)]!;
-    // A shortcut could give another result than `entriesOf` does, if a bound has values of the wrong type.
-    const isIn = (cells: Cells | undefined) => cells !== undefined && isInRange(layout.entryOf(cells), range);
-    return this.#revision
-      .recordsSince(earlier.#revision)
-      ?.some(({ before, after }) => isIn(before) || isIn(after));
+    return changedEntries(earlier.#revision, this.#revision, layout)?.hasAnyIn(range);
   }
 
   /**
