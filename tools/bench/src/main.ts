@@ -11,9 +11,18 @@ import { watchLoad } from "./report/machine-load.ts";
 import { type Provenance, provenance } from "./report/provenance.ts";
 import { keep, sameColumns } from "./report/results.ts";
 import { jsonRow, type Row, type SuiteResult } from "./report/row.ts";
+import { CLUSTER_GROUPS } from "./suites/cluster.ts";
 import { suites } from "./suites/index.ts";
+import { LOAD_GROUPS } from "./suites/load.ts";
 import { MIN_ROWS, ROW_GROUPS } from "./suites/rows.ts";
 import type { Suite } from "./suites/suite.ts";
+
+/** The suites that take `--only` and `--rows`. */
+const GROUPS: Readonly<Record<string, readonly string[]>> = {
+  rows: ROW_GROUPS,
+  load: LOAD_GROUPS,
+  cluster: CLUSTER_GROUPS,
+};
 
 interface BenchOptions {
   readonly json?: string;
@@ -57,8 +66,12 @@ const program = new Command("bench")
       "number of leader kills in failover (default: 100, or 5 with --quick)",
     ).argParser(count),
   )
-  .addOption(new Option("--only <group>", "rows: run one group of workloads").choices(ROW_GROUPS))
-  .addOption(new Option("--rows <count>", "rows: the size of the tables").argParser(tableSize))
+  .addOption(
+    new Option("--only <group>", "rows, load, cluster: run one group of workloads").choices(
+      Object.values(GROUPS).flat(),
+    ),
+  )
+  .addOption(new Option("--rows <count>", "rows, load, cluster: the size of the tables").argParser(tableSize))
   .addOption(
     new Option(
       "--minutes <count>",
@@ -68,7 +81,7 @@ const program = new Command("bench")
   .action(run);
 
 async function run(name: string | undefined, options: BenchOptions): Promise<void> {
-  const { json, kills, minutes = Number.POSITIVE_INFINITY } = options;
+  const { json, kills, only, minutes = Number.POSITIVE_INFINITY } = options;
   const chosen = Object.entries(suites).filter(
     ([suite]) => name === undefined || name === "all" || suite === name,
   );
@@ -77,6 +90,10 @@ async function run(name: string | undefined, options: BenchOptions): Promise<voi
   const until = performance.now() + minutes * 60_000;
   const all: Row[] = [];
   for (const [suite, each] of chosen) {
+    if (only !== undefined && GROUPS[suite]?.includes(only) === false) {
+      console.error(`skipped ${suite}: it has no group ${only}`);
+      continue;
+    }
     if (!isAffordable(minutesOf(suite), until - performance.now())) {
       console.error(`skipped ${suite}: it would not finish within ${minutes} minutes`);
       continue;
@@ -99,7 +116,7 @@ async function runSuite(suite: string, { measure }: Suite, options: BenchOptions
     const result = await measure({ quick, progress, kills, only, rows });
     const from = await provenance(commandOf(suite, options), await loadSince());
     if (json !== "-") print(suite, result, from);
-    const isPartial = suite === "rows" && (only !== undefined || rows !== undefined);
+    const isPartial = suite in GROUPS && (only !== undefined || rows !== undefined);
     const directory = docs ?? (quick || isPartial ? undefined : DOCS);
     if (directory !== undefined) await keep(directory, suite, result, from);
     return result.rows.map(jsonRow);
@@ -115,8 +132,8 @@ function commandOf(suite: string, { quick, kills, only, rows }: BenchOptions): s
   const words = ["npx -y pnpm@12 bench", suite];
   if (quick) words.push("--quick");
   if (kills !== undefined && suite === "failover") words.push("--kills", String(kills));
-  if (only !== undefined && suite === "rows") words.push("--only", only);
-  if (rows !== undefined && suite === "rows") words.push("--rows", String(rows));
+  if (only !== undefined && suite in GROUPS) words.push("--only", only);
+  if (rows !== undefined && suite in GROUPS) words.push("--rows", String(rows));
   return words.join(" ");
 }
 

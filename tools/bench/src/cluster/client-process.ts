@@ -83,7 +83,7 @@ async function respond(message: ToClient): Promise<FromClient> {
     return { kind: "ran", latencies, cpuSeconds: (user + system) / 1e6 };
   }
   if (message.kind === "probe") {
-    probe = new Probe(client, message.key);
+    probe = new Probe(client.write.bind(client, message.key));
     await probe.begin();
     return { kind: "done" };
   }

@@ -10,7 +10,10 @@ import type { Etcd3 } from "etcd3";
 import { etcdClient } from "./etcd-cluster.ts";
 import type { ClusterKind } from "./test-cluster.ts";
 
-const Count = rowType({ name: new Utf8(), count: new Int32() }, { key: "name" });
+const Count = rowType(
+  { name: new Utf8(), count: new Int32() },
+  { key: "name", indexes: { byCount: { on: ["count"] } } },
+);
 
 export interface KeyClient {
   write(key: string): Promise<unknown>;
@@ -18,7 +21,7 @@ export interface KeyClient {
   writeBoth(a: string, b: string): Promise<unknown>;
   /** Reads both keys, then writes both if neither has changed. Retries if one has. */
   updateBoth(a: string, b: string): Promise<unknown>;
-  /** The same with two small rows of one table. etcd has a key for each. */
+  /** The same with two small rows of one table, in an indexed column. etcd has a key for each. */
   updateRows(a: string, b: string): Promise<unknown>;
   /** Reads the newest value. */
   read(key: string): Promise<unknown>;
@@ -39,6 +42,7 @@ export async function openKeyClient(options: KeyClientOptions): Promise<KeyClien
 async function khonsuClient({ addresses, batch }: KeyClientOptions): Promise<KeyClient> {
   const client = await connectCluster({ addresses });
   const options = { maxRetries: 1000 };
+  await client.transact((tx) => tx.defineTable("counts", Count), options);
   return {
     write: (key) => client.transact((tx) => tx.write(key, batch), options),
     writeBoth: (a, b) =>

@@ -1,16 +1,14 @@
 /**
- * A client that writes one key without a pause and records the time of each acknowledgement. The longest time
+ * A client that writes without a pause and records the time of each acknowledgement. The longest time
  * between two of them is how long a failure interrupted it.
  */
-import type { KeyClient } from "./key-client.ts";
 
 /** A failure counts as over after this many writes that began after it were acknowledged. */
 const RECOVERED = 20;
 const RETRY_MS = 5;
 
 export class Probe {
-  readonly #client: KeyClient;
-  readonly #key: string;
+  readonly #write: () => Promise<unknown>;
   #isStopped = false;
   #last = performance.now();
   #longest = 0;
@@ -18,9 +16,8 @@ export class Probe {
   #waiting: { readonly count: number; readonly resolve: () => void } | undefined;
   readonly #running: Promise<void>;
 
-  constructor(client: KeyClient, key: string) {
-    this.#client = client;
-    this.#key = key;
+  constructor(write: () => Promise<unknown>) {
+    this.#write = write;
     this.#running = this.#run();
   }
 
@@ -58,7 +55,7 @@ export class Probe {
   async #run(): Promise<void> {
     while (!this.#isStopped) {
       try {
-        await this.#client.write(this.#key);
+        await this.#write();
       } catch {
         // Tries again, as a client of the cluster would.
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));

@@ -23,6 +23,7 @@ import { SEALED } from "../one-row.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import { costOfReplication } from "./cost-of-replication.ts";
 import type { SuiteOptions } from "./suite.ts";
+import { tablePauses } from "./table-pauses.ts";
 
 const KEYS = 10_000;
 export const IN_FLIGHT = [1, 16, 64, 256] as const;
@@ -40,7 +41,7 @@ export const OPERATIONS: Readonly<Record<Operation, string>> = {
   write: `write of one key, ${SEALED.length} bytes`,
   writeBoth: `write of two keys, ${SEALED.length} bytes each`,
   updateBoth: `read and write of two keys, ${SEALED.length} bytes each`,
-  updateRows: "read and change of two rows of one table",
+  updateRows: "read and change of two rows of an indexed table",
   read: `read of one key, ${SEALED.length} bytes`,
 };
 
@@ -65,7 +66,18 @@ interface Driven {
   readonly time: CpuTime;
 }
 
-export async function cluster({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
+/** The values of `--only`. */
+export const CLUSTER_GROUPS: readonly string[] = [...Object.keys(OPERATIONS), "large-table"];
+
+export async function cluster(options: SuiteOptions): Promise<SuiteResult> {
+  const { quick, progress, only, rows = quick ? 200_000 : 2_000_000 } = options;
+  const result: SuiteResult = only === "large-table" ? { rows: [], details: [] } : await operations(options);
+  if (only !== undefined && only !== "large-table") return result;
+  progress.note(`an index build and a split, with ${rows} rows`);
+  return { ...result, details: [...result.details, ...(await tablePauses(rows))] };
+}
+
+async function operations({ quick, progress, only }: SuiteOptions): Promise<SuiteResult> {
   const { rounds, warm, replicated } = quick ? QUICK : FULL;
   const driven: Driven[] = [];
   try {
@@ -80,11 +92,11 @@ export async function cluster({ quick, progress }: SuiteOptions): Promise<SuiteR
       if (!(error instanceof Unavailable)) throw error;
       progress.note(`skipped etcd: ${error.message}`);
     }
-    const cases = (Object.keys(OPERATIONS) as Operation[]).flatMap((operation) =>
-      IN_FLIGHT.map((inFlight) => caseOf(driven, operation, inFlight, warm)),
+    const cases = (only === undefined ? Object.keys(OPERATIONS) : [only]).flatMap((operation) =>
+      IN_FLIGHT.map((inFlight) => caseOf(driven, operation as Operation, inFlight, warm)),
     );
     const rows = await compare(cases, { suite: "cluster", rounds, progress });
-    const cost = await costOfReplication(driven[0]!.cluster, replicated);
+    const cost = only !== undefined ? [] : await costOfReplication(driven[0]!.cluster, replicated);
     const notes = [
       `Before each case each cluster and its clients did ${warm.toLocaleString("en-US")} operations of its kind with ${WARM_IN_FLIGHT} in flight, after a first ${KEYS.toLocaleString("en-US")} writes: none of these counts. The members of both, their clients and this process share the cores of the machine.`,
     ];

@@ -1,6 +1,7 @@
 /**
  * The cost of `khonsu put` of a large file into one node, beside DuckDB loading the same file into a database
- * on disk. Each load has new processes. CPU time includes the start of the client and of Python.
+ * on disk. Each load has new processes. CPU time includes the start of the client and of Python. Then
+ * the memory that a node needs for such a table, with an index, while its rows are updated.
  */
 import { type ChildProcess, execFile, fork } from "node:child_process";
 import { once } from "node:events";
@@ -11,38 +12,50 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { writeBatches } from "@khonsu/files";
-import { Int64, makeVector, type RecordBatch } from "apache-arrow";
+import { connectCluster } from "@khonsu/transport-connect";
+import type { RecordBatch } from "apache-arrow";
 import { freePorts } from "../../../../apps/node/src/launcher/free-ports.ts";
+import {
+  buildIndex,
+  indexBytesOf,
+  loadTable,
+  tripsWithIds,
+  updaterOf,
+  updateSteadily,
+} from "../cluster/large-table.ts";
 import type { Usage } from "../cluster/usage-probe.ts";
-import type { Progress } from "../progress.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
-import { trips } from "./files.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 const KHONSU = fileURLToPath(new URL("../../../../apps/node/bin/khonsu.mjs", import.meta.url));
 const DUCKDB = fileURLToPath(new URL("../peers/duckdb-load.py", import.meta.url));
 const PROBE = ["--expose-gc", "--import", new URL("../cluster/usage-probe.ts", import.meta.url).href];
-const BATCH_ROWS = 50_000;
 /** The node's checkpoint after the load counts too. */
 const SETTLE_MS = 3000;
 
-export function load({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
-  return loads(quick ? [200_000, 2_000_000] : [2_000_000, 20_000_000], progress);
-}
+const UPDATES_PER_SECOND = 1000;
+/** Longer than a node keeps old versions, so that their number has stopped growing. */
+const STEADY_SECONDS = 80;
 
-async function loads(sizes: readonly number[], progress: Progress): Promise<SuiteResult> {
+/** The values of `--only`. */
+export const LOAD_GROUPS: readonly string[] = ["put", "memory"];
+
+export async function load({ quick, progress, only, rows: size }: SuiteOptions): Promise<SuiteResult> {
+  const sizes = size === undefined ? (quick ? [200_000, 2_000_000] : [2_000_000, 20_000_000]) : [size];
+  const cases = new Map<string, (directory: string) => Promise<Detail>>();
+  for (const format of only === "memory" ? [] : ["csv", "parquet"])
+    for (const rows of sizes) cases.set(`${format}, ${rows} rows`, (path) => measure(path, format, rows));
+  if (only !== "put") cases.set("memory", (path) => memoryOf(path, sizes[0]!, quick ? 10 : STEADY_SECONDS));
   const details: Detail[] = [];
-  progress.plan(2 * sizes.length);
-  for (const format of ["csv", "parquet"]) {
-    for (const rows of sizes) {
-      const directory = await mkdtemp(join(tmpdir(), "khonsu-bench-load-"));
-      try {
-        details.push({ format, rows, ...(await measure(directory, format, rows)) });
-      } finally {
-        await rm(directory, { recursive: true, force: true });
-      }
-      progress.step(`${format}, ${rows} rows`);
+  progress.plan(cases.size);
+  for (const [name, run] of cases) {
+    const directory = await mkdtemp(join(tmpdir(), "khonsu-bench-load-"));
+    try {
+      details.push(await run(directory));
+    } finally {
+      await rm(directory, { recursive: true, force: true });
     }
+    progress.step(name);
   }
   return { rows: [], details };
 }
@@ -51,7 +64,6 @@ async function measure(directory: string, format: string, rows: number): Promise
   const path = join(directory, `trips.${format}`);
   const batches = tripsWithIds(rows);
   await writeBatches(path, batches);
-  const columnBytes = batches.reduce((sum, { data }) => sum + data.byteLength, 0);
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const node = await startNode(directory, address);
   try {
@@ -61,30 +73,55 @@ async function measure(directory: string, format: string, rows: number): Promise
     const seconds = (performance.now() - started) / 1000;
     await sleep(SETTLE_MS);
     const after = await usageOf(node);
+    const nodeSeconds = after.cpuSeconds - before.cpuSeconds;
+    const peerSeconds = await duckdbSeconds(directory, path);
     return {
+      format,
+      rows,
       seconds: rounded(seconds),
       "client CPU s": rounded(client.cpuSeconds),
-      "node CPU s": rounded(after.cpuSeconds - before.cpuSeconds),
-      "DuckDB CPU s": (await duckdbSeconds(directory, path)) ?? "no duckdb in Python",
+      "node CPU s": rounded(nodeSeconds),
+      "DuckDB CPU s": peerSeconds ?? "no duckdb in Python",
+      "× DuckDB": peerSeconds === undefined ? "" : rounded((client.cpuSeconds + nodeSeconds) / peerSeconds),
       "client peak MB": rounded(client.peakBytes / 1e6),
       "node peak MB": rounded(after.peakBytes / 1e6),
       "node holds MB": rounded((after.heldBytes - before.heldBytes) / 1e6),
-      "columns MB": rounded(columnBytes / 1e6),
+      "columns MB": rounded(bytesOf(batches) / 1e6),
     };
   } finally {
     if (node.kill("SIGKILL")) await once(node, "exit");
   }
 }
 
-/** The batches share all columns but `id`, so that many rows take little memory here. */
-function tripsWithIds(rows: number): RecordBatch[] {
-  const [model] = trips(Math.min(rows, BATCH_ROWS)) as [RecordBatch];
-  return Array.from({ length: Math.ceil(rows / model.numRows) }, (_, batch) => {
-    const data = BigInt64Array.from({ length: model.numRows }, (_, row) =>
-      BigInt(batch * model.numRows + row),
-    );
-    return model.setChild("id", makeVector({ type: new Int64(), data }));
-  });
+/**
+ * The memory of a node with one replica of a table, while the table's old versions are purged as they age.
+ */
+async function memoryOf(directory: string, rows: number, seconds: number): Promise<Detail> {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const node = await startNode(directory, address);
+  try {
+    await using client = await connectCluster({ addresses: [address] });
+    const empty = await usageOf(node);
+    await loadTable(client, rows);
+    await buildIndex(client);
+    const rate = await updateSteadily(updaterOf(client, rows), UPDATES_PER_SECOND, seconds);
+    const steady = (await usageOf(node)).heldBytes - empty.heldBytes;
+    const [columnBytes, indexBytes] = [bytesOf(tripsWithIds(rows)), await indexBytesOf(rows)];
+    return {
+      rows,
+      "updates per second": rounded(rate),
+      "columns MB": rounded(columnBytes / 1e6),
+      "indexes MB": rounded(indexBytes / 1e6),
+      "node holds MB": rounded(steady / 1e6),
+      "without the indexes, × columns": rounded((steady - indexBytes) / columnBytes),
+    };
+  } finally {
+    if (node.kill("SIGKILL")) await once(node, "exit");
+  }
+}
+
+function bytesOf(batches: readonly RecordBatch[]): number {
+  return batches.reduce((sum, { data }) => sum + data.byteLength, 0);
 }
 
 export async function startNode(directory: string, address: string): Promise<ChildProcess> {

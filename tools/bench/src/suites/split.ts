@@ -134,7 +134,7 @@ async function pausesDuring(cluster: TestCluster, work: () => Promise<void>): Pr
   return pauses;
 }
 
-async function splitShard({ addresses }: TestCluster): Promise<void> {
+export async function splitShard({ addresses }: TestCluster): Promise<void> {
   const response = await fetch(`http://${addresses[0]}/admin/directory`, {
     method: "POST",
     headers: { "content-type": "application/json" },

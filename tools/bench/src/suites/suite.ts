@@ -7,9 +7,9 @@ export interface SuiteOptions {
   readonly quick: boolean;
   /** How many times `failover` kills each leader. Default: 100, or 5 if quick. */
   readonly kills?: number | undefined;
-  /** The group of workloads that `rows` runs. Default: all. */
+  /** The group of workloads that `rows`, `load` or `cluster` runs. Default: all. */
   readonly only?: string | undefined;
-  /** The size of the tables of `rows`. */
+  /** The size of the tables of these suites. */
   readonly rows?: number | undefined;
   readonly progress: Progress;
 }
