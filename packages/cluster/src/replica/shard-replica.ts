@@ -51,8 +51,6 @@ export interface ShardReplicaOptions {
   readonly callHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
   /** The highest feature version that all nodes know. Default: the shard never switches. */
   readonly commonVersion?: () => Promise<number>;
-  /** Whether all nodes support row-level transactions. It is used only without `commonVersion`. */
-  readonly doAllTakeRows?: () => Promise<boolean>;
   readonly timeouts: SessionTimeouts;
   /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
   readonly positionMs?: number;
@@ -126,9 +124,7 @@ export class ShardReplica {
     this.throttle = new WriteThrottle(options.runtime);
     this.uploads = new UploadService(options);
     this.advisoryLocks = new AdvisoryLocks(options.runtime);
-    const { doAllTakeRows, commonVersion = async () => ((await doAllTakeRows?.()) ? ROWS_VERSION : 0) } =
-      options;
-    this.#features = new FeatureSwitch({ ...options, commonVersion });
+    this.#features = new FeatureSwitch(options);
     this.#acknowledgements = new Acknowledgements(options);
     this.#certifications = new Certifications({
       ...options,

@@ -24,8 +24,6 @@ export interface Field<T> {
   readonly isRequired?: boolean;
   /** Whether the field may occur several times. Default: false. */
   readonly isList?: boolean;
-  /** Whether a decoded message lacks the property if the field is absent. Default: false. */
-  readonly isOmitted?: boolean;
   write(writer: WireWriter, value: T): void;
   /**
    * @param before the items read so far, for lists
@@ -79,22 +77,6 @@ export function fixed64<T extends number = number>(number: number): Field<T> {
     write: (writer, value) => writer.fixed64(number, value),
     read: (reader) => reader.fixed64() as T,
   };
-}
-
-export function double(number: number): Field<number> {
-  return {
-    numbers: [number],
-    absent: 0,
-    write: (writer, value) => {
-      if (value !== 0) writer.presentDouble(number, value);
-    },
-    read: (reader) => reader.double(),
-  };
-}
-
-/** A floating-point number that is written even if it is 0, because its presence has a meaning. */
-export function presentDouble(number: number): Field<number> {
-  return { ...required(double(number)), write: (writer, value) => writer.presentDouble(number, value) };
 }
 
 export function bool(number: number): Field<boolean> {
@@ -185,11 +167,6 @@ export function writeWithRows<T>(writer: WireWriter, number: number, codec: Code
   const start = writer.begin(number, WITH_ROWS_BYTES);
   codec.write(writer, value);
   writer.end(start, WITH_ROWS_BYTES);
-}
-
-/** For a field that was added later: messages of earlier releases decode to the same objects as before. */
-export function omitted<T>(field: Field<T | undefined>): Field<T | undefined> {
-  return { ...field, isOmitted: true };
 }
 
 /** `field`, or nothing for undefined. */
@@ -374,9 +351,7 @@ export function record<T extends object>(name: string, fields: Fields<T>): Codec
     for (const number of numbers) positions[number] = position;
     if (isRequired === true) mandatory |= 1 << position;
   }
-  const blank = Object.fromEntries(
-    keys.filter((key) => fields[key].isOmitted !== true).map((key) => [key, fields[key].absent]),
-  ) as T;
+  const blank = Object.fromEntries(keys.map((key) => [key, fields[key].absent])) as T;
   return {
     write: (writer, value) => {
       for (let i = 0; i < all.length; i++) all[i]!.write(writer, value[keys[i]!]);
