@@ -409,16 +409,16 @@ export class Rows implements RowTable {
    */
   select(query: IndexQuery, name: string): RecordBatch {
     const [table, found] = this.#select(query, name, undefined);
+    const areStored =
+      found.length > CHUNK_ROWS &&
+      !table.rows.hasDictionaries &&
+      found.every((row) => typeof row === "number");
+    const gathered = areStored ? table.rows.gatherRows(found) : undefined;
+    if (gathered !== undefined) return gathered;
     // The cells of all rows at once could fill the heap.
-    const parts = Array.from({ length: Math.ceil(found.length / CHUNK_ROWS) || 1 }, (_, i) => {
-      const part = found.slice(i * CHUNK_ROWS, (i + 1) * CHUNK_ROWS);
-      const isStored =
-        part.length === CHUNK_ROWS &&
-        !table.rows.hasDictionaries &&
-        part.every((row) => typeof row === "number");
-      const gathered = isStored ? table.rows.gatherRows(part as number[]) : undefined;
-      return gathered ?? this.#batchOf(part.map((row) => cellsOf(table, row)));
-    });
+    const parts = Array.from({ length: Math.ceil(found.length / CHUNK_ROWS) || 1 }, (_, i) =>
+      this.#batchOf(found.slice(i * CHUNK_ROWS, (i + 1) * CHUNK_ROWS).map((row) => cellsOf(table, row))),
+    );
     return parts.length === 1 ? parts[0]! : concatWidening(parts);
   }
 

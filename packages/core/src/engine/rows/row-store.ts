@@ -23,8 +23,8 @@ export const ROW_IDS_MAX = 2 ** 30;
 
 /** V8 folds a constant into the code only if it is not imported. */
 const BITS = CHUNK_BITS;
-/** A written column of each is converted to Arrow as a whole. */
-const GATHERED_CHUNKS_MAX = 4;
+/** For each chunk, whose written columns are converted to Arrow as a whole. */
+const GATHERED_ROWS_MIN = 1024;
 const PREFETCHED_ROWS_MIN = 4096;
 /** So many rows are requested together. */
 export const PREFETCHED_ROWS_MAX = 32;
@@ -327,16 +327,18 @@ export class RowStore implements Model {
     return this.batchOfRows(rows);
   }
 
-  /** Existing rows in this order, copied from their columns. Undefined if they are in many chunks. */
+  /** Existing rows in this order, copied from their columns. Undefined if few of them share a chunk. */
   gatherRows(rowIds: readonly number[]): RecordBatch | undefined {
-    const chunks: Chunk[] = [];
+    const chunks = new Map<Chunk, number>();
     const ranges: RowRange[] = [];
     for (const rowId of rowIds) {
       const chunk = this.chunkOf(rowId);
-      if (!chunks.includes(chunk) && chunks.push(chunk) > GATHERED_CHUNKS_MAX) return undefined;
-      pushRange(ranges, chunks.indexOf(chunk), chunk.slotOf(rowId), 1);
+      if (!chunks.has(chunk)) chunks.set(chunk, chunks.size);
+      pushRange(ranges, chunks.get(chunk)!, chunk.slotOf(rowId), 1);
     }
-    const sources = this.types.map((_, position) => chunks.map((chunk) => chunk.arrowColumn(position)));
+    if (rowIds.length < GATHERED_ROWS_MIN * chunks.size) return undefined;
+    const columnsAt = (position: number) => [...chunks.keys()].map((chunk) => chunk.arrowColumn(position));
+    const sources = this.types.map((_, position) => columnsAt(position));
     return this.#batchOf(gatherColumns(this.schema.fields, sources, ranges, "used").columns);
   }
 
