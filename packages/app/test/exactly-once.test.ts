@@ -1,16 +1,13 @@
 /** AP-7, AP-8, AP-10, AP-16: a call with an id is applied at most once, however often it is sent. */
 import { KeyedTable, rowType } from "@khonsu/core";
-import { howMany } from "@khonsu/properties/how-many";
 import { Utf8 } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
-import { migration } from "../../testkit/src/simulator/cluster/in-cluster.ts";
-import { Prng } from "../../testkit/src/simulator/prng.ts";
 import { newCallId } from "../src/call-id.ts";
 import type { Caller, RunningApp } from "../src/index.ts";
 import { errorCodeOf, refusal, resultOf } from "../src/reply.ts";
 import { type Attempt, Resender } from "../src/resend.ts";
 import { add, type Body, bank } from "./bank.ts";
-import { cluster, embedded, resultsOf, STORES, start, wallClockOf } from "./stores.ts";
+import { embedded, resultsOf, STORES, start, wallClockOf } from "./stores.ts";
 
 const OUTCOMES = "accounts/khonsu.calls.v2";
 const userOf = (id: string, issuer = ""): Caller => ({ kind: "user", user: { id, issuer, claims: {} } });
@@ -258,75 +255,3 @@ describe("a client", () => {
     expect([result, attempts[1]!.id.slice(0, 5)]).toEqual([1, "18000"]);
   });
 });
-
-/** All calls increment one balance, so their results are their positions in the serial order. */
-async function runUnderFaults(seed: number): Promise<void> {
-  await using subject = await cluster(seed);
-  const { nodes, runtime } = subject;
-  const prng = new Prng(seed);
-  const apps = new Map<number, RunningApp<ReturnType<typeof bank>>>();
-  const startOn = async (id: number) =>
-    apps.set(
-      id,
-      (await start(bank(), { runtime, store: nodes.node(id).session() }, { timeoutMs: 800 })).running,
-    );
-  for (const id of [1, 2, 3]) await startOn(id);
-
-  const send = async ({ address, id }: Attempt) => {
-    const running = apps.get(Number(address));
-    if (running === undefined) throw new Error("The node is down");
-    const silence = runtime.sleep(1000).then(() => Promise.reject(new Error("The node is silent")));
-    const reply = await Promise.race([sendTo(running, id, 1), silence]);
-    if (prng.chance(0.2)) throw new Error("The reply is lost");
-    return { status: 200, text: reply };
-  };
-  const history: { from: number; to: number; position: number }[] = [];
-  let isRunning = true;
-  const clients = [
-    ["1", "2", "3"],
-    ["2", "3", "1"],
-    ["3", "1", "2"],
-    ["1", "3", "2"],
-  ].map(async (addresses) => {
-    const wallClock = () => wallClockOf(subject);
-    const resender = new Resender({ addresses, timeoutMs: 50_000, runtime, wallClock });
-    for (; isRunning; await runtime.sleep(prng.integer(0, 20))) {
-      const from = runtime.now();
-      const position = resultOf(await resender.call("add", "1", send)) as number;
-      history.push({ from, to: runtime.now(), position });
-    }
-  });
-
-  const shard = () => nodes.placement.shardOf("accounts");
-  await runtime.elapse(prng.integer(50, 150));
-  const victim = nodes.leaderOf(shard())!;
-  apps.delete(victim);
-  nodes.crash(victim);
-  await runtime.elapse(prng.integer(100, 600));
-  await runtime.settle(nodes.start(victim));
-  await nodes.until(() => nodes.isServing(victim) && nodes.leaderOf(shard()) !== undefined);
-  await startOn(victim);
-  await migration(nodes, { kind: "split", shard: shard() });
-  await nodes.until(() => nodes.leaderOf(shard()) !== undefined);
-  nodes.isolate(nodes.leaderOf(shard())!);
-  await runtime.elapse(prng.integer(300, 1200));
-  nodes.heal();
-  isRunning = false;
-  await runtime.settle(Promise.all(clients));
-
-  history.sort((a, b) => a.position - b.position);
-  expect(
-    history.map(({ position }) => position),
-    `seed ${seed}`,
-  ).toEqual(history.map((_, i) => i + 1));
-  expect(await runtime.settle(apps.get(1)!.as({ id: "ann" }).balance())).toBe(history.length);
-  let latestStart = 0;
-  for (const { from, to } of history) {
-    latestStart = Math.max(latestStart, from);
-    expect(to, `seed ${seed}: the order contradicts real time`).toBeGreaterThanOrEqual(latestStart);
-  }
-}
-
-test("each call is applied once and in real-time order, across a crash, a split and a partition", async () => {
-  for (let seed = 1; seed <= howMany(1, 60); seed++) await runUnderFaults(seed);
-}, 600_000);

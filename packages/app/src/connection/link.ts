@@ -185,7 +185,8 @@ export class Link {
     if (deadline >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = deadline;
-    this.#cancelTimer = this.#runtime.schedule(deadline - this.#runtime.now(), () => this.#expire());
+    const delayMs = Math.max(0, deadline - this.#runtime.now());
+    this.#cancelTimer = this.#runtime.schedule(delayMs, () => this.#expire());
   }
 
   #expire(): void {

@@ -90,6 +90,8 @@ export class PostgresBank implements AsyncDisposable {
       ...this.#connection,
     ]);
     const count = Number(/actually processed: (\d+)/.exec(output)![1]);
+    // On a busy machine, connecting may take all the time.
+    if (count === 0) return { count, seconds, latencies: [] };
     const rate = Number(/tps = ([\d.]+)/.exec(output)![1]);
     const logs = readdirSync(directory).filter((name) => name.startsWith("log"));
     const lines = (await Promise.all(logs.map((name) => readFile(join(directory, name), "utf8")))).join("");

@@ -10,7 +10,7 @@ import type { Progress } from "../progress.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import type { SuiteOptions } from "./suite.ts";
 
-const FULL = { rounds: 5, seconds: 2, warmSeconds: 4, clientCounts: [2, 4, 8, 16, 32, 64, 128] };
+const FULL = { rounds: 5, seconds: 2, warmSeconds: 6, clientCounts: [2, 4, 8, 16, 32, 64, 128] };
 const QUICK = { rounds: 2, seconds: 1, warmSeconds: 2, clientCounts: [4, 16, 64] };
 type Plan = typeof FULL;
 
@@ -28,7 +28,7 @@ export async function calls({ quick, progress }: SuiteOptions): Promise<SuiteRes
   const peers = new Map<number, Subject[]>();
   for (const [, skew] of SKEWS) peers.set(skew, postgres ? [await bestOf(postgres, skew, plan)] : []);
   const rows: MeasuredRow[] = [];
-  const details: Detail[] = [];
+  const [cpuTimes, loneCalls, reruns]: [Detail[], Detail[], Detail[]] = [[], [], []];
   const measure = async (name: string, subjects: Subject[]) => {
     const each: BenchCase = { name, subjects, operations: 1 };
     rows.push(...(await compare([each], { suite: "calls", rounds: plan.rounds, progress })));
@@ -40,7 +40,7 @@ export async function calls({ quick, progress }: SuiteOptions): Promise<SuiteRes
       const runs: KhonsuTransfers[] = [];
       const khonsu = timed("khonsu", plan, runs, (seconds) => bank.transfer(seconds, CALLERS, skew));
       await measure(`${accounts}, ${where}`, [khonsu, ...peers.get(skew)!]);
-      details.push(cpuTimeOf(`${accounts}, ${where}`, runs));
+      cpuTimes.push(cpuTimeOf(`${accounts}, ${where}`, runs));
     }
     if (nodes === 1) {
       const runs: KhonsuTransfers[] = [];
@@ -53,16 +53,16 @@ export async function calls({ quick, progress }: SuiteOptions): Promise<SuiteRes
         timed("khonsu, no subscribers", plan, [], watchedBy(0)),
       ]);
       const counts = { "changes of watched rows": sumOf(runs, "affected"), reruns: sumOf(runs, "reruns") };
-      details.push({ case: "1,000 subscribers", transfers: sumOf(runs, "count"), ...counts });
+      reruns.push({ case: "1,000 subscribers", transfers: sumOf(runs, "count"), ...counts });
     }
-    details.push(loneCallOf(where, nodes, await bank.transfer(plan.seconds, 1, 0)));
+    loneCalls.push(loneCallOf(where, nodes, await bank.transfer(plan.seconds, 1, 0)));
     await bank.audit();
   }
   const notes = [
     `Khonsu has ${CALLERS} callers in one process, spread over its nodes, with one connection to each.`,
     "PostgreSQL is always one server, with the number of clients that was fastest in a trial.",
   ];
-  return { rows, details, notes };
+  return { rows, details: [...cpuTimes, ...loneCalls, ...reruns], notes };
 }
 
 async function openPostgres(progress: Progress): Promise<PostgresBank | undefined> {
@@ -76,7 +76,7 @@ async function openPostgres(progress: Progress): Promise<PostgresBank | undefine
 }
 
 async function bestOf(postgres: PostgresBank, skew: number, plan: Plan): Promise<Subject> {
-  let best = { clients: 0, rate: 0 };
+  let best = { clients: plan.clientCounts[0]!, rate: 0 };
   for (const clients of plan.clientCounts) {
     const { count, seconds } = await postgres.transfer(plan.seconds, clients, skew);
     if (count / seconds > best.rate) best = { clients, rate: count / seconds };
