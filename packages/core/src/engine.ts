@@ -1,10 +1,12 @@
 /**
- * The entry point `@khonsu/core/engine`: the parts of the table engine that a log or a storage needs to write
- * and replay changes. Start at `table.ts`. The entry point is not meant for applications, and may change in
- * any release.
+ * The entry point `@khonsu/core/engine`: the parts of the table engine that a log, a storage or the client of
+ * a cluster needs. Start at `engine/table.ts`. The entry point is not meant for applications, and may change
+ * in any release.
  */
 
-export type { Cell, Cells } from "./engine/cells/cell.ts";
+export { rowsOfBatch } from "./engine/batch-rows.ts";
+export { bindingOf, bindTable } from "./engine/cell-binding.ts";
+export { type Cell, type CellRow, type Cells, withMissingCells } from "./engine/cells/cell.ts";
 export { ByteReader, ByteWriter } from "./engine/cells/cell-codec.ts";
 export {
   type ChangeRecord,
@@ -16,8 +18,15 @@ export {
   type RowChange,
 } from "./engine/change-record.ts";
 export { declaredTable } from "./engine/draft.ts";
+export { withOwnRows } from "./engine/range-scan.ts";
 export { restoreRows, rowsOfTable, viewOfRows } from "./engine/restore-table.ts";
-export { NO_SAVEPOINTS, PendingRow, RowBuffer } from "./engine/row-buffer.ts";
+export {
+  type Baselines,
+  NO_SAVEPOINTS,
+  PendingRow,
+  RowBuffer,
+  type Savepoints,
+} from "./engine/row-buffer.ts";
 export { RowStore } from "./engine/rows/row-store.ts";
 export { Table } from "./engine/table.ts";
 export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";

@@ -6,12 +6,7 @@
 
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
-export { checkUniqueKeys, isBulk, isHeavy, rowsOfBatch } from "./engine/batch-rows.ts";
-export { bindingOf, bindTable } from "./engine/cell-binding.ts";
-export { type CellRow, withMissingCells } from "./engine/cells/cell.ts";
-export { withOwnRows } from "./engine/range-scan.ts";
-export type { Baselines, PendingRow, Savepoints } from "./engine/row-buffer.ts";
-export type { Table } from "./engine/table.ts";
+export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export type { TableDifference } from "./engine/table-difference.ts";
 export { type BatchAccess, BatchTable, batchTableOf, keyIndexOf, writeRows } from "./row-api/batch-table.ts";
 export type { TableAccess, TableSource } from "./row-api/table-access.ts";

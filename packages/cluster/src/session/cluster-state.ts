@@ -5,8 +5,9 @@
  */
 
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
+import type { Baselines } from "@khonsu/core/engine";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { type Baselines, doRowsFit, ownKeyOf } from "@khonsu/core/tables";
+import { doRowsFit, ownKeyOf } from "@khonsu/core/tables";
 import { andThen, type ConflictPolicy, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
 import { type KeyValue, RowList, type StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";

@@ -17,14 +17,8 @@ import {
   type TableValues,
   type Unchecked,
 } from "@khonsu/core";
-import {
-  type BoundOf,
-  bindingOf,
-  bindTable,
-  emptyTable,
-  rowTypeOf,
-  type SomeRowType,
-} from "@khonsu/core/tables";
+import { bindingOf, bindTable } from "@khonsu/core/engine";
+import { type BoundOf, emptyTable, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
 import { type RowPolicy, silence } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { findRow } from "./tables/find-row.ts";

@@ -1,5 +1,6 @@
 /** The individual rows that a transaction has read. Reading a row again returns the same result. */
-import { type CellRow, isSameKeyName } from "@khonsu/core/tables";
+import type { CellRow } from "@khonsu/core/engine";
+import { isSameKeyName } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { byCodeUnits, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";

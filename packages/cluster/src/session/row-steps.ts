@@ -1,5 +1,6 @@
 /** Row-level changes as a shard receives them. Those that conflict in the same way share one step. */
-import { batchOfProjected, type ClientRows, type PendingRow } from "@khonsu/core/tables";
+import type { PendingRow } from "@khonsu/core/engine";
+import { batchOfProjected, type ClientRows } from "@khonsu/core/tables";
 import { encodeBatches, RowList } from "@khonsu/core/values";
 import type { Baseline, Operation, RowsStep } from "../shard/transaction.ts";
 

@@ -4,6 +4,7 @@
  */
 
 import type { BatchInput, ConflictResolution } from "@khonsu/core";
+import type { PendingRow, Savepoints } from "@khonsu/core/engine";
 import {
   applyTableChange,
   batchOfProjected,
@@ -13,8 +14,6 @@ import {
   isOwnStep,
   isSameKeyName,
   mergeRows,
-  type PendingRow,
-  type Savepoints,
   type TableChange,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy, UndoableWrites } from "@khonsu/core/transactions";

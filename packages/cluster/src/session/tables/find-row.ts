@@ -1,13 +1,7 @@
 /** Finds one row for a transaction on a cluster, among its own writes and the committed rows. */
 import type { MaybePromise } from "@khonsu/core";
-import {
-  type CellRow,
-  doRowsFit,
-  emptyTable,
-  type PendingRow,
-  tableBy,
-  withMissingCells,
-} from "@khonsu/core/tables";
+import { type CellRow, type PendingRow, withMissingCells } from "@khonsu/core/engine";
+import { doRowsFit, emptyTable, tableBy } from "@khonsu/core/tables";
 import { andThen } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";

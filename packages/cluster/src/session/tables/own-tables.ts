@@ -1,5 +1,6 @@
 /** The writes of a transaction on a cluster that depend on the definition of their table, or change it. */
 import type { MaybePromise } from "@khonsu/core";
+import { rowsOfBatch, type Table } from "@khonsu/core/engine";
 import {
   applyTableChange,
   ClientRows,
@@ -10,8 +11,6 @@ import {
   headOf,
   keyNameAfter,
   replaceRows,
-  rowsOfBatch,
-  type Table,
   type TableChange,
   type TableMetadata,
   withDefinition,

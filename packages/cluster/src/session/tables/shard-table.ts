@@ -4,21 +4,18 @@
  * If the transaction has changed at most rows by that key, the shard supplies single rows and ranges.
  * Otherwise the client reads the whole value, and applies the transaction's writes to it.
  */
+import { type CellRow, type PendingRow, type Table, withOwnRows } from "@khonsu/core/engine";
 import {
-  type CellRow,
   ClientRows,
   doRowsFit,
   emptyTable,
   encodeQuery,
   type IndexQuery,
   type IndexRange,
-  type PendingRow,
   rangeRead,
-  type Table,
   type TableAccess,
   type TableSource,
   tableBy,
-  withOwnRows,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";

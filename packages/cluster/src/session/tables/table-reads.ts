@@ -1,8 +1,8 @@
 /** The committed definitions and index ranges that a transaction on a cluster reads. */
 
 import type { IsolationLevel, MaybePromise } from "@khonsu/core";
+import type { CellRow } from "@khonsu/core/engine";
 import {
-  type CellRow,
   decodeDefinition,
   doRowsFit,
   encodeDefinition,
