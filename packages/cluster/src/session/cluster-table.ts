@@ -5,6 +5,7 @@
 import {
   type IndexContext,
   type IndexValues,
+  isKhonsuError,
   KeyedTable,
   type NewRow,
   type Page,
@@ -299,15 +300,28 @@ export class ClusterTable<
     const operation = new TableOperation(this.#state);
     let first: MissingRead | undefined;
     if (operations.isIdle) {
-      const result = operation.attempt(() => method(this.#handleFor(operation), given));
+      const result = operation.attempt(() => this.#attempt(operation, method, given));
       if (!(result instanceof MissingRead)) return result;
       first = result;
       silence(first.arrival);
     }
     const copy = copyOf(given) as A;
     beforeQueuing?.(copy);
-    const finish = () => operation.finish(() => method(this.#handleFor(operation), copy), first);
+    const finish = () => operation.finish(() => this.#attempt(operation, method, copy), first);
     return operations.modify(finish, (result) => result);
+  }
+
+  #attempt<A, T>(operation: TableOperation, method: (table: AnyTable, given: A) => T, given: A): T {
+    try {
+      return method(this.#handleFor(operation), given);
+    } catch (error) {
+      const { isolation, tables } = this.#state;
+      const isMismatch = isKhonsuError(error) && error.code === "KHONSU_SCHEMA_MISMATCH";
+      // Under read committed the columns may have changed since the transaction saw them.
+      if (isMismatch && isolation === "read-committed" && tables.isKnown(this.#name))
+        operation.awaited("newest head", () => tables.fetchHead(this.#name));
+      throw error;
+    }
   }
 
   #handleFor(operation: TableOperation): AnyTable {

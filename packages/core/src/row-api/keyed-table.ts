@@ -176,7 +176,12 @@ export class KeyedTable<
     const open = this.#openToAdd(row);
     const binding = this.#bind(open);
     const pending = this.#pendingOf(open, binding.cellsOfRow(row, this.#name));
-    if (binding.missingField !== undefined && open.find(pending.key!) === undefined)
+    // Only a refusal reads the row. A read would move the baseline of the write (IS-4).
+    if (
+      binding.missingField !== undefined &&
+      !open.mayHave(pending.key!) &&
+      open.find(pending.key!) === undefined
+    )
       throw columnMismatch(this.#name, binding.missingField, undefined);
     open.write(pending, this.#policy);
   }

@@ -146,6 +146,11 @@ export class OpenTable implements TableAccess, TableReader {
     return this.table.rowAt(key, this.snapshot);
   }
 
+  mayHave(key: KeyValue): boolean {
+    const own = this.buffer?.find(key);
+    return (own === undefined ? this.table.rowAt(key, this.snapshot) : own.cells) !== undefined;
+  }
+
   private readBack(key: KeyValue, own: PendingRow): Found | undefined {
     own.isReadBack = true;
     // A row that lacks cells takes them from the committed row.

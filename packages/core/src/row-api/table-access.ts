@@ -28,6 +28,8 @@ export interface TableAccess {
   /** Records a read of the definition, which each other read includes. */
   noteRead(): unknown;
   find(key: KeyValue): Found | undefined;
+  /** True if the row exists, or if only the commit can tell. This is no read. */
+  mayHave(key: KeyValue): boolean;
   /** @param index the number of the query's index */
   select(index: number, query: IndexQuery): readonly Found[];
   count(index: number, range: IndexRange): number;

@@ -86,6 +86,7 @@ class BatchSource implements TableSource {
       writesWholeRows: true,
       noteRead: () => {},
       find: (key) => table.rowAt(key, NEWEST),
+      mayHave: (key) => table.rowAt(key, NEWEST) !== undefined,
       select: (index, query) => selectRows(reader, index, query, null),
       count: (index, range) => countRows(reader, index, range),
       rowIdOf: () => -1,

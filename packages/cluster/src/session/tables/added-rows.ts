@@ -74,7 +74,8 @@ export function addRows(
       rows !== undefined && (state.tables.isKnown(key) || doRowsFit(rows.schema, batch.schema));
     if (isJoined || state.hasRowBaselines(key)) {
       checkUniqueKeys(batch, keyColumn, key, false);
-      const table = new ShardTable(new TableOperation(state), key, keyColumn, rows?.schema ?? batch.schema);
+      const { schema } = rows === undefined || state.tables.isKnown(key) ? batch : rows;
+      const table = new ShardTable(new TableOperation(state), key, keyColumn, schema);
       const changes = { deleted: [], puts: batch, isPartial: isDeclared, isInsert: () => false };
       writeRows(table, changes, policy, state.writes);
       return;

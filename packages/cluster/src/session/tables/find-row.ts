@@ -40,7 +40,9 @@ export function findRow(
   if (own === undefined) return below;
   return andThen(below, (found) => {
     const table = found === undefined ? buffer!.table : emptyTable(name, found.schema, undefined, keyColumn);
-    const { cells } = buffer!.rowsFor(table, [own])[0]!;
+    // A row without a committed one has to have all required columns.
+    const row = found?.cells === undefined ? { ...own, isNew: true } : own;
+    const { cells } = buffer!.rowsFor(table, [row])[0]!;
     const complete = cells && withMissingCells(cells, found?.cells ?? []).map((cell) => cell ?? null);
     return { schema: found?.schema ?? table.schema, cells: complete };
   });

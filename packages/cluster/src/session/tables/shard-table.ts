@@ -44,7 +44,6 @@ export const SHARD_TABLES: TableSource<TableOperation> = {
 
 export class ShardTable implements TableAccess {
   readonly table: Table;
-  readonly exists: boolean;
   /** A shard may have to resolve a conflict, or to create the row again. */
   readonly writesWholeRows = true;
   buffer: ClientRows | undefined;
@@ -53,23 +52,30 @@ export class ShardTable implements TableAccess {
   readonly #name: string;
   /** Whether `table` has the columns of the table, and not just those that the caller expects. */
   readonly #isKnown: boolean;
+  readonly #wasAbsent: boolean;
   #written: WriteIntent | undefined;
 
   constructor(operation: TableOperation, name: string, keyColumn: string, schema: Schema) {
     const { state } = operation;
-    const head = certainOwnHead(state, name);
+    const head = isStillAbsent(state, name) ? undefined : certainOwnHead(state, name);
     const actual = operation.schema;
     const isExpected = actual === undefined || (head !== null && head?.schema === actual);
     this.table = isExpected
       ? emptyTable(name, head?.schema ?? schema, head?.definition, keyColumn)
       : emptyTable(name, actual, undefined, keyColumn);
-    this.exists = head !== undefined;
+    this.#wasAbsent = head === undefined;
     this.#operation = operation;
     this.#state = state;
     this.#name = name;
     this.#isKnown = head !== null || actual !== undefined;
     this.#written = state.writes.get(name);
     this.buffer = lastRowsOf(this.#written?.intent, keyColumn);
+  }
+
+  get exists(): boolean {
+    if (!this.#wasAbsent) return true;
+    // Under read committed another transaction may have created the table since.
+    return this.#operation.awaited("head", () => ownHead(this.#state, this.#name)) !== undefined;
   }
 
   get isCurrent(): boolean {
@@ -89,7 +95,18 @@ export class ShardTable implements TableAccess {
       findRow(this.#state, this.#name, keyColumn, schema, key),
     );
     if (found !== undefined) this.#expect(found.schema);
+    // A local replica answers within this attempt, whose table lacks the constraints that came with the row.
+    const head = this.#isKnown ? undefined : certainOwnHead(this.#state, this.#name);
+    if (head?.definition?.indexes.some(({ unique }) => unique)) this.#operation.restartWith(head.schema);
     return found?.cells;
+  }
+
+  mayHave(key: KeyValue): boolean {
+    const own = this.buffer?.find(key);
+    if (own !== undefined) return own.cells !== undefined;
+    const intent = this.#written?.intent;
+    if (intent?.kind !== "put") return true;
+    return tableBy(intent.value, this.table.keyColumn, this.#name).cellsAt(key, this.#name) !== undefined;
   }
 
   select(index: number, query: IndexQuery): readonly CellRow[] {
@@ -135,6 +152,13 @@ export class ShardTable implements TableAccess {
     const former = writeToContinue(this.#state, this.#name, table);
     const last = lastRowsOf(former, table.keyColumn);
     const continued = last?.hasColumnsOf(table) ? last : this.#isKnown ? last?.convertedTo(table) : undefined;
+    const { writes } = this.#state;
+    if (continued !== undefined && continued !== last && writes.savepoints > 0) {
+      // A rollback returns to the originals, and what was read of their copies stays read (IS-5).
+      writes.onRollback(() => {
+        for (const [i, row] of last!.rows.entries()) row.isReadBack ||= continued.rows[i]!.isReadBack;
+      });
+    }
     this.buffer = continued ?? new ClientRows(table, table.keyColumn);
     const intent = withLastRows(former, this.buffer, continued !== undefined, this.#name);
     this.#state.setWrite(this.#name, intent, policy);
@@ -198,4 +222,11 @@ export class ShardTable implements TableAccess {
   #expect(schema: Schema): void {
     if (!doRowsFit(this.table.schema, schema)) this.#operation.restartWith(schema);
   }
+}
+
+/** Deletions create no table, so the columns of their row type do not count. */
+function isStillAbsent({ tables, writes }: ClusterState, name: string): boolean {
+  const intent = writes.get(name)?.intent;
+  if (intent?.kind !== "rows" || !tables.isKnown(name) || tables.known(name) !== undefined) return false;
+  return intent.rows.rows.findLast(({ cells }) => cells !== undefined) === undefined;
 }

@@ -101,10 +101,11 @@ export class TableReads {
   head(key: string): MaybePromise<TableMetadata | undefined> {
     const isKept =
       this.#state.isolation !== "read-committed" || this.#heads.get(key)?.definition !== undefined;
-    return isKept && this.#heads.has(key) ? this.#heads.get(key) : this.#fetchHead(key);
+    return isKept && this.#heads.has(key) ? this.#heads.get(key) : this.fetchHead(key);
   }
 
-  async #fetchHead(key: string): Promise<TableMetadata | undefined> {
+  /** Like `head`, but always asks the shard. */
+  async fetchHead(key: string): Promise<TableMetadata | undefined> {
     const found = (await this.keepsDefinitions(key))
       ? await this.#state.fetchRows({ key, keyColumn: "", rows: [], query: "" })
       : undefined;

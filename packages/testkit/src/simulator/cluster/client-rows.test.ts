@@ -1,4 +1,5 @@
 /** The client of a cluster buffers rows, and merges them with what it reads, as the embedded store does. */
+import type { ClusterSession } from "@khonsu/cluster";
 import { Khonsu, optional, rowType, type TransactionContext } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import {
@@ -194,4 +195,112 @@ test("rows that are read together take one request, and later ones none inside a
     const together = await runtime.settle(Promise.all([2, 9, 0].map((key) => table.get(key))));
     expect([...together, await table.get(3)].map((row) => row?.group)).toEqual([2, undefined, 0, 3]);
     expect(ask.mock.calls.filter(([, { kind }]) => kind === "read")).toHaveLength(1);
+  }));
+
+const Note = rowType({ id, note }, { key: "id" });
+const READ_COMMITTED = { isolation: "read-committed" } as const;
+
+type Store = Pick<ClusterSession, "begin" | "transact">;
+
+/** Runs a test with an embedded store and with a session inside a node, whose table "t" has rows 1 and 2. */
+async function inBothStores(run: (store: Store) => Promise<void>): Promise<void> {
+  const start = async (store: Store) => {
+    for (const name of ["t", "other"])
+      await store.transact(async (tx) => {
+        await tx.defineTable(name, Indexed);
+        for (const key of [1, 2]) tx.table(name, Plain).upsert(rowOf(key, key));
+      });
+    await run(store);
+  };
+  await using db = await Khonsu.open();
+  await start(db as unknown as Store);
+  await inCluster({ shards: 1 }, (cluster) => cluster.runtime.settle(start(cluster.node(1).session())));
+}
+
+const codeOf = async (run: () => unknown) => (async () => void (await run()))().catch(({ code }) => code);
+
+test("TB-7: a duplicate is refused at the call, also if a local replica serves the first read", () =>
+  inBothStores(async (store) => {
+    const Unique = rowType(
+      { id, group, note },
+      { key: "id", indexes: { u: { on: ["group"], unique: true } } },
+    );
+    await store.transact((tx) => tx.defineTable("t", Unique));
+    for (const step of ["insert", "updateNarrow"]) {
+      const code = await store.transact(async (tx) => {
+        await tx.table("other", Plain).get(1);
+        return codeOf(() => STEPS[step]!(tx, "t", step === "insert" ? 3 : 1, 2));
+      });
+      expect(code).toBe("KHONSU_CONSTRAINT_VIOLATED");
+    }
+  }));
+
+test("IS-4: an upsert that lacks a required column is no read of the row", () =>
+  inBothStores(async (store) => {
+    const race = async (options: Parameters<Store["begin"]>[0], readKey: number, other: string) => {
+      await using tx = store.begin(options);
+      await tx.table("t", Note).get(readKey);
+      await store.transact((second) => STEPS[other]!(second, "t", 1, 0));
+      for (const note of ["first", "second"]) tx.table("t", Note).upsert({ id: 1, note });
+      return await codeOf(() => tx.commit());
+    };
+    expect(await race(READ_COMMITTED, 1, "update")).toBe("KHONSU_WRITE_CONFLICT");
+    expect(await race({ onConflict: "replace" }, 2, "update")).toBeUndefined();
+    expect(await race({ onConflict: "replace" }, 2, "delete")).toBeDefined();
+    expect(await store.transact((tx) => tx.table("t", Plain).count())).toBe(1);
+  }));
+
+test("read committed: a deletion finds a table that was absent at an earlier read", () =>
+  inBothStores(async (store) => {
+    await using tx = store.begin(READ_COMMITTED);
+    await tx.table("new", Plain).count();
+    await store.transact((second) => second.table("new", Plain).upsert(rowOf(1, 1)));
+    await tx.table("new", Plain).delete(1);
+    expect(await tx.table("new", Plain).get(1)).toBeUndefined();
+  }));
+
+test("read committed: a write may use a column that was added after an earlier read", () =>
+  inBothStores(async (store) => {
+    await using tx = store.begin(READ_COMMITTED);
+    await tx.table("t", Plain).get(1);
+    expect(await codeOf(() => tx.table("t", Wide).update(2, { extra: 5 }))).toBe("KHONSU_SCHEMA_MISMATCH");
+    await store.transact((second) => second.defineTable("t", Wide));
+    await tx.table("t", Wide).update(2, { extra: 5 });
+    await tx.commit();
+    expect(await store.transact((last) => last.table("t", Wide).get(2))).toMatchObject({ extra: 5 });
+  }));
+
+test("IS-5: a row stays read back after a rollback of writes through another row type", () =>
+  inBothStores(async (store) => {
+    await using tx = store.begin({ onConflict: "ignore" });
+    tx.table("t", rowType({ note, group, id }, { key: "id" })).upsert(rowOf(1, 7));
+    await tx.table("t", Plain).get(2);
+    tx.savepoint("s");
+    tx.table("t", Plain).upsert(rowOf(5, 5));
+    await tx.table("t", Plain).get(1);
+    tx.rollbackTo("s");
+    await store.transact((second) => second.table("t", Plain).update(1, { group: 8 }));
+    await expect(async () => tx.commit()).rejects.toMatchObject({ retryable: true });
+  }));
+
+test("a deletion from an absent table does not decide its columns", () =>
+  inBothStores(async (store) => {
+    for (const step of ["upsert", "upsertBatch"]) {
+      await store.transact(async (tx) => {
+        await tx.table(step, Narrow).delete(0);
+        await tx.table(step, Plain).count();
+        await STEPS[step]!(tx, step, 1, 1);
+      });
+      expect(await store.transact((tx) => tx.table(step, Plain).get(1))).toEqual(rowOf(1, 1));
+    }
+  }));
+
+test("a new row that lacks a required column is never read with a null in it", () =>
+  inBothStores(async (store) => {
+    await using tx = store.begin();
+    const code = await codeOf(() => {
+      tx.table("t", Note).upsert({ id: 3, note: "new" });
+      return tx.table("t", Plain).get(3);
+    });
+    expect(code).toBe("KHONSU_SCHEMA_MISMATCH");
   }));
