@@ -131,8 +131,10 @@ export class ClientRows extends RowBuffer {
 /** @internal */
 export function batchOfProjected({ schema, rows, sources }: ProjectedRows): RecordBatch {
   const store = new RowStore({ schema, metadata: new Map() });
-  const batch = store.batchOfRows(rows);
-  return sources.length === 0 ? batch : store.batchOfRows(rows, store.orderedWith([...sources, batch]));
+  if (store.ordered === undefined) return store.batchOfRows(rows);
+  // Ordered dictionaries have the values of the sources first, and then the others by their arrival (AV-24).
+  const columns = store.types.map((type, i) => type.build(rows.map((cells) => cells[i]!)));
+  return store.batchOfRows(rows, store.orderedWith([...sources, batchOfColumns(store.schema, columns)]));
 }
 
 const projections = new WeakMap<Schema, Map<string, Schema>>();

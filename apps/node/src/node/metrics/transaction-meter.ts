@@ -45,6 +45,7 @@ export class TransactionMeter {
   shards(inner: ShardAccess): ShardAccess {
     return {
       placement: inner.placement,
+      readLocally: inner.readLocally,
       ask: async (shard, request, timeoutMs) => {
         const response = await inner.ask(shard, request, timeoutMs);
         if (request.kind === "validate") this.#noteValidation(response);

@@ -38,7 +38,8 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     select: (keyColumn, query) =>
       new TableOperation(state).finish((operation) => {
         const open = new ShardTable(operation, key, keyColumn, schemaOf());
-        return open.table.rows.batchOfRows(open.select(open.table.indexNumber(query.index), query));
+        const rows = open.select(open.table.indexNumber(query.index), query);
+        return batchOfProjected({ schema: open.table.schema, rows, sources: [] });
       }),
     readAll: () => operations.read(() => state.value(key)),
     changesSince: (since) =>

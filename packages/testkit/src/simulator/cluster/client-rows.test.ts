@@ -1,6 +1,7 @@
 /** The client of a cluster buffers rows, and merges them with what it reads, as the embedded store does. */
 import type { ClusterSession } from "@khonsu/cluster";
 import { Khonsu, optional, rowType, type TransactionContext } from "@khonsu/core";
+import { batchTableOf, keyIndexOf } from "@khonsu/core/tables";
 import { howMany } from "@khonsu/properties/how-many";
 import {
   Binary,
@@ -123,6 +124,22 @@ test("IS-14: a read that was not awaited sees rows that a later rollback takes b
       return (await read)?.numRows;
     });
     expect(await cluster.runtime.settle(seen)).toBe(4);
+  }));
+
+test("AV-24: rows with an ordered dictionary are written and read by range as batches", () =>
+  inCluster({}, async (cluster) => {
+    const level = new Dictionary(new Utf8(), new Int32(), 7, true);
+    const Task = rowType({ id, level }, { key: "id", indexes: { byLevel: { on: ["level"] } } });
+    const session = cluster.node(1).session();
+    const rows = ["low", "high", "low"].map((each, key) => ({ id: key, level: each }));
+    await cluster.runtime.settle(
+      session.transact((tx) => Promise.all(rows.map((row) => tx.table("t", Task).insert(row)))),
+    );
+    const found = session.transact(async (tx) => {
+      const table = batchTableOf(tx, "t")!;
+      return table.between((await table.head())!, keyIndexOf("id"), undefined, undefined, 9);
+    });
+    expect(Task.rows(await cluster.runtime.settle(found))).toEqual(rows);
   }));
 
 test("a deletion reaches the shard with its exact key, whatever the key's types", () =>
