@@ -2,6 +2,7 @@
 import { systemRuntime } from "@khonsu/core";
 import { type Api, type AppType, apiOf } from "./api.ts";
 import { AppClient, invalid, type TokenSource } from "./connection/app-client.ts";
+import { HandshakeCheck } from "./connection/handshake-check.ts";
 import type { AppSocket } from "./connection/link.ts";
 
 export interface ConnectAppOptions {
@@ -44,7 +45,8 @@ export function connectApp<A extends AppType>(options: ConnectAppOptions): Conne
   if (options.addresses.length === 0) throw invalid("there are no addresses");
   if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be positive: ${timeoutMs}`);
   const addresses = options.addresses.map(urlOf);
-  const platform = { runtime: systemRuntime, wallClock: Date.now, webSocket };
+  const handshakes = new HandshakeCheck(addresses, (url, init) => fetch(url, init));
+  const platform = { runtime: systemRuntime, wallClock: Date.now, webSocket, handshakes };
   const client = new AppClient({ addresses, timeoutMs, token, ...platform });
   return Object.assign(apiOf<A>(client), { close: () => client.close() });
 }

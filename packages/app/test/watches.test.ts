@@ -99,3 +99,17 @@ test("a subscription whose token was renewed too late starts again, but not twic
   await runtime.elapse(100);
   expect(seen).toEqual([0, 1, "error"]);
 });
+
+test("a reply waits for a subscription that starts again with a renewed token", async () => {
+  let token = "first";
+  const { client, runtime, seen, sockets } = await open(() => token);
+  const call = client.call("add", undefined).then(() => seen.push("resolved"));
+  await runtime.elapse(1);
+  token = "second";
+  sockets[0]!.respond("watch", "end", refusal("KHONSU_UNAUTHENTICATED", ""));
+  sockets[0]!.respond("call", "reply", '{"result":null}');
+  await runtime.elapse(100);
+  sockets[0]!.respond("watch", "value", '{"result":1}');
+  await runtime.settle(call);
+  expect(seen).toEqual([0, 1, "resolved"]);
+});

@@ -3,6 +3,7 @@ import type { Runtime } from "@khonsu/core";
 import type { WatchRequest } from "../live/watch.ts";
 import { refusal } from "../reply.ts";
 import type { Attempt } from "../resend.ts";
+import type { HandshakeCheck } from "./handshake-check.ts";
 import { Fields, MESSAGE_LENGTH_MAX, PART_SEPARATOR, SOCKET_PATH } from "./protocol.ts";
 
 /** The part of the standard `WebSocket` that a client uses. The package `ws` implements it too. */
@@ -17,6 +18,8 @@ export interface AppSocket {
 export interface LinkOptions {
   readonly runtime: Runtime;
   readonly webSocket: (url: string) => AppSocket;
+  /** Default: a node that refuses the socket counts as unreachable. */
+  readonly handshakes?: HandshakeCheck;
 }
 
 /** Receives the items for subscriptions. A link with a watcher stays open. */
@@ -24,7 +27,8 @@ export interface LinkWatcher {
   onReplies(number: number, replies: readonly string[]): void;
   onEnd(number: number, reply: string): void;
   onTick(): void;
-  onClose(): void;
+  /** @param refused the error reply if no node accepts this client */
+  onClose(refused?: string): void;
 }
 
 interface Request {
@@ -60,7 +64,7 @@ export class Link {
   #cancelTimer: () => void = () => {};
 
   /** @param address an HTTP or HTTPS URL */
-  constructor(address: string, { runtime, webSocket }: LinkOptions) {
+  constructor(address: string, { handshakes, runtime, webSocket }: LinkOptions) {
     this.address = address;
     this.#runtime = runtime;
     const socket = webSocket(address.replace(/^http/i, "ws") + SOCKET_PATH);
@@ -68,11 +72,16 @@ export class Link {
     socket.binaryType = "arraybuffer";
     socket.addEventListener("open", () => {
       this.#isOpen = true;
+      if (handshakes !== undefined) handshakes.hasConnected = true;
       this.#flush();
     });
     socket.addEventListener("message", ({ data }) => this.#receive(DECODER.decode(data as ArrayBuffer)));
-    socket.addEventListener("close", () => this.close());
-    socket.addEventListener("error", () => this.close());
+    const onBreak = (): void => {
+      if (this.isEnded || handshakes === undefined || handshakes.hasConnected) this.close();
+      else void handshakes.refusal().then((refused) => this.close(refused));
+    };
+    socket.addEventListener("close", onBreak);
+    socket.addEventListener("error", onBreak);
     this.#cancelTick = runtime.schedule(TICK_MS, this.#tick);
   }
 
@@ -114,20 +123,21 @@ export class Link {
     this.#flushSoon();
   }
 
-  close(): void {
+  /** @param refused the reply to the calls that were never sent */
+  close(refused?: string): void {
     if (this.isEnded) return;
     this.isEnded = true;
     this.#cancelTick();
     this.#cancelTimer();
     this.#socket.close();
-    for (const request of this.#requests.values()) this.#fail(request);
+    for (const request of this.#requests.values()) this.#fail(request, refused);
     this.#requests.clear();
-    this.watcher?.onClose();
+    this.watcher?.onClose(refused);
   }
 
-  #fail({ reject, resolve }: Request): void {
+  #fail({ reject, resolve }: Request, refused?: string): void {
     if (this.#isOpen) reject(new Error(`${this.address} has not replied`));
-    else resolve(unreachable(this.address));
+    else resolve(refused ?? unreachable(this.address));
   }
 
   #put(item: string, token: string | undefined): void {

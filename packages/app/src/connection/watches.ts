@@ -109,12 +109,12 @@ export class Watches implements LinkWatcher {
     if (this.#cancelRetry === undefined) void this.#send();
   }
 
-  onClose(): void {
+  onClose(refused?: string): void {
     const { addresses } = this.#options;
     this.#detach();
     if (this.isEmpty) return;
     this.#address = addresses[(addresses.indexOf(this.#address) + 1) % addresses.length]!;
-    this.#interrupt();
+    this.#interrupt(refused);
   }
 
   /** Renews the token, and puts the subscriptions on the link that are not on it. */
@@ -157,6 +157,7 @@ export class Watches implements LinkWatcher {
 
   /** The token may have expired between two ticks, as in a hidden page. Each one gets an attempt. */
   async #renewOrEnd(watch: Watch, reply: string): Promise<void> {
+    this.#awaited.add(watch);
     const isRenewed = await this.#options.token().then(
       (token) => token !== watch.token,
       () => true,
@@ -165,11 +166,13 @@ export class Watches implements LinkWatcher {
     else this.#end(watch, reply);
   }
 
-  #interrupt(): void {
+  /** @param refused is shown as an error until an attempt succeeds, since a node may be reconfigured */
+  #interrupt(refused?: string): void {
     this.#retryLater();
     for (const watch of this.#all) {
       if (watch.number !== undefined) continue;
-      watch.listener.onConnectionChange(false);
+      if (refused === undefined) watch.listener.onConnectionChange(false);
+      else watch.listener.onEnd(refused);
       this.#settle(watch);
     }
   }
