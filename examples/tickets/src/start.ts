@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { startNode, statusPage } from "@khonsu/node";
-import { AUDIENCE } from "./sign-in.ts";
+import { AUDIENCE, openSignIn } from "./sign-in.ts";
 import { startWebServer } from "./web-server.ts";
 
 export interface Started {
@@ -22,7 +22,8 @@ export async function start(directory: string, webPort: number, nodePort: number
     mode: 0o600,
   });
 
-  const web = await startWebServer(origin, address);
+  const signIn = await openSignIn(origin, join(directory, "sign-in.pem"));
+  const web = await startWebServer(origin, address, signIn);
   const node = await startNode(
     {
       node: 1,

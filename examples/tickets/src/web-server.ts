@@ -4,11 +4,11 @@ import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { join } from "node:path";
 import { build } from "esbuild";
-import { KEY_SET, tokenFor } from "./sign-in.ts";
+import type { SignIn } from "./sign-in.ts";
 
 const PAGE = join(import.meta.dirname, "page");
 
-export async function startWebServer(origin: string, nodeAddress: string): Promise<Server> {
+export async function startWebServer(origin: string, nodeAddress: string, signIn: SignIn): Promise<Server> {
   const { outputFiles } = await build({
     entryPoints: [join(PAGE, "main.tsx")],
     define: { NODE_ADDRESS: JSON.stringify(nodeAddress) },
@@ -22,13 +22,13 @@ export async function startWebServer(origin: string, nodeAddress: string): Promi
     ["/", { type: "text/html", body: await readFile(join(PAGE, "index.html"), "utf8") }],
     ["/style.css", { type: "text/css", body: await readFile(join(PAGE, "style.css"), "utf8") }],
     ["/main.js", { type: "text/javascript", body: outputFiles[0]!.text }],
-    ["/jwks.json", { type: "application/json", body: JSON.stringify(KEY_SET) }],
+    ["/jwks.json", { type: "application/json", body: JSON.stringify(signIn.keySet) }],
   ]);
   const server = createServer(async ({ method, url = "" }, response) => {
     const [path = "", search] = url.split("?");
     const name = new URLSearchParams(search).get("name");
     const isSignIn = method === "POST" && path === "/sign-in" && name;
-    const file = isSignIn ? { type: "text/plain", body: await tokenFor(name, origin) } : files.get(path);
+    const file = isSignIn ? { type: "text/plain", body: await signIn.tokenFor(name) } : files.get(path);
     response.writeHead(file ? 200 : 404, { "content-type": `${file?.type ?? "text/plain"}; charset=utf-8` });
     response.end(file?.body ?? "Not found");
   });

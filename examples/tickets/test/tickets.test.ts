@@ -1,22 +1,18 @@
 /** Two users book tickets in a headless Chromium. */
 /// <reference lib="dom" />
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { launchBrowser } from "@khonsu/properties/browser";
 import type { Page } from "puppeteer-core";
 import { afterAll, expect, test } from "vitest";
+import { freePort } from "../src/free-port.ts";
 import { start } from "../src/start.ts";
 
 const { browser, reason } = await launchBrowser();
 if (browser === undefined) process.stderr.write(`The ticket page is not tested: ${reason}\n`);
 const directory = await mkdtemp(join(tmpdir(), "khonsu-tickets-"));
-const probes = [createServer().listen(0, "127.0.0.1"), createServer().listen(0, "127.0.0.1")];
-await Promise.all(probes.map((probe) => once(probe, "listening")));
-const [webPort, nodePort] = probes.map((probe) => (probe.address() as AddressInfo).port) as [number, number];
-await Promise.all(probes.map((probe) => once(probe.close(), "close")));
+const [webPort, nodePort] = await Promise.all([freePort(0), freePort(0)]);
 let started = await start(directory, webPort, nodePort);
 const errors: string[] = [];
 afterAll(async () => {
@@ -79,6 +75,12 @@ test.skipIf(browser === undefined)(
     expect(errors).toEqual([]);
   },
 );
+
+test.skipIf(browser === undefined)("a page of another origin is told why it cannot connect", async () => {
+  const page = await browser!.newPage();
+  await page.goto(started.origin.replace("127.0.0.1", "localhost"));
+  await shows(page, "browserOrigins");
+});
 
 test("the status needs the administrator's token", async () => {
   const statusWith = async (token: string) =>
