@@ -46,7 +46,10 @@ export class Calls {
   #start(): Promise<RunningApp> {
     const { mutation, define } = app({ tables: {} });
     const run = mutation({ access: "public", args: z.int(), run: ({ tx }, i) => this.#bodies[i]!(tx) });
-    const store: AppStore = { transact: (body, options = {}) => this.#subject.store.transact(body, options) };
+    const store: AppStore = {
+      transact: (body, options = {}) => this.#subject.store.transact(body, options),
+      live: () => assert.fail("The model has no subscriptions"),
+    };
     return startApp(define({ run }), store, {
       runtime: this.#subject.runtime,
       wallClock: () => NOW_MS,
