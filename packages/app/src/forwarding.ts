@@ -21,7 +21,7 @@ export interface ForwardingOptions {
   readonly runtime: Runtime;
   /** The leader of the key's shard, or else another of its replicas; undefined if neither is known. */
   readonly nodeOf: (key: string) => number | undefined;
-  readonly send: (to: number, body: Uint8Array) => Promise<Uint8Array>;
+  readonly send: (to: number, body: string) => Promise<string>;
 }
 
 /** A node without a replica does not know the leader, so a call may pass through a follower. */
@@ -35,7 +35,6 @@ const LEADER_CHECK_MS = 100;
 const ELECTION_CHECKS = 20;
 /** A link serves a limited number of requests at a time, and slow calls must not take them all. */
 const FORWARDED_MAX = 4096;
-const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
 export class Forwarder {
   readonly #options: ForwardingOptions;
@@ -112,12 +111,12 @@ export class Forwarder {
         else reject(new Error(`Node ${to} no longer leads`));
       };
       const call: ForwardedCall = { name, args, caller, id, hops: hops + 1 };
-      const sent = send(to, encoder.encode(JSON.stringify(call)));
+      const sent = send(to, JSON.stringify(call));
       let cancel = route === undefined ? undefined : runtime.schedule(LEADER_CHECK_MS, checkLeader);
       sent.then(
         (response) => {
           cancel?.();
-          resolve(decoder.decode(response));
+          resolve(response);
         },
         (error) => {
           cancel?.();
@@ -130,8 +129,8 @@ export class Forwarder {
 
 /** @param respond resolves with undefined to decline the call, which its sender then runs itself */
 export async function serveForwarded(
-  body: Uint8Array,
+  body: string,
   respond: (call: ForwardedCall) => Promise<string | undefined>,
-): Promise<Uint8Array> {
-  return encoder.encode((await respond(JSON.parse(decoder.decode(body)))) ?? "");
+): Promise<string> {
+  return (await respond(JSON.parse(body))) ?? "";
 }

@@ -11,7 +11,7 @@ export interface AppLimits {
   readonly openBytesMax: number;
   /** The length of a result as JSON. Default: 1 Mi. */
   readonly resultBytesMax: number;
-  /** The calls in one batch. Default: 256. */
+  /** The calls in one batch. Default: 1,024. */
   readonly batchCallsMax: number;
   /** A batch takes no further call once its rows and replies have about this size. Default: 1 MiB. */
   readonly batchBytesMax: number;
@@ -59,7 +59,7 @@ const DEFAULT_LIMITS: AppLimits = {
   openCallsMax: 10_000,
   openBytesMax: 64 * MIB,
   resultBytesMax: MIB,
-  batchCallsMax: 256,
+  batchCallsMax: 1024,
   batchBytesMax: MIB,
   batchMs: 20,
   stallMs: 250,

@@ -141,7 +141,7 @@ export class AppHost {
   }
 
   /** Serves a call from another node. During a rollout this node may lack the function, or its users. */
-  respondToPeer(body: Uint8Array): Promise<Uint8Array> {
+  respondToPeer(body: string): Promise<string> {
     return serveForwarded(body, async (call) => {
       const isServed = !this.#isClosed && this.#functionOf(call.name) !== undefined;
       // AP-12: a node with users has authenticated its peers.

@@ -78,6 +78,7 @@ export interface KhonsuNodeOptions {
 
 /** The channel between nodes for calls. The number is that of the format of its messages. */
 const APP_CHANNEL = "app.v1";
+const DECODER = new TextDecoder();
 
 export class KhonsuNode implements RunningNode {
   readonly #config: NodeConfig;
@@ -339,8 +340,8 @@ export class KhonsuNode implements RunningNode {
       return replica ? replica.consensus.status().leader : node.router.placement.replicasOf(shard)[0];
     };
     // A call may wait for its batch, run in it, run alone, and store its error.
-    const send = (to: number, body: Uint8Array) =>
-      this.#peers!.call(to, APP_CHANNEL, body, 4 * settings.timeoutMs);
+    const send = async (to: number, body: string) =>
+      DECODER.decode(await this.#peers!.call(to, APP_CHANNEL, Buffer.from(body), 4 * settings.timeoutMs));
     const forwarding = { self: this.node, runtime: systemRuntime, nodeOf, send };
     return AppHost.open({
       config,
@@ -398,7 +399,7 @@ export class KhonsuNode implements RunningNode {
           messageBytesMax: messageBytesMax(this.#config),
         });
       case APP_CHANNEL:
-        return this.#app?.respondToPeer(body) ?? new Uint8Array();
+        return Buffer.from((await this.#app?.respondToPeer(DECODER.decode(body))) ?? "");
       case DIGEST_CHANNEL:
         return this.#comparison!.serve(body);
       case DIRECTORY_CHANNEL:

@@ -41,17 +41,17 @@ export function windowOf(key: string): string {
   return key.slice(0, WINDOW_DIGITS);
 }
 
-/** A connection makes all its calls with one object. */
-const owners = new WeakMap<Caller, string>();
+/** The calls of one message have the same object. A forwarded call has its own, so a map would not help. */
+let lastCaller: Caller | undefined;
+let lastOwner = "";
 
 /** The key has the caller and the function, so that an id never yields the outcome of another one's call. */
 export function outcomeKeyOf(id: string, name: string, caller: Caller): string {
-  let owner = owners.get(caller);
-  if (owner === undefined) {
-    owner = ownerOf(caller);
-    owners.set(caller, owner);
+  if (caller !== lastCaller) {
+    lastOwner = ownerOf(caller);
+    lastCaller = caller;
   }
-  return `${id} ${name} ${owner}`;
+  return `${id} ${name} ${lastOwner}`;
 }
 
 function ownerOf(caller: Caller): string {

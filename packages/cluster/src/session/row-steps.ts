@@ -18,12 +18,18 @@ export function toRowsOperation(
   takesRecords = false,
 ): Operation {
   const groups = new Map<string, PendingRow[]>();
+  let group: PendingRow[] | undefined;
   for (const change of rows.rows) {
+    // Naming the group costs more than encoding the row, and most rows are like the one before.
+    if (group !== undefined && isAlike(group[0]!, change)) {
+      group.push(change);
+      continue;
+    }
     const { baselines, cells, isNew, isReadBack, onConflict } = change;
     const name = `${onConflict} ${baselines?.row} ${isReadBack} ${cells && isNew} ${rows.columnsNameOf(change)}`;
-    const group = groups.get(name);
-    if (group === undefined) groups.set(name, [change]);
-    else group.push(change);
+    group = groups.get(name) ?? [];
+    groups.set(name, group);
+    group.push(change);
   }
   const steps = Array.from(groups.values(), (changes): RowsStep => {
     const first = changes[0]!;
@@ -43,4 +49,20 @@ export function toRowsOperation(
     };
   });
   return { kind: "rows", keyColumn: rows.keyColumn, steps };
+}
+
+function isAlike(a: PendingRow, b: PendingRow): boolean {
+  return (
+    a.onConflict === b.onConflict &&
+    a.baselines?.row === b.baselines?.row &&
+    a.isReadBack === b.isReadBack &&
+    a.isNew === b.isNew &&
+    haveSameColumns(a, b)
+  );
+}
+
+function haveSameColumns({ cells: a }: PendingRow, { cells: b }: PendingRow): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  for (let i = 0; i < a.length; i++) if ((a[i] === undefined) !== (b[i] === undefined)) return false;
+  return true;
 }

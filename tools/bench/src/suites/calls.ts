@@ -19,7 +19,7 @@ const SKEWS = [
   ["Zipf 1.5", 1.5],
 ] as const;
 /** Enough for one batch to collect while another commits. */
-const CALLERS = 512;
+const CALLERS = 2048;
 const SUBSCRIBERS = 1000;
 
 export async function calls({ quick, progress }: SuiteOptions): Promise<SuiteResult> {

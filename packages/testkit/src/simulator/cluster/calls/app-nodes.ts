@@ -116,7 +116,7 @@ export class AppNodes {
       send: (to, body) =>
         new Promise((resolve, reject) => {
           const serve = (served: Served) => serveForwarded(body, (call) => respond(served, call));
-          this.#exchange(self, to, serve, new Uint8Array()).then(
+          this.#exchange(self, to, serve, "").then(
             (response) => runtime.run(() => resolve(response)),
             (error) => runtime.run(() => reject(error)),
           );
