@@ -126,8 +126,8 @@ const inTests: readonly Mutant[] = [
     name: "ap-7-outcome-of-any-caller",
     description: "An id yields the outcome of another user's call.",
     file: app("execution/outcomes.ts"),
-    search: "owner = ownerOf(caller);",
-    replace: 'owner = "[]";',
+    search: "lastOwner = ownerOf(caller);",
+    replace: 'lastOwner = "[]";',
   },
   {
     name: "ap-8-threshold-not-raised",
