@@ -5,76 +5,305 @@
  * `index.ts` says what the folder is for and lists its exports.
  */
 
-export type { ValueHead, ValueOptions } from "./backup/backup-values.ts";
-export * from "./backup/index.ts";
-export * from "./comparison/index.ts";
-export type { CoordinatorDriver } from "./coordination/coordinator-driver.ts";
-export * from "./deprecated.ts";
-export type { DirectoryOutcome, DirectoryRefusal } from "./directory/command.ts";
-export type { CallNode, DirectoryOptions } from "./directory/directory.ts";
-export * from "./directory/index.ts";
-export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
-export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
-export type { DirectoryRequest, DirectoryResponse, GroupChange, GroupView } from "./directory/request.ts";
-export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
-export type { AdvisoryLockLimits, Footprint } from "./locks/advisory-locks.ts";
-export * from "./locks/index.ts";
-export * from "./migration/growth/index.ts";
-export type { StalledMigration } from "./migration/migration-progress.ts";
-export * from "./node/index.ts";
-export type { Router } from "./node/router.ts";
-export * from "./placement/index.ts";
-export * from "./ports/index.ts";
-export type { CoordinatorRequest } from "./ports/shard-access.ts";
-export type { Certification } from "./replica/certifications.ts";
-export * from "./replica/index.ts";
-export { IndexBuilds } from "./replica/index-builds.ts";
-export type { LoadSampler, SampledRequest, Touching } from "./replica/load-sampler.ts";
-export type { MemoryBudget, MemoryEstimate } from "./replica/memory-estimate.ts";
-export type { ShardLog } from "./replica/shard-log.ts";
-export type { ShardReplica } from "./replica/shard-replica.ts";
-export type { SharedCommits } from "./replica/shared-commits.ts";
-export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
-export type { UploadLimits } from "./replica/uploads/upload-service.ts";
-export type { WriteThrottle } from "./replica/write-throttle.ts";
-export * from "./session/index.ts";
-export type { Capture } from "./shard/capture.ts";
-export type { Resolved } from "./shard/certify.ts";
-export type { ChangedKey, ChangeSet, ChangesResult } from "./shard/changes.ts";
-export type { MigrationCommand, ReceivedVersion } from "./shard/command.ts";
-export type { Footprint as LockFootprint, RowFootprint } from "./shard/footprint.ts";
-export * from "./shard/index.ts";
-export type { LockTable, Obstacle } from "./shard/lock-table.ts";
-export type { EpochRefusal } from "./shard/read.ts";
-export type { RecentCommits } from "./shard/recent-changes.ts";
-export type { DroppedRows } from "./shard/row-conflicts.ts";
-export type { Origin, RowsChange } from "./shard/rows-change.ts";
-export type {
-  Closing,
-  IncomingMigration,
-  Moved,
-  Ownership,
-  ShardMigration,
-  ShardMigrationState,
-  ShardOwnership,
-} from "./shard/shard-migration.ts";
-export type { FoundRows } from "./shard/tables/table-queries.ts";
-export type { ValueSummary } from "./shard/tables/table-summary.ts";
-export type { Baseline, ChangeMode, RowsRead, RowsStep, UploadReference } from "./shard/transaction.ts";
-export type { UploadPiece } from "./shard/uploads/uploads.ts";
-export type { RestoredVersion, Versions } from "./shard/versions.ts";
-export * from "./time/index.ts";
-export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
-export { assertAddressed, decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export {
+  type BackupEntry,
+  type BackupManifest,
+  type BackupOptions,
+  type BackupProgress,
+  type BackupSink,
+  backup,
+  backupFrames,
+  type RestoreOptions,
+  readBackup,
+  restore,
+  verifyBackup,
+} from "./backup/index.ts";
+export {
+  ADVISORY_LOCK_KEYS_MAX,
+  type Admission,
+  type AdvisoryLockCounters,
+  type AdvisoryLockLimits,
+  type AdvisoryLockRequest,
+  AdvisoryLocks,
+  AdvisoryLockTable,
+  type Answer,
+  type Applied,
+  type Asked,
+  type AskNode,
+  assertAddressed,
+  type BackupValue,
+  type Baseline,
+  backoff,
+  type Capture,
+  type Certification,
+  type Certified,
+  type ChangedKey,
+  type ChangeSet,
+  type ChangesResult,
+  type CheckpointEntry,
+  type Closing,
+  COOLDOWN_MS_DEFAULT,
+  type Coming,
+  type Command,
+  type Commitment,
+  type CommitRequest,
+  type ComparisonReport,
+  type CoordinatorDriver,
+  type CoordinatorRequest,
+  changesDefinition,
+  DEFAULT_PATIENCE,
+  type Demand,
+  DIRECTORY_GROUP,
+  type DigestRequest,
+  Directory,
+  type DirectoryAnswer,
+  type DirectoryCommand,
+  type DirectoryOptions,
+  type DirectoryOutcome,
+  DirectoryPlacement,
+  type DirectoryQuestion,
+  type DirectoryRefusal,
+  type DirectoryRefusalCode,
+  type DirectoryState,
+  type DroppedRows,
+  decodeCheckpoint,
+  decodeCommand,
   decodeCommitResult,
   decodeCoordinatorRequest,
   decodeKeyLayout,
-  decodeShardRequest,
-  decodeShardResponse,
+  decodeShardAnswer,
+  EarliestTimer,
+  type Edition,
+  type EditionRefusal,
+  type EpochRefusal,
+  encodeCheckpoint,
+  encodeCommand,
   encodeCommitResult,
   encodeCoordinatorRequest,
   encodeKeyLayout,
+  encodeShardAnswer,
+  type Footprint,
+  type FoundRows,
+  type GroupChange,
+  type GroupMove,
+  type GroupRecord,
+  type GroupView,
+  type GrowthPolicy,
+  type GrowthReport,
+  groupForRestore,
+  type HomeAnswer,
+  type HomeResponse,
+  HybridClock,
+  type Install,
+  type KeyLayout,
+  KeyMap,
+  type KeyMapOptions,
+  type KeyMigration,
+  type KeyTable,
+  LATEST_VERSION,
+  type LeaderSurvey,
+  LiveKeyMap,
+  type LoadSampler,
+  type LockFootprint,
+  type LockTable,
+  MAX_AHEAD_DEFAULT_MS,
+  MERGE_VERSION,
+  type Member,
+  type MemberState,
+  type MergeBy,
+  type MergeStep,
+  type MigrationCommand,
+  type MigrationRecord,
+  type Moved,
+  mergeCommitments,
+  migrationsOf,
+  type NamedResolution,
+  NODE_MAX_AHEAD_MS,
+  type NodeRecord,
+  type NodeRecordKeeper,
+  type NodeUsage,
+  newestIdentities,
+  type Obstacle,
+  type OpenedReplica,
+  type Operation,
+  type Origin,
+  type Outlook,
+  openStoppedNode,
+  type Patience,
+  type PointRead,
+  type Prepared,
+  pause,
+  piecesOf,
+  type RangeRequest,
+  type RangeResult,
+  REPLICAS_DEFAULT,
+  REPLICAS_MAX,
+  REST_MS_DEFAULT,
+  type ReadEntry,
+  type ReadRequest,
+  type ReadResult,
+  type ReadTime,
+  type ReceivedVersion,
+  type RecentCommits,
+  type Refusal,
+  type RemovedShard,
+  ReplicaComparison,
+  type ReplicaComparisonOptions,
+  type ReplicaIdentity,
+  type ReplicaMismatch,
+  type ReplicaUsage,
+  type Resolved,
+  type ResolvedConflicts,
+  type RestoredVersion,
+  ROWS_VERSION,
+  type Router,
+  type RowFootprint,
+  type RowRules,
+  type RowsChange,
+  type RowsRead,
+  type RowsStep,
+  readAt,
+  readNewest,
+  readValues,
+  relationOf,
+  type SampledRequest,
+  type SeenStart,
+  type ServedResponse,
+  SHARD_BYTES_DEFAULT,
+  SHARDS_DEFAULT,
+  SHARDS_MAX,
+  type ShardAnswer,
+  type ShardCapture,
+  type ShardChange,
+  type ShardCheckpoint,
+  type ShardEpoch,
+  type ShardLog,
+  type ShardMigration,
+  type ShardMigrationState,
+  type ShardRecord,
+  type ShardReplica,
+  ShardStateMachine,
+  type ShardTransaction,
+  ShardValue,
+  type SharedCommits,
+  type Shift,
+  type ShiftCommand,
+  type Shifting,
+  type ShiftingState,
+  type ShiftRecord,
+  type SmallValue,
+  type SnapshotLeases,
+  type Span,
+  type StalledMigration,
+  type Standing,
+  type Standings,
+  type Starts,
+  type StoppedNode,
+  type StoppedNodeOptions,
+  shardsOf,
+  shiftsOf,
+  spareShards,
+  stateHash,
+  summaryOf,
+  type Touching,
+  TURN_KEYS_MAX,
+  TurnBoard,
+  type TurnCounters,
+  type TurnLimits,
+  type TurnRequest,
+  Turns,
+  tablesToBackUp,
+  type UploadLimits,
+  type UploadPiece,
+  type UploadReference,
+  untilBeat,
+  uploadApplyMs,
+  type Validation,
+  type ValidationResult,
+  type ValueHead,
+  type ValueOptions,
+  type ValueSummary,
+  type VersionIdentity,
+  type Versions,
+  validate,
+  WATCH_PATIENCE_MS,
+  WATCH_TIMEOUT_MS,
+  WIDENING_VERSION,
+  type Write,
+  type WriteBrake,
+  type WriteThrottle,
+} from "./deprecated.ts";
+export type { CallNode } from "./directory/directory.ts";
+export {
+  type ClusterLayout,
+  ClusterMember,
+  type ClusterMemberOptions,
+  type RecordStore,
+} from "./directory/index.ts";
+export type { DirectoryRequest, DirectoryResponse } from "./directory/request.ts";
+export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
+export type { PlannedAction } from "./migration/growth/index.ts";
+export { ClusterNode, type ClusterNodeOptions } from "./node/index.ts";
+export { ShardMapPlacement, type ShardMapPlacementOptions } from "./placement/index.ts";
+export type {
+  CommitCoordinator,
+  CommitResult,
+  Consensus,
+  ConsensusStatus,
+  GroupAdmin,
+  GroupMembership,
+  KeyPlacement,
+  KnownOutcome,
+  LogApplication,
+  OpenConsensus,
+  Placement,
+  PreparedSummary,
+  ReplicaStart,
+  RescueFacts,
+  RescueRequest,
+  Serve,
+  ShardAccess,
+  ShardRequest,
+  ShardResponse,
+  SharedWith,
+  StartMode,
+  Transport,
+} from "./ports/index.ts";
+export {
+  DEFAULT_RETENTION,
+  DEFAULT_TIMEOUTS,
+  type Retention,
+  type SessionTimeouts,
+} from "./replica/index.ts";
+export { IndexBuilds } from "./replica/index-builds.ts";
+export type { MemoryBudget, MemoryEstimate } from "./replica/memory-estimate.ts";
+export {
+  type ClusterChange,
+  type ClusterCommitEvent,
+  type ClusterIndex,
+  ClusterSession,
+  type ClusterSessionOptions,
+  ClusterTable,
+  ClusterTransaction,
+  type ClusterTransactionOptions,
+  type ClusterTransactOptions,
+  ClusterWatch,
+  type ClusterWatchOptions,
+  type ConnectionState,
+  type Consistency,
+  type LoadOptions,
+  type SessionPosition,
+  Upload,
+  type UploadOptions,
+  type WatchPosition,
+  type WatchStart,
+} from "./session/index.ts";
+export type { AssumedOutcome, ShardStatus } from "./shard/index.ts";
+export type { IncomingMigration, Ownership, ShardOwnership } from "./shard/shard-migration.ts";
+export type { ChangeMode } from "./shard/transaction.ts";
+export {
+  decodeShardRequest,
+  decodeShardResponse,
   encodeShardRequest,
   encodeShardResponse,
 } from "./wire/request-codec.ts";

@@ -6,7 +6,7 @@
 import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect } from "vitest";
-import { ShardValue } from "../src/index.ts";
+import { ShardValue } from "../src/internal.ts";
 
 /** Replaces values with their bytes, which is what distinguishes them. */
 export function plain(message: unknown): unknown {

@@ -2,7 +2,7 @@
 import { rowType } from "@khonsu/core";
 import { encodeBatches } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
-import type { NamedResolution, Operation } from "../src/index.ts";
+import type { NamedResolution, Operation } from "../src/internal.ts";
 import type { TableLog } from "./table-log.ts";
 
 const Login = rowType({ email: new Utf8(), id: new Int32() }, { key: "email" });

@@ -1,14 +1,12 @@
 /** Random requests and responses of shards and coordinators, for property tests. */
 import fc from "fast-check";
+import type { CommitResult, ShardRequest, ShardResponse } from "../src/index.ts";
 import {
   type CommitRequest,
-  type CommitResult,
   type CoordinatorRequest,
   type ShardRecord,
-  type ShardRequest,
-  type ShardResponse,
   ShardValue,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 import {
   byKey,
   bytes,

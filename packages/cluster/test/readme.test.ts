@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 
 test("the standalone shard example runs unchanged", async () => {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-  const { href } = new URL("../src/index.ts", import.meta.url);
-  const example = /```js\n(import .*?)```/s.exec(readme)![1]!.replace("@khonsu/cluster", href);
+  const { href } = new URL("../src/internal.ts", import.meta.url);
+  const example = /```js\n(import .*?)```/s.exec(readme)![1]!.replace("@khonsu/cluster/internal", href);
   const end = "\nexport { hash, read, status };";
   const run = await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(example + end)}`);
   expect(run.status).toEqual({ kind: "committed", value: { timestamp: 1, ignored: [] } });

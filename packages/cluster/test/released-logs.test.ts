@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
 import { toBatch } from "@khonsu/core/values";
 import { expect, test } from "vitest";
-import { decodeCommand, ShardStateMachine } from "../src/index.ts";
+import { decodeCommand, ShardStateMachine } from "../src/internal.ts";
 import { verdictOf } from "./table-log.ts";
 
 interface ReleasedLog {

@@ -7,16 +7,16 @@ import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { encodeBatches, toBatch } from "@khonsu/core/values";
 import { tableFromArrays } from "apache-arrow";
+import type { ShardStatus } from "../src/index.ts";
 import {
   type Applied,
   type MergeBy,
   type NamedResolution,
   ShardStateMachine,
-  type ShardStatus,
   type ShardTransaction,
   type ShardValue,
   type Write,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 import { type Baseline, byCodeUnits } from "../src/shard/transaction.ts";
 
 export interface Description {

@@ -12,6 +12,7 @@ import {
   Utf8,
   vectorFromArray,
 } from "apache-arrow";
+import type { ShardStatus } from "../src/index.ts";
 import {
   type Command,
   decodeCheckpoint,
@@ -20,10 +21,9 @@ import {
   encodeCommand,
   type Operation,
   ShardStateMachine,
-  type ShardStatus,
   type ShardTransaction,
   type ShardValue,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 
 const KEY = "table";
 

@@ -3,7 +3,8 @@
  * `EtcdLogs.open` is the `OpenConsensus` of a node.
  */
 
-import { type Consensus, type LogApplication, pause, type ReplicaStart } from "@khonsu/cluster";
+import type { Consensus, LogApplication, ReplicaStart } from "@khonsu/cluster";
+import { pause } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import type { Change, Etcd, WatchedRange } from "./client/etcd.ts";

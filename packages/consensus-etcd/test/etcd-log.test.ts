@@ -2,7 +2,8 @@
  * Guarantees of the logs beyond the consensus suite: etcd's limits, slow replicas, lost leases, replaced
  * data.
  */
-import type { Consensus, ReplicaIdentity, StartMode } from "@khonsu/cluster";
+import type { Consensus, StartMode } from "@khonsu/cluster";
+import type { ReplicaIdentity } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import { Prng } from "@khonsu/testkit/simulator";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";

@@ -1,5 +1,5 @@
 /** Tests that a node on a copy of its disk is rejected and told why, and that restarts are not (WIRE-13). */
-import type { SeenStart } from "@khonsu/cluster";
+import type { SeenStart } from "@khonsu/cluster/internal";
 import { afterEach, expect, test } from "vitest";
 import { introduce, startNode, stateOf, stopAll, type TestNode, until, up } from "./helpers/nodes.ts";
 

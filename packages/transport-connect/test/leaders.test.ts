@@ -1,7 +1,7 @@
 /**
  * Tests that clients send their requests to shard leaders, and that a wrong hint about a leader does no harm.
  */
-import { KeyMap } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { expect, test } from "vitest";
 import { one, valuesOf } from "./helpers/batches.ts";
 import { closing } from "./helpers/closing.ts";

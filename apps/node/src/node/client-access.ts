@@ -2,7 +2,8 @@
  * Gives clients access to a node: it authenticates them, limits their requests, and connects them to the
  * cluster.
  */
-import { ClusterError, type ClusterMember, type DirectoryState } from "@khonsu/cluster";
+import { ClusterError, type ClusterMember } from "@khonsu/cluster";
+import type { DirectoryState } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import {
   type ClientRoutes,

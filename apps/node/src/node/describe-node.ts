@@ -1,14 +1,13 @@
 /** Builds a `NodeStatus` from the parts of a node. */
+import type { ClusterMember, ClusterNode } from "@khonsu/cluster";
 import {
-  type ClusterMember,
-  type ClusterNode,
   DIRECTORY_GROUP,
   type DirectoryState,
   type GrowthReport,
   migrationsOf,
   type ReplicaComparison,
   shardsOf,
-} from "@khonsu/cluster";
+} from "@khonsu/cluster/internal";
 import type { LinkState, PeerStatus } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "./config/schema.ts";
 import type { GroupReport, HostedGroups } from "./consensus/hosted-groups.ts";

@@ -1,5 +1,5 @@
 /** Tests the cluster information that a node sends to a joining node. */
-import type { DirectoryState, Member } from "@khonsu/cluster";
+import type { DirectoryState, Member } from "@khonsu/cluster/internal";
 import { expect, test } from "vitest";
 import { resolveConfig } from "./config/load.ts";
 import type { NodeConfigInput } from "./config/schema.ts";

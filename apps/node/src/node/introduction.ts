@@ -1,5 +1,5 @@
 /** The cluster information that a node sends to a joining node. */
-import type { DirectoryState } from "@khonsu/cluster";
+import type { DirectoryState } from "@khonsu/cluster/internal";
 import type { ClusterIntroduction } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "./config/schema.ts";
 

@@ -14,9 +14,8 @@ import {
   type ClusterTransactOptions,
   type ClusterWatch,
   type ClusterWatchOptions,
-  ReplicaComparison,
-  SHARD_BYTES_DEFAULT,
 } from "@khonsu/cluster";
+import { ReplicaComparison, SHARD_BYTES_DEFAULT } from "@khonsu/cluster/internal";
 import { type LiveOptions, type LiveQuery, systemRuntime } from "@khonsu/core";
 import { FreeSpace, makeDirectory } from "@khonsu/storage-level/internal";
 import {

@@ -1,5 +1,6 @@
 /** Tests that a node without free space rejects writes that add data, and accepts everything else. */
-import type { CommitCoordinator, ShardTransaction } from "@khonsu/cluster";
+import type { CommitCoordinator } from "@khonsu/cluster";
+import type { ShardTransaction } from "@khonsu/cluster/internal";
 import { KhonsuError } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { ResourceGuard, withinRoom } from "./resource-guard.ts";

@@ -5,12 +5,8 @@
  */
 
 import { totalmem } from "node:os";
-import {
-  ClusterError,
-  type CommitCoordinator,
-  type MemoryEstimate,
-  type ShardTransaction,
-} from "@khonsu/cluster";
+import { ClusterError, type CommitCoordinator, type MemoryEstimate } from "@khonsu/cluster";
+import type { ShardTransaction } from "@khonsu/cluster/internal";
 import { decodeBatches } from "@khonsu/core/values";
 import type { FreeSpace } from "@khonsu/storage-level/internal";
 import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";

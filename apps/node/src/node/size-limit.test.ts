@@ -1,4 +1,5 @@
-import type { CommitCoordinator, NamedResolution, ShardTransaction } from "@khonsu/cluster";
+import type { CommitCoordinator } from "@khonsu/cluster";
+import type { NamedResolution, ShardTransaction } from "@khonsu/cluster/internal";
 import type { CommitTimestamp } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { limited } from "./size-limit.ts";

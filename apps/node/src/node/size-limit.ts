@@ -3,7 +3,8 @@
  * ever accept it, so trying each replica would only waste time. Remote clients are rejected earlier, by the
  * size of their request.
  */
-import { ClusterError, type CommitCoordinator, type ShardTransaction } from "@khonsu/cluster";
+import { ClusterError, type CommitCoordinator } from "@khonsu/cluster";
+import type { ShardTransaction } from "@khonsu/cluster/internal";
 
 /** The maximum size of a read, a range or a write without its keys and rows. */
 const OVERHEAD_BYTES = 64;

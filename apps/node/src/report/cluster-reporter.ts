@@ -3,7 +3,7 @@
  * half a second share one report. A node that does not respond delays the report by at most a second.
  */
 
-import type { ShardStateMachine } from "@khonsu/cluster";
+import type { ShardStateMachine } from "@khonsu/cluster/internal";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import type { FunctionDigest } from "../node/metrics/function-metrics.ts";
 import type { RecentEvents } from "../node/metrics/recent-events.ts";

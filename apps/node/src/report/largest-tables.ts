@@ -1,5 +1,5 @@
 /** Finds the largest tables in the replicas of a node, for the cluster report. */
-import { type ShardStateMachine, summaryOf } from "@khonsu/cluster";
+import { type ShardStateMachine, summaryOf } from "@khonsu/cluster/internal";
 import { decodeDefinition } from "@khonsu/core/tables";
 import type { TableReport } from "./cluster-report.ts";
 

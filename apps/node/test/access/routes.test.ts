@@ -15,7 +15,7 @@ import {
 } from "@bufbuild/protobuf";
 import { connectApp } from "@khonsu/app/client";
 import { SOCKET_PATH as APP_SOCKET_PATH } from "@khonsu/app/internal";
-import { encodeCoordinatorRequest } from "@khonsu/cluster";
+import { encodeCoordinatorRequest } from "@khonsu/cluster/internal";
 import { encodeBatches } from "@khonsu/core/values";
 import { tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";

@@ -1,5 +1,5 @@
 /** Clients that connect to a node over the network. */
-import { KeyMap } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { connectCluster } from "@khonsu/transport-connect";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -3,7 +3,7 @@
  * histories must be strictly serializable, the bank must balance, and no transaction may stay in doubt.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { KeyMap } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { checkBankTotal, checkTransactions } from "@khonsu/testkit/checkers";
 import type { Operation } from "@khonsu/testkit/history";
 import { Prng } from "@khonsu/testkit/simulator";

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { ShardDriver } from "../../test/shard-driver.ts";
-import { stateHash } from "../index.ts";
+import { stateHash } from "../internal.ts";
 import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";

@@ -6,8 +6,43 @@
  */
 
 export { ByteQueue } from "./byte-queue.ts";
-export type { Tagged } from "./codec.ts";
-export * from "./codec.ts";
+export {
+  append,
+  bool,
+  bytes,
+  type Codec,
+  checked,
+  constant,
+  empty,
+  enumeration,
+  type Field,
+  type Fields,
+  fixed32,
+  fixed64,
+  fixed64s,
+  list,
+  mapped,
+  NO_ITEMS,
+  nested,
+  oneOf,
+  optional,
+  presentBytes,
+  presentString,
+  presentUint,
+  record,
+  repeated,
+  required,
+  single,
+  string,
+  type Tagged,
+  uint,
+  uint32,
+  uint32s,
+  uints,
+  union,
+  writeNested,
+  writeWithRows,
+} from "./codec.ts";
 export { type OnMalformed, WireReader } from "./wire-reader.ts";
 export {
   FIXED32,

@@ -6,6 +6,7 @@
 import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import type { ShardStatus } from "../../src/index.ts";
 import {
   type Command,
   type Commitment,
@@ -19,10 +20,9 @@ import {
   readAt,
   readNewest,
   ShardStateMachine,
-  type ShardStatus,
   stateHash,
   validate,
-} from "../../src/index.ts";
+} from "../../src/internal.ts";
 import { type Description, ShardDriver, textIn } from "../shard-driver.ts";
 
 type Words = Readonly<Record<string, string>>;

@@ -5,15 +5,9 @@
  * `Appender` sends proposals. `LogReplay` applies the log in order through `Applier`. `Checkpointing` keeps
  * the log short. `EtcdLeadership` and `EtcdMembership` are records stored next to the log.
  */
-import {
-  backoff,
-  type Consensus,
-  type ConsensusStatus,
-  type GroupAdmin,
-  type LogApplication,
-  pause,
-  type ReplicaStart,
-} from "@khonsu/cluster";
+
+import type { Consensus, ConsensusStatus, GroupAdmin, LogApplication, ReplicaStart } from "@khonsu/cluster";
+import { backoff, pause } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { type Change, type Etcd, rangeOf, readBy } from "../client/etcd.ts";
 import { EtcdError } from "../errors.ts";

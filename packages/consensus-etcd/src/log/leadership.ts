@@ -2,7 +2,7 @@
  * A group's leader is the replica named in the group's record in etcd, as long as its node keeps its lease.
  * Every replica can append and read, so a wrong leader only costs time (ET-9).
  */
-import type { ReplicaIdentity } from "@khonsu/cluster";
+import type { ReplicaIdentity } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { compareModified, type Etcd, put, rangeOf, readBy } from "../client/etcd.ts";
 import { EtcdError } from "../errors.ts";

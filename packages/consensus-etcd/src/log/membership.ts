@@ -3,7 +3,8 @@
  * record has no effect on data. It shows the directory how far a move has progressed, and a replica when it
  * may leave.
  */
-import type { GroupMembership, ReplicaIdentity } from "@khonsu/cluster";
+import type { GroupMembership } from "@khonsu/cluster";
+import type { ReplicaIdentity } from "@khonsu/cluster/internal";
 import { compareAbsent, compareModified, type Etcd, put, rangeOf, readBy, remove } from "../client/etcd.ts";
 import { EtcdError } from "../errors.ts";
 import type { KeyValue } from "../gen/etcdserverpb/rpc_pb.ts";

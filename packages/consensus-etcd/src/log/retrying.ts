@@ -1,5 +1,5 @@
 /** Retries requests to which etcd has not responded. Only for idempotent requests. */
-import { pause } from "@khonsu/cluster";
+import { pause } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { EtcdError } from "../errors.ts";
 

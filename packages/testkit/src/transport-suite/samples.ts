@@ -1,5 +1,6 @@
 /** One request and one response of every kind that shards have. */
-import { type ShardRequest, type ShardResponse, ShardValue } from "@khonsu/cluster";
+import type { ShardRequest, ShardResponse } from "@khonsu/cluster";
+import { ShardValue } from "@khonsu/cluster/internal";
 import type { CommitTimestamp } from "@khonsu/core";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;

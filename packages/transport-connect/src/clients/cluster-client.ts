@@ -4,17 +4,14 @@
  */
 import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import {
-  AdvisoryLockTable,
   ClusterSession,
   type ClusterTransaction,
   type ClusterTransactionOptions,
   type ClusterTransactOptions,
   type ClusterWatch,
   type ClusterWatchOptions,
-  decodeKeyLayout,
-  HybridClock,
-  LiveKeyMap,
 } from "@khonsu/cluster";
+import { AdvisoryLockTable, decodeKeyLayout, HybridClock, LiveKeyMap } from "@khonsu/cluster/internal";
 import { KhonsuError, type LiveOptions, type LiveQuery, type Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";

@@ -3,7 +3,7 @@
  * does not grow with their number. The pause is random and at most a quarter of the outage so far: a short
  * outage is barely prolonged, and in a long one many clients do not flood the address.
  */
-import { backoff } from "@khonsu/cluster";
+import { backoff } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 
 const PAUSE_MIN_MS = 50;

@@ -1,11 +1,6 @@
 import { create } from "@bufbuild/protobuf";
-import {
-  type CommitResult,
-  encodeCommitResult,
-  encodeShardResponse,
-  type ShardResponse,
-  type ShardTransaction,
-} from "@khonsu/cluster";
+import { type CommitResult, encodeShardResponse, type ShardResponse } from "@khonsu/cluster";
+import { encodeCommitResult, type ShardTransaction } from "@khonsu/cluster/internal";
 import type { CommitTimestamp } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";

@@ -8,25 +8,27 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import {
-  backoff,
   ClusterError,
   type ClusterErrorCode,
   type CommitCoordinator,
   type CommitResult,
+  decodeShardResponse,
+  encodeShardRequest,
+  type KeyPlacement,
+  type ShardAccess,
+  type ShardRequest,
+} from "@khonsu/cluster";
+import {
+  backoff,
   type CoordinatorRequest,
   changesDefinition,
   decodeCommitResult,
-  decodeShardResponse,
   encodeCoordinatorRequest,
-  encodeShardRequest,
-  type KeyPlacement,
   pause,
   type ServedResponse,
-  type ShardAccess,
-  type ShardRequest,
   type ShardTransaction,
   uploadApplyMs,
-} from "@khonsu/cluster";
+} from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { wholeResponse } from "../wire/held-responses.ts";

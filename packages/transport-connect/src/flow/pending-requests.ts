@@ -2,7 +2,7 @@
  * The requests on a link that wait for a response, by number. Each completes once: with a response, an error,
  * a timeout, or the end of the link (CL-4, WIRE-9). What arrives for it afterwards is ignored.
  */
-import { EarliestTimer } from "@khonsu/cluster";
+import { EarliestTimer } from "@khonsu/cluster/internal";
 import { ByteQueue } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";

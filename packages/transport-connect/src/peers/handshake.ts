@@ -3,7 +3,7 @@
  * reason. The dialling node rejects the link if a different node responds than the one it dialled.
  */
 
-import type { Starts } from "@khonsu/cluster";
+import type { Starts } from "@khonsu/cluster/internal";
 import { TransportError } from "../errors.ts";
 import type { Hello, Welcome } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import type { PeerIdentity, ProtocolRange } from "./options.ts";

@@ -1,5 +1,5 @@
 /** The identity of a node as presented to its peers, and the limits of its links, with units and defaults. */
-import type { SeenStart, Starts } from "@khonsu/cluster";
+import type { SeenStart, Starts } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import type { TlsIdentity } from "../server/tls.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";

@@ -3,7 +3,7 @@
  * responses. The network does not read their content. `docs/internals/spec/wire.md` numbers the invariants.
  */
 
-import { untilBeat } from "@khonsu/cluster";
+import { untilBeat } from "@khonsu/cluster/internal";
 import { type Runtime, systemRuntime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";

@@ -4,7 +4,7 @@
  * only one that knows an address. If both have dialled, the link dialled by the lower-numbered node is kept
  * (WIRE-6).
  */
-import { backoff, relationOf, type SeenStart } from "@khonsu/cluster";
+import { backoff, relationOf, type SeenStart } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import type { TlsIdentity } from "../server/tls.ts";

@@ -9,8 +9,8 @@ import {
   encodeShardResponse,
   type Serve,
   type Transport,
-  WATCH_TIMEOUT_MS,
 } from "@khonsu/cluster";
+import { WATCH_TIMEOUT_MS } from "@khonsu/cluster/internal";
 import { WireWriter } from "@khonsu/cluster/wire";
 import { type HeldResponses, wholeResponse } from "../wire/held-responses.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";

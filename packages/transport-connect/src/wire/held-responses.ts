@@ -7,7 +7,7 @@
  * A version without held responses treats the placeholder as malformed. It could not have received the full
  * response either.
  */
-import { EarliestTimer } from "@khonsu/cluster";
+import { EarliestTimer } from "@khonsu/cluster/internal";
 import { type WireReader, WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";

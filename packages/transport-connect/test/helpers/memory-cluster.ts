@@ -7,11 +7,11 @@ import {
   ClusterNode,
   type ClusterSession,
   type Consensus,
-  KeyMap,
   type LogApplication,
   type Placement,
   type Transport,
 } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import { type ConnectOptions, connectCluster } from "../../src/index.ts";
 import {

@@ -2,7 +2,7 @@
  * Nodes of Khonsu, three by default, with the defaults of `khonsu serve`. A node syncs each write before it
  * acknowledges it.
  */
-import { KeyMap } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { configureNodes } from "../../../../apps/node/src/launcher/loopback-cluster.ts";
 import type { NodeProcess, NodeSettings } from "../../../../apps/node/src/launcher/node-process.ts";
 import { MEMBERS, type TestCluster } from "./test-cluster.ts";

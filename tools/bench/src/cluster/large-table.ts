@@ -1,6 +1,6 @@
 /** A large table in a cluster, and clients that keep changing its rows. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { KeyMap } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { applyTableChange, defineOf } from "@khonsu/core/tables";
 import { fromChunks, toBatch } from "@khonsu/core/values";
 import type { ClusterClient } from "@khonsu/transport-connect";

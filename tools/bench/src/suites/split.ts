@@ -5,7 +5,7 @@
  * and afterwards all nodes are killed and restarted, which shows how long a restart takes.
  */
 
-import { KeyMap } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { connectCluster } from "@khonsu/transport-connect";
 import { Field, makeData, RecordBatch, Schema, Struct, Uint8 } from "apache-arrow";
 import { ClientFork } from "../cluster/client-fork.ts";

@@ -6,7 +6,8 @@
 import { rmSync } from "node:fs";
 import { access, constants, readFile, stat, symlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { type ClusterTransaction, DIRECTORY_GROUP, openStoppedNode, type StoppedNode } from "@khonsu/cluster";
+import type { ClusterTransaction } from "@khonsu/cluster";
+import { DIRECTORY_GROUP, openStoppedNode, type StoppedNode } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";

@@ -5,7 +5,8 @@
 
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { type BackupManifest, type BackupValue, readValues, verifyBackup } from "@khonsu/cluster";
+import { type BackupManifest, verifyBackup } from "@khonsu/cluster";
+import { type BackupValue, readValues } from "@khonsu/cluster/internal";
 import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "@khonsu/files";
 

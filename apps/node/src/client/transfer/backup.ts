@@ -1,6 +1,7 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
-import { type BackupValue, backupFrames, groupForRestore, tablesToBackUp } from "@khonsu/cluster";
+import { backupFrames } from "@khonsu/cluster";
+import { type BackupValue, groupForRestore, tablesToBackUp } from "@khonsu/cluster/internal";
 import type { TransactionContext } from "@khonsu/core";
 import { type LoadOptions, loadRows, stageRows } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";

@@ -4,7 +4,8 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TransactionId } from "@khonsu/2pc";
-import { type ClusterSession, KeyMap } from "@khonsu/cluster";
+import type { ClusterSession } from "@khonsu/cluster";
+import { KeyMap } from "@khonsu/cluster/internal";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { type ClusterClient, connectCluster } from "@khonsu/transport-connect";

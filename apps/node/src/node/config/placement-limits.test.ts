@@ -1,7 +1,7 @@
 /**
  * The configuration file has the same defaults and limits for shards and replicas as the cluster's directory.
  */
-import { REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "@khonsu/cluster";
+import { REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "@khonsu/cluster/internal";
 import { expect, test } from "vitest";
 import { jsonSchema } from "./json-schema.ts";
 

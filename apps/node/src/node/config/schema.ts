@@ -9,7 +9,7 @@ import {
   SHARD_BYTES_DEFAULT,
   SHARDS_DEFAULT,
   SHARDS_MAX,
-} from "@khonsu/cluster";
+} from "@khonsu/cluster/internal";
 import { z } from "zod";
 import { appSettings, userSettings } from "./app-settings.ts";
 import { isSecret, SECRET_FORM } from "./cluster-secret.ts";

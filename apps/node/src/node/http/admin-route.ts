@@ -3,7 +3,8 @@
  * The body is JSON. Every client that may write may use it. It accepts only the type `application/json`. A
  * web page of another origin cannot send that without the node's permission, which the node never gives.
  */
-import { ClusterError, type ClusterMember, REPLICAS_MAX, SHARDS_MAX } from "@khonsu/cluster";
+import { ClusterError, type ClusterMember } from "@khonsu/cluster";
+import { REPLICAS_MAX, SHARDS_MAX } from "@khonsu/cluster/internal";
 import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
 import { z } from "zod";
 import { BEARER_CHALLENGE, type HttpAccess, isReadOnly, unauthenticated } from "./http-access.ts";

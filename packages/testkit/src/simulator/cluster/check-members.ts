@@ -2,7 +2,7 @@
 // (docs/internals/spec/placement.md).
 
 import { isDeepStrictEqual } from "node:util";
-import { DIRECTORY_GROUP, migrationsOf, type ShardStateMachine, stateHash } from "@khonsu/cluster";
+import { DIRECTORY_GROUP, migrationsOf, type ShardStateMachine, stateHash } from "@khonsu/cluster/internal";
 import { ensure } from "../failure.ts";
 import type { TestCluster } from "./test-cluster.ts";
 

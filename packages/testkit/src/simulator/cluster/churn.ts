@@ -1,7 +1,7 @@
 // A cluster whose members join and leave at random, with a workload that detects lost data. Clients transfer
 // amounts between accounts, and each client has a register that only increases.
 
-import { migrationsOf, shardsOf } from "@khonsu/cluster";
+import { migrationsOf, shardsOf } from "@khonsu/cluster/internal";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { ensure } from "../failure.ts";
 import { isSettled } from "./check-members.ts";

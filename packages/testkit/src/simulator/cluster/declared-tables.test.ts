@@ -2,7 +2,7 @@
  * Concurrent transactions read ranges and race for unique values while nodes crash and shards are split and
  * merged. Replayed one by one in the order of their commit timestamps, they must read the same values.
  */
-import { shardsOf } from "@khonsu/cluster";
+import { shardsOf } from "@khonsu/cluster/internal";
 import { isKhonsuError, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";

@@ -2,7 +2,8 @@
 // messages. It also compares the responses of a shard's state machines to each entry, and the hashes of their
 // states.
 
-import { type Applied, type LogApplication, ShardStateMachine, stateHash } from "@khonsu/cluster";
+import type { LogApplication } from "@khonsu/cluster";
+import { type Applied, ShardStateMachine, stateHash } from "@khonsu/cluster/internal";
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type {
   Configuration,

@@ -1,5 +1,5 @@
 /** Tests that shards which grow beyond their limit are split automatically, and merged when they shrink. */
-import { migrationsOf, shardsOf } from "@khonsu/cluster";
+import { migrationsOf, shardsOf } from "@khonsu/cluster/internal";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { checkMembers, checkShards, isSettled } from "./check-members.ts";

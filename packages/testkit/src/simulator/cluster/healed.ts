@@ -2,7 +2,7 @@
 // group must have a leader that the others follow. No transaction may stay in doubt, replicas at the same
 // index must have the same state, and each node must serve clients.
 
-import { DIRECTORY_GROUP, stateHash } from "@khonsu/cluster";
+import { DIRECTORY_GROUP, stateHash } from "@khonsu/cluster/internal";
 import { isKhonsuError } from "@khonsu/core";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { groupsOf } from "./surface.ts";

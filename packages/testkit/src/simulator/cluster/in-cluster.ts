@@ -1,6 +1,7 @@
 // Provides a test with a cluster of three nodes and two shards, and with values to write.
 
-import { ClusterSession, LiveKeyMap, migrationsOf, type ShardChange } from "@khonsu/cluster";
+import { ClusterSession } from "@khonsu/cluster";
+import { LiveKeyMap, migrationsOf, type ShardChange } from "@khonsu/cluster/internal";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { isSettled } from "./check-members.ts";
 import { TestCluster, type TestClusterOptions } from "./test-cluster.ts";

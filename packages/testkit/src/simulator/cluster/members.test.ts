@@ -1,5 +1,5 @@
 /** Tests members that join, leave and lose their disks, under virtual time. */
-import { DIRECTORY_GROUP } from "@khonsu/cluster";
+import { DIRECTORY_GROUP } from "@khonsu/cluster/internal";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { isSettled } from "./check-members.ts";

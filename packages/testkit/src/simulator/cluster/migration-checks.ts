@@ -3,7 +3,7 @@
 // (PL-1, SH-8).
 
 import { isDeepStrictEqual } from "node:util";
-import { KeyMap, type ShardStateMachine } from "@khonsu/cluster";
+import { KeyMap, type ShardStateMachine } from "@khonsu/cluster/internal";
 import { ensure } from "../failure.ts";
 
 export class MigrationChecks {

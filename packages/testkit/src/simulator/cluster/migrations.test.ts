@@ -2,7 +2,7 @@
  * Tests that shards are split, merged and removed while members join and leave, disks are lost, nodes crash
  * and messages are lost (docs/internals/spec/key-migration.md).
  */
-import { migrationsOf, spareShards } from "@khonsu/cluster";
+import { migrationsOf, spareShards } from "@khonsu/cluster/internal";
 import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { checkMembers, checkShards, isSettled } from "./check-members.ts";

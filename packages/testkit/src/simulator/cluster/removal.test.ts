@@ -1,7 +1,7 @@
 /**
  * Tests that a shard without keys is removed, and that clients that are unaware of this keep working (SH-16).
  */
-import { migrationsOf, shardsOf } from "@khonsu/cluster";
+import { migrationsOf, shardsOf } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";

@@ -1,6 +1,6 @@
 /** Tests that tables whose rows change move to another shard with their rows and conflicts. */
 
-import { shardsOf } from "@khonsu/cluster";
+import { shardsOf } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";

@@ -2,7 +2,8 @@
  * Tests scans over the shards of a cluster: they return each key once and in order, and do not fetch many
  * more keys than they return.
  */
-import { ClusterSession, type ServedResponse, type ShardAccess } from "@khonsu/cluster";
+import { ClusterSession, type ShardAccess } from "@khonsu/cluster";
+import type { ServedResponse } from "@khonsu/cluster/internal";
 import { expect, test } from "vitest";
 import { batch, inCluster } from "./in-cluster.ts";
 

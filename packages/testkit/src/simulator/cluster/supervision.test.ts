@@ -1,5 +1,5 @@
 /** A cluster notices replicas whose contents differ, and a key migration that makes no progress. */
-import { migrationsOf, ReplicaComparison, type ReplicaMismatch, ShardValue } from "@khonsu/cluster";
+import { migrationsOf, ReplicaComparison, type ReplicaMismatch, ShardValue } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";

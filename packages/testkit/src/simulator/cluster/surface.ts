@@ -2,7 +2,7 @@
 // copies of every entry intact on a majority of nodes, and an entry is damaged only if all other replicas
 // hold it. So any loss of data is a bug in the product.
 
-import { DIRECTORY_GROUP, shardsOf } from "@khonsu/cluster";
+import { DIRECTORY_GROUP, shardsOf } from "@khonsu/cluster/internal";
 import { replicaId } from "@khonsu/paxos";
 import type { FaultAtlas } from "../fault-atlas.ts";
 import type { FaultSurface } from "../fault-injector.ts";

@@ -4,7 +4,7 @@
 // must be present, and the replicas must agree.
 
 import process from "node:process";
-import { LATEST_VERSION, migrationsOf } from "@khonsu/cluster";
+import { LATEST_VERSION, migrationsOf } from "@khonsu/cluster/internal";
 import { asFailure, SimulationFailure } from "../failure.ts";
 import { describeFault } from "../fault.ts";
 import { FaultAtlas } from "../fault-atlas.ts";

@@ -6,8 +6,6 @@ import {
   ClusterMember,
   type ClusterNode,
   type ClusterNodeOptions,
-  DIRECTORY_GROUP,
-  type Directory,
   decodeShardRequest,
   decodeShardResponse,
   encodeShardRequest,
@@ -18,8 +16,8 @@ import {
   type Placement,
   type ReplicaStart,
   type Retention,
-  type ShardLog,
 } from "@khonsu/cluster";
+import { DIRECTORY_GROUP, type Directory, type ShardLog } from "@khonsu/cluster/internal";
 import { bootstrapConfiguration, type Envelope, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
 import type { DiskBatch } from "../disk.ts";
 import { ensure, SimulationFailure } from "../failure.ts";

@@ -1,5 +1,5 @@
 /** Detects when a client has been silent for too long while the node waits for it. */
-import { EarliestTimer } from "@khonsu/cluster";
+import { EarliestTimer } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 
 export class IdleTimer {

@@ -10,9 +10,9 @@ import {
   type ClusterTransaction,
   type ClusterTransactOptions,
   type CommitCoordinator,
-  type HybridClock,
   type ShardAccess,
 } from "@khonsu/cluster";
+import type { HybridClock } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { decodeForeign } from "@khonsu/core/values";
 import { Budget } from "../../flow/budget.ts";

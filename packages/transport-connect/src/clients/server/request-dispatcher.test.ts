@@ -1,5 +1,6 @@
 /** Tests the limit on the requests of all clients together (CL-5). */
-import { type CommitResult, encodeCoordinatorRequest, KeyMap, type ShardTransaction } from "@khonsu/cluster";
+import type { CommitResult } from "@khonsu/cluster";
+import { encodeCoordinatorRequest, KeyMap, type ShardTransaction } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";

@@ -5,14 +5,16 @@
 import {
   ClusterError,
   type CommitCoordinator,
-  type CoordinatorRequest,
-  decodeCoordinatorRequest,
   decodeShardRequest,
-  encodeCommitResult,
   encodeShardResponse,
   type ShardAccess,
   type ShardRequest,
 } from "@khonsu/cluster";
+import {
+  type CoordinatorRequest,
+  decodeCoordinatorRequest,
+  encodeCommitResult,
+} from "@khonsu/cluster/internal";
 import { Budget } from "../../flow/budget.ts";
 import type { HeldResponses } from "../../wire/held-responses.ts";
 import { toFailure } from "../failure.ts";

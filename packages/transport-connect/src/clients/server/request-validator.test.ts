@@ -1,12 +1,13 @@
 /** Tests which client requests a node rejects before executing anything. */
+
+import type { ShardRequest } from "@khonsu/cluster";
 import {
   ADVISORY_LOCK_KEYS_MAX,
   type CoordinatorRequest,
   KeyMap,
-  type ShardRequest,
   type ShardTransaction,
   type Write,
-} from "@khonsu/cluster";
+} from "@khonsu/cluster/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { describe, expect, test } from "vitest";
 import { DEFAULT_REQUEST_LIMITS, RequestValidator } from "./request-validator.ts";

@@ -4,15 +4,14 @@
  * proposes, so a faulty or hostile client has to be stopped here. Shard leaders validate timestamps, because
  * they know the clocks.
  */
+
+import { ClusterError, type KeyPlacement, type ShardRequest } from "@khonsu/cluster";
 import {
   ADVISORY_LOCK_KEYS_MAX,
-  ClusterError,
   type CoordinatorRequest,
-  type KeyPlacement,
   SHARDS_MAX,
-  type ShardRequest,
   type ShardTransaction,
-} from "@khonsu/cluster";
+} from "@khonsu/cluster/internal";
 import type { KeyRange } from "@khonsu/core/isolation";
 
 /** The limits of one request. */

@@ -4,7 +4,7 @@
  * rechecked with every frame (CL-6). Browsers get the same stream as a WebSocket (CL-13).
  */
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { HybridClock } from "@khonsu/cluster";
+import type { HybridClock } from "@khonsu/cluster/internal";
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../../errors.ts";

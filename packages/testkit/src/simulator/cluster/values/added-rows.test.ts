@@ -1,6 +1,7 @@
 // Tests the key of an upsert that names none, and `ignore` beside an append, through sessions (TX-44, TX-45).
 
-import { type ClusterSession, type ClusterTransaction, LATEST_VERSION } from "@khonsu/cluster";
+import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
+import { LATEST_VERSION } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";

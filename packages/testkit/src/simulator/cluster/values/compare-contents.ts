@@ -1,7 +1,7 @@
 // Compares the rows that the replicas of a shard hold, with each other and with the rows that a restart would
 // decode (TX-41). The state hash covers only the bytes that were logged.
 
-import { type ShardStateMachine, ShardValue } from "@khonsu/cluster";
+import { type ShardStateMachine, ShardValue } from "@khonsu/cluster/internal";
 import { toBatch } from "@khonsu/core/values";
 import { DataType } from "apache-arrow";
 import { describeRows } from "../../../values/index.ts";

@@ -1,6 +1,6 @@
 // Tests when shards switch their feature version, and that key migrations carry it (TX-38, TX-42, TX-43).
 
-import { KeyMap, LATEST_VERSION, type ShardChange } from "@khonsu/cluster";
+import { KeyMap, LATEST_VERSION, type ShardChange } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";

@@ -1,6 +1,7 @@
 // Rejects a transaction that does not fit into a log entry before it is sent, as the process of a node does.
 
-import { ClusterError, type CommitCoordinator, encodeCommand } from "@khonsu/cluster";
+import { ClusterError, type CommitCoordinator } from "@khonsu/cluster";
+import { encodeCommand } from "@khonsu/cluster/internal";
 
 /** Room for the participants and their votes. */
 const ENVELOPE_BYTES = 1024;

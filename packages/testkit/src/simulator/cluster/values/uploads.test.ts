@@ -1,6 +1,7 @@
 // Tests transactions that are larger than a message, rule by rule (docs/internals/spec/uploads.md).
 
-import { ClusterSession, KeyMap, type ShardAccess, type ShardStateMachine, shardsOf } from "@khonsu/cluster";
+import { ClusterSession, type ShardAccess } from "@khonsu/cluster";
+import { KeyMap, type ShardStateMachine, shardsOf } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { transferOf } from "@khonsu/core/tables";
 import { chunksOf } from "@khonsu/core/values";

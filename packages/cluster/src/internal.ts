@@ -1,0 +1,171 @@
+/** `@khonsu/cluster/internal`: what only the packages of Khonsu use. It may change in any release. */
+export type { ValueHead, ValueOptions } from "./backup/backup-values.ts";
+export {
+  type BackupValue,
+  groupForRestore,
+  openStoppedNode,
+  piecesOf,
+  readValues,
+  type SmallValue,
+  type StoppedNode,
+  type StoppedNodeOptions,
+  tablesToBackUp,
+} from "./backup/index.ts";
+export {
+  type ComparisonReport,
+  ReplicaComparison,
+  type ReplicaComparisonOptions,
+  type ReplicaMismatch,
+} from "./comparison/index.ts";
+export type { CoordinatorDriver } from "./coordination/coordinator-driver.ts";
+export type { DirectoryOutcome, DirectoryRefusal } from "./directory/command.ts";
+export type { DirectoryOptions } from "./directory/directory.ts";
+export {
+  type Admission,
+  COOLDOWN_MS_DEFAULT,
+  DIRECTORY_GROUP,
+  Directory,
+  type DirectoryCommand,
+  DirectoryPlacement,
+  type DirectoryRefusalCode,
+  type DirectoryState,
+  type GroupMove,
+  type GroupRecord,
+  type GrowthPolicy,
+  type Member,
+  type MemberState,
+  type MigrationRecord,
+  migrationsOf,
+  REPLICAS_DEFAULT,
+  REPLICAS_MAX,
+  type ReplicaIdentity,
+  relationOf,
+  type SeenStart,
+  SHARD_BYTES_DEFAULT,
+  SHARDS_DEFAULT,
+  SHARDS_MAX,
+  type ShardChange,
+  type Starts,
+  shardsOf,
+  spareShards,
+} from "./directory/index.ts";
+export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
+export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
+export type { GroupChange, GroupView } from "./directory/request.ts";
+export type { AdvisoryLockLimits, Footprint } from "./locks/advisory-locks.ts";
+export {
+  ADVISORY_LOCK_KEYS_MAX,
+  type AdvisoryLockCounters,
+  type AdvisoryLockRequest,
+  AdvisoryLocks,
+  AdvisoryLockTable,
+} from "./locks/index.ts";
+export type { GrowthReport, NodeUsage, ReplicaUsage } from "./migration/growth/index.ts";
+export type { StalledMigration } from "./migration/migration-progress.ts";
+export type { Router } from "./node/router.ts";
+export { KeyMap, type KeyMapOptions, LiveKeyMap } from "./placement/index.ts";
+export {
+  type CommitRequest,
+  type DigestRequest,
+  type KeyLayout,
+  type KeyMigration,
+  type KeyTable,
+  type ReadTime,
+  type RemovedShard,
+  type ServedResponse,
+  type ShardEpoch,
+  type Span,
+  WATCH_TIMEOUT_MS,
+} from "./ports/index.ts";
+export type { CoordinatorRequest } from "./ports/shard-access.ts";
+export type { Certification } from "./replica/certifications.ts";
+export type { LoadSampler, SampledRequest, Touching } from "./replica/load-sampler.ts";
+export type { ShardLog } from "./replica/shard-log.ts";
+export type { ShardReplica } from "./replica/shard-replica.ts";
+export type { SharedCommits } from "./replica/shared-commits.ts";
+export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
+export type { UploadLimits } from "./replica/uploads/upload-service.ts";
+export type { WriteThrottle } from "./replica/write-throttle.ts";
+export type { Capture } from "./shard/capture.ts";
+export type { Resolved } from "./shard/certify.ts";
+export type { ChangedKey, ChangeSet, ChangesResult } from "./shard/changes.ts";
+export type { MigrationCommand, ReceivedVersion } from "./shard/command.ts";
+export type { Footprint as LockFootprint, RowFootprint } from "./shard/footprint.ts";
+export {
+  type Applied,
+  type Certified,
+  type CheckpointEntry,
+  type Command,
+  type Commitment,
+  changesDefinition,
+  type DroppedRows,
+  type FoundRows,
+  type HomeResponse,
+  type Install,
+  LATEST_VERSION,
+  MERGE_VERSION,
+  type MergeBy,
+  type MergeStep,
+  mergeCommitments,
+  type NamedResolution,
+  newestIdentities,
+  type Operation,
+  type PointRead,
+  type Prepared,
+  type RangeRequest,
+  type RangeResult,
+  type ReadEntry,
+  type ReadRequest,
+  type ReadResult,
+  type Refusal,
+  type ResolvedConflicts,
+  ROWS_VERSION,
+  type RowsChange,
+  type RowsRead,
+  type RowsStep,
+  readAt,
+  readNewest,
+  type ShardCapture,
+  type ShardCheckpoint,
+  type ShardRecord,
+  ShardStateMachine,
+  type ShardTransaction,
+  ShardValue,
+  stateHash,
+  summaryOf,
+  uploadApplyMs,
+  type Validation,
+  type ValidationResult,
+  type VersionIdentity,
+  validate,
+  WIDENING_VERSION,
+  type Write,
+} from "./shard/index.ts";
+export type { LockTable, Obstacle } from "./shard/lock-table.ts";
+export type { EpochRefusal } from "./shard/read.ts";
+export type { RecentCommits } from "./shard/recent-changes.ts";
+export type { Origin } from "./shard/rows-change.ts";
+export type { Closing, Moved, ShardMigration, ShardMigrationState } from "./shard/shard-migration.ts";
+export type { ValueSummary } from "./shard/tables/table-summary.ts";
+export type { Baseline, UploadReference } from "./shard/transaction.ts";
+export type { UploadPiece } from "./shard/uploads/uploads.ts";
+export type { RestoredVersion, Versions } from "./shard/versions.ts";
+export {
+  backoff,
+  EarliestTimer,
+  HybridClock,
+  MAX_AHEAD_DEFAULT_MS,
+  NODE_MAX_AHEAD_MS,
+  pause,
+  untilBeat,
+} from "./time/index.ts";
+export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
+export { assertAddressed, decodeCommand, encodeCommand } from "./wire/command-codec.ts";
+export {
+  decodeCommitResult,
+  decodeCoordinatorRequest,
+  decodeKeyLayout,
+  encodeCommitResult,
+  encodeCoordinatorRequest,
+  encodeKeyLayout,
+} from "./wire/request-codec.ts";
