@@ -3,37 +3,29 @@
  * terminal.
  */
 
-export { FileError, type FileErrorCode } from "./file-error.ts";
-export { jsonRows } from "./json/json-read.ts";
-export type { BatchesOptions } from "./read-whole.ts";
 export {
   type BatchesInput,
+  type BatchesOptions,
   batchesInput,
-  type RowsInput,
-  readWhole,
-  type WholeOptions,
-  wholeInput,
-} from "./read-whole.ts";
-export { type ListedFile, listFiles } from "./source/list-files.ts";
-export type { Partition } from "./source/partitions.ts";
-export { type FilesOptions, readFiles, readListed } from "./source/read-files.ts";
-export {
+  createReplacement,
   delimiterOf,
   formatOf,
-  type InputFormat,
-  type InputOptions,
-  readBatches,
+  jsonRows,
+  type ListedFile,
+  listFiles,
+  outputFormat,
+  type Partition,
+  print,
+  readListed,
   STANDARD,
   STDIN_NAME,
-} from "./source/read-input.ts";
-export type { SchemaOwner, TextOptions, TextSource } from "./text/text-options.ts";
-export { createReplacement, writeFile } from "./write-file.ts";
-export {
-  type Compression,
-  type OutputFormat,
-  type OutputOptions,
-  outputFormat,
-  print,
   type Terminal,
-  writeBatches,
-} from "./write-output.ts";
+  wholeInput,
+} from "./deprecated.ts";
+export { FileError, type FileErrorCode } from "./file-error.ts";
+export { type RowsInput, readWhole, type WholeOptions } from "./read-whole.ts";
+export { type FilesOptions, readFiles } from "./source/read-files.ts";
+export { type InputFormat, type InputOptions, readBatches } from "./source/read-input.ts";
+export type { SchemaOwner, TextOptions, TextSource } from "./text/text-options.ts";
+export { writeFile } from "./write-file.ts";
+export { type Compression, type OutputFormat, type OutputOptions, writeBatches } from "./write-output.ts";

@@ -2,9 +2,10 @@
  * `@khonsu/flight`: Arrow Flight and Flight SQL for Node. Start at `flight-server.ts`. `flight-source.ts` and
  * `sql-database.ts` define the interfaces that the application implements.
  */
+
 /** The gRPC status codes, for `statusOf`. */
 export { Code } from "@connectrpc/connect";
-export { type ActionCall, callAction } from "./call-action.ts";
+export { type ActionCall, callAction } from "./deprecated.ts";
 export { FlightError, type FlightErrorCode } from "./flight-error.ts";
 export { createFlightServer, type FlightServer, type FlightServerOptions } from "./flight-server.ts";
 export type {

@@ -1,19 +1,24 @@
 /** `@khonsu/sql`: SQL over the tables of Khonsu. Start at `sql.ts`, and then at `database.ts`. */
+
 export { type SessionOptions, SqlDatabase } from "./database.ts";
-export type { Outcome } from "./deprecated.ts";
+export { type Outcome, type Statements, splitStatements } from "./deprecated.ts";
 export type { EngineOptions } from "./engine/engine-host.ts";
 export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
 export type { SnapshotResult } from "./query/open-query.ts";
 export type { PlannedTable } from "./query/plan.ts";
-export type { ExecuteCall } from "./session.ts";
-export { type ExecuteResult, type IngestTarget, SqlSession, type SqlTable } from "./session.ts";
+export {
+  type ExecuteCall,
+  type ExecuteResult,
+  type IngestTarget,
+  SqlSession,
+  type SqlTable,
+} from "./session.ts";
 export { live, type SqlOptions, type StatementOptions, sql } from "./sql.ts";
 export { SqlError, type SqlErrorCode } from "./sql-error.ts";
 export { SqlStatement } from "./statement.ts";
 export type { SqlStore } from "./store.ts";
 export type { Column } from "./tables/columns.ts";
 export type { TableRef } from "./tables/names.ts";
-export { type Statements, splitStatements, withoutComments } from "./text/statements.ts";
 export { SqlTransaction } from "./transaction.ts";
 export type { SqlCall } from "./work.ts";

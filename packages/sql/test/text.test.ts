@@ -1,6 +1,6 @@
 /** Statements are cut where the engine would cut them. */
 import { expect, test } from "vitest";
-import { splitStatements, withoutComments } from "../src/index.ts";
+import { splitStatements, withoutComments } from "../src/internal.ts";
 
 test("a semicolon ends a statement, unless it stands in text, a name or a comment", () => {
   const text = `select ';' as "a;b"; -- not here;\n /* nor /* here; */ ; */ select $$;$$, e'\\';' ;; select 1`;

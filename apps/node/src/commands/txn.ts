@@ -50,7 +50,7 @@ async function txn(file: string, flags: TxnFlags): Promise<void> {
     import("../client/open-store.ts"),
     import("../client/script/read-script.ts"),
     import("../client/script/run-script.ts"),
-    import("@khonsu/files"),
+    import("@khonsu/files/internal"),
   ]);
   const script = await readScript(file);
   await using store = await openStore(flags, { create: true });

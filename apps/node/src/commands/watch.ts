@@ -40,7 +40,7 @@ async function watch(flags: WatchFlags): Promise<void> {
   const [{ openStore }, { changeLines }, { print }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/change-lines.ts"),
-    import("@khonsu/files"),
+    import("@khonsu/files/internal"),
   ]);
   const interrupted = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupted.abort());

@@ -3,7 +3,6 @@
  * schemas.
  */
 
-export { RowError } from "../deprecated.ts";
 export { type Json, parseJson, plainNumber } from "../json/parse-json.ts";
 export { batchOf, batchOfRows, inferRows, type PlainRow } from "./build-batch.ts";
 export {
@@ -12,6 +11,7 @@ export {
 } from "./build-column.ts";
 export type { CellFormat, DateOrder } from "./cell-format.ts";
 export { checkingText, withCheckedText } from "./checked-text.ts";
+export { RowError } from "./deprecated.ts";
 export { editDistance } from "./edit-distance.ts";
 export { type FitOptions, fitBatch, fitRows } from "./fit-batch.ts";
 export { commonMetadata, withoutRowNumbers } from "./metadata.ts";

@@ -9,7 +9,8 @@ import { text as textOf } from "node:stream/consumers";
 import { checkKey, isKhonsuError } from "@khonsu/core";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import { narrowed, widestSchema } from "@khonsu/core/values";
-import { FileError, jsonRows, type RowsInput, STANDARD, STDIN_NAME, wholeInput } from "@khonsu/files";
+import { FileError, type RowsInput } from "@khonsu/files";
+import { jsonRows, STANDARD, STDIN_NAME, wholeInput } from "@khonsu/files/internal";
 import {
   fitRows,
   type Json,

@@ -35,12 +35,12 @@ export async function openShell(
   flags: SqlFlags,
   connection?: Connection,
 ): Promise<Shell> {
-  const { SqlDatabase, splitStatements, withoutComments } = await import("@khonsu/sql");
-  return new Shell(new SqlDatabase(store), { splitStatements, withoutComments }, flags, store, connection);
+  const [{ SqlDatabase }, lexer] = await Promise.all([import("@khonsu/sql"), import("@khonsu/sql/internal")]);
+  return new Shell(new SqlDatabase(store), lexer, flags, store, connection);
 }
 
 type Transaction = SqlTransaction | NodeTransaction;
-type Lexer = Pick<typeof import("@khonsu/sql"), "splitStatements" | "withoutComments">;
+type Lexer = Pick<typeof import("@khonsu/sql/internal"), "splitStatements" | "withoutComments">;
 
 export class Shell implements AsyncDisposable {
   readonly split: Lexer["splitStatements"];

@@ -1,7 +1,7 @@
 /** `khonsu import --table`: loads files and patterns as one table. */
 import { codeOf } from "@khonsu/core/errors";
 import { transferOf } from "@khonsu/core/tables";
-import { listFiles } from "@khonsu/files";
+import { listFiles } from "@khonsu/files/internal";
 import { CommandError } from "../../failure.ts";
 import type { Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";

@@ -13,7 +13,7 @@ import {
   stageRows,
   type TableDefinition,
 } from "@khonsu/core/tables";
-import { type BatchesInput, batchesInput } from "@khonsu/files";
+import { type BatchesInput, batchesInput } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
 import { checkingText } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";

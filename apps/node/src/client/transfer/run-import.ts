@@ -1,6 +1,7 @@
 /** Imports the rows of files, or a directory that `khonsu export --split` created. */
 import { checkKey } from "@khonsu/core";
-import { FileError, type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME } from "@khonsu/files";
+import { FileError } from "@khonsu/files";
+import { type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
 import { parseSchema } from "@khonsu/files/values";
 import type { Schema } from "apache-arrow";

@@ -7,7 +7,8 @@
 import { rmSync } from "node:fs";
 import type { TransactionContext } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import { createReplacement, FileError } from "@khonsu/files";
+import { FileError } from "@khonsu/files";
+import { createReplacement } from "@khonsu/files/internal";
 import { atEnd } from "../../ending.ts";
 import type { StoreClient } from "../store-client.ts";
 

@@ -1,0 +1,9 @@
+/** `@khonsu/files/internal`: what only the packages of Khonsu use. It may change in any release. */
+export { jsonRows } from "./json/json-read.ts";
+export { type BatchesInput, type BatchesOptions, batchesInput, wholeInput } from "./read-whole.ts";
+export { type ListedFile, listFiles } from "./source/list-files.ts";
+export type { Partition } from "./source/partitions.ts";
+export { readListed } from "./source/read-files.ts";
+export { delimiterOf, formatOf, STANDARD, STDIN_NAME } from "./source/read-input.ts";
+export { createReplacement } from "./write-file.ts";
+export { outputFormat, print, type Terminal } from "./write-output.ts";

@@ -1,0 +1,2 @@
+/** `@khonsu/flight/internal`: what only the packages of Khonsu use. It may change in any release. */
+export { type ActionCall, callAction } from "./call-action.ts";

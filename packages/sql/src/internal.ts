@@ -1,0 +1,2 @@
+/** `@khonsu/sql/internal`: what only the packages of Khonsu use. It may change in any release. */
+export { type Statements, splitStatements, withoutComments } from "./text/statements.ts";
