@@ -3,6 +3,16 @@
  * that embedded and cluster transactions share: the retry loop, scopes, and option validation.
  */
 
+export {
+  type Baselines,
+  ChangedRow,
+  checkKeyUnchanged,
+  DELETED,
+  RowChange,
+  RowsOperation,
+  type RowWrite,
+  rowOf,
+} from "./deprecated.ts";
 export { refuseUnknownBounds } from "./key.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";

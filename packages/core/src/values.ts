@@ -31,6 +31,7 @@ export {
   uuidOfDigits,
 } from "./arrow/text-types.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";
+export { addLoads, type Load, loadOf } from "./deprecated.ts";
 export { keysIn } from "./engine/batch-keys.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";

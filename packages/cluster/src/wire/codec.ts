@@ -24,6 +24,8 @@ export interface Field<T> {
   readonly isRequired?: boolean;
   /** Whether the field may occur several times. Default: false. */
   readonly isList?: boolean;
+  /** Whether a decoded message lacks the property if the field is absent. Default: false. */
+  readonly isOmitted?: boolean;
   write(writer: WireWriter, value: T): void;
   /**
    * @param before the items read so far, for lists
@@ -351,7 +353,8 @@ export function record<T extends object>(name: string, fields: Fields<T>): Codec
     for (const number of numbers) positions[number] = position;
     if (isRequired === true) mandatory |= 1 << position;
   }
-  const blank = Object.fromEntries(keys.map((key) => [key, fields[key].absent])) as T;
+  const listed = keys.filter((key) => fields[key].isOmitted !== true);
+  const blank = Object.fromEntries(listed.map((key) => [key, fields[key].absent])) as T;
   return {
     write: (writer, value) => {
       for (let i = 0; i < all.length; i++) all[i]!.write(writer, value[keys[i]!]);

@@ -43,6 +43,7 @@ export {
   writeNested,
   writeWithRows,
 } from "./codec.ts";
+export { double, omitted, presentDouble } from "./deprecated.ts";
 export { type OnMalformed, WireReader } from "./wire-reader.ts";
 export {
   FIXED32,

@@ -1,0 +1,87 @@
+/** The expectations are what release 0.3.0 does. */
+import { Float64, Int32, Utf8 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { optional, rowType } from "./index.ts";
+import {
+  ChangedRow,
+  checkKeyUnchanged,
+  DEFAULT_POLICY,
+  DELETED,
+  RowChange,
+  RowsOperation,
+  rowOf,
+} from "./transactions.ts";
+import { addLoads, loadOf, type StoredValue, toBatch } from "./values.ts";
+
+const Item = rowType({ id: new Int32(), price: new Float64(), note: optional(new Utf8()) }, { key: "id" });
+const Price = rowType({ id: new Int32(), price: new Float64() }, { key: "id" });
+const items = Item.toBatch([1, 2, 3].map((id) => ({ id, price: id, note: `n${id}` })));
+
+function change(id: number, row: ChangedRow, isInsert = false): RowChange {
+  const policy = { ...DEFAULT_POLICY, onConflict: "replace" as const };
+  return new RowChange({ key: id, row, plainKey: id, isInsert }, policy, undefined);
+}
+
+const priced = (id: number, price: number, isInsert = false) =>
+  change(id, new ChangedRow(id, { id, price }, -1), isInsert);
+const prices = (...changes: RowChange[]) => new RowsOperation("items", "id", Price.schema, changes);
+const rowsOf = (value: StoredValue | undefined) => [...Item.each([toBatch(value!)])];
+
+test("merge updates, deletes and adds rows, and keeps the columns that the writes lack", () => {
+  const fromBatch = change(5, new ChangedRow(5, Price.toBatch([4, 5].map((id) => ({ id, price: 50 }))), 1));
+  const merged = prices(priced(1, 9), change(2, DELETED), priced(1, 10), fromBatch).merge(items);
+  expect(rowsOf(merged)).toEqual([
+    { id: 1, price: 10, note: "n1" },
+    { id: 3, price: 3, note: "n3" },
+    { id: 5, price: 50, note: null },
+  ]);
+  expect(rowOf(merged, "items", Price, 5)).toEqual({ id: 5, price: 50 });
+  expect(rowOf(merged, "items", Item, 2)).toBeUndefined();
+  expect(rowOf(items, "items", Item, 2)).toEqual({ id: 2, price: 2, note: "n2" });
+  expect(rowOf(undefined, "items", Item, 2)).toBeUndefined();
+});
+
+test("a row that is written after its deletion keeps no column, and `with` changes no earlier operation", () => {
+  const first = prices(change(1, DELETED));
+  const second = first.with([priced(1, 7)], Price.schema);
+  expect(rowOf(second.merge(items), "items", Item, 1)).toEqual({ id: 1, price: 7, note: null });
+  expect(first.find(1)?.row).toBe(DELETED);
+  expect([first.addsRows, second.addsRows]).toEqual([false, true]);
+});
+
+test("only a write creates an absent table, and deleting an absent row changes nothing", () => {
+  expect(prices(change(1, DELETED)).merge(undefined)).toBeUndefined();
+  expect(rowOf(prices(priced(1, 7)).merge(undefined), "items", Price, 1)).toEqual({ id: 1, price: 7 });
+  expect(prices(change(9, DELETED)).merge(items)).toBe(items);
+});
+
+test("an ignored change is in the view, but not in the result", () => {
+  const rows = prices(priced(1, 7), priced(2, 8));
+  rows.find(1)!.name = { isIgnored: true };
+  expect(rows.hasIgnored).toBe(true);
+  expect(rowsOf(rows.merge(items)).map(({ price }) => price)).toEqual([1, 8, 3]);
+  expect(rowsOf(rows.viewOver(items)).map(({ price }) => price)).toEqual([7, 8, 3]);
+});
+
+test("a later change of an inserted row fails on a conflict, and can be read back", () => {
+  const rows = prices(priced(4, 1, true));
+  const later = priced(4, 2);
+  rows.add(later);
+  expect(rows.readBack(4)).toBe(later.row);
+  expect(rows.effective()).toMatchObject([
+    { isInsert: true, isReadBack: true, policy: { onConflict: "fail" } },
+  ]);
+  expect([rows.continuesWith("id", Price.schema), rows.continuesWith("id", Item.schema)]).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test("checkKeyUnchanged refuses a value for the key", () => {
+  expect(() => checkKeyUnchanged("id", { price: 1, id: undefined })).not.toThrow();
+  expect(() => checkKeyUnchanged("id", { id: 1 })).toThrow('Cannot change "id": it is the key of the row');
+});
+
+test("loads add up", () => {
+  expect(addLoads(loadOf(items), loadOf(items))).toEqual([12]);
+});
