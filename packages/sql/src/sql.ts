@@ -1,6 +1,8 @@
 /** Statements in one call, for programs. */
+
 import type { LiveOptions, TransactionContext } from "@khonsu/core";
-import { Field, Int64, makeData, RecordBatch, Schema, Struct, Table } from "apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
+import { Field, Int64, makeData, type RecordBatch, Schema, Table } from "apache-arrow";
 import { SqlDatabase } from "./database.ts";
 import { firstChange, type WatchedStore } from "./first-change.ts";
 import type { Parameters } from "./parameters.ts";
@@ -100,7 +102,5 @@ async function tableOf(result: AsyncIterable<RecordBatch> & { readonly schema: S
 function countTable(count: number): Table {
   const schema = new Schema([new Field("count", new Int64(), false)]);
   const children = [makeData({ type: new Int64(), data: BigInt64Array.of(BigInt(count)) })];
-  return new Table(
-    new RecordBatch(schema, makeData({ type: new Struct(schema.fields), length: 1, nullCount: 0, children })),
-  );
+  return new Table(uncheckedBatch(schema, children, 1));
 }

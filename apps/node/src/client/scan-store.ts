@@ -1,8 +1,9 @@
 /** Reads the selected keys in one read-only transaction. */
 
 import type { ScanOptions } from "@khonsu/core";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { batchOfRows, buildColumn, parseSchema } from "@khonsu/files/values";
-import { Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
+import { Field, type RecordBatch, Schema, Utf8 } from "apache-arrow";
 import { readingOptions } from "../commands/flags/consistency-flags.ts";
 import type { ScanFlags } from "../commands/flags/transfer-flags.ts";
 import type { StoreClient } from "./store-client.ts";
@@ -48,9 +49,5 @@ export function withKey(key: string, batch: RecordBatch): RecordBatch {
     Array.from({ length: batch.numRows }, () => key),
   );
   const schema = new Schema([field, ...batch.schema.fields]);
-  const children = [keys, ...batch.data.children];
-  return new RecordBatch(
-    schema,
-    makeData({ type: new Struct(schema.fields), length: batch.numRows, nullCount: 0, children }),
-  );
+  return uncheckedBatch(schema, [keys, ...batch.data.children], batch.numRows);
 }

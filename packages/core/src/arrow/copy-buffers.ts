@@ -5,7 +5,7 @@
 import { BinaryView, type Data, type DataType } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { isBitSet } from "./bitmap.ts";
-import { hasLargeOffsets } from "./layout.ts";
+import { hasLargeOffsets, VIEW_BYTES } from "./layout.ts";
 import { pushRange, type RowRange, type SourceRows } from "./ranges.ts";
 
 /** The largest 32-bit offset. */
@@ -99,8 +99,6 @@ function rebasedLargeOffsets({ sources, ranges, length }: SourceRows): BigInt64A
   }
   return target;
 }
-
-const VIEW_BYTES = BinaryView.ELEMENT_WIDTH;
 
 /**
  * Copies the views of the rows, and the values that do not fit into their views into one new buffer, so that

@@ -40,6 +40,10 @@ export type Layout =
   /** indices into a dictionary that is stored separately from the column */
   | "dictionary";
 
+export const VIEW_BYTES = 16;
+/** A view holds a value of up to this size itself. */
+export const INLINE_BYTES = 12;
+
 const LAYOUTS: ReadonlyMap<Type, Layout> = new Map<Type, Layout>([
   [Type.Null, "null"],
   [Type.Bool, "bits"],

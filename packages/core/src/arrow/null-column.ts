@@ -2,9 +2,7 @@
 import { Data, type DataType, type Dictionary, type Union, Vector } from "apache-arrow";
 import { newBitmap } from "./bitmap.ts";
 import { newArray } from "./build-data.ts";
-import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "./layout.ts";
-
-const VIEW_BYTES = 16;
+import { childTypes, hasLargeOffsets, layoutOf, strideOf, VIEW_BYTES } from "./layout.ts";
 
 export function nullColumn(type: DataType, length: number): Data {
   const offsets = () => (hasLargeOffsets(type) ? new BigInt64Array(length + 1) : new Int32Array(length + 1));

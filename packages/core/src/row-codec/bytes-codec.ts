@@ -2,9 +2,10 @@
  * Writes and reads the values of text and binary columns. Arrow stores their bytes contiguously in one
  * buffer, and the offset of each value in another.
  */
+
 import { type Data, type DataType, Type } from "apache-arrow";
-import { assertAddressable } from "../arrow/copy-buffers.ts";
-import { hasLargeOffsets } from "../arrow/layout.ts";
+import { joinBytes } from "../arrow/build-column.ts";
+import { bytesAt } from "../arrow/read-column.ts";
 import type { ValueCodec } from "./value-codec.ts";
 
 const encoder = new TextEncoder();
@@ -13,8 +14,6 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export function bytesCodec(type: DataType): ValueCodec {
   const isText = type.typeId === Type.Utf8 || type.typeId === Type.LargeUtf8;
-  const slice = ({ values, valueOffsets }: Data, row: number): Uint8Array =>
-    values.subarray(Number(valueOffsets[row]), Number(valueOffsets[row + 1]));
   return {
     name: isText ? "well-formed strings" : "Uint8Arrays",
     accepts: isText
@@ -26,9 +25,9 @@ export function bytesCodec(type: DataType): ValueCodec {
         | Uint8Array
         | undefined
       )[];
-      return joined(type, pieces, isText);
+      return joinBytes(type, pieces, isText);
     },
-    read: isText ? (column, row) => textAt(column, row) ?? decoder.decode(slice(column, row)) : slice,
+    read: isText ? (column, row) => textAt(column, row) ?? decoder.decode(bytesAt(column, row)) : bytesAt,
     // U+FFFD may stand for bytes that are not UTF-8.
     isExact: (value) => typeof value !== "string" || !value.includes("\ufffd"),
   };
@@ -51,29 +50,6 @@ function textAt({ values, valueOffsets }: Data, row: number): string | undefined
     codes[i] = code;
   }
   return String.fromCharCode.apply(null, codes);
-}
-
-/** The offsets and the concatenated bytes of the pieces. The caller's bytes are copied. */
-function joined(
-  type: DataType,
-  pieces: readonly (Uint8Array | undefined)[],
-  isText: boolean,
-): readonly [unknown, Uint8Array] {
-  const offsets = new Int32Array(pieces.length + 1);
-  let end = 0;
-  for (let row = 0; row < pieces.length; row++) {
-    end += pieces[row]?.length ?? 0;
-    offsets[row + 1] = end;
-  }
-  assertAddressable(type, end);
-  const isOwn = pieces.length === 1 && isText;
-  const bytes = isOwn && pieces[0] !== undefined ? pieces[0] : new Uint8Array(end);
-  if (!isOwn) {
-    pieces.forEach((piece, row) => {
-      if (piece !== undefined) bytes.set(piece, offsets[row]!);
-    });
-  }
-  return [hasLargeOffsets(type) ? BigInt64Array.from(offsets, BigInt) : offsets, bytes];
 }
 
 /** Up to this length a loop over the characters is faster than the platform's encoder. */

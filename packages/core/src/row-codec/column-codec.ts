@@ -4,7 +4,8 @@
  */
 
 import { DataType, type Field, Precision, TimeUnit } from "apache-arrow";
-import { isNullAt, newBitmap, setBit } from "../arrow/bitmap.ts";
+import { isNullAt } from "../arrow/bitmap.ts";
+import { bitsOf, isPresent } from "../arrow/build-column.ts";
 import { checkType } from "../arrow/check-type.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
@@ -47,7 +48,7 @@ export function columnCodec(field: Field): ColumnCodec {
         if (isNull) nulls++;
       }
       const [offsets, values] = codec.fill(nulls === 0 ? given : given.map((value) => value ?? undefined));
-      const bitmap = nulls === 0 ? EMPTY : validity(given);
+      const bitmap = nulls === 0 ? EMPTY : bitsOf(given, isPresent);
       return makeColumn(type, given.length, nulls, [offsets, values, bitmap]);
     },
     read: (column, row) => {
@@ -67,14 +68,6 @@ function describe(value: unknown): string {
   if (typeof value === "bigint") return `the bigint ${value}n`;
   if (value instanceof Date) return "a Date (pass its getTime(), or declare the column with date())";
   return typeof value === "object" ? "this object" : `this ${typeof value}`;
-}
-
-function validity(values: readonly unknown[]): Uint8Array {
-  const bitmap = newBitmap(values.length);
-  values.forEach((value, row) => {
-    if (value !== null && value !== undefined) setBit(bitmap, row);
-  });
-  return bitmap;
 }
 
 function valueCodec(type: DataType, layout: FlatLayout): ValueCodec {

@@ -1,6 +1,7 @@
 /**
  * Column types for `rowType` whose values are ordinary JavaScript values, and the TypeScript types of rows.
  */
+
 import {
   type DataType,
   Decimal,
@@ -14,6 +15,7 @@ import {
   Struct,
   TimestampMillisecond,
 } from "apache-arrow";
+import { integerOfWords } from "../arrow/read-column.ts";
 import { KhonsuError } from "../errors.ts";
 
 /** An Arrow type whose values a row holds as `T`. */
@@ -109,12 +111,6 @@ export function decimal(precision: number, scale = 0): ColumnType<string> {
       return `${units < 0n ? "-" : ""}${digits.slice(0, point)}${scale > 0 ? "." : ""}${digits.slice(point)}`;
     },
   };
-}
-
-/** The signed integer in little-endian words. */
-export function integerOfWords(words: Uint32Array): bigint {
-  const unsigned = words.reduceRight((sum, word) => (sum << 32n) | BigInt(word), 0n);
-  return BigInt.asIntN(32 * words.length, unsigned);
 }
 
 /** An array of any length. */

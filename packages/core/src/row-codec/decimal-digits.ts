@@ -4,8 +4,8 @@
  */
 import { DataType, type Field, type Schema } from "apache-arrow";
 import { someType } from "../arrow/layout.ts";
+import { integerOfWords } from "../arrow/read-column.ts";
 import { KhonsuError } from "../errors.ts";
-import { integerOfWords } from "./column-types.ts";
 import type { StoredRow } from "./stored-rows.ts";
 
 /** The columns that have a decimal at any depth. */

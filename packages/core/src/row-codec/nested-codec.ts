@@ -2,6 +2,7 @@
  * Writes and reads the plain values of columns that are not flat. A list is an array, a struct an object and
  * a map a `Map`. A dictionary, a view and a union return the value that they hold.
  */
+
 import {
   Binary,
   Data,
@@ -12,14 +13,14 @@ import {
   Precision,
   type Union,
   Utf8,
-  Vector,
 } from "apache-arrow";
-import { isNullAt, newBitmap, setBit } from "../arrow/bitmap.ts";
-import { newArray } from "../arrow/build-data.ts";
+import { isNullAt } from "../arrow/bitmap.ts";
+import { dictionaryColumn, listColumn, structColumn, viewColumn } from "../arrow/build-column.ts";
 import { indexTypeFor, withDictionaryTypes } from "../arrow/index-types.ts";
-import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
+import { layoutOf } from "../arrow/layout.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";
+import { bytesAt, entryAt, itemsAt, memberAt } from "../arrow/read-column.ts";
 import { KhonsuError } from "../errors.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
@@ -92,41 +93,15 @@ function nulls(field: Field): Layout {
   };
 }
 
-const VIEW_BYTES = 16;
-const INLINE_BYTES = 12;
-
 /** @param bytes the codec of the same values with offsets */
 function views(field: Field, bytes: ColumnCodec): Layout {
   const decoder = DataType.isUtf8View(field.type) ? new TextDecoder("utf-8", { ignoreBOM: true }) : undefined;
   return {
     write: (values) => {
       const { valueOffsets, values: content } = bytes.write(values);
-      const headers = new Uint8Array(values.length * VIEW_BYTES);
-      const numbers = new DataView(headers.buffer);
-      for (let row = 0, at = 0; row < values.length; row++, at += VIEW_BYTES) {
-        const [from, to] = [valueOffsets[row], valueOffsets[row + 1]];
-        numbers.setInt32(at, to - from, true);
-        headers.set(content.subarray(from, to - from > INLINE_BYTES ? from + 4 : to), at + 4);
-        if (to - from > INLINE_BYTES) numbers.setInt32(at + 12, from, true);
-      }
-      const { nullCount, bitmap } = validityOf(values);
-      const buffers = [undefined, headers, bitmap] as never;
-      return new Data(field.type, 0, values.length, nullCount, buffers, [], undefined, [content]);
+      return viewColumn(field.type, values, valueOffsets, content);
     },
-    read: ({ values, variadicBuffers }, row) => {
-      const at = row * VIEW_BYTES;
-      const numbers = new DataView(values.buffer, values.byteOffset + at, VIEW_BYTES);
-      const [size, buffer, from] = [0, 8, 12].map((offset) => numbers.getInt32(offset, true)) as [
-        number,
-        number,
-        number,
-      ];
-      const content: Uint8Array =
-        size <= INLINE_BYTES
-          ? values.subarray(at + 4, at + 4 + size)
-          : variadicBuffers[buffer]!.subarray(from, from + size);
-      return decoder === undefined ? new Uint8Array(content) : decoder.decode(content);
-    },
+    read: (column, row) => decoder?.decode(bytesAt(column, row)) ?? new Uint8Array(bytesAt(column, row)),
     isExact: bytes.isExact,
   };
 }
@@ -137,7 +112,7 @@ function dictionaries(field: Field, entries: ColumnCodec): Layout {
       const distinct: unknown[] = [];
       const known = new Map<unknown, number>();
       const positions = values.map((value) => {
-        if (isNull(value)) return 0;
+        if (isNull(value)) return null;
         // A `Map` treats -0 as 0.
         const identity = Object.is(value, -0) ? known : value;
         if (!known.has(identity)) known.set(identity, distinct.push(value) - 1);
@@ -145,20 +120,10 @@ function dictionaries(field: Field, entries: ColumnCodec): Layout {
       });
       const dictionary = entries.write(distinct);
       const indices = indexTypeFor((field.type as Dictionary).indices, distinct.length);
-      const array = newArray(indices, values.length);
-      for (const [row, at] of positions.entries())
-        array[row] = (indices.bitWidth > 32 ? BigInt(at) : at) as never;
       const { type } = withDictionaryTypes(field, indices, dictionary.type);
-      return build(type, values, undefined, array, [], new Vector([dictionary]));
+      return dictionaryColumn(type, positions, dictionary);
     },
-    read: (column, row) => {
-      let index = Number(column.values[row]);
-      for (const part of column.dictionary!.data) {
-        if (index < part.length) return owned(entries.read(part, index));
-        index -= part.length;
-      }
-      return null;
-    },
+    read: (column, row) => owned(entryAt(column, row, entries.read)),
     isExact: entries.isExact,
   };
 }
@@ -180,7 +145,7 @@ function structs(field: Field, codecs: readonly ColumnCodec[]): Layout {
     write: (values) => {
       for (const value of values) if (!isNull(value)) check(value);
       const columns = codecs.map((codec, i) => codec.write(values.map((value) => at(value, names[i]!))));
-      return build(field.type, values, undefined, undefined, columns);
+      return structColumn(field.type, values, columns);
     },
     read: (column, row) =>
       Object.fromEntries(codecs.map((codec, i) => [names[i], owned(codec.read(column.children[i]!, row))])),
@@ -201,25 +166,14 @@ function lists(field: Field, items: ColumnCodec): Layout {
     if (!areItemsNullable && list.some(isNull)) throw invalid(field, "its items are not nullable");
     return list;
   };
+  const readItem = (column: Data, row: number) => owned(items.read(column, row));
   return {
     write: (values) => {
       const all: unknown[] = [];
-      const ends = [0];
-      for (const value of values) {
-        for (const item of itemsOf(value)) all.push(item);
-        ends.push(all.length);
-      }
-      const offsets = hasLargeOffsets(field.type) ? BigInt64Array.from(ends, BigInt) : Int32Array.from(ends);
-      return build(field.type, values, size === undefined ? offsets : undefined, undefined, [
-        items.write(all),
-      ]);
+      for (const value of values) for (const item of itemsOf(value)) all.push(item);
+      return listColumn(field.type, values as readonly unknown[][], items.write(all));
     },
-    read: ({ children, valueOffsets }, row) => {
-      const from = size === undefined ? Number(valueOffsets[row]) : row * size;
-      const list = new Array<unknown>(size ?? Number(valueOffsets[row + 1]) - from);
-      for (let i = 0; i < list.length; i++) list[i] = owned(items.read(children[0]!, from + i));
-      return list;
-    },
+    read: (column, row) => itemsAt(column, row, readItem),
     isExact: (value) => (value as unknown[]).every(items.isExact),
   };
 }
@@ -242,7 +196,7 @@ function withFloatRuns(field: Field, general: Layout): Layout {
       const all = new FloatArray(values.length * size);
       for (let row = 0; row < values.length; row++) all.set(values[row] as ArrayLike<number>, row * size);
       const items = makeColumn(item, all.length, 0, [undefined, all, new Uint8Array(0)]);
-      return build(field.type, values, undefined, undefined, [items]);
+      return listColumn(field.type, values as readonly unknown[][], items);
     },
     read: (column, row) => {
       const { nullCount, values } = column.children[0]!;
@@ -312,10 +266,8 @@ function unions(field: Field, codecs: readonly ColumnCodec[]): Layout {
         codecs.map((codec, i) => codec.write(parts[i]!)),
       );
     },
-    read: (column, row) => {
-      const child = type.typeIdToChildIndex[column.typeIds[row]]!;
-      return owned(codecs[child]!.read(column.children[child]!, isDense ? column.valueOffsets[row] : row));
-    },
+    read: (column, row) =>
+      owned(memberAt(column, row, (member, at, child) => codecs[child]!.read(member, at))),
     // The value does not reveal which child held it.
     isExact: () => false,
   };
@@ -333,28 +285,6 @@ function accepts(codec: ColumnCodec, value: unknown): boolean {
 /** A flat codec returns views of the column, which a caller must not be able to change. */
 function owned(value: unknown): unknown {
   return ArrayBuffer.isView(value) ? Uint8Array.prototype.slice.call(value) : value;
-}
-
-function validityOf(values: readonly unknown[]): { readonly nullCount: number; readonly bitmap: Uint8Array } {
-  const bitmap = newBitmap(values.length);
-  let nullCount = 0;
-  for (let row = 0; row < values.length; row++) {
-    if (isNull(values[row])) nullCount++;
-    else setBit(bitmap, row);
-  }
-  return { nullCount, bitmap: nullCount === 0 ? new Uint8Array(0) : bitmap };
-}
-
-function build(
-  type: DataType,
-  values: readonly unknown[],
-  offsets: unknown,
-  data: unknown,
-  children: Data[],
-  dictionary?: Vector,
-): Data {
-  const { nullCount, bitmap } = validityOf(values);
-  return new Data(type, 0, values.length, nullCount, [offsets, data, bitmap] as never, children, dictionary);
 }
 
 function invalid({ name }: Field, why: string): KhonsuError {

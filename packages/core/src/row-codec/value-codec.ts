@@ -2,8 +2,10 @@
  * The interface for writing and reading the values of one column type, and its implementations for booleans
  * and numbers.
  */
+
 import { type Data, type DataType, type Float, Precision } from "apache-arrow";
-import { isBitSet, newBitmap, setBit } from "../arrow/bitmap.ts";
+import { isBitSet } from "../arrow/bitmap.ts";
+import { bitsOf } from "../arrow/build-column.ts";
 
 /** Writes the values of a type into zeroed buffers, and reads non-null values. */
 export interface ValueCodec {
@@ -25,13 +27,7 @@ export const bits: ValueCodec = {
   name: "booleans",
   accepts: (value) => typeof value === "boolean",
   keep: itself,
-  fill: (values) => {
-    const bitmap = newBitmap(values.length);
-    values.forEach((value, row) => {
-      if (value === true) setBit(bitmap, row);
-    });
-    return [undefined, bitmap];
-  },
+  fill: (values) => [undefined, bitsOf(values, (value) => value === true)],
   read: (column, row) => isBitSet(column.values, column.offset + row),
 };
 

@@ -5,7 +5,7 @@
 import { type Data, DataType, type Dictionary, Precision, type Schema } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
-import { integerOfWords } from "../row-codec/column-types.ts";
+import { integerOfWords } from "../arrow/read-column.ts";
 import { codecsOf, plainKeyReader } from "../row-codec/plain-columns.ts";
 
 /** Like `KeyValue`, except that a decimal is its unscaled integer. @internal */

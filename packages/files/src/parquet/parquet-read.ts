@@ -2,10 +2,11 @@
  * Reads Parquet as RecordBatches. This module reads the footer and checks the pages. parquet-wasm then
  * decodes each row group as a small file of its own, whose footer avoids the library's known bugs.
  */
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { checkRows, emptyBatch, nameFields, toRecordBatch } from "@khonsu/core/values";
 import { type Data, type RecordBatch, RecordBatchReader, Schema, DataType as Types } from "apache-arrow";
 import type { PlainFile } from "../source/plain-file.ts";
-import { batchOfColumns, fieldsOf, type Mapping, mapColumns } from "../values/map-columns.ts";
+import { fieldsOf, type Mapping, mapColumns } from "../values/map-columns.ts";
 import { markExtensions } from "./extension-types.ts";
 import {
   countOf,
@@ -72,7 +73,7 @@ export async function* parquetBatches(
       return isInterval(element) ? fromInterval(data, model) : data;
     });
     const { schema, data, numRows } = noted === undefined ? converted : fromStored(converted, noted, isOwn);
-    const rows = toRecordBatch(batchOfColumns(new Schema(schema.fields, metadata), data.children, numRows));
+    const rows = toRecordBatch(uncheckedBatch(new Schema(schema.fields, metadata), data.children, numRows));
     if (numRows > 0) checkRows(rows);
     yield rows;
   }

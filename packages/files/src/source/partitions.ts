@@ -1,11 +1,12 @@
 /** Hive partitions: columns whose values are in the names of folders, such as `year=2025/city=New%20York`. */
+
 import { unescape as decode } from "node:querystring";
 import { concatBatches } from "@khonsu/core";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { type RecordBatch, Schema } from "apache-arrow";
 import { csvLayout } from "../csv/csv-read.ts";
 import { readTable } from "../text/read-table.ts";
 import type { TextOptions } from "../text/text-options.ts";
-import { batchOfColumns } from "../values/map-columns.ts";
 
 /** The values of a file's partition columns, by name. */
 export type Partition = ReadonlyMap<string, string | null>;
@@ -71,6 +72,6 @@ export class ConstantColumns {
       this.#repeated = concatBatches([this.#repeated, this.#repeated]);
     const { schema, data } = this.#repeated.slice(0, batch.numRows);
     const joined = new Schema([...batch.schema.fields, ...schema.fields]);
-    return batchOfColumns(joined, [...batch.data.children, ...data.children], batch.numRows);
+    return uncheckedBatch(joined, [...batch.data.children, ...data.children], batch.numRows);
   }
 }

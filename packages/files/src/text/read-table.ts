@@ -3,7 +3,8 @@
  * to convert the values. If the bytes can be read only once, the types come from the first rows, and a later
  * cell that does not fit is an error.
  */
-import { makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
+import { type RecordBatch, Schema } from "apache-arrow";
 import { FileError } from "../file-error.ts";
 import type { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";
@@ -192,9 +193,8 @@ async function* convert(
   };
   const finish = () => {
     const children = columns.map((column) => column.finish());
-    const data = makeData({ type: new Struct(schema.fields), length: gathered, nullCount: 0, children });
     done += gathered;
-    return new RecordBatch(schema, data);
+    return uncheckedBatch(schema, children, gathered);
   };
   begin();
   for await (const cells of scanBlocks(source, layout.newScanner(), layout)) {

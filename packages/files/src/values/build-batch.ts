@@ -1,4 +1,5 @@
 /** Builds a RecordBatch from rows of plain values, and infers the schema of JSON rows if none is given. */
+import { uncheckedBatch } from "@khonsu/core/internal";
 import {
   Bool,
   type DataType,
@@ -6,9 +7,8 @@ import {
   Float64,
   Int64,
   List,
-  makeData,
   Null,
-  RecordBatch,
+  type RecordBatch,
   Schema,
   Struct,
   Utf8,
@@ -20,18 +20,14 @@ export type PlainRow = { readonly [column: string]: Plain };
 
 /**
  * @param columns the values of each field of the schema, all of the same length
- * @throws RowError
+ * @throws CellError
  */
 export function batchOf(schema: Schema, columns: readonly (readonly Plain[])[]): RecordBatch {
   const children = schema.fields.map((field, i) => buildColumn(field, columns[i]!));
-  const length = columns[0]?.length ?? 0;
-  return new RecordBatch(
-    schema,
-    makeData({ type: new Struct(schema.fields), length, nullCount: 0, children }),
-  );
+  return uncheckedBatch(schema, children, columns[0]?.length ?? 0);
 }
 
-/** @throws RowError for a value that does not match its column's type */
+/** @throws CellError for a value that does not match its column's type */
 export function batchOfRows(rows: readonly PlainRow[], schema: Schema = inferRows(rows)): RecordBatch {
   const columns = schema.fields.map(({ name }) =>
     rows.map((row) => (Object.hasOwn(row, name) ? row[name]! : null)),

@@ -1,18 +1,25 @@
 /**
- * Builds Arrow columns from plain values, for every type that the text of a schema can name. Each value is
- * checked against its type. A value that does not fit is rejected with its row number. The underlying typed
- * arrays would truncate it without an error.
+ * Converts plain values for the column builders of core, for every type that the text of a schema can name. A
+ * value that does not fit its type is rejected with its row number. The underlying typed arrays would
+ * truncate it without an error.
  */
+import {
+  type BufferArray,
+  bytesColumn,
+  dictionaryColumn,
+  fixedColumn,
+  listColumn,
+  nullColumn,
+  structColumn,
+} from "@khonsu/core/internal";
+import { indexCapacity } from "@khonsu/core/values";
 import {
   type Data,
   type DataType,
   type Dictionary,
   type Field,
   type FixedSizeList,
-  type List,
-  makeData,
   Type,
-  Vector,
 } from "apache-arrow";
 import type { CellFormat } from "./cell-format.ts";
 import { bytesOf, fixedValues, ValueError } from "./fixed-value.ts";
@@ -35,7 +42,7 @@ interface Values {
   readonly format: CellFormat;
 }
 
-/** @throws RowError for the first value that does not match the column's type */
+/** @throws CellError for the first value that does not match the column's type */
 export function buildColumn(
   { name, type, nullable }: Field,
   values: readonly Plain[],
@@ -46,73 +53,52 @@ export function buildColumn(
 
 function build(type: DataType, nullable: boolean, input: Values, path: string): Data {
   const { values, rowOf } = input;
-  const nulls = type.typeId === Type.Null ? {} : validity(values);
-  if (!nullable && "nullCount" in nulls) {
+  if (!nullable && type.typeId !== Type.Null && values.includes(null)) {
     throw new CellError(rowOf(values.indexOf(null)), `${path} may not be null`);
   }
   const at = (i: number, why: string) => new CellError(rowOf(i), `${path}: ${shown(values[i]!)} ${why}`);
-  const base = { length: values.length, ...nulls };
   switch (type.typeId) {
-    case Type.Null:
-      return nullColumn(type, input, at);
+    case Type.Null: {
+      const other = values.findIndex((value) => value !== null);
+      if (other >= 0) throw at(other, "is not null");
+      return nullColumn(type, values.length);
+    }
     case Type.Utf8:
     case Type.LargeUtf8:
+    case Type.Utf8View:
+      return bytesColumn(type, values.map(textBytes));
     case Type.Binary:
     case Type.LargeBinary:
-      return makeData({ type, ...base, ...byteBuffers(type, values, at) } as Parameters<typeof makeData>[0]);
-    case Type.Utf8View:
     case Type.BinaryView:
-      return makeData({ type, ...base, ...viewBuffers(type, values, at) } as Parameters<typeof makeData>[0]);
+      return bytesColumn(type, binaryPieces(values, at));
     case Type.List:
     case Type.LargeList:
     case Type.Map:
-      return listColumn(type as List, input, base, at, path);
+      return buildLists(type, input, at, path);
     case Type.FixedSizeList:
-      return fixedListColumn(type as FixedSizeList, input, base, at, path);
+      return buildFixedLists(type as FixedSizeList, input, at, path);
     case Type.Struct:
-      return structColumn(type, input, base, at, path);
+      return buildStructs(type, input, at, path);
     case Type.Dictionary:
-      return dictionaryColumn(type as Dictionary, input, base, path);
+      return buildDictionary(type as Dictionary, input, path);
     case Type.Union:
       throw new CellError(0, `${path} is a union, which accepts only rows of the same type`);
     default:
-      return makeData({ type, ...base, data: fixedBuffer(type, input, at) } as Parameters<
-        typeof makeData
-      >[0]);
+      return fixedColumn(type, values, fixedBuffer(type, input, at));
   }
 }
 
-type Base = { readonly length: number; readonly nullCount?: number; readonly nullBitmap?: Uint8Array };
 type Complain = (i: number, why: string) => CellError;
+type Lists = readonly (readonly Plain[] | null)[];
 
-function validity(
-  values: readonly Plain[],
-): { readonly nullCount: number; readonly nullBitmap: Uint8Array } | object {
-  if (!values.includes(null)) return {};
-  const nullBitmap = new Uint8Array(Math.ceil(values.length / 8));
-  let nullCount = 0;
-  for (const [i, value] of values.entries()) {
-    if (value === null) nullCount++;
-    else nullBitmap[i >> 3]! |= 1 << (i & 7);
-  }
-  return { nullCount, nullBitmap };
-}
-
-function nullColumn(type: DataType, { values }: Values, at: Complain): Data {
-  const other = values.findIndex((value) => value !== null);
-  if (other >= 0) throw at(other, "is not null");
-  return makeData({ type, length: values.length, nullCount: values.length } as Parameters<
-    typeof makeData
-  >[0]);
-}
-
-function fixedBuffer(type: DataType, { values, format }: Values, at: Complain): ArrayBufferView {
+function fixedBuffer(type: DataType, { values, format }: Values, at: Complain): BufferArray {
   const converted = fixedValues(type, values.length, format);
   for (const [i, value] of values.entries()) {
     if (value === null) continue;
     rethrow(() => converted.set(i, value), i, at);
   }
-  return converted.finish(values.length);
+  const { buffer, byteOffset, byteLength } = converted.finish(values.length);
+  return new type.ArrayType(buffer, byteOffset, byteLength / type.ArrayType.BYTES_PER_ELEMENT);
 }
 
 function rethrow<T>(convert: () => T, i: number, at: Complain): T {
@@ -124,67 +110,23 @@ function rethrow<T>(convert: () => T, i: number, at: Complain): T {
   }
 }
 
-function byteBuffers(
-  type: DataType,
-  values: readonly Plain[],
-  at: Complain,
-): { data: Uint8Array; valueOffsets: Int32Array | BigInt64Array } {
-  const isText = isTextType(type);
-  const pieces = values.map((value, i) => {
-    if (value === null) return Buffer.alloc(0);
-    if (typeof value === "object" && !isText) throw at(i, "is not bytes in base64");
-    return isText
-      ? Buffer.from(typeof value === "object" ? toJson(value) : String(value))
-      : rethrow(() => bytesOf(value), i, at);
-  });
-  const isLarge = type.typeId === Type.LargeUtf8 || type.typeId === Type.LargeBinary;
-  const offsets = offsetsOf(pieces.map(({ length }) => length));
-  return {
-    data: new Uint8Array(Buffer.concat(pieces)),
-    valueOffsets: isLarge ? BigInt64Array.from(offsets, BigInt) : offsets,
-  };
+function textBytes(value: Plain): Uint8Array | null {
+  return value === null ? null : Buffer.from(typeof value === "object" ? toJson(value) : String(value));
 }
 
-const VIEW_BYTES = 16;
-const INLINE_BYTES_MAX = 12;
-
-/** A view has the length, and then the value if it is short, or else its first 4 bytes and its position. */
-function viewBuffers(
-  type: DataType,
-  values: readonly Plain[],
-  at: Complain,
-): { views: Uint8Array; variadicBuffers: Uint8Array[] } {
-  const { data, valueOffsets } = byteBuffers(type, values, at);
-  const views = new Uint8Array(values.length * VIEW_BYTES);
-  const words = new Int32Array(views.buffer);
-  for (const row of values.keys()) {
-    const start = Number(valueOffsets[row]);
-    const length = Number(valueOffsets[row + 1]) - start;
-    const isInline = length <= INLINE_BYTES_MAX;
-    words[row * 4] = length;
-    views.set(data.subarray(start, start + (isInline ? length : 4)), row * VIEW_BYTES + 4);
-    if (!isInline) words[row * 4 + 3] = start;
-  }
-  return { views, variadicBuffers: [data] };
+function binaryPieces(values: readonly Plain[], at: Complain): readonly (Uint8Array | null)[] {
+  return values.map((value, i) => {
+    if (value === null) return null;
+    if (typeof value === "object") throw at(i, "is not bytes in base64");
+    return rethrow(() => bytesOf(value), i, at);
+  });
 }
 
 export function isTextType({ typeId }: DataType): boolean {
   return typeId === Type.Utf8 || typeId === Type.LargeUtf8 || typeId === Type.Utf8View;
 }
 
-function offsetsOf(lengths: readonly number[]): Int32Array {
-  const offsets = new Int32Array(lengths.length + 1);
-  for (const [i, length] of lengths.entries()) offsets[i + 1] = offsets[i]! + length;
-  return offsets;
-}
-
-function listColumn(
-  type: List,
-  { values, rowOf, format }: Values,
-  base: Base,
-  at: Complain,
-  path: string,
-): Data {
+function buildLists(type: DataType, { values, rowOf, format }: Values, at: Complain, path: string): Data {
   const lists = values.map((value, i) => {
     if (value === null) return [];
     if (!Array.isArray(value)) throw at(i, "is not a list");
@@ -193,7 +135,7 @@ function listColumn(
   const items = lists.flat(1);
   const owner = lists.flatMap((list, i) => list.map(() => rowOf(i)));
   const field = type.children[0]!;
-  const isMap = (type as DataType).typeId === Type.Map;
+  const isMap = type.typeId === Type.Map;
   const content = isMap ? items.map((item, i) => pairOf(field, item, owner[i]!, path)) : items;
   const child = build(
     field.type,
@@ -201,10 +143,7 @@ function listColumn(
     { values: content, rowOf: (i) => owner[i]!, format },
     `an item of ${path}`,
   );
-  const offsets = offsetsOf(lists.map(({ length }) => length));
-  const valueOffsets =
-    (type as DataType).typeId === Type.LargeList ? BigInt64Array.from(offsets, BigInt) : offsets;
-  return makeData({ type, ...base, valueOffsets, child } as Parameters<typeof makeData>[0]);
+  return listColumn(type, values as Lists, child);
 }
 
 /** A map's entries are pairs in plain values and structs in Arrow. */
@@ -215,7 +154,7 @@ function pairOf({ type }: Field, item: Plain, row: number, path: string): Plain 
   return { [key!.name]: item[0], [value!.name]: item[1] };
 }
 
-function fixedListColumn(type: FixedSizeList, input: Values, base: Base, at: Complain, path: string): Data {
+function buildFixedLists(type: FixedSizeList, input: Values, at: Complain, path: string): Data {
   const { listSize } = type;
   const nulls = Array.from({ length: listSize }, () => null);
   const items = input.values.flatMap((value, i) => {
@@ -231,10 +170,10 @@ function fixedListColumn(type: FixedSizeList, input: Values, base: Base, at: Com
     { values: items, rowOf, format: input.format },
     `an item of ${path}`,
   );
-  return makeData({ type, ...base, child });
+  return listColumn(type, input.values as Lists, child);
 }
 
-function structColumn(type: DataType, input: Values, base: Base, at: Complain, path: string): Data {
+function buildStructs(type: DataType, input: Values, at: Complain, path: string): Data {
   const fields = type.children as readonly Field[];
   const names = new Set(fields.map(({ name }) => name));
   for (const [i, value] of input.values.entries()) {
@@ -251,7 +190,7 @@ function structColumn(type: DataType, input: Values, base: Base, at: Complain, p
     if (!nullable && missing >= 0) throw at(missing, `lacks ${JSON.stringify(name)}, which may not be null`);
     return build(type, true, { values, rowOf: input.rowOf, format: input.format }, `${path}.${name}`);
   });
-  return makeData({ type, ...base, children } as Parameters<typeof makeData>[0]);
+  return structColumn(type, input.values, children);
 }
 
 function fieldOf(value: Plain, name: string): Plain {
@@ -259,16 +198,11 @@ function fieldOf(value: Plain, name: string): Plain {
   return Object.hasOwn(value, name) ? ((value as { readonly [name: string]: Plain })[name] ?? null) : null;
 }
 
-function dictionaryColumn(
-  type: Dictionary,
-  { values, rowOf, format }: Values,
-  base: Base,
-  path: string,
-): Data {
+function buildDictionary(type: Dictionary, { values, rowOf, format }: Values, path: string): Data {
   const entryOf = new Map<string, { readonly index: number; readonly first: number }>();
   const entries: Plain[] = [];
   const indices = values.map((value, i) => {
-    if (value === null) return 0;
+    if (value === null) return null;
     const name = `${typeof value} ${toJson(value)}`;
     const known = entryOf.get(name);
     if (known !== undefined) return known.index;
@@ -277,26 +211,12 @@ function dictionaryColumn(
   });
   const firsts = [...entryOf.values()].map(({ first }) => rowOf(first));
   const content = build(type.dictionary, false, { values: entries, rowOf: (i) => firsts[i]!, format }, path);
-  const dictionary = new Vector([content]);
-  const data = indexBuffer(type, indices, path);
-  return makeData({ type, ...base, data, dictionary } as Parameters<typeof makeData>[0]);
-}
-
-/** @throws RowError if the dictionary has more values than its index type can address */
-function indexBuffer(
-  { indices: type }: Dictionary,
-  indices: readonly number[],
-  path: string,
-): ArrayBufferView {
-  const { buffer, set } = fixedValues(type, indices.length);
-  for (const [i, index] of indices.entries()) {
-    try {
-      set(i, index);
-    } catch {
-      throw new CellError(i, `${path} has more values than its dictionary of ${type.bitWidth} bits can hold`);
-    }
+  const beyond = firsts[indexCapacity(type.indices)];
+  if (beyond !== undefined) {
+    const { bitWidth } = type.indices;
+    throw new CellError(beyond, `${path} has more values than its dictionary of ${bitWidth} bits can hold`);
   }
-  return buffer;
+  return dictionaryColumn(type, indices, content);
 }
 
 export function shown(value: Plain): string {

@@ -1,10 +1,11 @@
 /** Checks the text that is written to the UUID and JSON columns of a table. */
+
 import { KhonsuError } from "@khonsu/core/errors";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { canonicalUuid, holdsText, isJson, textTypeOf, toRecordBatch } from "@khonsu/core/values";
 import type { Data, Field, RecordBatch, Schema } from "apache-arrow";
 import { printable } from "../printable.ts";
 import { buildColumn } from "./build-column.ts";
-import { batchOfColumns } from "./map-columns.ts";
 import { columnReaders } from "./rows.ts";
 
 /**
@@ -31,7 +32,7 @@ export function withCheckedText(given: RecordBatch, table: Schema | undefined): 
     });
     return type === "UUID" ? buildColumn(field, texts) : rows.data.children[i]!;
   });
-  return batchOfColumns(rows.schema, children, rows.numRows);
+  return uncheckedBatch(rows.schema, children, rows.numRows);
 }
 
 /** Like `withCheckedText`, for a stream. @internal */

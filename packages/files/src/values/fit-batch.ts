@@ -2,7 +2,9 @@
  * Converts rows to another schema, column by column. A value that the new type cannot represent without
  * change is rejected.
  */
+
 import { isUtf8 } from "node:buffer";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { assertSchemaFits, narrowed, retypeBatch, widestSchema } from "@khonsu/core/values";
 import {
   type Data,
@@ -17,7 +19,7 @@ import { FileError } from "../file-error.ts";
 import type { PlainRow } from "./build-batch.ts";
 import { buildColumn, CellError, isTextType } from "./build-column.ts";
 import { withIndices } from "./dictionaries.ts";
-import { batchOfColumns, fieldsOf } from "./map-columns.ts";
+import { fieldsOf } from "./map-columns.ts";
 import type { Plain } from "./plain.ts";
 import { columnReaders } from "./rows.ts";
 
@@ -66,7 +68,7 @@ export function fitBatch(
       throw error;
     }
   });
-  return batchOfColumns(schema, children, batch.numRows);
+  return uncheckedBatch(schema, children, batch.numRows);
 }
 
 /** As `fitBatch`, for rows that are added to a key: dictionaries get wider indices if they need them. */
@@ -74,13 +76,13 @@ export function fitRows(batch: RecordBatch, schema: Schema, options?: FitOptions
   return narrowed(fitBatch(batch, widestSchema(schema), options));
 }
 
-/** @throws RowError */
+/** @throws CellError */
 function columnOf(batch: RecordBatch, at: number, field: Field, isBase64: boolean): Data {
   const found = batch.data.children[at]!;
   const isBoth = Types.isDictionary(found.type) && Types.isDictionary(field.type);
   const data = isBoth ? withIndices(found, field.type.indices) : found;
   const own = new Schema([field.clone({ type: data.type, nullable: data.nullCount > 0 })]);
-  const column = batchOfColumns(own, [data], batch.numRows);
+  const column = uncheckedBatch(own, [data], batch.numRows);
   const schema = new Schema([field]);
   if (fits(own, schema)) return retypeBatch(column, { schema }).data.children[0]!;
   const read = columnReaders(column)[0]!;

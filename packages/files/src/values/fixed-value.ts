@@ -1,4 +1,5 @@
 /** Writes values of fixed width into a buffer: numbers, booleans, decimals, dates, times and durations. */
+import { setDecimal } from "@khonsu/core/internal";
 import {
   type DataType,
   type Date_,
@@ -209,11 +210,8 @@ function floatOf(value: Plain, format: CellFormat, round: (value: number) => num
 function decimals({ precision, scale, bitWidth }: Decimal, length: number, format: CellFormat): Values {
   const words = bitWidth / 32;
   const buffer = new Uint32Array(length * words);
-  const set = (i: number, value: Plain) => {
-    let rest = BigInt.asUintN(bitWidth, unscaled(value, precision, scale, format));
-    for (let word = 0; word < words; word++, rest >>= 32n)
-      buffer[i * words + word] = Number(rest & 0xffffffffn);
-  };
+  const set = (i: number, value: Plain) =>
+    setDecimal(buffer, words, i, unscaled(value, precision, scale, format));
   return { buffer, set };
 }
 

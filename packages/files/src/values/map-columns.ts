@@ -1,4 +1,5 @@
 /** Replaces parts of columns at any depth, and rebuilds the types around them. */
+import { uncheckedBatch } from "@khonsu/core/internal";
 import {
   Data,
   type DataType,
@@ -8,8 +9,7 @@ import {
   LargeList,
   List,
   Map_,
-  makeData,
-  RecordBatch,
+  type RecordBatch,
   Schema,
   Struct,
   Type,
@@ -35,14 +35,7 @@ export function mapColumns(batch: RecordBatch, mapping: Mapping, model?: Schema)
   });
   if (columns.every((column, i) => column === batch.data.children[i])) return batch;
   const changed = fields.map((field, i) => field.clone({ type: columns[i]!.type }));
-  return batchOfColumns(new Schema(changed, metadata), columns, batch.numRows);
-}
-
-export function batchOfColumns(schema: Schema, children: Data[], length: number): RecordBatch {
-  return new RecordBatch(
-    schema,
-    makeData({ type: new Struct(schema.fields), length, nullCount: 0, children }),
-  );
+  return uncheckedBatch(new Schema(changed, metadata), columns, batch.numRows);
 }
 
 function mapData(data: Data, model: DataType | undefined, column: Field, mapping: Mapping): Data {

@@ -1,30 +1,25 @@
 /**
- * Reads Arrow values of every type as plain values. It reads the buffers directly, because apache-arrow's
- * accessors return times as milliseconds in a double and decimals without their point.
+ * Reads Arrow values of every type as plain values. It does not use apache-arrow's accessors, because they
+ * return times as milliseconds in a double and decimals without their point.
  */
+import { bytesAt, decimalAt, entryAt, isBitSet, itemsAt, memberAt } from "@khonsu/core/internal";
 import {
-  Binary,
-  BinaryView,
   type Data,
   type DataType,
   type Date_,
   DateUnit,
   type Decimal,
   type Duration,
-  type FixedSizeList,
   type Float,
   type Int,
   type Interval,
   IntervalUnit,
-  LargeBinary,
   Precision,
   type Struct,
   type Time,
   type Timestamp,
   TimeUnit,
   Type,
-  type Union,
-  UnionMode,
   Vector,
 } from "apache-arrow";
 import { dateText, durationText, timestampText, timeText } from "./civil-time.ts";
@@ -68,93 +63,51 @@ function valueReader(data: Data): Reader {
       return (row) => durationText(count(row), (data.type as Duration).unit);
     case Type.Interval:
       return (row) => intervalText(data, row);
-    case Type.Dictionary:
-      return dictionaryReader(data);
+    case Type.Bool:
+      return (row) => isBitSet(values, data.offset + row);
     case Type.Utf8:
-      return textReader(data.clone(new Binary()));
     case Type.LargeUtf8:
-      return textReader(data.clone(new LargeBinary()));
     case Type.Utf8View:
-      return textReader(data.clone(new BinaryView()));
-    default:
-      return nestedReader(data) ?? accessorReader(data);
-  }
-}
-
-/** apache-arrow's accessor drops a byte order mark at the start of a text. */
-const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-
-function textReader(bytes: Data): Reader {
-  const vector = new Vector([bytes]);
-  return (row) => decoder.decode(vector.get(row));
-}
-
-/** Reads booleans and bytes, for which apache-arrow's accessors are exact. */
-function accessorReader(data: Data): Reader {
-  const vector = new Vector([data]);
-  return (row) => {
-    const value = vector.get(row);
-    return value instanceof Uint8Array ? Buffer.from(value).toString("base64") : value;
-  };
-}
-
-function nestedReader(data: Data): Reader | undefined {
-  switch (data.typeId) {
+      return (row) => decoder.decode(bytesAt(data, row));
+    case Type.Dictionary:
+      return nestedReader(data, data.dictionary?.data ?? [], entryAt);
+    case Type.Union:
+      return nestedReader(data, data.children, memberAt);
     case Type.List:
     case Type.LargeList:
+    case Type.FixedSizeList:
     case Type.Map:
       return listReader(data);
-    case Type.FixedSizeList: {
-      const item = readerOf(data.children[0]!);
-      const { listSize } = data.type as FixedSizeList;
-      return (row) => Array.from({ length: listSize }, (_, i) => item(row * listSize + i));
-    }
     case Type.Struct:
       return structReader(data);
-    case Type.Union:
-      return unionReader(data);
     default:
-      return undefined;
+      return (row) => Buffer.from(bytesAt(data, row)).toString("base64");
   }
+}
+
+/** A byte order mark at the start of a text is part of it. */
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** @param find locates the value of a row in one of the parts */
+function nestedReader(data: Data, parts: readonly Data[], find: typeof entryAt): Reader {
+  const readers = parts.map(readerOf);
+  const read = (_: Data, at: number, part: number) => readers[part]!(at);
+  return (row) => find(data, row, read);
 }
 
 /** A map is a list of pairs, because its keys may have any type. */
-function listReader({ valueOffsets, children, typeId }: Data): Reader {
-  const [child] = children;
+function listReader(data: Data): Reader {
+  const [child] = data.children;
   const item = readerOf(child!);
-  const [key, value] = typeId === Type.Map ? child!.children.map(readerOf) : [];
-  const itemAt: Reader = key && value ? (at) => [key(at), value(at)] : item;
-  return (row) => {
-    const start = Number(valueOffsets[row]);
-    return Array.from({ length: Number(valueOffsets[row + 1]) - start }, (_, i) => itemAt(start + i));
-  };
+  const [key, value] = data.typeId === Type.Map ? child!.children.map(readerOf) : [];
+  const read = (_: Data, at: number) => (key && value ? [key(at), value(at)] : item(at));
+  return (row) => itemsAt(data, row, read);
 }
 
 function structReader(data: Data): Reader {
   const { children } = data.type as Struct;
   const fields = children.map(({ name }, i) => [name, readerOf(data.children[i]!)] as const);
   return (row) => Object.fromEntries(fields.map(([name, read]) => [name, read(row)]));
-}
-
-function unionReader({ type, typeIds, valueOffsets, children }: Data): Reader {
-  const { mode, typeIdToChildIndex } = type as Union;
-  const readers = children.map(readerOf);
-  return (row) => {
-    const read = readers[typeIdToChildIndex[Number(typeIds[row])]!]!;
-    return read(mode === UnionMode.Dense ? Number(valueOffsets[row]) : row);
-  };
-}
-
-function dictionaryReader({ values, dictionary }: Data): Reader {
-  const chunks = dictionary?.data.map((chunk) => ({ length: chunk.length, read: readerOf(chunk) })) ?? [];
-  return (row) => {
-    let at = Number(values[row]);
-    for (const { length, read } of chunks) {
-      if (at < length) return read(at);
-      at -= length;
-    }
-    return null;
-  };
 }
 
 function floatReader(data: Data): Reader {
@@ -176,12 +129,9 @@ function shortestFloat32(value: number): number {
   return value;
 }
 
-function decimalText({ values, stride, type }: Data, row: number): string {
-  let digits = 0n;
-  for (let word = stride - 1; word >= 0; word--)
-    digits = (digits << 32n) | BigInt(values[row * stride + word]);
-  digits = BigInt.asIntN(stride * 32, digits);
-  const { scale } = type as Decimal;
+function decimalText(data: Data, row: number): string {
+  const digits = decimalAt(data, row);
+  const { scale } = data.type as Decimal;
   if (scale <= 0) return String(digits * 10n ** BigInt(-scale));
   const text = String(digits < 0n ? -digits : digits).padStart(scale + 1, "0");
   return `${digits < 0n ? "-" : ""}${text.slice(0, -scale)}.${text.slice(-scale)}`;

@@ -1,8 +1,9 @@
 /** Converts the rows that the engine returns to the types of a table. */
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { FileError } from "@khonsu/files";
 import { fitRows } from "@khonsu/files/values";
-import { type Data, DataType, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { type Data, DataType, Field, type RecordBatch, Schema } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { quotedName } from "../text/quote.ts";
 
@@ -43,11 +44,7 @@ export function batchFromColumns(
   length: number,
   metadata?: Map<string, string>,
 ): RecordBatch {
-  const type = new Struct([...fields]);
-  return new RecordBatch(
-    new Schema([...fields], metadata),
-    makeData({ type, length, nullCount: 0, children }),
-  );
+  return uncheckedBatch(new Schema([...fields], metadata), children, length);
 }
 
 /** A batch of columns whose names do not matter. */

@@ -1,6 +1,7 @@
 /** Rows in the form in which the engine takes them. */
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
-import { type Data, Field, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
+import { type Data, Field, type RecordBatch, Schema, Utf8 } from "apache-arrow";
 import { type Column, isZonedNanos } from "./columns.ts";
 
 /** Rows are loaded in pieces of about this size. */
@@ -25,11 +26,7 @@ export function selected(
 ): RecordBatch {
   const children = positions.map((i) => (columns[i]!.isText ? textOf(batch, i) : batch.data.children[i]!));
   const fields = positions.map((i, at) => new Field(`c${i}`, children[at]!.type, true));
-  const schema = new Schema(fields);
-  return new RecordBatch(
-    schema,
-    makeData({ type: new Struct(fields), length: batch.numRows, nullCount: 0, children }),
-  );
+  return uncheckedBatch(new Schema(fields), children, batch.numRows);
 }
 
 function textOf(batch: RecordBatch, column: number): Data {

@@ -1,5 +1,7 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
+
 import type { CommitTimestamp, MaybePromise } from "@khonsu/core";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { batchTableOf } from "@khonsu/core/tables";
 import { sameSchema, toRecordBatch } from "@khonsu/core/values";
 import {
@@ -8,9 +10,8 @@ import {
   Field,
   Int32,
   makeData,
-  RecordBatch,
+  type RecordBatch,
   Schema,
-  Struct,
   TimeMicrosecond,
   TimestampMicrosecond,
   TimeUnit,
@@ -131,9 +132,5 @@ function withKey(key: string, batch: RecordBatch): RecordBatch {
     data: new Int32Array(length),
     dictionary: vectorFromArray([key], new Utf8()),
   });
-  const children = [keys, ...batch.data.children];
-  return new RecordBatch(
-    schema,
-    makeData({ type: new Struct(schema.fields), length, nullCount: 0, children }),
-  );
+  return uncheckedBatch(schema, [keys, ...batch.data.children], length);
 }

@@ -5,7 +5,7 @@ import { asBytes, build, newArray } from "../../arrow/build-data.ts";
 import { assertAddressable } from "../../arrow/copy-buffers.ts";
 import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
 import { hasLargeOffsets } from "../../arrow/layout.ts";
-import { integerOfWords } from "../../row-codec/column-types.ts";
+import { integerOfWords } from "../../arrow/read-column.ts";
 import { byteString, bytesOfCell, type Cell, copyByteString } from "./cell.ts";
 
 /** How a chunk keeps the cells of a column that it has written. */

@@ -1,14 +1,6 @@
 /** Builds the small tables that describe a database, from plain values. */
-import {
-  type Data,
-  type DataType,
-  Field,
-  makeData,
-  RecordBatch,
-  Schema,
-  Struct,
-  vectorFromArray,
-} from "apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
+import { type Data, type DataType, Field, Schema, vectorFromArray } from "apache-arrow";
 import type { Rows } from "../../flight-source.ts";
 
 export function required(name: string, type: DataType): Field {
@@ -36,9 +28,7 @@ export function rowsFrom(schema: Schema, rows: readonly (readonly unknown[])[]):
 
 export function rowsOfColumns(schema: Schema, length: number, children: readonly Data[]): Rows {
   if (length === 0) return { schema, batches: [] };
-  const type = new Struct(schema.fields);
-  const data = makeData({ type, length, nullCount: 0, children: [...children] });
-  return { schema, batches: [new RecordBatch(schema, data)] };
+  return { schema, batches: [uncheckedBatch(schema, children, length)] };
 }
 
 /** At least one value. */

@@ -2,7 +2,9 @@
  * Copies vectors of the engine into Arrow columns. The engine frees a chunk when its JavaScript wrapper is
  * collected.
  */
+
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
+import { bitsOf, bytesColumn, isBitSet } from "@khonsu/core/internal";
 import { uuidOfDigits } from "@khonsu/core/values";
 import {
   Type as ArrowType,
@@ -28,7 +30,11 @@ export function readVector(vector: Vector, logical: LogicalType, type: DataType,
     case Type.SQLNULL:
       return makeData({ type: type as never, length });
     case Type.BOOLEAN:
-      return makeData({ type, ...common, data: bitsOf(duckdb.vector_get_data(vector, length)) } as never);
+      return makeData({
+        type,
+        ...common,
+        data: bitsOf(duckdb.vector_get_data(vector, length), Boolean),
+      } as never);
     case Type.VARCHAR:
     case Type.BLOB:
       return makeData({
@@ -98,13 +104,7 @@ function countBits(bitmap: Uint8Array, length: number): number {
 }
 
 function isNull(bitmap: Uint8Array | undefined, row: number): boolean {
-  return bitmap !== undefined && ((bitmap[row >> 3]! >> (row & 7)) & 1) === 0;
-}
-
-function bitsOf(bytes: Uint8Array): Uint8Array {
-  const bits = new Uint8Array(Math.ceil(bytes.length / 64) * 8);
-  for (let row = 0; row < bytes.length; row++) if (bytes[row] !== 0) bits[row >> 3]! |= 1 << (row & 7);
-  return bits;
+  return bitmap !== undefined && !isBitSet(bitmap, row);
 }
 
 function readFixed(vector: Vector, type: DataType, length: number): ArrayBufferView {
@@ -144,10 +144,8 @@ function readUuids(vector: Vector, length: number): readonly string[] {
 }
 
 function textData(type: DataType, common: Common, texts: readonly string[]): Data {
-  const encoded = texts.map((text) => Buffer.from(text));
-  const valueOffsets = new Int32Array(texts.length + 1);
-  for (const [row, { length }] of encoded.entries()) valueOffsets[row + 1] = valueOffsets[row]! + length;
-  return makeData({ type, ...common, valueOffsets, data: Buffer.concat(encoded) } as never);
+  const pieces = texts.map((text, row) => (isNull(common.nullBitmap, row) ? null : Buffer.from(text)));
+  return bytesColumn(type, pieces);
 }
 
 /** The engine stores a decimal number in 2, 4, 8 or 16 bytes, by its precision. */

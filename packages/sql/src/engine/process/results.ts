@@ -1,7 +1,9 @@
 /** Runs statements and returns their results in pieces, one for each request. */
+
 import duckdb, { type LogicalType, type PreparedStatement, type Result } from "@duckdb/node-bindings";
 import { concatBatches } from "@khonsu/core";
-import { makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
+import { type RecordBatch, Schema } from "apache-arrow";
 import { batchBytes, batchFrom, schemaBytes } from "../arrow-stream.ts";
 import { INLINE_TABLE, type Piece, type Requests, type Responses } from "../protocol.ts";
 import { bindParameters } from "./bind-parameters.ts";
@@ -159,10 +161,10 @@ async function pieceOf(running: Running): Promise<Piece> {
     const children = types.map((type, i) =>
       readVector(duckdb.data_chunk_get_vector(chunk, i), type, schema.fields[i]!.type, length),
     );
-    const data = makeData({ type: new Struct(schema.fields), length, nullCount: 0, children });
-    batches.push(new RecordBatch(schema, data));
+    const batch = uncheckedBatch(schema, children, length);
+    batches.push(batch);
     rows += length;
-    bytes += data.byteLength;
+    bytes += batch.data.byteLength;
   }
   return { rows: batches.length === 0 ? schemaBytes(schema) : batchBytes(concatBatches(batches)), isLast };
 }

@@ -1,0 +1,15 @@
+/** `@khonsu/core/internal`: what only the packages of Khonsu use. It may change in any release. */
+export { isBitSet } from "./arrow/bitmap.ts";
+export {
+  bitsOf,
+  bytesColumn,
+  dictionaryColumn,
+  fixedColumn,
+  listColumn,
+  setDecimal,
+  structColumn,
+  uncheckedBatch,
+} from "./arrow/build-column.ts";
+export type { BufferArray } from "./arrow/build-data.ts";
+export { nullColumn } from "./arrow/null-column.ts";
+export { bytesAt, decimalAt, entryAt, itemsAt, memberAt } from "./arrow/read-column.ts";
