@@ -1,4 +1,4 @@
-/** The expectations are what release 0.3.0 does. */
+/** The expectations are what release 0.1.0+3 does. */
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { optional, rowType } from "./index.ts";
