@@ -5,7 +5,6 @@ import { SharedKhonsu } from "@khonsu/threads";
 import { connectCluster } from "@khonsu/transport-connect";
 import { Int32 } from "apache-arrow";
 import { expect, expectTypeOf, test } from "vitest";
-import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 
 const Show = rowType(
@@ -31,7 +30,7 @@ test("embedded and shared stores are a Store, which SQL accepts", async () => {
 });
 
 test("the client of a cluster is a Store, with typed index values", async () => {
-  const cluster = await LocalCluster.open(1, CALM);
+  const cluster = await LocalCluster.open(1);
   try {
     const client = await connectCluster({ addresses: [cluster.node(1).address] });
     await client.transact((tx) => tx.defineTable("shows", Show));

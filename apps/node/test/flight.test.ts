@@ -9,7 +9,6 @@ import { all, pathOf, toFlightData, toTable } from "../../../packages/flight/tes
 import { connectFlight } from "../../../packages/flight/test/serve-flight.ts";
 import { descriptorOf, SqlClient } from "../../../packages/flight/test/sql-client.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
-import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 
 const TOKEN = "a-token-of-some-length";
@@ -21,7 +20,7 @@ let client: SqlClient;
 beforeAll(async () => {
   const tokens = join(directory.path, "tokens.json");
   writeFileSync(tokens, JSON.stringify({ tokens: [{ name: "tests", token: TOKEN }] }));
-  cluster = await LocalCluster.open(1, { ...CALM, tokens, limits: { messageBytes: 2 ** 20 } });
+  cluster = await LocalCluster.open(1, { tokens, limits: { messageBytes: 2 ** 20 } });
   connection = connectFlight(`http://${cluster.node(1).address}`);
   client = new SqlClient(connection.client, { authorization: `Bearer ${TOKEN}` });
 });

@@ -8,7 +8,6 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
-import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";
 
@@ -33,7 +32,7 @@ beforeAll(async () => {
   const tokens = place("tokens.json");
   writeFileSync(tokens, JSON.stringify({ tokens: [{ name: "cli", token: TOKEN }] }));
   const tls = { certificate: place("cert.pem"), key: place("key.pem") };
-  cluster = await LocalCluster.open(1, { ...CALM, tls, tokens });
+  cluster = await LocalCluster.open(1, { tls, tokens });
 });
 afterAll(async () => {
   await cluster.close();
@@ -83,9 +82,10 @@ test.each([
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   if (line === undefined) {
     // The watch has begun once it prints a change.
-    const writes = setInterval(() => void khonsu("put", "w", "-", ...SECURED), 3000);
-    expect((await lines.next()).value).toContain('"key":"w"');
-    clearInterval(writes);
+    let hasPrinted = false;
+    const first = lines.next().finally(() => (hasPrinted = true));
+    while (!hasPrinted) await khonsu("put", "w", "-", ...SECURED);
+    expect((await first).value).toContain('"key":"w"');
   } else expect((await lines.next()).value).toMatch(line);
   child.kill("SIGINT");
   expect(await closed).toEqual([0, null]);

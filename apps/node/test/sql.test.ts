@@ -10,7 +10,6 @@ import { NodeTransaction, runOnNode } from "../src/client/sql/node-statements.ts
 import { runPrompt } from "../src/client/sql/prompt.ts";
 import { openShell } from "../src/client/sql/shell.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
-import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";
 
@@ -20,7 +19,7 @@ const sql = (input: string, ...args: string[]) =>
 
 afterAll(() => cluster.close());
 beforeAll(async () => {
-  cluster = await LocalCluster.open(1, CALM);
+  cluster = await LocalCluster.open(1);
   const env = { KHONSU_ADDRESS: cluster.nodes[0]!.address };
   await quickKhonsu({ env, input: "id,name\n1,Ada\n2,Grace\n" }, "put", "people/all", "-");
 });

@@ -11,7 +11,7 @@ test("the README example runs unchanged and commits", async () => {
     .replace("@khonsu/2pc", source("index.ts"));
   const log = vi.spyOn(console, "log").mockImplementation(() => {});
   const end = "\nexport const balances = accounts.map(({ balance }) => balance);";
-  const run = await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(example + end)}`);
+  const run = await import(`data:text/javascript,${encodeURIComponent(example + end)}`);
   expect(log.mock.calls).toEqual([["committed"]]);
   expect(run.balances).toEqual([70, 130]);
   log.mockRestore();

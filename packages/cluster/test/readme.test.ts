@@ -7,7 +7,7 @@ test("the standalone shard example runs unchanged", async () => {
   const { href } = new URL("../src/internal.ts", import.meta.url);
   const example = /```js\n(import .*?)```/s.exec(readme)![1]!.replace("@khonsu/cluster/internal", href);
   const end = "\nexport { hash, read, status };";
-  const run = await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(example + end)}`);
+  const run = await import(`data:text/javascript,${encodeURIComponent(example + end)}`);
   expect(run.status).toEqual({ kind: "committed", value: { timestamp: 1, ignored: [] } });
   expect(run.read).toMatchObject({ kind: "read", at: 1, entries: [{ key: "greeting", version: 1 }] });
   expect(run.hash).toBe(HASH);

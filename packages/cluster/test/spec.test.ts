@@ -84,7 +84,7 @@ test("every invariant has a scenario", () => {
   const files = [
     ...readdirSync(`${PACKAGE}scenarios`).map((name) => `${PACKAGE}scenarios/${name}`),
     ...filesUnder(`${PACKAGE}src`).filter((name) => name.endsWith(".test.ts")),
-    ...["rules", "starvation", "large-entries"].map(
+    ...["rules", "starvation.long", "large-entries.long"].map(
       (name) => `${ROOT}packages/testkit/src/simulator/cluster/${name}.test.ts`,
     ),
   ];

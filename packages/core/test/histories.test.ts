@@ -10,7 +10,7 @@ import type { IsolationLevel } from "../src/index.ts";
 import { histories } from "./histories/action.ts";
 import { HistoryRunner, type Totals } from "./histories/runner.ts";
 
-const RUNS = Number(process.env.KHONSU_HISTORIES ?? howMany(40, 400));
+const RUNS = howMany(40, 400);
 const ALL: readonly IsolationLevel[] = ["read-committed", "repeatable-read", "serializable"];
 
 test.each([

@@ -16,7 +16,7 @@ test("the README example runs unchanged and prints the documented output", async
   const file = join(directory, "example.ts");
   writeFileSync(file, source);
   try {
-    await import(/* @vite-ignore */ file);
+    await import(file);
     expect(log.mock.calls).toEqual([
       ["code: utf8, kind: utf8, height: float64"],
       [{ code: "007", kind: "Oak", height: 2.5 }],

@@ -19,7 +19,7 @@ test("the example of the README serves its rows", async () => {
     .replace("listen(8815)", 'listen(0, "127.0.0.1")');
   writeFileSync(file, source);
   try {
-    const { server }: { server: Http2Server } = await import(/* @vite-ignore */ file);
+    const { server }: { server: Http2Server } = await import(file);
     if (!server.listening) await once(server, "listening");
     const { port } = server.address() as AddressInfo;
     const { client, disconnect } = connectFlight(`http://127.0.0.1:${port}`);

@@ -7,7 +7,7 @@ test("the README example runs unchanged and moves replicas to the joining node",
   const example = /```ts\n(.*?)```/s.exec(readme)![1]!;
   const source = example.replace("@khonsu/hash-ring", new URL("../src/index.ts", import.meta.url).href);
   const log = vi.spyOn(console, "log").mockImplementation(() => {});
-  await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(source)}`);
+  await import(`data:text/javascript,${encodeURIComponent(source)}`);
   expect(log.mock.calls.some(([line]) => /^shard \d+: add node 4$/.test(line))).toBe(true);
   log.mockRestore();
 });

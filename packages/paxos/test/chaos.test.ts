@@ -12,7 +12,7 @@ import { Cluster, propose } from "./cluster.ts";
  */
 const IDS = [1, 2, 3].map((node) => replicaId(node));
 const GROUP: Configuration = { voters: IDS, learners: [], retired: [], quorums: "majority" };
-const RUNS = Number(process.env.KHONSU_CHAOS_RUNS ?? howMany(20, 60));
+const RUNS = howMany(20, 60);
 const FIRST = Number(process.env.KHONSU_SEED ?? 1);
 
 function run(seed: number): { cluster: Cluster; proposed: number } {

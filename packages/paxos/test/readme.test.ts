@@ -13,11 +13,9 @@ test("the README example runs unchanged: three replicas decide and read", async 
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   try {
     let isDone = false;
-    const run = import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(example)}`).finally(
-      () => {
-        isDone = true;
-      },
-    );
+    const run = import(`data:text/javascript,${encodeURIComponent(example)}`).finally(() => {
+      isDone = true;
+    });
     while (!isDone) {
       await vi.advanceTimersByTimeAsync(1);
       await new Promise<void>((resolve) => setImmediate(resolve));

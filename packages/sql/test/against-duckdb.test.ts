@@ -1,6 +1,6 @@
 /**
  * Generated statements give the results of plain DuckDB on the same rows (SQ-1, SQ-2). `KHONSU_SEED` is
- * the first seed and `KHONSU_SQL_SEEDS` their number.
+ * the first seed.
  */
 
 import { howMany } from "@khonsu/properties/how-many";
@@ -15,7 +15,7 @@ import { generateTable } from "./duckdb/tables.ts";
 import { fixture } from "./fixture.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED);
-const SEEDS = Number(process.env.KHONSU_SQL_SEEDS ?? howMany(6, 30));
+const SEEDS = howMany(6, 30);
 const STATEMENTS = 12;
 
 const { db, session } = await fixture();

@@ -11,7 +11,7 @@ test("the example of the README runs as it stands, and prints what it says", asy
   const file = join(directory, "example.ts");
   writeFileSync(file, example.replace("@khonsu/sql", "../../src/index.ts"));
   try {
-    await import(/* @vite-ignore */ file);
+    await import(file);
     expect(log.mock.calls).toEqual([[[{ carrier: "AA", delay: 15n }]], [[{ total: 22n }]]]);
   } finally {
     log.mockRestore();

@@ -1,7 +1,6 @@
 /**
  * Kills a process with SIGKILL while it commits, at a moment that a seed chooses, and opens its store again.
- * Every acknowledged step must survive, in order, and no transaction may be partially applied. KHONSU_KILLS
- * sets the number of kills, and KHONSU_SEED the seed.
+ * Every acknowledged step must survive, in order, and no transaction may be partially applied.
  */
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -13,7 +12,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { acknowledged, auditAt, runChild } from "./child.ts";
 import { WORKERS } from "./ledger.ts";
 
-const KILLS = Number(process.env.KHONSU_KILLS ?? howMany(2, 100));
+const KILLS = howMany(2, 100);
 const SEED = process.env.KHONSU_SEED ?? "1";
 /** Children that run concurrently. */
 const LANES = 2;

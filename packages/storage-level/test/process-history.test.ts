@@ -16,7 +16,7 @@ import { expect, test } from "vitest";
 import { builtProgram } from "../../../tools/one-package/src/built-program.ts";
 
 const SEED = process.env.KHONSU_SEED ?? "1";
-const KILLS = Number(process.env.KHONSU_HISTORY_KILLS ?? howMany(2, 12));
+const KILLS = howMany(2, 12);
 const TRANSACTIONS = 150 * KILLS;
 
 /** A store that is restarted after each kill. */

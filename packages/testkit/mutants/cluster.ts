@@ -1,8 +1,8 @@
 // Mutants that drop the rules of docs/internals/spec/transactions.md one at a time from the product's code.
-// `pnpm mutants cluster` shows which of them the simulation of a whole cluster notices.
+// `pnpm test:long mutants/cluster` shows which of them the simulation of a whole cluster notices.
 //
-// The model of `pnpm mutants shard` runs many more and much smaller histories, and notices every mutant.
-// There the rules for clients are dropped from the model's own clients.
+// The model of `pnpm test:long mutants/shard` runs many more and much smaller histories, and notices every
+// mutant. There the rules for clients are dropped from the model's own clients.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 import { shardMutants } from "./shard.ts";
@@ -42,6 +42,14 @@ const PROFILES: readonly (readonly [prefix: string, profile: string])[] = [
   ["tx-22-", "committed"],
   ["tx-24-", "committed"],
   ["tx-26-", "resolved"],
+];
+
+/** Only the model notices these. docs/internals/mutants.md says what the simulator lacks. */
+const KNOWN_GAPS: readonly string[] = [
+  "tx-1-zombie-prepare",
+  "tx-7-range-write",
+  "tx-18-expired-is-harmless",
+  "tx-20-later-version-stands",
 ];
 
 const cluster = (file: string) => `packages/cluster/src/${file}`;
@@ -265,7 +273,9 @@ export const clusterMutants: MutantSuite = {
     seedsMax: 400,
     minutesMax: 2,
   },
-  mutants: [...shardMutants.mutants.filter(isOfProduct).map(forCluster), ...CLIENTS],
+  mutants: [...shardMutants.mutants.filter(isOfProduct).map(forCluster), ...CLIENTS].filter(
+    ({ name }) => !KNOWN_GAPS.includes(name),
+  ),
 };
 
 function isOfProduct({ also = [], file }: Mutant): boolean {

@@ -1,5 +1,5 @@
-// Mutants that drop the rules of docs/internals/spec/key-migration.md one at a time. `pnpm mutants
-// migrations` runs random migrations between shards under transfers, scans and watches over each one.
+// Mutants that drop the rules of docs/internals/spec/key-migration.md one at a time. `pnpm test:long
+// mutants/migrations` runs random migrations between shards under transfers, scans and watches over each one.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 

@@ -1,7 +1,7 @@
-// Typical bugs of a Multi-Paxos, planted in `@khonsu/paxos` one at a time. `pnpm mutants paxos` shows that
-// the simulator notices each one.
+// Typical bugs of a Multi-Paxos, planted in `@khonsu/paxos` one at a time. `pnpm test:long mutants/paxos`
+// shows that the simulator notices each one.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
 const source = (file: string) => `packages/paxos/src/${file}`;
 
@@ -126,7 +126,7 @@ const proposerMutants: readonly Mutant[] = [
   },
   {
     name: "stale-promise-counted",
-    profile: "late-copies",
+    trial: vitestTrial(1, { root: "paxos", args: "phase-1-proposer" }),
     description: "A promise of any ballot counts for the present one.",
     file: source("election/phase-1-proposer.ts"),
     search: "if (!sameBallot(message.ballot, this.ballot)) return false;",
@@ -194,7 +194,7 @@ const leaderMutants: readonly Mutant[] = [
   },
   {
     name: "learned-contradicted",
-    profile: "late-copies",
+    trial: vitestTrial(1, { root: "paxos", args: "test/replaced-leader" }),
     description: "A replaced leader's proposal for a learned slot counts as a second history.",
     file: source("replication/acceptor.ts"),
     search: "if (isLearned) return;",
@@ -387,7 +387,7 @@ const electionMutants: readonly Mutant[] = [
   },
   {
     name: "healthy-leader-disturbed",
-    profile: "one-way-link",
+    trial: vitestTrial(1, { root: "paxos", args: "test/election" }),
     description: "A voter that gets no heartbeats takes over, although the others report that they do.",
     file: source("election/leader-election.ts"),
     search: "if (this.replies.get(voter)?.heartbeat.healthy === true) return false;",

@@ -1,5 +1,5 @@
 // Bugs in rescues, in replicas that replay their log, and in the rules that keep a shard available.
-// `pnpm mutants recovery` shows that the tests notice each one.
+// `pnpm test:long mutants/recovery` shows that the tests notice each one.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 

@@ -1,5 +1,6 @@
 // Mutants that drop the rules for single rows of a table one at a time (TX-37, TX-39, and RW-1 to RW-9 of
-// docs/internals/spec/isolation.md). `pnpm mutants rows` shows that the tests of the shard notice each one.
+// docs/internals/spec/isolation.md). `pnpm test:long mutants/rows` shows that the tests of the shard notice
+// each one.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 

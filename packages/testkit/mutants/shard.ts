@@ -1,6 +1,6 @@
 // Mutants that drop the rules of docs/internals/spec/transactions.md one at a time from the shard, from the
-// outcome table, or from the clients of the model. `pnpm mutants shard` shows that the randomised model of
-// packages/cluster notices each one.
+// outcome table, or from the clients of the model. `pnpm test:long mutants/shard` shows that the randomised
+// model of packages/cluster notices each one.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 

@@ -1,5 +1,5 @@
-// Mutants that drop the rules of docs/internals/spec/uploads.md one at a time. `pnpm mutants uploads` runs
-// the tests of uploads in the simulator over each one.
+// Mutants that drop the rules of docs/internals/spec/uploads.md one at a time. `pnpm test:long
+// mutants/uploads` runs the tests of uploads in the simulator over each one.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 

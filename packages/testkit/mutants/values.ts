@@ -1,6 +1,6 @@
 // Mutants that reintroduce bugs which only real values reveal (TX-38, TX-40 to TX-42 of
-// docs/internals/spec/transactions.md). `pnpm mutants values` shows that the simulation of a cluster notices
-// each one.
+// docs/internals/spec/transactions.md). `pnpm test:long mutants/values` shows that the simulation of a
+// cluster notices each one.
 
 import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 

@@ -22,5 +22,8 @@ export const testConfig = defineConfig({
     // The test files of a worker share their modules. With a process for each file, loading modules would
     // take most of the time.
     isolate: false,
+    // Node loads the sources itself, as it does for users. Vite would turn each use of an import into a call
+    // of a getter, which makes the tests take a third longer.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
   },
 });

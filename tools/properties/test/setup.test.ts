@@ -65,8 +65,11 @@ test.runIf(isLong)("each repetition has its own seed, and a test without a prope
   expect(run({ KHONSU_SEED: printed[2] }).drawn[0]).toBe(drawn[2]);
 });
 
-test("no test starts after the time limit", () => {
-  expect(run({ KHONSU_PROPERTIES_UNTIL: "1" })).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
+test("no test starts after the time limit, and the run names the file of the skipped tests", () => {
+  const late = run({ KHONSU_PROPERTIES_UNTIL: "1" });
+  expect(late).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
+  expect(late.output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
+  expect(fixed.output).not.toContain("SKIPPED");
 });
 
 test.runIf(isLong)("an invalid seed is rejected", () => {

@@ -11,7 +11,6 @@ import { all, toFlightData } from "../../../../packages/flight/test/flight-data.
 import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts";
 import { commandOf, SqlClient } from "../../../../packages/flight/test/sql-client.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
-import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 
 const token = "r".repeat(20);
@@ -22,7 +21,7 @@ let cluster: LocalCluster;
 beforeAll(async () => {
   const tokens = join(directory.path, "tokens.json");
   writeFileSync(tokens, JSON.stringify({ tokens: [{ name: "viewer", token, readOnly: true }] }));
-  cluster = await LocalCluster.open(1, { ...CALM, tokens });
+  cluster = await LocalCluster.open(1, { tokens });
   await cluster.node(1).transact((tx) => tx.write("t", table));
 });
 afterAll(async () => {

@@ -43,7 +43,6 @@ import { statusPage } from "../../src/page/serve-page.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import type greeter from "../app/greeter.ts";
 import { USERS, userToken, writeUserKey } from "../app/users.ts";
-import { CALM } from "../node/calm.ts";
 import { testPath } from "../run-khonsu.ts";
 import { openCall, type Protocol, type RawCall } from "./raw-call.ts";
 
@@ -181,7 +180,6 @@ async function start(cluster: string, port: number, settings: Partial<NodeConfig
   const bootstrap = [{ node: 1, address: `127.0.0.1:${port}` }];
   const limits = { messageBytes: MESSAGE_BYTES };
   const config = {
-    ...CALM,
     node: 1,
     cluster,
     data: join(directory.path, cluster),

@@ -16,7 +16,6 @@ import { descriptorOf } from "../../../../packages/flight/test/sql-client.ts";
 import { migration } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
 import { TestCluster } from "../../../../packages/testkit/src/simulator/cluster/test-cluster.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
-import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
 import type { BatchMode } from "./program.ts";
@@ -167,7 +166,7 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
 export async function oneNode(
   hasOutside: boolean,
 ): Promise<Subject & { connect(): ReturnType<typeof connectCluster> }> {
-  const cluster = await LocalCluster.open(1, { ...CALM, placement: { shards: 2, delimiter: "/" } });
+  const cluster = await LocalCluster.open(1, { placement: { shards: 2, delimiter: "/" } });
   const directory = new TemporaryDirectory("khonsu-model-");
   const [address, file] = [cluster.node(1).address, join(directory.path, "rows.arrows")];
   const connect = () => connectCluster({ addresses: [address] });

@@ -1,6 +1,6 @@
 /**
  * Settings for clusters whose tests start whole processes sequentially. Leaders keep their role even on a
- * busy machine.
+ * busy machine. A cluster of one node has no rival to fear, and would only start two seconds later.
  */
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 

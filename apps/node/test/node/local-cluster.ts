@@ -61,7 +61,8 @@ export class LocalCluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.stop()));
+    // Otherwise each node would wait for seconds to transfer its leadership to one that stops too.
+    await Promise.all(this.nodes.map((node) => node.stop({ force: true })));
     this.#running.clear();
     await rm(this.#directory, { recursive: true });
   }

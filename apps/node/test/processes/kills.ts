@@ -1,5 +1,5 @@
 /**
- * The long run: `pnpm --filter @khonsu/node run kills [--kills 120] [--seed 1] [--clients 3] [--kinds
+ * The long run: `node apps/node/test/processes/kills.ts [--kills 120] [--seed 1] [--clients 3] [--kinds
  * stop,kill-all]`. It prints a line for each fault on standard error and the report as JSON on standard
  * output. The exit status is 0 only if no condition was violated.
  */

@@ -1,7 +1,6 @@
 /** A node above `limits.memoryPercent` refuses SQL that adds data, and runs SQL that removes it. */
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { runOnNode } from "../../src/client/sql/node-statements.ts";
-import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 
 let cluster: LocalCluster;
@@ -27,7 +26,7 @@ afterAll(async () => {
 });
 beforeAll(async () => {
   vi.spyOn(process, "constrainedMemory").mockReturnValue(2 ** 31);
-  cluster = await LocalCluster.open(1, { ...CALM, limits: { sqlMemoryPercent: 5 } });
+  cluster = await LocalCluster.open(1, { limits: { sqlMemoryPercent: 5 } });
   for (const table of TABLES) await run(`create table ${table} as select range as n from range(20000)`);
   await run("alter table declared add primary key (n)");
   engineLimit = await run("select current_setting('memory_limit')");

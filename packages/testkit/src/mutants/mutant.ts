@@ -15,6 +15,8 @@ export interface Mutant {
   readonly replace: string;
   /** The simulator profile that finds this bug, or the last argument of the command that does. */
   readonly profile?: string;
+  /** Replaces the trial of the suite, if that misses this bug. */
+  readonly trial?: MutantTrial;
   /** Further replacements of the same bug. */
   readonly also?: readonly { readonly file: string; readonly search: string; readonly replace: string }[];
 }
@@ -77,9 +79,9 @@ export function vitestTrial(minutesMax: number, ...runs: readonly VitestRun[]): 
   return { kind: "command", command: ["sh", "-c", commands.join(" && ")], minutesMax };
 }
 
-/** The trial of a suite, with the profile of one mutant. */
-export function trialFor(trial: MutantTrial, { profile }: Mutant): MutantTrial {
-  if (profile === undefined) return trial;
+/** The mutant's own trial, or that of its suite with the mutant's profile. */
+export function trialFor(trial: MutantTrial, { profile, trial: own }: Mutant): MutantTrial {
+  if (own !== undefined || profile === undefined) return own ?? trial;
   return trial.kind === "command"
     ? { ...trial, command: [...trial.command, profile] }
     : { ...trial, profile };

@@ -1,5 +1,5 @@
-// The suites of mutants by name. To add one, create a file under `packages/testkit/mutants/` and add a line
-// here.
+// The suites of mutants by name. To add one, create a file under `packages/testkit/mutants/`, add a line
+// here, and call `testMutants` in a file of `packages/testkit/test/mutants/`.
 
 import type { MutantSuite } from "./mutant.ts";
 
@@ -9,6 +9,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   cluster: async () => (await import("../../mutants/cluster.ts")).clusterMutants,
   comparison: async () => (await import("../../mutants/comparison.ts")).comparisonMutants,
   core: async () => (await import("../../mutants/core.ts")).coreMutants,
+  engine: async () => (await import("../../mutants/engine.ts")).engineMutants,
   functions: async () => (await import("../../mutants/functions.ts")).functionsMutants,
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
   recovery: async () => (await import("../../mutants/recovery.ts")).recoveryMutants,
@@ -26,7 +27,6 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
 export const suiteNames: readonly string[] = Object.keys(loaders);
 
 export async function loadSuite(name: string): Promise<MutantSuite> {
-  if (name === "shifts") return loadSuite("migrations"); // The suite's former name.
   const load = Object.hasOwn(loaders, name) ? loaders[name] : undefined;
   if (load === undefined)
     throw new RangeError(`Cannot find the mutants of ${name}: there are ${suiteNames.join(", ")}`);

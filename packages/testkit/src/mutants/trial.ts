@@ -18,30 +18,29 @@ export interface Verdict {
    */
   readonly by: string;
   readonly message: string;
-  readonly seconds: number;
 }
 
 /** @param seedsMax uses fewer seeds than the suite allows, for a quick check */
 export function runTrial(root: string, trial: MutantTrial, base: string, seedsMax?: number): Verdict {
-  const startMs = Date.now();
   const command =
     trial.kind === "command"
       ? trial.command
       : simulatorCommand(root, trial, base, seedsMax ?? trial.seedsMax);
   const result = spawnSync(command[0], command.slice(1), {
     cwd: root,
+    // A trial chooses the size of its tests itself.
+    env: { ...process.env, KHONSU_LONG: undefined },
     encoding: "utf8",
     maxBuffer: 64 * 1024 * 1024,
     timeout: (trial.minutesMax + 1) * 60_000,
   });
-  const seconds = (Date.now() - startMs) / 1_000;
   if (result.error !== undefined && result.status === null) {
-    return { caught: true, seeds: undefined, by: "timeout", message: result.error.message, seconds };
+    return { caught: true, seeds: undefined, by: "timeout", message: result.error.message };
   }
-  if (trial.kind === "simulator") return simulatorVerdict(result.stdout, result.stderr, seconds);
+  if (trial.kind === "simulator") return simulatorVerdict(result.stdout, result.stderr);
   const message = result.stderr.trim().split("\n").at(-1) ?? "";
   const by = failedTest(result.stderr) ?? (result.status === 0 ? "nothing" : message);
-  return { caught: result.status !== 0, seeds: casesRun(result.stderr), by, message, seconds };
+  return { caught: result.status !== 0, seeds: casesRun(result.stderr), by, message };
 }
 
 /** The first test that vitest reports as failed. */
@@ -87,21 +86,21 @@ interface SimulatorReport {
  * The verdict for a simulator that ended with an error that nothing awaited. A syntax error comes from the
  * mutant itself and is not a verdict.
  */
-function crashVerdict(stderr: string, seconds: number): Verdict {
+function crashVerdict(stderr: string): Verdict {
   const thrown = /^(?:\[?)(\w*(?:Error|Violation|Failure))\b.*$/m.exec(stripVTControlCharacters(stderr));
   const code = /\bcode: '(KHONSU_\w+)'/.exec(stderr)?.[1];
   if (thrown === null || thrown[1] === "SyntaxError")
     throw new Error(`Cannot judge a mutant: the simulator did not report.\n${stderr.slice(-2_000)}`);
   const by = `crash ${code ?? thrown[1]}`;
-  return { caught: true, seeds: undefined, by, message: thrown[0], seconds };
+  return { caught: true, seeds: undefined, by, message: thrown[0] };
 }
 
-function simulatorVerdict(stdout: string, stderr: string, seconds: number): Verdict {
+function simulatorVerdict(stdout: string, stderr: string): Verdict {
   let report: SimulatorReport;
   try {
     report = JSON.parse(stdout) as SimulatorReport;
   } catch {
-    return crashVerdict(stderr, seconds);
+    return crashVerdict(stderr);
   }
   const failure = report.failures[0];
   return {
@@ -109,6 +108,5 @@ function simulatorVerdict(stdout: string, stderr: string, seconds: number): Verd
     seeds: report.seeds,
     by: failure === undefined ? "nothing" : `${failure.kind} ${failure.check}`,
     message: failure?.message ?? "",
-    seconds,
   };
 }

@@ -1,4 +1,4 @@
-/** The program of the tabs in `tabs.test.ts`. */
+/** The program of the tabs in `tabs.long.test.ts`. */
 import { tableFromArrays } from "apache-arrow";
 import { type ClusterClient, connectCluster } from "../../src/browser.ts";
 

@@ -1,6 +1,6 @@
 // The profiles of cluster runs. Each profile sets the workload and the faults, so that certain rules of
 // docs/internals/spec/transactions.md matter. Few random histories depend on a given rule; a profile makes
-// them likely. `pnpm mutants cluster` shows that it does.
+// them likely. `pnpm test:long mutants/cluster` shows that it does.
 
 import type { Model } from "../../checkers/index.ts";
 import type { FaultKind } from "../fault.ts";

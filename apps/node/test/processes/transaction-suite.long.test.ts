@@ -1,10 +1,9 @@
 /**
  * Runs the suite of transactions that every store must pass with two clients of a cluster, with three nodes
- * in one process, and in `test:long` also with three processes. The cluster is opened once, and each case
- * begins without keys.
+ * in one process, and with three processes. The cluster is opened once, and each case begins
+ * without keys.
  */
 
-import { someOf } from "@khonsu/properties/how-many";
 import { transactionSuite } from "@khonsu/testkit/transaction-suite";
 import { type ClusterClient, connectCluster } from "@khonsu/transport-connect";
 import { afterAll, beforeAll, describe, test } from "vitest";
@@ -22,7 +21,7 @@ const CLUSTERS: readonly (readonly [string, () => Promise<Served>])[] = [
   ["three processes", () => ProcessCluster.open(3, CALM)],
 ];
 
-for (const [name, open] of someOf(CLUSTERS, 2)) {
+for (const [name, open] of CLUSTERS) {
   describe(name, () => {
     let cluster: Served;
     let clients: ClusterClient[];

@@ -5,7 +5,6 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { constants } from "node:os";
-import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import type { ClusterResults } from "../src/demo/cluster/run.ts";
 import type { Report } from "../src/demo/run.ts";
@@ -44,7 +43,7 @@ test("--json prints the report and nothing else, every check holds, and nothing 
   expect(readdirSync(directory.path)).toEqual([]);
 });
 
-test.runIf(isLong)("the text report describes the kill and the checks", async () => {
+test("the text report describes the kill and the checks", async () => {
   const { status, stdout } = await runKhonsu(...SMALL);
   expect(stdout).toMatch(/Node \d, the leader of \d shards?, is killed with SIGKILL/);
   expect(stdout).toMatch(/Paused +[\d,.]+ ms/);
@@ -53,7 +52,7 @@ test.runIf(isLong)("the text report describes the kill and the checks", async ()
   expect(status).toBe(0);
 });
 
-test.runIf(isLong).each([/^Loading/, /^Killing/])(
+test.each([/^Loading/, /^Killing/])(
   "when interrupted at %s, it leaves neither nodes nor data",
   async (line) => {
     using directory = new TemporaryDirectory("khonsu-demo-test-");

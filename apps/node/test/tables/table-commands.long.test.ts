@@ -10,7 +10,6 @@ import { openEmbedded } from "../../src/client/embedded-store.ts";
 import type { StoreClient } from "../../src/client/store-client.ts";
 import type { ClusterReport } from "../../src/report/cluster-report.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
-import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
 import { testPath } from "../run-khonsu.ts";
@@ -33,7 +32,7 @@ const large = file(
 const lines = file("lines.csv", "order,position,item,code\n1,1,tea,a\n1,2,milk,b\n2,1,tea,c\n");
 
 beforeAll(async () => {
-  cluster = await LocalCluster.open(1, { ...CALM, limits: { messageBytes: 2 ** 20 } });
+  cluster = await LocalCluster.open(1, { limits: { messageBytes: 2 ** 20 } });
 });
 afterAll(async () => {
   await cluster.close();

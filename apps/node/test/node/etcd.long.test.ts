@@ -5,7 +5,6 @@
 
 import { join } from "node:path";
 import { EtcdClient } from "@khonsu/consensus-etcd";
-import { isLong } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test/etcd/etcd-processes.ts";
@@ -79,7 +78,7 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     await expect(startNode({ ...alone, bootstrap, ...settings })).rejects.toMatchObject(refused);
   });
 
-  test.runIf(isLong)("a shard is split while all its keys are being incremented", async () => {
+  test("a shard is split while all its keys are being incremented", async () => {
     const shards = () => cluster.node(2).status().shards.length;
     const before = shards();
     const first = await total(cluster, 2);
@@ -104,7 +103,7 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     });
   });
 
-  test.runIf(isLong)("the log of a shard that was merged away is deleted from etcd", async () => {
+  test("the log of a shard that was merged away is deleted from etcd", async () => {
     const merging = await LocalCluster.open(3, { ...settings, retention: { outcomeMs: 1000 } });
     const client = new EtcdClient({ endpoints: etcd.endpoints });
     const log = `khonsu/${merging.node(1).status().clusterId}/log/3`;

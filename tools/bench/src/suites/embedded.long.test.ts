@@ -3,7 +3,6 @@
  * documented form.
  */
 
-import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { type BenchCase, compare } from "../compare.ts";
 import { silent } from "../progress.ts";
@@ -43,16 +42,13 @@ test("durable: Khonsu, every peer and the limit commit, for one caller and for m
   await expectAllRun("durable", [await durableCase(1, 10, 5), await durableCase(16, 32, 16)]);
 });
 
-test.runIf(isLong)(
-  "failover: killing the leader of each available cluster yields a measured pause",
-  async () => {
-    const { rows, details } = await failover({ quick: true, kills: 1, progress: silent });
-    expect(rows[0]?.subject).toBe("khonsu, three nodes");
-    expect(rows).toHaveLength(details.length);
-    expectWhole(rows);
-    for (const row of details) {
-      expect(row.kills).toBe(1);
-      expect(Number(row["worst pause ms"])).toBeGreaterThan(0);
-    }
-  },
-);
+test("failover: killing the leader of each available cluster yields a measured pause", async () => {
+  const { rows, details } = await failover({ quick: true, kills: 1, progress: silent });
+  expect(rows[0]?.subject).toBe("khonsu, three nodes");
+  expect(rows).toHaveLength(details.length);
+  expectWhole(rows);
+  for (const row of details) {
+    expect(row.kills).toBe(1);
+    expect(Number(row["worst pause ms"])).toBeGreaterThan(0);
+  }
+});

@@ -5,7 +5,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
-import { isLong, someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import type { EmbeddedResults } from "../src/demo/embedded/run.ts";
 import type { Report } from "../src/demo/run.ts";
@@ -28,7 +27,7 @@ test("--json prints the report and nothing else, and every check holds", async (
   expect(report.crews.map(({ broken }) => broken > 0)).toEqual([true, true, false]);
 });
 
-test.runIf(isLong)("the text report lists the checks", async () => {
+test("the text report lists the checks", async () => {
   const { status, stdout } = await runKhonsu(...SMALL);
   expect(status).toBe(0);
   expect(stdout).toMatch(/Write skew +permitted +permitted +prevented/);
@@ -42,7 +41,7 @@ test("a storage that acknowledges before it writes fails the demo", async () => 
   expect(status).toBe(1);
 });
 
-test.runIf(isLong)("a storage that writes partial commits fails the demo", async () => {
+test("a storage that writes partial commits fails the demo", async () => {
   const { status, stdout } = await runKhonsu(
     ...SMALL,
     "--storage",
@@ -65,7 +64,7 @@ test("a storage that fails ends the demo with its reason", async () => {
   expect(status).toBe(1);
 });
 
-test.runIf(isLong)("a kept store is reused, with the data that survived the crash", async () => {
+test("a kept store is reused, with the data that survived the crash", async () => {
   using directory = new TemporaryDirectory("khonsu-demo-test-");
   const place = join(directory.path, "store");
   const first = await runKhonsu(...SMALL, "--dir", place, "--json");
@@ -79,7 +78,7 @@ test.runIf(isLong)("a kept store is reused, with the data that survived the cras
   expect(other.status).toBe(1);
 });
 
-test.each(someOf([/^Killing/, /^Rescheduling/], 2))(
+test.each([/^Killing/, /^Rescheduling/])(
   "when interrupted at %s, it leaves no store behind",
   async (line) => {
     using directory = new TemporaryDirectory("khonsu-demo-test-");

@@ -12,7 +12,7 @@ import { Random } from "./duckdb/random.ts";
 import { fixture } from "./fixture.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED);
-const SEEDS = Number(process.env.KHONSU_SQL_SEEDS ?? howMany(3, 30));
+const SEEDS = howMany(3, 30);
 const STATEMENTS = 30;
 
 const { session } = await fixture();

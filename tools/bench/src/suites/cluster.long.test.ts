@@ -3,7 +3,6 @@
  * only if it is installed.
  */
 
-import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { ClientFork } from "../cluster/client-fork.ts";
 import { etcdCluster } from "../cluster/etcd-cluster.ts";
@@ -35,7 +34,7 @@ async function exercise(
   }
 }
 
-test.runIf(isLong)("three nodes of Khonsu, and their cost of replication", () =>
+test("three nodes of Khonsu, and their cost of replication", () =>
   exercise(khonsuCluster, async (cluster) => {
     const rows = await costOfReplication(cluster, 200);
     expect(rows.map((row) => row["of embedded %"])[0]).toBe(100);
@@ -43,10 +42,9 @@ test.runIf(isLong)("three nodes of Khonsu, and their cost of replication", () =>
     const costs = rows.map((row) => Number(row["CPU µs a write"]));
     for (const cost of costs) expect(cost).toBeGreaterThan(0);
     expect(costs[3]).toBeGreaterThanOrEqual(costs[2]!);
-  }),
-);
+  }));
 
-test.runIf(isLong)("three members of etcd, or a hint on how to install it", async () => {
+test("three members of etcd, or a hint on how to install it", async () => {
   try {
     await exercise(etcdCluster);
   } catch (error) {

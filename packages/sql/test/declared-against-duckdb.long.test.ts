@@ -13,7 +13,7 @@ import { Random } from "./duckdb/random.ts";
 import { fixture } from "./fixture.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED);
-const SEEDS = Number(process.env.KHONSU_SQL_SEEDS ?? howMany(3, 20));
+const SEEDS = howMany(3, 20);
 
 const { session } = await fixture();
 const plain = await PlainDuckDb.open();

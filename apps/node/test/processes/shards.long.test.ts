@@ -3,13 +3,12 @@
  * nodes are killed. That is also how a cluster of an earlier release ends up with one shard.
  */
 
-import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { runUnderLoad } from "./load-run.ts";
 
-test.runIf(isLong)("four shards become one and then two: clients see one history", async () => {
+test("four shards become one and then two: clients see one history", async () => {
   const report = await runUnderLoad(
     {
       seed: "shards",

@@ -12,7 +12,7 @@ import { Random } from "./duckdb/random.ts";
 import { fixture } from "./fixture.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED);
-const SEEDS = Number(process.env.KHONSU_SQL_SEEDS ?? howMany(3, 40));
+const SEEDS = howMany(3, 40);
 
 const { db, session, run } = await fixture();
 const plain = await PlainDuckDb.open();

@@ -4,13 +4,12 @@
  */
 
 import { rm } from "node:fs/promises";
-import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { runUnderLoad } from "./load-run.ts";
 
-test.runIf(isLong)("a node joins, one loses its disk, one is removed: clients see one history", async () => {
+test("a node joins, one loses its disk, one is removed: clients see one history", async () => {
   const report = await runUnderLoad(
     { seed: "members", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },
     async (cluster) => {

@@ -1,7 +1,7 @@
 /**
  * Real processes are killed, paused and restarted under load. Nothing acknowledged is lost, nothing is
- * partially applied, and no transaction stays in doubt. This test kills a few processes. The command
- * `pnpm --filter @khonsu/node run kills` kills over a hundred (docs/internals/testing.md).
+ * partially applied, and no transaction stays in doubt. This test kills a few processes. kills.ts kills
+ * over a hundred.
  */
 
 import { howMany } from "@khonsu/properties/how-many";
@@ -10,7 +10,7 @@ import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKills } from "./kill-run.ts";
 
 const SEED = process.env.KHONSU_SEED ?? "1";
-const KILLS = Number(process.env.KHONSU_KILLS ?? howMany(1, 4));
+const KILLS = howMany(1, 4);
 
 test(`clients of three processes see one history through ${KILLS} kills, with seed ${SEED}`, async () => {
   const report = await runKills({

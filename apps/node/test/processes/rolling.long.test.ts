@@ -4,7 +4,6 @@
  * that they can talk to.
  */
 
-import { howMany, isLong, someOf } from "@khonsu/properties/how-many";
 import { connectCluster } from "@khonsu/transport-connect";
 import type { ProtocolRange } from "@khonsu/transport-connect/internal";
 import { afterEach, expect, test } from "vitest";
@@ -36,9 +35,6 @@ async function restarted(cluster: ProcessCluster, probing: PauseProbe, node: Nod
   await cluster.untilSettled();
 }
 
-/** All nodes in `test:long`, otherwise the first. */
-const restarting = ({ nodes }: ProcessCluster): readonly NodeProcess[] => someOf(nodes, 3);
-
 const othersOf = ({ members }: NodeStatus): MemberStatus[] => members.filter(({ link }) => link !== "self");
 
 /** Waits until every node is linked to every other one with the expected protocol version. */
@@ -60,57 +56,54 @@ test("nodes are restarted one after another: clients see one history", async () 
   const report = await runUnderLoad(
     { seed: "rolling", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },
     async (cluster, probing) => {
-      for (const node of restarting(cluster)) await restarted(cluster, probing, node);
+      for (const node of cluster.nodes) await restarted(cluster, probing, node);
     },
   );
   expectWhole(report);
-  expect(pauses).toHaveLength(howMany(1, 3));
+  expect(pauses).toHaveLength(3);
 });
 
-test.runIf(isLong)(
-  "in a rolling upgrade, a node that skipped a version reports it, and all nodes keep serving",
-  async () => {
-    const report = await runUnderLoad(
-      { seed: "upgrade", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },
-      async (cluster, probing) => {
-        const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
-        const upgraded = new Set<number>();
-        for (const node of [first, second, third]) {
-          await setProtocols(node, BOTH);
-          await restarted(cluster, probing, node);
-          upgraded.add(node.node);
-          await untilLinked(cluster, (a, b) => (upgraded.has(a) && upgraded.has(b) ? 2 : 1));
-        }
+test("in a rolling upgrade, a node that skipped a version reports it, and all nodes keep serving", async () => {
+  const report = await runUnderLoad(
+    { seed: "upgrade", clients: 2, betweenMs: 40, settings: LONG_TIMEOUTS },
+    async (cluster, probing) => {
+      const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
+      const upgraded = new Set<number>();
+      for (const node of [first, second, third]) {
+        await setProtocols(node, BOTH);
+        await restarted(cluster, probing, node);
+        upgraded.add(node.node);
+        await untilLinked(cluster, (a, b) => (upgraded.has(a) && upgraded.has(b) ? 2 : 1));
+      }
 
-        await setProtocols(first, NEW);
-        await restarted(cluster, probing, first);
-        await untilLinked(cluster, () => 2);
+      await setProtocols(first, NEW);
+      await restarted(cluster, probing, first);
+      await untilLinked(cluster, () => 2);
 
-        // This node sees no leader on the other side, so it is not ready. It still serves.
-        await setProtocols(third, OLD);
-        await third.end("SIGTERM");
-        third.start();
-        const versions = /node \d speaks (versions )?1 to 1/i;
-        await cluster.until((status) => {
-          const [one, other] = [first.node, third.node];
-          if (status.node === second.node) return othersOf(status).every(({ link }) => link === "up");
-          const strange = othersOf(status).find(({ node }) => node === one || node === other);
-          return strange?.link !== "up" && versions.test(strange?.linkError ?? "");
-        });
-        for (const node of [first, third]) {
-          expect(node.log).toContain("KHONSU_PROTOCOL_VERSION");
-          expect(node.log).toContain("upgrade the older");
-          await expectServing(node);
-        }
+      // This node sees no leader on the other side, so it is not ready. It still serves.
+      await setProtocols(third, OLD);
+      await third.end("SIGTERM");
+      third.start();
+      const versions = /node \d speaks (versions )?1 to 1/i;
+      await cluster.until((status) => {
+        const [one, other] = [first.node, third.node];
+        if (status.node === second.node) return othersOf(status).every(({ link }) => link === "up");
+        const strange = othersOf(status).find(({ node }) => node === one || node === other);
+        return strange?.link !== "up" && versions.test(strange?.linkError ?? "");
+      });
+      for (const node of [first, third]) {
+        expect(node.log).toContain("KHONSU_PROTOCOL_VERSION");
+        expect(node.log).toContain("upgrade the older");
+        await expectServing(node);
+      }
 
-        await setProtocols(third, BOTH);
-        await restarted(cluster, probing, third);
-        await untilLinked(cluster, (a, b) => (a === b ? 0 : 2));
-      },
-    );
-    expectWhole(report);
-  },
-);
+      await setProtocols(third, BOTH);
+      await restarted(cluster, probing, third);
+      await untilLinked(cluster, (a, b) => (a === b ? 0 : 2));
+    },
+  );
+  expectWhole(report);
+});
 
 /** Expects that a client that is connected only to this node can commit to each shard. */
 async function expectServing({ address }: NodeProcess): Promise<void> {

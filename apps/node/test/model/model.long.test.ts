@@ -1,0 +1,16 @@
+/** Runs the programs of model.test.ts on the other kinds of store and through the other entry points. */
+import { onDisk, oneNode, sharedStore, simulatedCluster } from "./subjects.ts";
+import { testSubject } from "./test-subject.ts";
+
+testSubject("a directory with the built command and a second Arrow", () => onDisk(true), {
+  seeds: 1,
+  length: 80,
+  schemaChanges: 8,
+});
+testSubject("a store shared by threads", sharedStore, { seeds: 2, length: 80, schemaChanges: 8 });
+testSubject("a simulated cluster", simulatedCluster, { seeds: 2, length: 80, schemaChanges: 4 });
+testSubject("one node with Flight and the command line", () => oneNode(true), {
+  seeds: 1,
+  length: 30,
+  schemaChanges: 4,
+});
