@@ -1,9 +1,11 @@
 /**
  * Runs the command line as a separate process, as users do, and returns its two outputs and its exit status.
  */
+
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
 export interface Outcome {
@@ -46,10 +48,18 @@ export async function endKhonsuAt(line: RegExp, env: NodeJS.ProcessEnv, ...args:
     stdio: [...stdio],
   });
   const closed = once(child, "close");
-  for await (const text of createInterface({ input: child.stderr! }))
-    if (line.test(text)) child.kill("SIGTERM");
+  for await (const each of createInterface({ input: child.stderr! }))
+    if (line.test(each)) child.kill("SIGTERM");
   const [status] = await closed;
   return status;
+}
+
+/** Runs a command whose standard output has no reader any more, as behind `head`. */
+export async function runKhonsuUnread(...args: string[]): Promise<Omit<Outcome, "stdout">> {
+  const child = spawn(process.execPath, [MAIN, ...args], { env: khonsuEnvironment() });
+  child.stdout.destroy();
+  const [stderr, [status]] = await Promise.all([text(child.stderr), once(child, "close")]);
+  return { status, stderr };
 }
 
 /** The path of a file beside the tests. */

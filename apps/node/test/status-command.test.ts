@@ -7,7 +7,7 @@ import type { NodeStatus } from "../src/node/node-status.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { sampleReport, sampleStatuses } from "./page/sample-report.ts";
-import { runKhonsu } from "./run-khonsu.ts";
+import { runKhonsu, runKhonsuUnread } from "./run-khonsu.ts";
 
 describe("of a running cluster", () => {
   let cluster: LocalCluster;
@@ -15,6 +15,12 @@ describe("of a running cluster", () => {
     cluster = await LocalCluster.open(3, CALM);
   });
   afterAll(() => cluster.close());
+
+  test("commands, even a watch, end without an error if the reader of their output has gone", async () => {
+    const watch = ["status", "--watch", "--address", cluster.node(1).address];
+    for (const args of [["help", "put"], watch])
+      expect(await runKhonsuUnread(...args)).toEqual({ status: 0, stderr: "" });
+  });
 
   test("reports nodes, shards, leaders and lag, with status 0 while all are ready and 1 otherwise", async () => {
     const address = cluster.node(2).address;

@@ -2,7 +2,9 @@
  * Writes batches to a file or to standard output, in any supported format. A file gets its name only once it
  * is complete.
  */
+
 import { once } from "node:events";
+import { codeOf, messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { type ArrowCompression, arrowBytes } from "./arrow/arrow-write.ts";
@@ -155,16 +157,19 @@ async function* oneSchema(
 /**
  * Writes to standard output at the speed of its reader. If the reader ends early, as `head` does, the output
  * stops without an error.
+ *
+ * @throws FileError `KHONSU_FILE_FAILED`; the errors of `pieces`
  */
 export async function print(
   pieces: AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>,
   terminal: Terminal = process.stdout,
 ): Promise<void> {
-  try {
-    for await (const piece of pieces) {
+  for await (const piece of pieces) {
+    try {
       if (!terminal.write(piece)) await once(terminal, "drain");
+    } catch (error) {
+      if (codeOf(error) === "EPIPE") return;
+      throw new FileError("KHONSU_FILE_FAILED", `Cannot write standard output: ${messageOf(error)}`, error);
     }
-  } catch (error) {
-    if (!(error instanceof Error && "code" in error && error.code === "EPIPE")) throw error;
   }
 }

@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PassThrough } from "node:stream";
+import { PassThrough, Writable } from "node:stream";
 import type { RecordBatch } from "apache-arrow";
 import { afterAll, expect, test } from "vitest";
 import { readBatches } from "../src/source/read-input.ts";
@@ -119,6 +119,15 @@ test("standard output gets a table on a terminal and CSV elsewhere", async () =>
   const table = await output(Object.assign(new PassThrough(), { isTTY: true, columns: 80 }));
   expect(table).toContain("decimal(9, 2)");
   expect(table).toContain("9 rows; 4 columns");
+});
+
+test("a full disk behind standard output is a failure of the file", async () => {
+  const full = Object.assign(new Error("no space left on device"), { code: "ENOSPC", syscall: "write" });
+  const terminal = new Writable({ write: (_piece, _encoding, done) => done(full), highWaterMark: 0 });
+  await expect(writeBatches("-", each(pages), {}, terminal)).rejects.toMatchObject({
+    code: "KHONSU_FILE_FAILED",
+    message: "Cannot write standard output: no space left on device",
+  });
 });
 
 test("a replaced file keeps its permissions, also while it is written and through a symbolic link", async () => {

@@ -1,4 +1,5 @@
 /** `khonsu status`: shows nodes, shards, leaders and lag. */
+import { setTimeout } from "node:timers/promises";
 import { Command } from "commander";
 import { type ConnectionFlags, wholeNumber, withNodes } from "./options.ts";
 
@@ -54,14 +55,9 @@ async function again(show: () => Promise<void>, seconds: number): Promise<void> 
   const { describeFailure } = await import("../failure.ts");
   const interrupted = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => interrupted.abort());
+  process.stdout.once("close", () => interrupted.abort());
   while (!interrupted.signal.aborted) {
     await show().catch((error: unknown) => process.stderr.write(`khonsu: ${describeFailure(error)}\n`));
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, seconds * 1000);
-      interrupted.signal.addEventListener("abort", () => {
-        clearTimeout(timer);
-        resolve();
-      });
-    });
+    await setTimeout(seconds * 1000, undefined, { signal: interrupted.signal }).catch(() => {});
   }
 }
