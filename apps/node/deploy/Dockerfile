@@ -3,9 +3,8 @@ FROM node:24-slim
 
 WORKDIR /opt/khonsu
 COPY packages/*.tgz /tmp/packages/
-# The test kit is only for programs with their own storage or transport. SQL needs DuckDB, which npm leaves
-# out unless it is named.
-RUN rm -f /tmp/packages/khonsu-testkit-*.tgz \
+# A node needs neither the test kit nor React. SQL needs DuckDB, which npm leaves out unless it is named.
+RUN rm -f /tmp/packages/khonsu-testkit-*.tgz /tmp/packages/khonsu-react-*.tgz \
   && npm install --omit=dev --no-audit --no-fund /tmp/packages/*.tgz @duckdb/node-bindings@2.0.0-r.1 \
   && ln -s /opt/khonsu/node_modules/.bin/khonsu /usr/local/bin/khonsu \
   && install -d -o node -g node -m 0700 /var/lib/khonsu \

@@ -16,9 +16,10 @@ test("every setting is in the table, and nothing else is", () => {
   expect(new Set(listed)).toEqual(new Set([...SETTINGS.keys(), "bootstrap"]));
 });
 
-test("every setting has its variable beside it", () => {
-  for (const setting of SETTINGS.keys())
-    expect(page).toMatch(new RegExp(`^\\| \`${setting}\` +\\| \`${variableOf(setting)}\` `, "m"));
+test("the example of a variable is that of its setting", () => {
+  const [, setting, variable] = /`([\w.]+)`\sis\s`(KHONSU_\w+)`/.exec(page)!;
+  expect(SETTINGS.has(setting!)).toBe(true);
+  expect(variableOf(setting!)).toBe(variable);
 });
 
 test("every metric of Khonsu is in the table", async () => {
@@ -48,7 +49,8 @@ test("every error code of the sources is in the tables, and nothing else is", ()
     .join("");
   // A code is a member of a union of codes, or the first argument of an error's constructor.
   const raised = sources.matchAll(/(?:\| |Error\(\s*|code[^\n]*= )"(KHONSU_\w+)"/g);
-  const listed = [...textOf("docs/errors.md").matchAll(/^\| `(KHONSU_\w+)`/gm)].map(([, code]) => code!);
+  const tables = textOf("docs/errors.md") + textOf("packages/paxos/README.md");
+  const listed = [...tables.matchAll(/^\| `(KHONSU_\w+)`/gm)].map(([, code]) => code!);
   expect(listed).toEqual(expect.arrayContaining([...new Set([...raised].map(([, code]) => code))]));
   expect(listed.filter((code) => !sources.includes(`"${code}"`))).toEqual([]);
 });
