@@ -4,7 +4,7 @@
  */
 
 import { once } from "node:events";
-import { codeOf, messageOf } from "@khonsu/core/errors";
+import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { type ArrowCompression, arrowBytes } from "./arrow/arrow-write.ts";
@@ -168,7 +168,7 @@ export async function print(
     try {
       if (!terminal.write(piece)) await once(terminal, "drain");
     } catch (error) {
-      if (codeOf(error) === "EPIPE") return;
+      if ((error as NodeJS.ErrnoException).code === "EPIPE") return;
       throw new FileError("KHONSU_FILE_FAILED", `Cannot write standard output: ${messageOf(error)}`, error);
     }
   }

@@ -121,12 +121,16 @@ test("standard output gets a table on a terminal and CSV elsewhere", async () =>
   expect(table).toContain("9 rows; 4 columns");
 });
 
-test("a full disk behind standard output is a failure of the file", async () => {
-  const full = Object.assign(new Error("no space left on device"), { code: "ENOSPC", syscall: "write" });
-  const terminal = new Writable({ write: (_piece, _encoding, done) => done(full), highWaterMark: 0 });
-  await expect(writeBatches("-", each(pages), {}, terminal)).rejects.toMatchObject({
+test("standard output ends quietly without a reader, and fails on a full disk", async () => {
+  const failing = (code: string) => {
+    const error = Object.assign(new Error(code), { code });
+    const terminal = new Writable({ write: (_piece, _encoding, done) => done(error), highWaterMark: 0 });
+    return writeBatches("-", each(pages), {}, terminal);
+  };
+  await failing("EPIPE");
+  await expect(failing("ENOSPC")).rejects.toMatchObject({
     code: "KHONSU_FILE_FAILED",
-    message: "Cannot write standard output: no space left on device",
+    message: "Cannot write standard output: ENOSPC",
   });
 });
 
