@@ -189,27 +189,20 @@ export class BTree {
     let node = this.#root;
     for (let level = this.#height; ; level--) {
       if (level < prefetchedLevels) this.#prefetch(node);
-      let low = (node << FANOUT_BITS) | (level > 0 ? 1 : 0);
-      const high = (node << FANOUT_BITS) | sizes[node << 1]!;
+      let at = (node << (FANOUT_BITS + 1)) | (level > 0 ? 2 : 0);
+      const end = ((node << FANOUT_BITS) | sizes[node << 1]!) << 1;
       sizes[(node << 1) | 1]! += change;
       // A linear search mispredicts fewer branches than a binary one. It first skips four slots at a time.
-      for (let skipped = 3; ; ) {
-        const slot = (low + skipped) | 0;
-        if (slot < high) {
-          const prefix = prefixes[slot << 1]!;
-          const next = prefixes[(slot << 1) | 1]!;
-          if (prefix < first || (prefix === first && next < second)) {
-            low = (slot + 1) | 0;
-            continue;
-          }
-          if (skipped === 0 && prefix === first && next === second) {
-            low = this.#seekAmongEqual(low, high, level);
-            break;
-          }
-        }
-        if (skipped === 0) break;
-        skipped = 0;
+      for (at = (at + 6) | 0; at < end; at = (at + 8) | 0) {
+        const prefix = prefixes[at]!;
+        if (prefix >= first && (prefix > first || prefixes[at | 1]! >= second)) break;
       }
+      for (at = (at - 6) | 0; at < end; at = (at + 2) | 0) {
+        const prefix = prefixes[at]!;
+        if (prefix >= first && (prefix > first || prefixes[at | 1]! >= second)) break;
+      }
+      const isEqual = at < end && prefixes[at | 1] === second && prefixes[at] === first;
+      const low = isEqual ? this.#seekAmongEqual(at >> 1, end >> 1, level) : at >> 1;
       if (level === 0) {
         this.#path[0] = low;
         this.#leaf = node;
