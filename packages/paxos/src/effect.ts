@@ -93,6 +93,11 @@ export type Effect =
       readonly length: number;
     }
   /**
+   * Requests the stored entries from `first` to `last`, which the driver reports with `entriesRead`. Only a
+   * replica with the option `cachedBytesMax` asks.
+   */
+  | { readonly kind: "readEntries"; readonly to: ReplicaId; readonly first: Slot; readonly last: Slot }
+  /**
    * Restores the state machine from the stored data of `checkpoint`, which is durable and current. The driver
    * reports `restored`. No `decided` is emitted in between, and the next one begins after `checkpoint.slot`.
    */

@@ -5,7 +5,7 @@
  */
 
 import type { WriteId } from "./effect.ts";
-import type { Proposal } from "./log/entry.ts";
+import type { Entry, Proposal } from "./log/entry.ts";
 import type { Slot } from "./log/slot.ts";
 import type { MembershipChange } from "./membership/configuration.ts";
 import type { Message } from "./message.ts";
@@ -67,6 +67,13 @@ export type Input =
       readonly slot: Slot;
       readonly offset: number;
       readonly bytes: Uint8Array | undefined;
+    }
+  /** The response to `readEntries`: the result of `AcceptorStorage.readEntries`. */
+  | {
+      readonly kind: "entriesRead";
+      readonly to: ReplicaId;
+      readonly first: Slot;
+      readonly entries: readonly Entry[];
     }
   /**
    * The response to `restore`. The state machine now holds the checkpoint at `slot`, whose first

@@ -108,7 +108,7 @@ function serviceHandlers(
   MessageHandlers,
   keyof ReturnType<typeof electionHandlers> | keyof ReturnType<typeof consensusHandlers>
 > {
-  const { catchUp, checkpoints, context, checkpointTransfer, leadership, learner, proposals, reads } = roles;
+  const { catchUp, checkpoints, checkpointTransfer, leadership, learner, proposals, reads } = roles;
   return {
     readRequest: (from, { sequence }) => {
       if (leadership.leader !== undefined && !reads.isFull)
@@ -116,10 +116,7 @@ function serviceHandlers(
     },
     readResponse: (_from, { sequence, index }) => reads.onResponse(sequence, index),
     fetch: (from, message) => {
-      if (catchUp.isResponding(from, message)) return;
-      const response = catchUp.respond(from, message);
-      if (response !== undefined) context.outbox.send(from, response);
-      else checkpoints.offer(from);
+      if (!catchUp.isResponding(from, message) && !catchUp.respond(from, message)) checkpoints.offer(from);
     },
     learn: (from, message) => onLearn(roles, from, message),
     checkpointOffer: (from, { checkpoint, decided }) => {

@@ -107,6 +107,12 @@ export interface ReplicaOptions extends Partial<ReplicaLimits> {
   /** A replica of higher priority wins an election over one of lower priority. At least 0. Default 0. */
   readonly priority?: number;
   readonly lease?: Partial<LeaseOptions>;
+  /**
+   * The bytes of applied entries that stay in memory. Older ones are read from the disk for a replica that
+   * lags. Each entry counts 1 KiB more than its command. Default: all stay, or 1 MiB under a `Driver` whose
+   * storage has `readEntries`.
+   */
+  readonly cachedBytesMax?: number | undefined;
 }
 
 export interface ResolvedOptions extends ReplicaLimits {
@@ -115,6 +121,7 @@ export interface ResolvedOptions extends ReplicaLimits {
   readonly seed: number;
   readonly priority: number;
   readonly lease: LeaseOptions;
+  readonly cachedBytesMax: number;
 }
 
 const KIB = 1024;
@@ -156,17 +163,19 @@ export function limitsOf(options: Partial<ReplicaLimits>): ReplicaLimits {
 
 /** @throws PaxosError `KHONSU_INVALID_OPTION` that names the option, its value and its range. */
 export function resolveOptions(options: ReplicaOptions): ResolvedOptions {
-  const { lease, priority = 0, ...rest } = options;
+  const { lease, priority = 0, cachedBytesMax = Number.MAX_SAFE_INTEGER, ...rest } = options;
   const resolved = {
     ...rest,
     ...limitsOf(rest),
     priority,
+    cachedBytesMax,
     lease: { leaseTicks: lease?.leaseTicks ?? 0, clockDriftMax: lease?.clockDriftMax ?? 0.1 },
   };
   for (const name of Object.keys(DEFAULT_LIMITS) as (keyof ReplicaLimits)[]) {
     if (name !== "forward") requireInteger(name, resolved[name], MINIMUM[name] ?? 1);
   }
   requireInteger("priority", resolved.priority, 0);
+  requireInteger("cachedBytesMax", cachedBytesMax, 0);
   requireInteger("seed", resolved.seed, Number.MIN_SAFE_INTEGER);
   requireInteger("lease.leaseTicks", resolved.lease.leaseTicks, 0);
   if (!(resolved.lease.clockDriftMax >= 0)) {

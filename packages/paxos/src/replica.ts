@@ -104,7 +104,8 @@ export class Replica {
 
   /** Does the work at the end of every step, regardless of the input. */
   private finish(): void {
-    const { admission, catchUp, chain, checkpoints, leadership, learner, reads, replay } = this.roles;
+    const { admission, catchUp, chain, checkpoints, context, leadership, learner, reads, replay } =
+      this.roles;
     leadership.giveWay();
     learner.deliver();
     chain.checkReplayed();
@@ -115,6 +116,8 @@ export class Replica {
     if (!replay.hasJoined && leadership.known !== undefined) replay.join(catchUp.target);
     this.recordDecided();
     checkpoints.assertOrder();
+    // The leader reads the entries that this step has decided, so they are evicted last.
+    context.log.evict(learner.applied, context.options.cachedBytesMax);
   }
 
   /**
@@ -160,6 +163,9 @@ export class Replica {
     checkpointRequested: () => this.roles.learner.requestCheckpointAgain(),
     checkpointTaken: ({ slot, size, checksum }) => this.roles.checkpoints.onTaken(slot, size, checksum),
     chunkRead: ({ to, slot, offset, bytes }) => this.roles.checkpoints.onChunkRead(to, slot, offset, bytes),
+    entriesRead: ({ to, first, entries }) => {
+      if (!this.roles.catchUp.onEntriesRead(to, first, entries)) this.roles.checkpoints.offer(to);
+    },
     restored: ({ slot, preface }) => {
       const { learner, replay } = this.roles;
       if (!learner.endRestore(slot, preface)) return;

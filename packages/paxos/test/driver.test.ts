@@ -256,6 +256,25 @@ test("leadership is transferred, and a member is added, promoted and caught up f
   expect(world.logs.get(newcomer)).toEqual(world.logs.get(to));
 });
 
+test("PX-24: a lagging replica gets evicted entries from the disks, past one that is damaged", async () => {
+  const world = await threeDrivers({ cachedBytesMax: 0, batchEntriesMax: 4 });
+  const { replica: leader } = world.leader.status();
+  const lagging = IDS.find((id) => id !== leader)!;
+  await world.stop(lagging);
+  await world.commit(20);
+  world.disks.get(leader)!.corruptEntry(10 as never);
+  const learned = new Map<number, ReplicaId>();
+  world.onSend = ({ from, message }) => {
+    if (message.kind === "learn")
+      for (const i of message.entries.keys()) learned.set(message.first + i, from);
+  };
+  await world.open(lagging, { kind: "restart" });
+  await world.pass(60);
+  expect(world.logs.get(lagging)).toHaveLength(20);
+  expect(learned.get(9)).toBe(leader);
+  expect(learned.get(10)).toBe(IDS.find((id) => id !== leader && id !== lagging));
+});
+
 test("a reopened replica resumes from its disk", async () => {
   const world = await threeDrivers({ checkpointEntries: 5, retainEntries: 2 });
   for (let i = 1; i <= 12; i++)

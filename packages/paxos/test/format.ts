@@ -153,6 +153,8 @@ export function formatEffect(effect: Effect): string[] {
       return [`takes checkpoint ${effect.slot}`];
     case "readChunk":
       return [`reads image ${effect.slot} offset=${effect.offset}`];
+    case "readEntries":
+      return [`reads entries ${effect.first}..${effect.last}`];
     case "restore":
       return [`restores image ${effect.checkpoint.slot}`];
     case "retired":

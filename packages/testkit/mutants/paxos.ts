@@ -342,8 +342,8 @@ const stateMutants: readonly Mutant[] = [
     profile: "damaged-log",
     description: "A fetch is served across an entry that cannot be read any more.",
     file: source("replication/catch-up.ts"),
-    search: "if (entry === undefined || (bytes > 0 && bytes + sizeOf(entry) > options.batchBytesMax)) break;",
-    replace: "if (entry === undefined) {\n        last = slotAfter(last);\n        continue;\n      }",
+    search: "while (last < limit && log.has(slotAfter(last))) {",
+    replace: "while (last < limit) {",
   },
   {
     name: "retries-queued",

@@ -10,7 +10,6 @@
  * A replica that lags by more log bytes than the checkpoint has is better served by the checkpoint, so the
  * log is retained only up to that size.
  */
-import { sizeOf } from "../log/entry.ts";
 import type { Log } from "../log/log.ts";
 import { type Slot, slotAfter } from "../log/slot.ts";
 import type { ResolvedOptions } from "../options.ts";
@@ -96,7 +95,7 @@ export function trimmedBelow(
   let through = slot;
   let bytes = 0;
   while (through > lowest) {
-    bytes += sizeOf(log.entryAt(through));
+    bytes += log.sizeAt(through);
     if (bytes > checkpointBytes && slot - through >= MOMENT_ENTRIES) break;
     through = slotAfter(through, -1);
   }

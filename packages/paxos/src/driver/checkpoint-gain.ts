@@ -41,10 +41,7 @@ export class CheckpointGain {
     return !this.isPostponed;
   }
 
-  /**
-   * Whether a postponed checkpoint is now worthwhile. Until it is written, the log keeps deleted data in
-   * memory.
-   */
+  /** Whether a postponed checkpoint is now worthwhile. Until it is written, the log keeps deleted data. */
   get isDue(): boolean {
     return this.isPostponed && this.pays(this.checkpointBytes);
   }

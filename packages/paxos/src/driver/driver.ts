@@ -60,6 +60,7 @@ const CLOSED = "the driver is closed";
  * remaining timeout can wait until the end of an election round.
  */
 const IDLE_TICKS = 20;
+const CACHED_BYTES_DEFAULT = 2 ** 20;
 
 export class Driver {
   private readonly options: DriverOptions;
@@ -92,7 +93,9 @@ export class Driver {
     if (checkpoint !== undefined && preface !== undefined) {
       await restore(options, checkpoint);
     }
-    const driver = new Driver(options, new Replica(options.replica, recovered));
+    const canEvict = options.storage.readEntries !== undefined;
+    const cachedBytesMax = canEvict ? (options.replica.cachedBytesMax ?? CACHED_BYTES_DEFAULT) : undefined;
+    const driver = new Driver(options, new Replica({ ...options.replica, cachedBytesMax }, recovered));
     driver.checkpointGain.onCheckpoint(checkpoint?.size ?? 0);
     driver.begin();
     return driver;
@@ -339,6 +342,9 @@ export class Driver {
       case "readChunk":
         this.background(readChunk(this.options.storage, effect));
         break;
+      case "readEntries":
+        this.background(this.readEntries(effect));
+        break;
       case "retired":
         this.onFenced(
           new PaxosError("KHONSU_REPLICA_RETIRED", "A decided configuration has removed this replica"),
@@ -382,6 +388,10 @@ export class Driver {
     }
   }
 
+  private async readEntries({ to, first, last }: EffectOf<"readEntries">): Promise<Input> {
+    return { kind: "entriesRead", to, first, entries: await this.options.storage.readEntries!(first, last) };
+  }
+
   private restore({ checkpoint }: EffectOf<"restore">): void {
     this.checkpointGain.onCheckpoint(checkpoint.size);
     const restored = restore(this.options, checkpoint).then((input) => {
@@ -413,7 +423,7 @@ export class Driver {
     this.background(taken);
   }
 
-  /** Runs checkpoint work in the background. A failure counts as a disk failure. */
+  /** Runs a read or a checkpoint in the background. A failure counts as a disk failure. */
   private background(work: Promise<Input>): void {
     work
       .then((input) => this.feed(input))

@@ -128,6 +128,13 @@ export interface AcceptorStorage {
    */
   readImage(slot: Slot, offset: number, length: number): Promise<Uint8Array | undefined>;
 
+  /**
+   * Returns the last entry that was written to each slot from `first` to `last`, up to the first slot for
+   * which it has none. It may lack writes that are in progress, and need not check what it reads. Without
+   * this method the replica keeps all entries since its checkpoint in memory.
+   */
+  readEntries?(first: Slot, last: Slot): Promise<readonly Entry[]>;
+
   /** Releases the disk. A second call is harmless. */
   close(): Promise<void>;
 }

@@ -76,22 +76,26 @@ test("PX-7 a slice with a gap is not returned", () => {
   expect(log.slice(slot(3), slot(3))).toEqual([noOp(slot(3))]);
 });
 
-test("entries applied long ago are read back unchanged, also after trimming", () => {
+test("PX-24: only applied entries are evicted, oldest first, and the log recognizes them", () => {
   const log = new Log(NO_SLOT);
-  const entries = Array.from({ length: 3000 }, (_, i) => {
-    const whole = new Uint8Array(50 + (i % 40)).fill(i);
-    const command = i % 7 === 0 ? whole.subarray(3) : whole;
-    return i % 11 === 0
-      ? noOp(slot(i + 1))
-      : sealCommand({ client: 2 ** 52 + i, sequence: i, command }, slot(i + 1));
-  });
-  for (const [i, entry] of entries.entries()) {
-    log.set(slot(i + 1), ballot(1), entry);
-    log.onApplied(slot(i + 1));
-  }
-  expect(log.entryAt(slot(31))).not.toBe(entries[30]);
-  for (const through of [0, 1021, 1023, 2050]) {
-    log.trim(slot(through));
-    expect(log.slice(slot(through + 1), slot(through + 900))).toEqual(entries.slice(through, through + 900));
-  }
+  const entryOf = (at: number, fill = at) =>
+    sealCommand({ client: 1, sequence: at, command: new Uint8Array(1024).fill(fill) }, slot(at));
+  for (let at = 1; at <= 20; at++) log.set(slot(at), ballot(1), entryOf(at));
+  log.evict(slot(10), 3 * 2048);
+  expect(log.evicted).toBe(7);
+  expect([log.entryAt(slot(7)), log.has(slot(7)), log.sizeAt(slot(7))]).toEqual([undefined, true, 1024]);
+  expect(log.entryAt(slot(8))).toEqual(entryOf(8));
+  expect(log.wasEvicted(slot(7), entryOf(7))).toBe(true);
+  expect(log.wasEvicted(slot(7), entryOf(7, 0))).toBe(false);
+  expect(log.wasEvicted(slot(7), { ...entryOf(7, 0), checksum: entryOf(7).checksum })).toBe(false);
+
+  log.trim(slot(9));
+  expect([log.has(slot(7)), log.wasEvicted(slot(7), entryOf(7))]).toEqual([false, false]);
+  log.evict(slot(12), 3 * 2048);
+  expect(log.evicted).toBe(9);
+  log.trim(slot(15));
+  log.evict(slot(19), 3 * 2048);
+  expect(log.evicted).toBe(16);
+  log.evict(slot(19), 0);
+  expect([log.evicted, log.entryAt(slot(20))]).toEqual([19, entryOf(20)]);
 });

@@ -1,6 +1,6 @@
 /**
- * The slots that a replica holds in memory, which are all above the trimmed index. A slot may be empty
- * between others, because accepts arrive in any order.
+ * The slots of a replica, which are all above the trimmed index. A slot may be empty between others, because
+ * accepts arrive in any order. Of an evicted entry, only the checksum and the size stay in memory (PX-24).
  *
  * The log uses parallel arrays and an offset, because an object for each slot would cost more memory than the
  * slot.
@@ -8,33 +8,34 @@
 
 import type { Ballot } from "../ballot.ts";
 import { invariant } from "../errors.ts";
-import type { Entry } from "./entry.ts";
-import { PackedCommands } from "./packed-commands.ts";
+import { isIntact } from "./checksum.ts";
+import { type Entry, sizeOf } from "./entry.ts";
 import { NO_SLOT, type Slot, slotAfter } from "./slot.ts";
 
 /** How many entries are dropped from the front before the arrays are compacted. */
 const COMPACT_AT = 4096;
-/** An entry is packed once this many later ones are applied. Until then the leader may still read it. */
-const PACK_AFTER = 512;
-/** V8 stores a smaller command without a buffer and would have to allocate one. */
-const PACKED_BYTES_MIN = 65;
+/** What an entry counts in addition to its command, so that small ones are evicted while they are young. */
+const ENTRY_OVERHEAD_BYTES = 1024;
 
 export class Log {
-  /** A buffer is the command of an entry in `packed`. */
-  private entries: (Entry | ArrayBuffer | undefined)[] = [];
-  private readonly packed = new PackedCommands();
+  /** A number is the checksum of an evicted entry, as a signed integer, which V8 does not box. */
+  private entries: (Entry | number | undefined)[] = [];
+  private sizes: number[] = [];
   private ballots: (Ballot | undefined)[] = [];
   private chains: (number | undefined)[] = [];
   /** The slot at index 0 of the arrays. */
   private base = 1;
   private trimmedThrough: Slot;
   private lastSlot: Slot;
+  /** The applied entries that are still in memory: those above `evicted` and up to `applied`. */
+  private readonly cache: { evicted: Slot; applied: Slot; bytes: number };
   private readonly chainAtTrim = { slot: NO_SLOT, chain: 0 };
 
   constructor(trimmed: Slot) {
     this.trimmedThrough = trimmed;
     this.lastSlot = trimmed;
     this.base = trimmed + 1;
+    this.cache = { evicted: trimmed, applied: trimmed, bytes: 0 };
   }
 
   /** The slots up to here are deleted. */
@@ -47,9 +48,30 @@ export class Log {
     return this.lastSlot;
   }
 
+  /** The entries up to here are at most on the disk. At least the trimmed index. */
+  get evicted(): Slot {
+    return this.cache.evicted;
+  }
+
+  /** Undefined for an evicted entry too. */
   entryAt(at: Slot): Entry | undefined {
+    return at > this.cache.evicted ? (this.entries[at - this.base] as Entry | undefined) : undefined;
+  }
+
+  /** Whether the slot has an entry, in memory or evicted. */
+  has(at: Slot): boolean {
+    return at > this.trimmedThrough && this.entries[at - this.base] !== undefined;
+  }
+
+  /** The size of the command in a slot above the trimmed index; 0 if there is none. */
+  sizeAt(at: Slot): number {
+    return this.sizes[at - this.base] ?? 0;
+  }
+
+  /** Whether an entry that was read from the disk is the one that was evicted from the slot. */
+  wasEvicted(at: Slot, entry: Entry): boolean {
     const held = at > this.trimmedThrough ? this.entries[at - this.base] : undefined;
-    return held instanceof ArrayBuffer ? this.packed.unpack(at, held) : held;
+    return held === (entry.checksum | 0) && isIntact(entry, at);
   }
 
   ballotAt(at: Slot): Ballot | undefined {
@@ -58,17 +80,23 @@ export class Log {
 
   set(at: Slot, ballot: Ballot, entry: Entry): void {
     // The message is built only for a failure, because this runs for each entry.
-    if (at <= this.trimmedThrough)
-      invariant(false, "PX-9", `slot ${at} is at or below the trimmed index ${this.trimmedThrough}`);
+    if (at <= this.cache.applied)
+      invariant(
+        false,
+        "PX-9",
+        `slot ${at} is at or below the trimmed or applied index ${this.cache.applied}`,
+      );
     const index = at - this.base;
     while (this.entries.length < index) this.grow();
     this.entries[index] = entry;
+    this.sizes[index] = sizeOf(entry);
     this.ballots[index] = ballot;
     if (at > this.lastSlot) this.lastSlot = at;
   }
 
   private grow(): void {
     this.entries.push(undefined);
+    this.sizes.push(0);
     this.ballots.push(undefined);
   }
 
@@ -90,12 +118,23 @@ export class Log {
     this.chains[index] = chain;
   }
 
-  /** Records that slot `at` is applied. */
-  onApplied(at: Slot): void {
-    const old = (at - PACK_AFTER) as Slot;
-    const entry = this.entryAt(old);
-    if (entry?.kind === "command" && entry.command.length >= PACKED_BYTES_MIN)
-      this.entries[old - this.base] = this.packed.pack(old, entry);
+  /** Evicts the oldest applied entries until the others take at most `bytesMax`. */
+  evict(applied: Slot, bytesMax: number): void {
+    const { cache } = this;
+    while (cache.applied < applied) {
+      cache.applied = slotAfter(cache.applied);
+      cache.bytes += this.sizeAt(cache.applied) + ENTRY_OVERHEAD_BYTES;
+    }
+    while (cache.bytes > bytesMax) this.evictOldest();
+  }
+
+  private evictOldest(): void {
+    const { cache } = this;
+    const at = slotAfter(cache.evicted);
+    const entry = this.entryAt(at);
+    if (entry !== undefined) this.entries[at - this.base] = entry.checksum | 0;
+    cache.bytes -= this.sizeAt(at) + ENTRY_OVERHEAD_BYTES;
+    cache.evicted = at;
   }
 
   /** The entries from `first` to `last`, all of which must be present. */
@@ -110,12 +149,14 @@ export class Log {
   /** Deletes the slots up to `through`. */
   trim(through: Slot): void {
     if (through <= this.trimmedThrough) return;
+    const { cache } = this;
+    while (cache.evicted < Math.min(through, cache.applied)) this.evictOldest();
+    if (through > cache.applied) cache.evicted = cache.applied = through;
     const chain = this.chainAt(through);
     this.trimmedThrough = through;
     this.chainAtTrim.slot = chain === undefined ? NO_SLOT : through;
     this.chainAtTrim.chain = chain ?? 0;
     if (through > this.lastSlot) this.lastSlot = through;
-    this.packed.trim(through);
     const drop = through + 1 - this.base;
     if (drop >= COMPACT_AT || drop >= this.entries.length) this.compact(drop);
     else this.release(drop);
@@ -123,6 +164,7 @@ export class Log {
 
   private compact(drop: number): void {
     this.entries = this.entries.slice(drop);
+    this.sizes = this.sizes.slice(drop);
     this.ballots = this.ballots.slice(drop);
     this.chains = this.chains.slice(drop);
     this.base += drop;

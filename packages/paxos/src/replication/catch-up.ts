@@ -11,7 +11,7 @@ import type { Context } from "../context.ts";
 import { LargeResponses } from "../election/retry-pace.ts";
 import { PaxosError } from "../errors.ts";
 import { chainAfter, isIntact } from "../log/checksum.ts";
-import { type Entry, sizeOf } from "../log/entry.ts";
+import type { Entry } from "../log/entry.ts";
 import { NO_SLOT, type Slot, slotAfter } from "../log/slot.ts";
 import type { MessageOf } from "../message.ts";
 import type { ReplicaId } from "../replica-id.ts";
@@ -146,29 +146,43 @@ export class CatchUp {
 
   /**
    * Responds to a fetch with as many decided entries as fit into one message. The entries may lie beyond a
-   * gap in this replica's log. Returns undefined if the first requested entry is not here.
+   * gap in this replica's log. Returns false if the first requested entry is not here.
    */
-  respond(to: ReplicaId, message: MessageOf<"fetch">): MessageOf<"learn"> | undefined {
-    const { log, options } = this.context;
+  respond(to: ReplicaId, { from: first, through }: MessageOf<"fetch">): boolean {
+    const { log, options, outbox } = this.context;
     const { decided } = this.learner;
-    if (message.from <= decided && log.entryAt(message.from) === undefined) return undefined;
-    const limit = Math.min(message.through, decided, message.from + options.batchEntriesMax - 1) as Slot;
-    let last = slotAfter(message.from, -1);
+    if (first <= decided && !log.has(first)) return false;
+    const isEvicted = first <= log.evicted;
+    const limit = Math.min(through, isEvicted ? log.evicted : decided, first + options.batchEntriesMax - 1);
+    let last = slotAfter(first, -1);
     let bytes = 0;
-    while (last < limit) {
-      const entry = log.entryAt(slotAfter(last));
-      if (entry === undefined || (bytes > 0 && bytes + sizeOf(entry) > options.batchBytesMax)) break;
+    while (last < limit && log.has(slotAfter(last))) {
+      const size = log.sizeAt(slotAfter(last));
+      if (bytes > 0 && bytes + size > options.batchBytesMax) break;
       last = slotAfter(last);
-      bytes += sizeOf(entry);
+      bytes += size;
     }
-    this.responses.note(to, `${message.from}`, bytes);
-    const entries = last < message.from ? [] : log.slice(message.from, last);
-    return {
-      kind: "learn",
-      first: message.from,
-      entries,
-      decided,
-      chain: entries.length > 0 ? (log.chainAt(last) ?? 0) : 0,
-    };
+    this.responses.note(to, `${first}`, bytes);
+    if (isEvicted && last >= first) outbox.emit({ kind: "readEntries", to, first, last });
+    else this.send(to, first, log.slice(first, last));
+    return true;
+  }
+
+  /**
+   * Completes the response to a fetch of evicted entries. The disk may still have an entry that a pending
+   * write replaces, so only those that were applied here are sent (PX-24). Returns false if there is none.
+   */
+  onEntriesRead(to: ReplicaId, first: Slot, entries: readonly Entry[]): boolean {
+    const wrong = entries.findIndex((entry, i) => !this.context.log.wasEvicted(slotAfter(first, i), entry));
+    const applied = wrong < 0 ? entries : entries.slice(0, wrong);
+    if (applied.length > 0) this.send(to, first, applied);
+    else this.responses.note(to, `${first}`, 0);
+    return applied.length > 0;
+  }
+
+  private send(to: ReplicaId, first: Slot, entries: readonly Entry[]): void {
+    const { log, outbox } = this.context;
+    const chain = entries.length > 0 ? (log.chainAt(slotAfter(first, entries.length - 1)) ?? 0) : 0;
+    outbox.send(to, { kind: "learn", first, entries, decided: this.learner.decided, chain });
   }
 }

@@ -118,7 +118,6 @@ export class Learner {
     this.appliedThrough = at;
     this.chainNow = chainAfter(this.chainNow, at, entry.checksum);
     this.context.log.setChain(at, this.chainNow);
-    this.context.log.onApplied(at);
     this.pace.onApplied(sizeOf(entry));
     if (entry.kind !== "command") return entry;
     const verdict = this.sessions.apply(entry.client, entry.sequence, at);

@@ -170,6 +170,28 @@ function basics(onDisk: OnDisk): void {
   onDisk("an empty disk recovers as empty", async (disk) => {
     assertRecovered(await disk.open(), EMPTY_DISK);
   });
+  onDisk("readEntries, if there is one, returns the last entry of each slot up to a gap", async (disk) => {
+    await disk.open();
+    await disk.write(identity, promised(1), accepted(1, 1, 4));
+    await disk.write(accepted(1, 5, 2), accepted(1, 8, 1));
+    await disk.write(promised(2), accepted(2, 3, 3));
+    await disk.write({ kind: "learned", first: 1 as Slot, entries: [noOpAt(1)] });
+    const checksums = disk.expected().entries.map(({ entry }) => entry!.checksum);
+    for (const isReopened of [false, true]) {
+      if (isReopened) await disk.reopen();
+      for (const [first, last, count] of [
+        [1, 9, 6],
+        [2, 3, 2],
+        [6, 6, 1],
+        [7, 8, 0],
+      ] as const) {
+        const read = await disk.current.readEntries?.(first as Slot, last as Slot);
+        if (read === undefined) return;
+        const found = read.map((entry, i) => isIntact(entry, (first + i) as Slot) && entry.checksum);
+        assert.deepEqual(found, checksums.slice(first - 1, first - 1 + count));
+      }
+    }
+  });
   onDisk("every kind of record and entry survives reopening", async (disk) => {
     await disk.open();
     await disk.write(identity, promised(1));

@@ -11,6 +11,7 @@ import { PaxosError } from "../errors.ts";
 import type { AcceptorStorage, Recovered, WriteBatch } from "../log/acceptor-storage.ts";
 import { crc32c } from "../log/checksum.ts";
 import type { DurableRecord } from "../log/durable-record.ts";
+import type { Entry } from "../log/entry.ts";
 import { recover, type StoredRecord } from "../log/recovery.ts";
 import type { Slot } from "../log/slot.ts";
 
@@ -188,6 +189,13 @@ class MemoryAcceptorStorage implements AcceptorStorage {
     this.requireOpen();
     const isCurrent = this.disk.recover().checkpoint?.slot === slot;
     return isCurrent ? this.disk.checkpointData(slot)?.slice(offset, offset + length) : undefined;
+  }
+
+  async readEntries(first: Slot, last: Slot): Promise<readonly Entry[]> {
+    this.requireOpen();
+    const stored = this.disk.recover().entries.filter(({ slot }) => slot >= first && slot <= last);
+    const gap = stored.findIndex(({ slot, entry }, i) => slot !== first + i || entry === undefined);
+    return stored.slice(0, gap < 0 ? undefined : gap).map(({ entry }) => entry!);
   }
 
   async close(): Promise<void> {

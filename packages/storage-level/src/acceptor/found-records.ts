@@ -1,6 +1,6 @@
 /**
  * The records of each group that the check at open has read, kept until the group is recovered or removed. A
- * replica holds its whole log in memory anyway, so reading it a second time would only delay startup.
+ * replica starts from its whole log, so reading it a second time would only delay startup.
  */
 import type { LevelDatabase } from "../database.ts";
 import { type FoundPiece, foundPiece } from "./checkpoint-pieces.ts";

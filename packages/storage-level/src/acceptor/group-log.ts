@@ -8,6 +8,7 @@ import {
   type AcceptorStorage,
   type Checkpoint,
   type DurableRecord,
+  type Entry,
   type Recovered,
   recover,
   type Slot,
@@ -17,7 +18,7 @@ import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { Totals } from "../totals.ts";
 import type { BatchOperation } from "../write-batch.ts";
-import { type Base, fold, highestSlot, recordsOf, type Scalar, scalarsOf } from "./base.ts";
+import { type Base, fold, highestSlot, lowestSlot, recordsOf, type Scalar, scalarsOf } from "./base.ts";
 import { CheckpointPieces, type FoundPiece } from "./checkpoint-pieces.ts";
 import { envelop, enveloped, open } from "./envelope.ts";
 import type { FoundRecords, FoundWrite } from "./found-records.ts";
@@ -26,9 +27,10 @@ import { inPieces } from "./in-pieces.ts";
 import { baseKey, logKeysOf } from "./log-keys.ts";
 import { type PackedScalar, packRecords, packScalar, unpackRecords, unpackScalar } from "./record-codec.ts";
 
-/** The metadata of a write in the stream that trimming needs. */
+/** The metadata of a write in the stream that trimming and reading need. */
 interface LoggedWrite {
   readonly sequence: number;
+  readonly lowest: number;
   readonly highest: number;
   readonly scalars: readonly Scalar[];
   readonly checksum: number;
@@ -64,6 +66,8 @@ export class GroupLog implements AcceptorStorage {
   #trimmed = 0;
   #current: Checkpoint | undefined;
   #staged: number | undefined;
+  /** The write that was read last. A lagging replica fetches a large one in several parts. */
+  #lastRead: { readonly sequence: number; readonly records: WeakRef<DurableRecord[]> } | undefined;
   #isOpen = false;
   readonly #onClose: () => void;
 
@@ -141,6 +145,37 @@ export class GroupLog implements AcceptorStorage {
     }
   }
 
+  async readEntries(first: Slot, last: Slot): Promise<readonly Entry[]> {
+    this.#requireOpen();
+    const writes = this.#writes.filter(({ lowest, highest }) => lowest <= last && highest >= first);
+    const entries = new Array<Entry | undefined>(last - first + 1).fill(undefined);
+    for (const record of await this.#readWrites(writes.map(({ sequence }) => sequence))) {
+      if (!("entries" in record)) continue;
+      const end = Math.min(last + 1, record.first + record.entries.length);
+      for (let at: number = Math.max(first, record.first); at < end; at++)
+        entries[at - first] = record.entries[at - record.first];
+    }
+    const gap = entries.indexOf(undefined);
+    return entries.slice(0, gap < 0 ? undefined : gap) as Entry[];
+  }
+
+  /** The records of these writes in order, without those that are pending, trimmed or damaged. */
+  async #readWrites(sequences: readonly number[]): Promise<DurableRecord[]> {
+    const isKnown = this.#lastRead?.sequence === sequences[0];
+    const known = isKnown ? this.#lastRead?.records.deref() : undefined;
+    const unread = sequences.slice(known === undefined ? 0 : 1);
+    const keys = unread.map((sequence) => this.#logKey(sequence));
+    const values = await this.#database.getMany(keys);
+    const read = values.flatMap((value, i) => {
+      const opened = value && open(keys[i]!, value);
+      if (opened === undefined) return [];
+      const records = unpackRecords(opened.header, opened.content);
+      if (i === keys.length - 1) this.#lastRead = { sequence: unread[i]!, records: new WeakRef(records) };
+      return records;
+    });
+    return [...(known ?? []), ...read];
+  }
+
   async close(): Promise<void> {
     this.#isOpen = false;
     await this.#commit.idle();
@@ -170,6 +205,7 @@ export class GroupLog implements AcceptorStorage {
   #log(sequence: number, records: readonly DurableRecord[], checksum: number, bytes: number): void {
     this.#writes.push({
       sequence,
+      lowest: lowestSlot(records),
       highest: highestSlot(records),
       scalars: scalarsOf(records),
       checksum,

@@ -29,6 +29,7 @@ export function openAcceptorStorage(storage: ReplicaStorage, process: NodeProces
         throw new PaxosError("KHONSU_STORAGE_FAILED", `Cannot read the checkpoint at ${slot}`);
       return checkpointData?.slice(offset, offset + length);
     },
+    readEntries: async (first, last) => storage.readEntries(first, last),
     close: async () => {},
   };
 }

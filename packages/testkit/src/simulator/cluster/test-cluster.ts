@@ -367,6 +367,7 @@ export class TestCluster {
         seed: Math.floor(process.random() * 2 ** 31),
         checkpointEntries: this.#options.checkpointEntries ?? 50,
         retainEntries: 10,
+        cachedBytesMax: 8192,
         batchBytesMax: this.#messageBytes,
       },
       reserveDelayMilliseconds: 10,

@@ -201,6 +201,7 @@ export class PaxosCluster {
         electionTimeoutTicks: setup.electionTimeoutTicks,
         checkpointEntries: setup.checkpointEntries,
         retainEntries: setup.retainEntries,
+        cachedBytesMax: setup.cachedBytesMax,
         chunkBytes: setup.chunkBytes,
         batchEntriesMax: setup.batchEntriesMax,
         inFlightEntriesMax: setup.inFlightEntriesMax,

@@ -13,6 +13,7 @@ import {
   Replica,
   type ReplicaId,
   type ReplicaLimits,
+  type ReplicaOptions,
   replicaId,
   type StartMode,
   type Status,
@@ -39,7 +40,7 @@ export interface NodeEnvironment {
   readonly trace: Trace;
   readonly acceptorCheck: AcceptorCheck;
   readonly replicaCheck: ReplicaCheck;
-  readonly limits: Partial<ReplicaLimits>;
+  readonly limits: Partial<ReplicaLimits> & Pick<ReplicaOptions, "cachedBytesMax">;
   readonly lease: Partial<LeaseOptions>;
   readonly tickUs: number;
   readonly freezes: boolean;
@@ -351,6 +352,12 @@ export class SimulatedNode {
           this.#later(() => this.#readChunk(effect)),
         );
         break;
+      case "readEntries":
+        scheduler.after(
+          50,
+          this.#later(() => this.#readEntries(effect)),
+        );
+        break;
       case "restore":
         scheduler.after(
           50,
@@ -510,6 +517,10 @@ export class SimulatedNode {
         offset,
         bytes: checkpointData?.slice(offset, offset + length),
       });
+  }
+
+  #readEntries({ to, first, last }: Extract<Effect, { kind: "readEntries" }>): void {
+    this.#step({ kind: "entriesRead", to, first, entries: this.#storage.readEntries(first, last) });
   }
 
   #restore({ checkpoint }: Extract<Effect, { kind: "restore" }>): void {

@@ -87,6 +87,7 @@ function drawSetup(prng: Prng, given: Partial<PaxosSetup>): PaxosSetup {
     faultsUntilUs: prng.integer(4_000_000, 12_000_000),
     freezes: prng.chance(0.1),
     wipes: prng.chance(0.5),
+    cachedBytesMax: prng.pick([0, 8_192, undefined]),
     expectations: [],
     ...given,
   };

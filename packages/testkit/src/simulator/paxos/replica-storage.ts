@@ -9,6 +9,7 @@
 import {
   type Checkpoint,
   type DurableRecord,
+  type Entry,
   PaxosError,
   type Recovered,
   recover,
@@ -107,6 +108,18 @@ export class ReplicaStorage {
     const read = this.#disk.read(checkpointKey(slot));
     if (read.kind === "io-error") return "io-error";
     return read.kind === "value" && read.value.kind === "checkpoint-data" ? read.value.bytes : undefined;
+  }
+
+  /** See `AcceptorStorage.readEntries`. A misdirected read returns the entry of another slot. */
+  readEntries(first: number, last: number): Entry[] {
+    const entries: Entry[] = [];
+    for (let slot = first; slot <= last && this.#entries.has(slot); slot++) {
+      const read = this.#disk.read(this.#entries.get(slot)!);
+      const frame = read.kind === "value" && read.value.kind === "record" ? read.value : undefined;
+      if (frame?.entry === undefined || frame.state !== "whole") break;
+      entries.push(frame.entry);
+    }
+    return entries;
   }
 
   /** Whether the disk has damaged the checkpoint data at `slot` since it was written. */

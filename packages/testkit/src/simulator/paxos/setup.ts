@@ -14,6 +14,7 @@ export interface PaxosSetup {
   readonly electionTimeoutTicks: number;
   readonly checkpointEntries: number;
   readonly retainEntries: number;
+  readonly cachedBytesMax?: number | undefined;
   readonly chunkBytes: number;
   readonly batchEntriesMax: number;
   readonly inFlightEntriesMax: number;
