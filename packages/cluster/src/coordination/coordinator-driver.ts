@@ -2,8 +2,8 @@
  * Coordination: commits a transaction across its participating shards with two-phase commit.
  *
  * This file runs the coordinators of `@khonsu/2pc`: it sends their requests, delivers the responses and feeds
- * them ticks. `participants.ts` finds the replica that serves a shard. `commits-here.ts` commits without a
- * coordinator when this node leads the only shard of the transaction.
+ * them ticks. `participants.ts` finds the replica that serves a shard. `one-phase-commits.ts` commits without
+ * a coordinator when this node leads the only shard of the transaction.
  */
 
 import {

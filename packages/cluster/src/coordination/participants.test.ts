@@ -1,6 +1,8 @@
 /** Tests which replica receives a coordinator's request: first the leader, then one chosen by the router. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
+import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { Router } from "../node/router.ts";
 import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { Participants } from "./participants.ts";
@@ -33,6 +35,7 @@ async function call({ answer, here, leader, route }: World, isAgain = false) {
   const participants = new Participants({
     ledHere: () => here && { participate: () => noting("here", here()) },
     leaderOf: () => leader,
+    runtime: new ManualRuntime(),
     transport: { ask: (node) => noting(`node ${node}`, answer?.() ?? Promise.resolve(TOLD)) },
     router: { callParticipant: () => noting("router", route?.() ?? Promise.resolve(ROUTED)) },
   });
@@ -69,4 +72,33 @@ test("a request that fails or gets no status also goes through the router, and i
 test("nothing is reported if no replica responds", async () => {
   const fails = async () => Promise.reject(new Error("nobody is there"));
   expect(await call({ here: fails, route: fails })).toEqual({ asked: ["here", "router"], told: [] });
+});
+
+test("the work for a shard that is down does not grow with the transactions that wait for it", async () => {
+  const runtime = new ManualRuntime();
+  let [calls, isUp] = [0, false];
+  const transport = {
+    ask: async (): Promise<ShardResponse> => {
+      calls++;
+      return isUp ? TOLD : { kind: "unavailable", message: "no leader" };
+    },
+  };
+  const placement = { shardCount: 1, shardOf: () => 0, replicasOf: () => [1, 2, 3] };
+  const router = new Router({ placement, transport, runtime });
+  const unknown = () => undefined;
+  const participants = new Participants({ ledHere: unknown, leaderOf: unknown, transport, router, runtime });
+  const waiting = new Set(Array(100).keys());
+  const resendFor = async (milliseconds: number) => {
+    for (let left = milliseconds; left > 0; left -= 250) {
+      for (const each of waiting) participants.call(0, INQUIRY, true, () => waiting.delete(each));
+      await runtime.pass(250);
+    }
+  };
+  await resendFor(2000);
+  calls = 0;
+  await resendFor(20_000);
+  expect(calls).toBeLessThan(2000);
+  isUp = true;
+  await resendFor(500);
+  expect(waiting.size).toBe(0);
 });

@@ -2,8 +2,12 @@
  * Sends a coordinator's requests to the shards of a transaction. The first request goes directly to the
  * leader, on this node or another. If that fails, or if the coordinator resends the request, the router looks
  * for a replica that responds. A shard may receive a request twice (TX-1).
+ *
+ * While a shard is down, only one request keeps looking for it. Each unfinished transaction resends its
+ * requests several times a second, and a search for each of them would leave the node no time for other work.
  */
 
+import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import type { Router } from "../node/router.ts";
 import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
@@ -18,6 +22,17 @@ export interface ParticipantsOptions {
   /** The node that leads a shard, if this node knows it. It may be out of date. */
   readonly leaderOf: (shard: number) => number | undefined;
   readonly transport: Transport;
+  readonly runtime: Pick<Runtime, "now">;
+}
+
+/** A shard counts as down after this many milliseconds without a serving replica. An election is shorter. */
+const DOWN_AFTER_MS = 1000;
+
+/** A time in which no replica has served a request for a shard. */
+interface Outage {
+  readonly since: number;
+  /** The request that keeps looking, once the shard counts as down. */
+  probe: object | undefined;
 }
 
 /**
@@ -28,6 +43,8 @@ const TOO_FAR_AHEAD: ShardStatus = { kind: "refused", reason: { kind: "timestamp
 
 export class Participants {
   readonly #options: ParticipantsOptions;
+  /** By shard. */
+  readonly #outages = new Map<number, Outage>();
 
   constructor(options: ParticipantsOptions) {
     this.#options = options;
@@ -43,14 +60,33 @@ export class Participants {
     isAgain: boolean,
     onStatus: (status: ShardStatus) => void,
   ): void {
+    if (isAgain && this.#outages.get(shard)?.probe !== undefined) return;
+    const onResponse = (status: ShardStatus): void => {
+      this.#outages.delete(shard);
+      onStatus(status);
+    };
     const route = (): void => {
-      this.#options.router.callParticipant(shard, request).then(onStatus, (error: unknown) => {
-        if (error instanceof ClusterError && error.code === "KHONSU_CLOCK_SKEW") onStatus(TOO_FAR_AHEAD);
-      });
+      this.#options.router
+        .callParticipant(shard, request, () => this.#mayRetry(shard, route))
+        .then(onResponse, (error: unknown) => {
+          const outage = this.#outages.get(shard);
+          if (outage?.probe === route) outage.probe = undefined;
+          if (error instanceof ClusterError && error.code === "KHONSU_CLOCK_SKEW") onResponse(TOO_FAR_AHEAD);
+        });
     };
     const response = isAgain ? undefined : this.#callDirectly(shard, request);
     if (response === undefined) route();
-    else response.then((status) => (status === undefined ? route() : onStatus(status)), route);
+    else response.then((status) => (status === undefined ? route() : onResponse(status)), route);
+  }
+
+  /** @param search identifies a request that no replica has served */
+  #mayRetry(shard: number, search: object): boolean {
+    const now = this.#options.runtime.now();
+    const outage = this.#outages.get(shard) ?? { since: now, probe: undefined };
+    this.#outages.set(shard, outage);
+    if (now - outage.since < DOWN_AFTER_MS) return true;
+    outage.probe ??= search;
+    return outage.probe === search;
   }
 
   /**

@@ -84,9 +84,15 @@ export class Router implements ShardAccess {
    * Sends a request to a shard.
    *
    * @param timeoutMs the timeout of one attempt, in milliseconds. Default: `callMs`
+   * @param mayRetry is called each time that no replica has served the request. Default: always true
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
-  async ask(shard: number, request: ShardRequest, timeoutMs = this.#callMs): Promise<ServedResponse> {
+  async ask(
+    shard: number,
+    request: ShardRequest,
+    timeoutMs = this.#callMs,
+    mayRetry?: () => boolean,
+  ): Promise<ServedResponse> {
     const { runtime } = this.#options;
     // The safe timestamp is requested when other nodes may be down, and the feature version when they may not
     // support the request. Both go to each replica only once.
@@ -111,15 +117,19 @@ export class Router implements ShardAccess {
         this.#avoided.set(shard, { node, until: runtime.now() + this.#callMs });
         if (!isOnce && runtime.now() > deadline) throw unavailable(shard, reasons);
       }
-      if (isOnce) throw unavailable(shard, reasons);
+      if (isOnce || mayRetry?.() === false) throw unavailable(shard, reasons);
       await pause(runtime, backoff(runtime, round, PAUSE_MIN_MS, PAUSE_MAX_MS));
       if (runtime.now() > deadline) throw unavailable(shard, reasons);
     }
   }
 
-  /** Sends a request to a participant of a transaction. */
-  async callParticipant(shard: number, request: CommitRequest): Promise<ShardStatus> {
-    const response = await this.ask(shard, { kind: "commit", request });
+  /** Sends a request to a participant of a transaction. @param mayRetry as for `ask` */
+  async callParticipant(
+    shard: number,
+    request: CommitRequest,
+    mayRetry?: () => boolean,
+  ): Promise<ShardStatus> {
+    const response = await this.ask(shard, { kind: "commit", request }, this.#callMs, mayRetry);
     if (response.kind !== "status")
       throw new Error(`Invariant: a commit request is answered with a status, not ${response.kind}`);
     return response.status;
