@@ -11,6 +11,8 @@ import {
   type ReplicaOptions,
   replicaId,
 } from "../src/index.ts";
+import { noOp } from "../src/log/seal.ts";
+import { slot } from "../src/log/slot.ts";
 import { MemoryDisk } from "../src/testing/index.ts";
 
 /** A test-controlled clock, a network that delivers on the next turn, and counters as state machines. */
@@ -256,13 +258,16 @@ test("leadership is transferred, and a member is added, promoted and caught up f
   expect(world.logs.get(newcomer)).toEqual(world.logs.get(to));
 });
 
-test("PX-24: a lagging replica gets evicted entries from the disks, past one that is damaged", async () => {
+test.each<[string, (disk: MemoryDisk) => unknown]>([
+  ["damaged", (disk) => disk.corruptEntry(slot(10))],
+  ["outdated", (disk) => disk.write([{ kind: "learned", first: slot(10), entries: [noOp(slot(10))] }])],
+])("PX-24: a lagging replica gets evicted entries from the disks, past one that is %s", async (_, spoil) => {
   const world = await threeDrivers({ cachedBytesMax: 0, batchEntriesMax: 4 });
   const { replica: leader } = world.leader.status();
   const lagging = IDS.find((id) => id !== leader)!;
   await world.stop(lagging);
   await world.commit(20);
-  world.disks.get(leader)!.corruptEntry(10 as never);
+  await spoil(world.disks.get(leader)!);
   const learned = new Map<number, ReplicaId>();
   world.onSend = ({ from, message }) => {
     if (message.kind === "learn")

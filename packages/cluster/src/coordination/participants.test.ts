@@ -83,7 +83,7 @@ test("the work for a shard that is down does not grow with the transactions that
       return isUp ? TOLD : { kind: "unavailable", message: "no leader" };
     },
   };
-  const placement = { shardCount: 1, shardOf: () => 0, replicasOf: () => [1, 2, 3] };
+  const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0], replicasOf: () => [1, 2, 3] };
   const router = new Router({ placement, transport, runtime });
   const unknown = () => undefined;
   const participants = new Participants({ ledHere: unknown, leaderOf: unknown, transport, router, runtime });
