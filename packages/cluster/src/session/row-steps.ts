@@ -21,7 +21,7 @@ export function toRowsOperation(
   let group: PendingRow[] | undefined;
   for (const change of rows.rows) {
     // Naming the group costs more than encoding the row, and most rows are like the one before.
-    if (group !== undefined && isAlike(group[0]!, change)) {
+    if (group !== undefined && conflictAlike(group[0]!, change) && rows.haveSameColumns(group[0]!, change)) {
       group.push(change);
       continue;
     }
@@ -51,18 +51,11 @@ export function toRowsOperation(
   return { kind: "rows", keyColumn: rows.keyColumn, steps };
 }
 
-function isAlike(a: PendingRow, b: PendingRow): boolean {
+function conflictAlike(a: PendingRow, b: PendingRow): boolean {
   return (
     a.onConflict === b.onConflict &&
     a.baselines?.row === b.baselines?.row &&
     a.isReadBack === b.isReadBack &&
-    a.isNew === b.isNew &&
-    haveSameColumns(a, b)
+    a.isNew === b.isNew
   );
-}
-
-function haveSameColumns({ cells: a }: PendingRow, { cells: b }: PendingRow): boolean {
-  if (a === undefined || b === undefined) return a === b;
-  for (let i = 0; i < a.length; i++) if ((a[i] === undefined) !== (b[i] === undefined)) return false;
-  return true;
 }

@@ -301,7 +301,7 @@ function toMerge(step: MergeStep, supportsTables: boolean): MergeRowsSent | Merg
   const runs: PendingRow[][] = [];
   for (const row of step.rows) {
     const run = runs.at(-1);
-    if (run !== undefined && step.columnsNameOf(run[0]!) === step.columnsNameOf(row)) run.push(row);
+    if (run !== undefined && step.haveSameColumns(run[0]!, row)) run.push(row);
     else runs.push([row]);
   }
   return runs.map((run) => ({

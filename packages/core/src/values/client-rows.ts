@@ -106,6 +106,13 @@ export class ClientRows extends RowBuffer {
     return change.cells.includes(undefined) ? this.#positionsIn(change).join() : "all";
   }
 
+  /** Like comparing the results of `columnsNameOf`, which cost more than encoding a row. */
+  haveSameColumns({ cells: a }: PendingRow, { cells: b }: PendingRow): boolean {
+    if (a === undefined || b === undefined) return a === b;
+    for (let i = 0; i < a.length; i++) if ((a[i] === undefined) !== (b[i] === undefined)) return false;
+    return true;
+  }
+
   #positionsIn({ cells }: PendingRow): readonly number[] {
     if (cells === undefined) return positionsOf(this.table.keyColumns);
     return cells.flatMap((cell, position) => (cell === undefined ? [] : [position]));
