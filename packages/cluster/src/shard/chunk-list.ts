@@ -6,6 +6,7 @@
  */
 import type { Rows } from "@khonsu/core/values";
 import type { WholeTable } from "../gen/shard/chunk.ts";
+import { differenceFrom, withDifference } from "./shared-bytes.ts";
 import { tableChunk } from "./table-chunks.ts";
 import { partsBySize } from "./tables/table-parts.ts";
 
@@ -14,24 +15,30 @@ export interface HeldRows extends Pick<WholeTable, "keyColumn" | "hash" | "defin
   readonly rows: Rows;
 }
 
-const NO_BUFFER = new ArrayBuffer(0);
+const NO_BYTES = new Uint8Array(0);
 
 export class ChunkList {
   /** The number of chunks, as if none had been replaced. It is the same on every replica. */
   readonly count: number;
   #before: ChunkList | undefined;
-  /** The last chunk. A typed array would take twice the memory of this whole object. */
-  #buffer: ArrayBufferLike;
-  readonly #offset: number;
+  /**
+   * The last chunk: the buffer that it is a part of, since a typed array would take twice the memory of this
+   * whole object, or else the template of `#offset`, which is then a result of `differenceFrom`.
+   */
+  #source: ArrayBufferLike | Uint8Array;
+  readonly #offset: number | string;
   readonly #length: number;
   #held: HeldRows | undefined = undefined;
 
-  constructor(before: ChunkList | undefined, last: Uint8Array, count: number) {
+  /** @param isChange whether `last` has changes of rows, like the chunks that will follow it */
+  constructor(before: ChunkList | undefined, last: Uint8Array, count: number, isChange = false) {
     this.count = count;
     this.#before = before;
-    this.#buffer = last.buffer;
-    this.#offset = last.byteOffset;
     this.#length = last.length;
+    const source = isChange && before !== undefined ? before.#source : undefined;
+    const difference = source instanceof Uint8Array ? differenceFrom(source, last) : undefined;
+    if (difference !== undefined) [this.#source, this.#offset] = [source!, difference];
+    else [this.#source, this.#offset] = isChange ? [last, 0] : [last.buffer, last.byteOffset];
   }
 
   get before(): ChunkList | undefined {
@@ -40,7 +47,10 @@ export class ChunkList {
 
   /** Undefined if it was replaced. */
   get last(): Uint8Array | undefined {
-    return this.#held === undefined ? new Uint8Array(this.#buffer, this.#offset, this.#length) : undefined;
+    const [source, offset] = [this.#source, this.#offset];
+    if (this.#held !== undefined) return undefined;
+    if (typeof offset === "string") return withDifference(source as Uint8Array, offset);
+    return source instanceof Uint8Array ? source : new Uint8Array(source, offset, this.#length);
   }
 
   /** Whether iterating over the list encodes rows. */
@@ -54,7 +64,7 @@ export class ChunkList {
   replaceBy(held: HeldRows): void {
     this.#held = held;
     this.#before = undefined;
-    this.#buffer = NO_BUFFER;
+    this.#source = NO_BYTES;
   }
 
   /** The chunks after this many, which must not have been replaced. */
@@ -67,12 +77,20 @@ export class ChunkList {
 
   /** The chunks that follow those of `older`; undefined if this list does not continue it. */
   since(older: ChunkList): Uint8Array[] | undefined {
-    const chunks: Uint8Array[] = [];
+    return this.#listsSince(older)?.map(({ last }) => last!);
+  }
+
+  /** The size of the result of `since`. */
+  bytesSince(older: ChunkList): number | undefined {
+    return this.#listsSince(older)?.reduce((sum, list) => sum + list.#length, 0);
+  }
+
+  #listsSince(older: ChunkList): ChunkList[] | undefined {
+    const lists: ChunkList[] = [];
     let at: ChunkList | undefined = this;
     // The parts of one table have the same count.
-    for (; at !== undefined && at !== older && at.count >= older.count; at = at.#before)
-      chunks.push(at.last!);
-    return at === older ? chunks.reverse() : undefined;
+    for (; at !== undefined && at !== older && at.count >= older.count; at = at.#before) lists.push(at);
+    return at === older ? lists.reverse() : undefined;
   }
 
   /** All chunks in order. Rows that stand for chunks are encoded as they are consumed. */

@@ -74,7 +74,10 @@ export class RecentChanges {
 
   /** Discards the versions up to `timestamp`, or records that they were never here. */
   forget(timestamp: CommitTimestamp): void {
-    this.#first = this.#position(timestamp);
+    const first = this.#position(timestamp);
+    // One old version of a table keeps all later changes of it in memory.
+    (this.#versions as unknown[]).fill(undefined, this.#first, first);
+    this.#first = first;
     if (timestamp > this.#since) this.#since = timestamp;
     if (2 * this.#first < this.#versions.length) return;
     this.#versions = this.#versions.slice(this.#first);

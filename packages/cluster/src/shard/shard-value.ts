@@ -96,7 +96,12 @@ export class ShardValue {
   ) {
     this.#before = decoded === undefined ? before : undefined;
     const chunks = before === undefined ? undefined : before.#chunks;
-    this.#chunks = new ChunkList(chunks, last, countWith(before?.chunkCount ?? 0, chunk));
+    this.#chunks = new ChunkList(
+      chunks,
+      last,
+      countWith(before?.chunkCount ?? 0, chunk),
+      chunk?.kind === "change",
+    );
     this.#decoded = decoded;
     this.isTable = chunk !== undefined || before?.isTable === true;
     this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
@@ -394,7 +399,7 @@ export class ShardValue {
    * @internal
    */
   supersededBy(next: ShardValue): void {
-    if (next === this || next.chunksBehind(this) === undefined) return;
+    if (next === this || next.bytesBehind(this) === undefined) return;
     // The first table over several streams has a copy of their rows, and may never be superseded itself.
     const holder = this.isTable || next.isByRow ? this : next;
     const rows = holder.#table();
@@ -438,6 +443,11 @@ export class ShardValue {
   /** The chunks that follow those of `older`, if appends or changes produced this value from it. */
   chunksBehind(older: ShardValue): readonly Uint8Array[] | undefined {
     return this.#chunks.since(older.#chunks);
+  }
+
+  /** The size of `chunksBehind`. @internal */
+  bytesBehind(older: ShardValue): number | undefined {
+    return this.#chunks.bytesSince(older.#chunks);
   }
 
   /**

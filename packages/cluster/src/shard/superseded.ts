@@ -7,7 +7,7 @@ import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
 
 export class Superseded {
-  #versions: Version<ShardValue>[] = [];
+  #versions: (Version<ShardValue> | undefined)[] = [];
   /** The bytes that each version has added to `byteLength`. Its value may change afterwards (TX-39). */
   #sizes: number[] = [];
   /** The position of the first version that has not been taken. */
@@ -32,7 +32,8 @@ export class Superseded {
 
   /** Sorts versions that were added in key order. */
   sort(): void {
-    const versions = this.#versions.slice(this.#next).sort((a, b) => supersededAt(a) - supersededAt(b));
+    const versions = this.#versions.slice(this.#next) as Version<ShardValue>[];
+    versions.sort((a, b) => supersededAt(a) - supersededAt(b));
     this.#versions = [];
     this.#sizes = [];
     this.#next = 0;
@@ -48,6 +49,7 @@ export class Superseded {
   /** Removes and returns the first version, which must exist. */
   take(): Version<ShardValue> {
     const version = this.#versions[this.#next]!;
+    this.#versions[this.#next] = undefined;
     this.#byteLength -= this.#sizes[this.#next++]!;
     // Once a quarter of the list is consumed, the rest is copied. That copies three items for each consumed
     // one.
@@ -63,9 +65,9 @@ export class Superseded {
 /** What a checkpoint needs for `value` in addition to the size of `next`. */
 function bytesUntil(value: ShardValue | undefined, next: ShardValue | undefined): number {
   if (value === undefined || value === next) return 0;
-  const added = next?.chunkCount === 1 ? undefined : next?.chunksBehind(value);
+  const added = next?.chunkCount === 1 ? undefined : next?.bytesBehind(value);
   if (added === undefined) return value.byteLength;
-  return next!.isTable ? added.reduce((sum, { length }) => sum + length, 0) : 0;
+  return next!.isTable ? added : 0;
 }
 
 /**

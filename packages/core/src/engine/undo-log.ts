@@ -220,7 +220,8 @@ export class UndoLog implements ExpiringLog {
       if (record.isNewest && record.key !== null) this.#newestByKey.delete(record);
     }
     this.#first = first;
-    if (2 * first >= records.length) this.#keep(records.slice(first));
+    // The expired records of a long log take much memory, so they are dropped sooner.
+    if ((first > PRUNED_RECORDS_MIN ? 16 : 2) * first >= records.length) this.#keep(records.slice(first));
   }
 
   /**

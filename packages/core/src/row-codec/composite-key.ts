@@ -115,5 +115,7 @@ export function isSameKeyName(a: string | undefined, b: string | undefined): boo
 
 /** The name of a key after a change by `used`. A key that a program has asked for stays one. */
 export function keyNameAfter(former: string | undefined, used: string): string {
+  // Each version of a table would otherwise keep its own copy of the name.
+  if (former === used) return former;
   return former !== undefined && isInferredKey(used) && isSameKeyName(former, used) ? former : used;
 }

@@ -50,6 +50,8 @@ const BYTES_PER_COPIED_ROW = 32;
 /** The tables over single batches: a batch becomes the same table each time, so that it is indexed once. */
 const tablesOfBatch = new WeakMap<RecordBatch, Rows>();
 
+let lastLineage = 0;
+
 const readsOfBuffer = new WeakMap<RowBuffer, { readonly revision: Revision; readonly runs: RunsByIndex }>();
 
 /** @internal */
@@ -61,7 +63,7 @@ export class Rows implements RowTable {
   readonly keyColumn: string;
   readonly #revision: Revision;
   /** Shared by the tables that derive from each other by adding rows. */
-  #lineage: object;
+  #lineage: number;
   /** Set if the table is nothing but this batch. */
   #batch: RecordBatch | undefined = undefined;
   /** Whether two rows are known to have the same key. Only an append to an undeclared table allows that. */
@@ -72,7 +74,7 @@ export class Rows implements RowTable {
   /** The same table under the other name of its key. */
   #renamed: Rows | undefined = undefined;
 
-  private constructor(revision: Revision, keyColumn: string, lineage: object = {}) {
+  private constructor(revision: Revision, keyColumn: string, lineage = ++lastLineage) {
     this.keyColumn = keyColumn;
     this.#revision = revision;
     this.#lineage = lineage;

@@ -30,6 +30,12 @@ export function scalarsOf(records: readonly DurableRecord[]): Scalar[] {
   return scalars;
 }
 
+/** Whether `earlier` only records decided indexes below one that `later` records, which makes it needless. */
+export function isOvertaken(earlier: readonly Scalar[], later: readonly Scalar[]): boolean {
+  const isBelowLater = (slot: Slot) => later.some((each) => each.kind === "decided" && each.slot > slot);
+  return earlier.every((each) => each.kind === "decided" && isBelowLater(each.slot));
+}
+
 /** The highest slot with an entry in `records`; 0 if there are none. */
 export function highestSlot(records: readonly DurableRecord[]): number {
   return records.reduce(

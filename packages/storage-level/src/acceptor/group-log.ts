@@ -18,7 +18,16 @@ import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { Totals } from "../totals.ts";
 import type { BatchOperation } from "../write-batch.ts";
-import { type Base, fold, highestSlot, lowestSlot, recordsOf, type Scalar, scalarsOf } from "./base.ts";
+import {
+  type Base,
+  fold,
+  highestSlot,
+  isOvertaken,
+  lowestSlot,
+  recordsOf,
+  type Scalar,
+  scalarsOf,
+} from "./base.ts";
 import { CheckpointPieces, type FoundPiece } from "./checkpoint-pieces.ts";
 import { envelop, enveloped, open } from "./envelope.ts";
 import type { FoundRecords, FoundWrite } from "./found-records.ts";
@@ -32,7 +41,7 @@ interface LoggedWrite {
   readonly sequence: number;
   readonly lowest: number;
   readonly highest: number;
-  readonly scalars: readonly Scalar[];
+  scalars: readonly Scalar[];
   readonly checksum: number;
   readonly bytes: number;
 }
@@ -46,6 +55,7 @@ interface BaseHeader {
 
 /** The size of the pieces in which checkpoint data is written. Other writes can be interleaved. */
 const PIECE_BYTES = 2 ** 20;
+const NO_SCALARS: readonly Scalar[] = [];
 
 export class GroupLog implements AcceptorStorage {
   readonly #database: LevelDatabase;
@@ -203,11 +213,14 @@ export class GroupLog implements AcceptorStorage {
   }
 
   #log(sequence: number, records: readonly DurableRecord[], checksum: number, bytes: number): void {
+    const [previous, scalars] = [this.#writes.at(-1), scalarsOf(records)];
+    // Nearly every write has a decided index, which would be most of the memory of this list.
+    if (previous !== undefined && isOvertaken(previous.scalars, scalars)) previous.scalars = NO_SCALARS;
     this.#writes.push({
       sequence,
       lowest: lowestSlot(records),
       highest: highestSlot(records),
-      scalars: scalarsOf(records),
+      scalars,
       checksum,
       bytes,
     });
