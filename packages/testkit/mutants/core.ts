@@ -250,9 +250,9 @@ const writesMutants: readonly Mutant[] = [
   {
     name: "append-lets-deletes-win",
     description: "Under append, a delete wins over a concurrent write.",
-    file: source("transaction/conflict-resolution.ts"),
-    search: 'if (operation.kind !== "put") return { kind: "abort" };',
-    replace: 'if (operation.kind !== "put") return write(undefined, false);',
+    file: source("isolation/conflict-decision.ts"),
+    search: 'return operation === "put" ? "merge" : "abort";',
+    replace: 'return operation === "put" ? "merge" : "write";',
   },
   {
     name: "installed-in-forgotten-chain",

@@ -8,7 +8,7 @@
 import type { TransactionId } from "@khonsu/2pc";
 import { compareTransactionIds } from "@khonsu/2pc";
 import type { KhonsuError } from "@khonsu/core";
-import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp, decideConflict, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { Steps } from "@khonsu/core/tables";
 import { isSameKeyName, ownKeyOf } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../wire/codec.ts";
@@ -205,15 +205,10 @@ function refuseConflict(
   context: CertifyContext,
 ): Refusal | undefined {
   if (isConditional) return conflict("version", key, context);
-  // A delete has no rows to merge, and an `ensure` keeps the existing value.
-  const isUnresolvable =
-    operation.kind === "ensure" || (operation.kind === "delete" && onConflict === "append");
-  // A blind write can be ordered after the other transaction, but one whose result was read cannot. Reads
-  // before the write are certified with the other reads, so only reads after it remain to be checked.
+  // Reads before the write are certified with the other reads, so only reads after it remain to be checked.
   const isSeen = isolation === "serializable" && readBack.includes(key);
-  return onConflict === "fail" || isUnresolvable || isSeen
-    ? conflict("write-write", key, context)
-    : undefined;
+  const isAborted = decideConflict(onConflict, operation.kind, isSeen) === "abort";
+  return isAborted ? conflict("write-write", key, context) : undefined;
 }
 
 /**
@@ -233,9 +228,9 @@ function certifyRows(
     if (rows.length === 0) continue;
     const { deleted, isReadBack, onConflict } = step;
     const isSeen = isReadBack && transaction.isolation === "serializable";
-    const isUnresolvable = onConflict === "append" && deleted !== undefined;
-    if (onConflict === "fail" || isSeen || isUnresolvable) return conflict("write-write", key, context);
-    if (onConflict === "ignore") dropped.push({ key, step: number, rows });
+    const decision = decideConflict(onConflict, deleted === undefined ? "put" : "delete", isSeen);
+    if (decision === "abort") return conflict("write-write", key, context);
+    if (decision === "drop") dropped.push({ key, step: number, rows });
   }
   return undefined;
 }

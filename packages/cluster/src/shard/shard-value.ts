@@ -399,7 +399,7 @@ export class ShardValue {
    * @internal
    */
   supersededBy(next: ShardValue): void {
-    if (next === this || next.bytesBehind(this) === undefined) return;
+    if (next === this || next.bytesAfter(this) === undefined) return;
     // The first table over several streams has a copy of their rows, and may never be superseded itself.
     const holder = this.isTable || next.isByRow ? this : next;
     const rows = holder.#table();
@@ -446,7 +446,7 @@ export class ShardValue {
   }
 
   /** The size of `chunksBehind`. @internal */
-  bytesBehind(older: ShardValue): number | undefined {
+  bytesAfter(older: ShardValue): number | undefined {
     return this.#chunks.bytesSince(older.#chunks);
   }
 

@@ -65,7 +65,7 @@ export class Superseded {
 /** What a checkpoint needs for `value` in addition to the size of `next`. */
 function bytesUntil(value: ShardValue | undefined, next: ShardValue | undefined): number {
   if (value === undefined || value === next) return 0;
-  const added = next?.chunkCount === 1 ? undefined : next?.bytesBehind(value);
+  const added = next?.chunkCount === 1 ? undefined : next?.bytesAfter(value);
   if (added === undefined) return value.byteLength;
   return next!.isTable ? added : 0;
 }

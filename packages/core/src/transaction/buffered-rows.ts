@@ -9,6 +9,7 @@ import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { type Contents, contentsOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
+import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { Outcome, RowCheck } from "../isolation/write-set.ts";
 
 export class BufferedRows {
@@ -45,7 +46,7 @@ export class BufferedRows {
         (key === null || !(base instanceof Table) || base.log.newestAfter(key, baseline) === undefined)
       )
         continue;
-      if ((isSerializable && (isReadBack || row.isReadBack)) || !resolveRow(buffer, row))
+      if (!resolveRow(buffer, row, isSerializable && (isReadBack || row.isReadBack)))
         throw writeConflict(buffer.table.name, isReplaced ? undefined : key!);
       hasReplaced ||= !row.isIgnored;
     }
@@ -86,10 +87,12 @@ export class BufferedRows {
 }
 
 /**
- * Applies the policy of a row that conflicts, and returns whether the transaction may continue. Like a
- * deleted key, a deleted row cannot be appended.
+ * Applies the policy of a row that conflicts, and returns whether the transaction may continue.
+ *
+ * @param isObserved as for `decideConflict`
  */
-export function resolveRow(buffer: RowBuffer, row: PendingRow): boolean {
-  if (row.onConflict === "ignore") buffer.ignore(row);
-  return row.onConflict !== "fail" && (row.onConflict !== "append" || row.cells !== undefined);
+export function resolveRow(buffer: RowBuffer, row: PendingRow, isObserved: boolean): boolean {
+  const decision = decideConflict(row.onConflict, row.cells === undefined ? "delete" : "put", isObserved);
+  if (decision === "drop") buffer.ignore(row);
+  return decision !== "abort";
 }

@@ -12,6 +12,7 @@ import { replaceRows } from "../engine/draft.ts";
 import { Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import { batchOfValue, definitionOf, isTableBy, NEWEST, type Value } from "../engine/value.ts";
+import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Operation } from "../isolation/write-set.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
@@ -32,15 +33,14 @@ export function resolveConflict(
     operation instanceof MergeOperation &&
     operation.onlyRows?.rows.some((row) => row.onConflict === "ignore");
   if (isByRow && operation.seen !== undefined) return resolveByRow(operation, committed);
-  if (onConflict === "fail") return { kind: "abort" };
   // Dropping the write or passing its rows to a resolver would lose the change of the definition.
   const isDefining = entry.ownsDefinition && operation.kind === "merge";
   if (isDefining && (onConflict === "ignore" || typeof onConflict === "function")) return { kind: "abort" };
-  if (onConflict === "ignore") return { kind: "drop" };
   if (typeof onConflict === "function") return resolutionBy(onConflict, entry, committed, committedAt);
-  if (operation.kind === "merge" || onConflict === "replace") return write(operation);
-  // A delete has no rows that could be merged.
-  if (operation.kind !== "put") return { kind: "abort" };
+  // `WriteValidation` has refused an observed write, since no resolver function may see one either.
+  const decision = decideConflict(onConflict, operation.kind, false);
+  if (decision === "abort" || decision === "drop") return { kind: decision };
+  if (decision === "write" || operation.kind !== "put") return write(operation);
   const rows = batchOfValue(operation.value, NEWEST);
   const keyColumn = keyColumnFor(policy, committed, rows);
   return write(MergeOperation.adding(key, undefined, { rows, keyColumn }, false));
@@ -68,7 +68,7 @@ function resolveByRow(operation: MergeOperation, committed: Value | undefined): 
   const isByKey = isTableBy(committed, buffer.keyColumn);
   for (const row of buffer.rows) {
     if (isByKey && (row.key === null || isSameRow(row.key, table, snapshot, committed))) continue;
-    if (!resolveRow(buffer, row)) return { kind: "abort" };
+    if (!resolveRow(buffer, row, false)) return { kind: "abort" };
   }
   return buffer.rows.every(({ isIgnored }) => isIgnored) ? { kind: "drop" } : write(operation);
 }
