@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import type { Effect, EffectKind, EffectOf } from "../src/effect.ts";
+import { noOp } from "../src/log/seal.ts";
+import { slot } from "../src/log/slot.ts";
 import type { Configuration } from "../src/membership/configuration.ts";
 import type { Envelope } from "../src/message.ts";
 import type { ReplicaOptions } from "../src/options.ts";
@@ -223,3 +225,23 @@ function isLarge({ message }: Envelope): boolean {
   if (message.kind === "forward") return message.proposals.length > 0;
   return (message.kind === "accept" || message.kind === "learn") && message.entries.length > 0;
 }
+
+test("PX-20 the work and the memory of a replica do not grow with the slots that it has missed", () => {
+  const { cluster, follower, leader, other } = withLeader({});
+  const { ballot, decided } = cluster.node(leader).replica.status();
+  const receive = (from: typeof leader, message: Envelope["message"]) =>
+    cluster.step(follower, { kind: "received", from, to: follower, message });
+  const far = slot(2 ** 40);
+  cluster.network = [];
+  receive(leader, { kind: "accept", ballot, first: far, entries: [noOp(far)], decided: slot(far - 1) });
+  for (let i = 0; i < 2; i++) cluster.step(follower, { kind: "tick" });
+  const higher = { round: ballot.round + 1, priority: 0, replica: other };
+  receive(other, { kind: "prepare", ballot: higher, from: slot(decided + 1), transfer: false });
+  cluster.flush(follower);
+  const sent = (kind: string) => cluster.network.find(({ message }) => message.kind === kind)?.message;
+  expect(sent("fetch")).toMatchObject({ from: decided + 1 });
+  expect(sent("promise")).toMatchObject({ entries: [{ slot: far }], through: 0 });
+  cluster.crash(follower);
+  cluster.restart(follower);
+  expect(cluster.node(follower).replica.status().last).toBe(far);
+});

@@ -38,8 +38,8 @@ const acceptorMutants: readonly Mutant[] = [
     name: "promise-hides-last-entry",
     description: "A promise leaves out the last entry that was accepted.",
     file: source("replication/acceptor.ts"),
-    search: "at <= last; at = slotAfter(at)) {",
-    replace: "at < last; at = slotAfter(at)) {",
+    search: "at <= last; at = next) {",
+    replace: "at < last; at = next) {",
   },
   {
     name: "doubt-denied",

@@ -4,7 +4,7 @@ import { type Ballot, sameBallot } from "../ballot.ts";
 import { noOp, sealCommand } from "../log/seal.ts";
 import { replicaId } from "../replica-id.ts";
 import { Log } from "./log.ts";
-import { NO_SLOT, type Slot, slot } from "./slot.ts";
+import { NO_SLOT, slot } from "./slot.ts";
 
 const ballot = (round: number): Ballot => ({ round, priority: 0, replica: replicaId(1) });
 
@@ -23,30 +23,35 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ kind: fc.constant("trim" as const), through: fc.integer({ min: 0, max: 45 }) }),
 );
 
-test("PX-9 above the trimmed index, the log behaves like a plain map", () => {
+test.each([0, 1000, 2 ** 40 - 20])("PX-9 above the trimmed index %i, the log behaves like a map", (base) => {
+  const shifted = (at: number) => slot(base + at);
   fc.assert(
     fc.property(fc.array(anyCommand, { maxLength: 60 }), (commands) => {
-      const log = new Log(NO_SLOT);
-      const oracle = new Map<Slot, Ballot>();
+      const log = new Log(shifted(0));
+      const oracle = new Map<number, Ballot>();
       let trimmed = 0;
       let last = 0;
       for (const command of commands) {
         if (command.kind === "trim") {
-          log.trim(slot(command.through));
+          log.trim(shifted(command.through));
           trimmed = Math.max(trimmed, command.through);
           last = Math.max(last, trimmed);
           for (const at of oracle.keys()) if (at <= trimmed) oracle.delete(at);
         } else if (command.kind === "set" && command.at > trimmed) {
-          log.set(slot(command.at), ballot(command.round), noOp(slot(command.at)));
-          oracle.set(slot(command.at), ballot(command.round));
+          log.set(shifted(command.at), ballot(command.round), noOp(shifted(command.at)));
+          oracle.set(command.at, ballot(command.round));
           last = Math.max(last, command.at);
         } else if (command.kind === "chain" && command.at > trimmed)
-          log.setChain(slot(command.at), command.at * 3);
-        expect([log.trimmed, log.last]).toEqual([trimmed, last]);
-        for (let at = slot(1); at <= 45; at = slot(at + 1)) {
+          log.setChain(shifted(command.at), command.at * 3);
+        expect([log.trimmed, log.last]).toEqual([base + trimmed, base + last]);
+        for (const at of [0, 10, 23, 30]) {
+          const next = Math.min(...[...oracle.keys()].filter((each) => each > at));
+          expect(log.filledAfter(shifted(at)) ?? Number.POSITIVE_INFINITY).toBe(base + next);
+        }
+        for (let at = 1; at <= 45; at++) {
           const expected = oracle.get(at);
-          expect(log.entryAt(at) !== undefined).toBe(expected !== undefined);
-          const found = log.ballotAt(at);
+          expect(log.entryAt(shifted(at)) !== undefined).toBe(expected !== undefined);
+          const found = log.ballotAt(shifted(at));
           expect(
             found === undefined || expected === undefined ? found === expected : sameBallot(found, expected),
           ).toBe(true);

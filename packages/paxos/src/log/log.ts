@@ -2,8 +2,8 @@
  * The slots of a replica, which are all above the trimmed index. A slot may be empty between others, because
  * accepts arrive in any order. Of an evicted entry, only the checksum and the size stay in memory (PX-24).
  *
- * The log uses parallel arrays and an offset, because an object for each slot would cost more memory than the
- * slot.
+ * Slots are kept in blocks of parallel arrays, because an object for each would cost more memory than the
+ * slot. A replica that returns accepts entries far above those that it has, and the gap takes no memory.
  */
 
 import type { Ballot } from "../ballot.ts";
@@ -12,19 +12,32 @@ import { isIntact } from "./checksum.ts";
 import { type Entry, sizeOf } from "./entry.ts";
 import { NO_SLOT, type Slot, slotAfter } from "./slot.ts";
 
-/** How many entries are dropped from the front before the arrays are compacted. */
-const COMPACT_AT = 4096;
+const BLOCK_SLOTS = 1024;
 /** What an entry counts in addition to its command, so that small ones are evicted while they are young. */
 const ENTRY_OVERHEAD_BYTES = 1024;
 
-export class Log {
+/** The slots from `first`, which is a multiple of `BLOCK_SLOTS`. The arrays grow as they are filled. */
+interface Block {
+  readonly first: number;
   /** A number is the checksum of an evicted entry, as a signed integer, which V8 does not box. */
-  private entries: (Entry | number | undefined)[] = [];
-  private sizes: number[] = [];
-  private ballots: (Ballot | undefined)[] = [];
-  private chains: (number | undefined)[] = [];
-  /** The slot at index 0 of the arrays. */
-  private base = 1;
+  readonly entries: (Entry | number | undefined)[];
+  readonly sizes: number[];
+  readonly ballots: (Ballot | undefined)[];
+  readonly chains: (number | undefined)[];
+}
+
+function emptyBlock(first: number): Block {
+  return { first, entries: [], sizes: [], ballots: [], chains: [] };
+}
+
+/** It has no slots, and is never written. */
+const NO_BLOCK = emptyBlock(-BLOCK_SLOTS);
+
+export class Log {
+  /** By their first slot. */
+  private readonly blocks = new Map<number, Block>();
+  /** The block that was used last. */
+  private recent = NO_BLOCK;
   private trimmedThrough: Slot;
   private lastSlot: Slot;
   /** The applied entries that are still in memory: those above `evicted` and up to `applied`. */
@@ -34,7 +47,6 @@ export class Log {
   constructor(trimmed: Slot) {
     this.trimmedThrough = trimmed;
     this.lastSlot = trimmed;
-    this.base = trimmed + 1;
     this.cache = { evicted: trimmed, applied: trimmed, bytes: 0 };
   }
 
@@ -55,27 +67,40 @@ export class Log {
 
   /** Undefined for an evicted entry too. */
   entryAt(at: Slot): Entry | undefined {
-    return at > this.cache.evicted ? (this.entries[at - this.base] as Entry | undefined) : undefined;
+    return at > this.cache.evicted ? (this.heldAt(at) as Entry | undefined) : undefined;
   }
 
   /** Whether the slot has an entry, in memory or evicted. */
   has(at: Slot): boolean {
-    return at > this.trimmedThrough && this.entries[at - this.base] !== undefined;
+    return this.heldAt(at) !== undefined;
+  }
+
+  /** The first slot after `at` that has an entry; undefined if there is none. */
+  filledAfter(at: Slot): Slot | undefined {
+    if (this.has(slotAfter(at))) return slotAfter(at);
+    let found: number | undefined;
+    for (const { first, entries } of this.blocks.values()) {
+      if (first + entries.length <= at || (found !== undefined && found < first)) continue;
+      const index = entries.findIndex((held, i) => held !== undefined && first + i > at);
+      if (index >= 0) found = first + index;
+    }
+    return found as Slot | undefined;
   }
 
   /** The size of the command in a slot above the trimmed index; 0 if there is none. */
   sizeAt(at: Slot): number {
-    return this.sizes[at - this.base] ?? 0;
+    const block = this.blockOf(at);
+    return block.sizes[at - block.first] ?? 0;
   }
 
   /** Whether an entry that was read from the disk is the one that was evicted from the slot. */
   wasEvicted(at: Slot, entry: Entry): boolean {
-    const held = at > this.trimmedThrough ? this.entries[at - this.base] : undefined;
-    return held === (entry.checksum | 0) && isIntact(entry, at);
+    return this.heldAt(at) === (entry.checksum | 0) && isIntact(entry, at);
   }
 
   ballotAt(at: Slot): Ballot | undefined {
-    return at > this.trimmedThrough ? this.ballots[at - this.base] : undefined;
+    const block = this.blockOf(at);
+    return block.ballots[at - block.first];
   }
 
   set(at: Slot, ballot: Ballot, entry: Entry): void {
@@ -86,25 +111,25 @@ export class Log {
         "PX-9",
         `slot ${at} is at or below the trimmed or applied index ${this.cache.applied}`,
       );
-    const index = at - this.base;
-    while (this.entries.length < index) this.grow();
-    this.entries[index] = entry;
-    this.sizes[index] = sizeOf(entry);
-    this.ballots[index] = ballot;
+    const { ballots, entries, first, sizes } = this.blockFor(at);
+    const index = at - first;
+    while (entries.length < index) {
+      entries.push(undefined);
+      sizes.push(0);
+      ballots.push(undefined);
+    }
+    entries[index] = entry;
+    sizes[index] = sizeOf(entry);
+    ballots[index] = ballot;
     if (at > this.lastSlot) this.lastSlot = at;
-  }
-
-  private grow(): void {
-    this.entries.push(undefined);
-    this.sizes.push(0);
-    this.ballots.push(undefined);
   }
 
   /** The chain checksum at `at`, if it is known here. */
   chainAt(at: Slot): number | undefined {
     if (at === NO_SLOT) return 0;
     if (at === this.chainAtTrim.slot) return this.chainAtTrim.chain;
-    return at > this.trimmedThrough ? this.chains[at - this.base] : undefined;
+    const block = this.blockOf(at);
+    return block.chains[at - block.first];
   }
 
   setChain(at: Slot, chain: number): void {
@@ -113,9 +138,9 @@ export class Log {
       this.chainAtTrim.chain = chain;
       return;
     }
-    const index = at - this.base;
-    while (this.chains.length < index) this.chains.push(undefined);
-    this.chains[index] = chain;
+    const { chains, first } = this.blockFor(at);
+    while (chains.length < at - first) chains.push(undefined);
+    chains[at - first] = chain;
   }
 
   /** Evicts the oldest applied entries until the others take at most `bytesMax`. */
@@ -132,7 +157,8 @@ export class Log {
     const { cache } = this;
     const at = slotAfter(cache.evicted);
     const entry = this.entryAt(at);
-    if (entry !== undefined) this.entries[at - this.base] = entry.checksum | 0;
+    const block = this.blockOf(at);
+    if (entry !== undefined) block.entries[at - block.first] = entry.checksum | 0;
     cache.bytes -= this.sizeAt(at) + ENTRY_OVERHEAD_BYTES;
     cache.evicted = at;
   }
@@ -157,21 +183,36 @@ export class Log {
     this.chainAtTrim.slot = chain === undefined ? NO_SLOT : through;
     this.chainAtTrim.chain = chain ?? 0;
     if (through > this.lastSlot) this.lastSlot = through;
-    const drop = through + 1 - this.base;
-    if (drop >= COMPACT_AT || drop >= this.entries.length) this.compact(drop);
-    else this.release(drop);
+    this.recent = NO_BLOCK;
+    for (const { first, entries } of this.blocks.values()) {
+      if (first + BLOCK_SLOTS <= through + 1) this.blocks.delete(first);
+      else if (first <= through) entries.fill(undefined, 0, through + 1 - first);
+    }
   }
 
-  private compact(drop: number): void {
-    this.entries = this.entries.slice(drop);
-    this.sizes = this.sizes.slice(drop);
-    this.ballots = this.ballots.slice(drop);
-    this.chains = this.chains.slice(drop);
-    this.base += drop;
+  private heldAt(at: Slot): Entry | number | undefined {
+    const block = this.blockOf(at);
+    return block.entries[at - block.first];
   }
 
-  private release(drop: number): void {
-    this.entries.fill(undefined, 0, drop);
-    this.ballots.fill(undefined, 0, drop);
+  /** `NO_BLOCK` if the slot is trimmed, or its block was never written. */
+  private blockOf(at: Slot): Block {
+    if (at <= this.trimmedThrough) return NO_BLOCK;
+    const { first } = this.recent;
+    if (at < first || at >= first + BLOCK_SLOTS) this.recent = this.blocks.get(firstOf(at)) ?? NO_BLOCK;
+    return this.recent;
   }
+
+  /** The block of a slot above the trimmed index, to write it. */
+  private blockFor(at: Slot): Block {
+    if (this.blockOf(at) === NO_BLOCK) {
+      this.recent = emptyBlock(firstOf(at));
+      this.blocks.set(this.recent.first, this.recent);
+    }
+    return this.recent;
+  }
+}
+
+function firstOf(at: Slot): number {
+  return at - (at % BLOCK_SLOTS);
 }

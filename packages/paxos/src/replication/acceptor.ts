@@ -130,21 +130,32 @@ export class Acceptor {
     const last = this.lastVoted;
     let through: Slot = NO_SLOT;
     let bytes = 0;
-    for (let at = Math.max(from, decided + 1) as Slot; at <= last; at = slotAfter(at)) {
+    let next: Slot;
+    for (let at = Math.max(from, decided + 1) as Slot; at <= last; at = next) {
+      next = at < last ? this.votedAfter(at) : slotAfter(at);
       const entry = log.entryAt(at);
       if (this.isDoubtful(at)) doubtful.push(at);
       else if (entry !== undefined) entries.push({ slot: at, ballot: this.reportedBallot(at), entry });
       bytes += sizeOf(entry);
       const isFull =
-        bytes + sizeOf(log.entryAt(slotAfter(at))) > batchBytesMax ||
+        bytes + sizeOf(log.entryAt(next)) > batchBytesMax ||
         entries.length + doubtful.length >= batchEntriesMax;
       if (at < last && isFull) {
-        through = at;
+        through = slotAfter(next, -1);
         break;
       }
     }
     const { promisedBallot: ballot, doubtBound } = this;
     return { kind: "promise", ballot, decided, from, through, entries, doubtful, doubtBound };
+  }
+
+  /** The next slot in which this acceptor accepted an entry, readable or not. `at` is below `lastVoted`. */
+  private votedAfter(at: Slot): Slot {
+    const following = slotAfter(at);
+    if (following <= this.lostThrough || this.doubts.has(following)) return following;
+    let next = this.context.log.filledAfter(at) ?? this.lastVoted;
+    if (next > following) for (const doubt of this.doubts) if (doubt > at && doubt < next) next = doubt;
+    return next;
   }
 
   /** The highest slot in which this acceptor accepted an entry, readable or not. */

@@ -93,9 +93,11 @@ export class CatchUp {
     return sources.find((replica) => replica > (this.fruitless ?? 0)) ?? sources[0];
   }
 
+  /** A response has at most one batch, and the gap may be as long as the history of the group. */
   private endOfGap(first: Slot): Slot {
+    const limit = Math.min(this.target, first + this.context.options.batchEntriesMax - 1);
     let through = first;
-    while (through < this.target && !this.learner.holds(slotAfter(through))) through = slotAfter(through);
+    while (through < limit && !this.learner.holds(slotAfter(through))) through = slotAfter(through);
     return through;
   }
 
