@@ -252,3 +252,19 @@ test("AL-3 a log is intact after a crash while a checkpoint replaces a partial o
   }
   await storage.saveImageFrom!(5 as Slot, pieces());
 });
+
+test("reading entries reads only their writes, although each write of a catch-up spans the others", async () => {
+  const database = memoryDatabase();
+  const getMany = vi.fn((keys: Uint8Array[]) => database.getMany(keys));
+  const log = await LevelAcceptorLog.over({ ...database, getMany });
+  const { storage } = await opened(log, "g");
+  await storage.write(batchOf(identity, promised(1), accepted(1030, 1)));
+  for (let at = 1000; at < 1050; at++) {
+    const learned: DurableRecord = { kind: "learned", first: at as Slot, entries: [commandAt(at)] };
+    await storage.write(batchOf(learned, accepted(2 ** 40 + at, 1)));
+  }
+  getMany.mockClear();
+  const read = await storage.readEntries!(1020 as Slot, 1030 as Slot);
+  expect(read.map(({ checksum }) => checksum)).toEqual(read.map((_, i) => commandAt(1020 + i).checksum));
+  expect([read.length, getMany.mock.calls.flatMap(([keys]) => keys).length]).toEqual([11, 11]);
+});

@@ -44,15 +44,6 @@ export function highestSlot(records: readonly DurableRecord[]): number {
   );
 }
 
-/** The lowest slot with an entry in `records`; 0 if there are none. */
-export function lowestSlot(records: readonly DurableRecord[]): number {
-  return records.reduce(
-    (lowest, record) =>
-      "entries" in record && (lowest === 0 || record.first < lowest) ? record.first : lowest,
-    0,
-  );
-}
-
 /** The base after `record`, which follows it in the stream. */
 export function fold(base: Base, record: Scalar): Base {
   switch (record.kind) {

@@ -18,17 +18,9 @@ import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { Totals } from "../totals.ts";
 import type { BatchOperation } from "../write-batch.ts";
-import {
-  type Base,
-  fold,
-  highestSlot,
-  isOvertaken,
-  lowestSlot,
-  recordsOf,
-  type Scalar,
-  scalarsOf,
-} from "./base.ts";
+import { type Base, fold, highestSlot, isOvertaken, recordsOf, type Scalar, scalarsOf } from "./base.ts";
 import { CheckpointPieces, type FoundPiece } from "./checkpoint-pieces.ts";
+import { EntryLocations } from "./entry-locations.ts";
 import { envelop, enveloped, open } from "./envelope.ts";
 import type { FoundRecords, FoundWrite } from "./found-records.ts";
 import { addAll, type GroupCommit } from "./group-commit.ts";
@@ -36,10 +28,9 @@ import { inPieces } from "./in-pieces.ts";
 import { baseKey, logKeysOf } from "./log-keys.ts";
 import { type PackedScalar, packRecords, packScalar, unpackRecords, unpackScalar } from "./record-codec.ts";
 
-/** The metadata of a write in the stream that trimming and reading need. */
+/** The metadata of a write in the stream that trimming needs. */
 interface LoggedWrite {
   readonly sequence: number;
-  readonly lowest: number;
   readonly highest: number;
   scalars: readonly Scalar[];
   readonly checksum: number;
@@ -66,6 +57,7 @@ export class GroupLog implements AcceptorStorage {
   readonly #logKey: (sequence: number) => Uint8Array;
   readonly #checkpointData: CheckpointPieces;
   readonly #writes: LoggedWrite[] = [];
+  readonly #locations = new EntryLocations();
   /** The records for the next batch; `#landing` resolves once they are durable. */
   #pending: DurableRecord[] = [];
   #landing: Promise<void> | undefined;
@@ -157,9 +149,8 @@ export class GroupLog implements AcceptorStorage {
 
   async readEntries(first: Slot, last: Slot): Promise<readonly Entry[]> {
     this.#requireOpen();
-    const writes = this.#writes.filter(({ lowest, highest }) => lowest <= last && highest >= first);
     const entries = new Array<Entry | undefined>(last - first + 1).fill(undefined);
-    for (const record of await this.#readWrites(writes.map(({ sequence }) => sequence))) {
+    for (const record of await this.#readWrites(this.#locations.writesOf(first, last))) {
       if (!("entries" in record)) continue;
       const end = Math.min(last + 1, record.first + record.entries.length);
       for (let at: number = Math.max(first, record.first); at < end; at++)
@@ -216,9 +207,9 @@ export class GroupLog implements AcceptorStorage {
     const [previous, scalars] = [this.#writes.at(-1), scalarsOf(records)];
     // Nearly every write has a decided index, which would be most of the memory of this list.
     if (previous !== undefined && isOvertaken(previous.scalars, scalars)) previous.scalars = NO_SCALARS;
+    this.#locations.add(sequence, records);
     this.#writes.push({
       sequence,
-      lowest: lowestSlot(records),
       highest: highestSlot(records),
       scalars,
       checksum,
@@ -261,6 +252,7 @@ export class GroupLog implements AcceptorStorage {
    * the base.
    */
   #trim(operations: BatchOperation[]): void {
+    this.#locations.trim(this.#trimmed);
     const kept = this.#writes.findIndex((write) => write.highest > this.#trimmed);
     const count = kept < 0 ? this.#writes.length - 1 : kept;
     if (count <= 0) return;
