@@ -8,7 +8,17 @@ import { encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
 import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Schema, Table, tableFromArrays, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { change, merge, pictures, put, range, TableLog, verdictOf, writeOf } from "../../test/table-log.ts";
+import {
+  change,
+  merge,
+  pictures,
+  put,
+  range,
+  restored,
+  TableLog,
+  verdictOf,
+  writeOf,
+} from "../../test/table-log.ts";
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { stateHash } from "../shard/state-hash.ts";
@@ -261,4 +271,20 @@ test("large new rows are not kept in the undo log, which is in the heap", () => 
     return (log.value.decode() as Rows).changesRange(before, { index: "", low: FIRST, high: LAST }, "");
   };
   expect([isLogged([1]), isLogged([2, 3, 4])]).toEqual([true, undefined]);
+});
+
+test.each([0, 5])("decoding in steps skips what a read has decoded, up to %i versions before", (behind) => {
+  const log = new TableLog(LATEST_VERSION);
+  log.commit(put(seats(0, 1000)));
+  for (const id of range(0, 200)) log.commit(change(seats(id, 1, () => -1)));
+  let version = restored(log.machine).versions.newest("table")!;
+  const steps = version.value!.decoding();
+  for (let i = 0; i < 10; i++) steps.next();
+  for (let i = 0; i < behind; i++) version = version.older!;
+  version.value!.decode();
+  // Each further step on a version that has a successor would copy the table.
+  let [step, count] = [steps.next(), 0];
+  for (; step.done !== true; step = steps.next()) count++;
+  expect(count).toBeLessThanOrEqual(behind + 1);
+  expect(encodeBatches([toBatch(step.value)])).toEqual(encodeBatches([log.rows]));
 });

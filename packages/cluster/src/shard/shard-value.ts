@@ -498,16 +498,23 @@ export class ShardValue {
     const earlier: ShardValue[] = [];
     let base: ShardValue | undefined = this.#before;
     for (; base !== undefined && base.#decoded === undefined; base = base.#before) earlier.push(base);
+    let isOvertaken = false;
     // The versions of a table must be revisions of one chain, or reading one would revert the others.
-    const rows = yield* this.#decodingOnto(base, (rowsSoFar, chunksLeft) => {
+    const steps = this.#decodingOnto(base, (rowsSoFar, chunksLeft) => {
       const value = earlier[chunksLeft - 1];
       if (value === undefined || keyColumnOf(rowsSoFar) === undefined) return rowsSoFar;
+      isOvertaken = value.#decoded !== undefined;
       value.#before = undefined;
       value.#decoded ??= rowsSoFar;
       return value.#decoded;
     });
-    // A read may have decoded the value between two steps.
-    this.#decoded ??= rows;
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
+      yield;
+      // A read has decoded later versions meanwhile, and each further step would copy the table.
+      if (isOvertaken || this.#decoded !== undefined) return yield* this.decoding();
+    }
+    this.#decoded ??= step.value;
     this.#before = undefined;
     return this.#decoded;
   }
