@@ -168,10 +168,10 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-10-parked-rows-not-woken",
-    profile: "test/added-rows.test.ts",
+    profile: "src/live/live-query.test.ts",
     description: "A change of rows wakes no parked transaction.",
     file: source("engine/table.ts"),
-    search: "waiters?.wake(undo);",
+    search: "this.waiters?.wake(undo);",
     replace: "",
   },
   {

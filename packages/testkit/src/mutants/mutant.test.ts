@@ -1,4 +1,5 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { howMany, someOf } from "@khonsu/properties/how-many";
@@ -28,7 +29,7 @@ describe("mutants", () => {
     expect(() => replaceOnce("b b", "b", "x", "here")).toThrowError("more than once");
   });
 
-  test.each(suiteNames)("every mutant of %s has a unique name and still applies", async (name) => {
+  test.each(suiteNames)("every mutant of %s has a unique name, still applies and parses", async (name) => {
     const { mutants } = await loadSuite(name);
     expect(new Set(mutants.map((mutant) => mutant.name)).size).toBe(mutants.length);
     for (const mutant of mutants) {
@@ -37,6 +38,8 @@ describe("mutants", () => {
         const before = texts.get(file) ?? readFileSync(join(repository, file), "utf8");
         texts.set(file, replaceOnce(before, search, replace, `${mutant.name} to ${file}`));
       }
+      // Every trial would fail on a syntax error, without noticing the bug.
+      for (const text of texts.values()) expect(() => stripTypeScriptTypes(text), mutant.name).not.toThrow();
     }
   });
 
