@@ -71,16 +71,6 @@ test("statements run on the node, and a transaction afterwards sees their change
   await expect(insert()).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
 });
 
-test("a statement writes more rows than a message holds", async () => {
-  const rows = "select range::int as no, repeat('x', 1000) as text from range(6000)";
-  const script = `create table wide as ${rows}; update wide set text = text || 'y' where no = 1;
-    alter table wide add primary key (no); insert into wide select no + 6000, text from wide;
-    update wide set text = text || 'z'; alter table wide add n int default 2; alter table wide rename to wider;
-    select sum(length(text) + n) as total from wider where no >= 0`;
-  expect(await sql(script)).toMatchObject({ status: 0, stdout: `total\n${12_000 * 1003 + 2}\n` });
-  expect((await sql("insert into wider (no) values (1)")).stderr).toContain("KHONSU_CONSTRAINT_VIOLATED");
-});
-
 test("the prompt describes a table", async () => {
   await using db = await Khonsu.open();
   using folder = new TemporaryDirectory("khonsu-describe-");

@@ -147,7 +147,7 @@ export const threadsMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "threads", args: "races limits replicas row-ids" },
-    { root: "threads", args: "histories threads.test transaction-suite" },
+    { root: "threads", args: "histories threads.test transaction-suite memory" },
   ),
   mutants,
 };

@@ -1,9 +1,7 @@
 /** The store across real threads: waiting, watching, busy threads, and the owner of the storage. */
-import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { check } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
@@ -119,23 +117,4 @@ test("join gives up at its timeout while the only member is busy", async () => {
   Atomics.notify(gate, 0);
   await computed;
   await (await SharedKhonsu.join(handle)).close();
-});
-
-test("overwritten large values are freed beside an idle member, which lets the process exit", async () => {
-  const program = `
-    import { setImmediate } from "node:timers/promises";
-    import { SharedKhonsu } from ${JSON.stringify(new URL("../src/index.ts", import.meta.url))};
-    import { filled } from ${JSON.stringify(new URL("./data.ts", import.meta.url))};
-    const db = await SharedKhonsu.open({ watchHistoryCommits: 0 });
-    await SharedKhonsu.join(db.handle);
-    const { data, schema, constructor } = filled(1, 125_000);
-    for (let i = 0; i < 1000; i++) {
-      const copy = new constructor(schema, data.clone(data.type, 0, data.length, 0, [], [data.children[0].clone()]));
-      await db.transact((tx) => tx.write("large", copy));
-      await setImmediate();
-    }
-    console.log(process.resourceUsage().maxRSS / 1024);`;
-  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
-  // A gigabyte was written. The peak is about 200 MB, and over 500 if the collector gets little CPU time.
-  expect(Number(stdout)).toBeLessThan(800);
 });
