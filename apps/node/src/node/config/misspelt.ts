@@ -16,12 +16,7 @@ export interface Misspelt {
 const PREFIX = "KHONSU_";
 /** Tests and tools of the repository read these variables. */
 const INTERNAL: ReadonlySet<string> = new Set([
-  "KHONSU_CHAOS_RUNS",
   "KHONSU_CHROMIUM",
-  "KHONSU_HISTORIES",
-  "KHONSU_HISTORY_KILLS",
-  "KHONSU_KILLS",
-  "KHONSU_MODEL_HISTORIES",
   "KHONSU_PROPERTIES_UNTIL",
   "KHONSU_REWRITE",
   "KHONSU_SEED",
