@@ -192,7 +192,9 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
 
   test("BK-4: a restore replaces rows and definitions, with the names that were dropped", async () => {
     await transact((tx) => tx.alterTable("lines", { dropIndexes: ["byCode"] }));
-    const before = await Promise.all(["large", "lines", "typed"].map(async (key) => must("describe", key)));
+    // One at a time, because a command waits only briefly for a directory that another has open.
+    const describeAll = () => Array.fromAsync(["large", "lines", "typed"], (key) => must("describe", key));
+    const before = await describeAll();
     const rows = await must("get", "large");
     const backup = place(`${kind}.khonsu`);
     await must("backup", backup);
@@ -201,9 +203,7 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     await must("put", "typed", lines, "--primary-key", "code");
     await must("delete", "lines");
     await must("restore", backup, "--exists", "replace");
-    expect(await Promise.all(["large", "lines", "typed"].map(async (key) => must("describe", key)))).toEqual(
-      before,
-    );
+    expect(await describeAll()).toEqual(before);
     expect((await must("get", "large")) === rows).toBe(true);
     const indexes = { byCode: { on: ["code"], unique: true } };
     await expect(
