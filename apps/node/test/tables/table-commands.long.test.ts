@@ -193,7 +193,11 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
   test("BK-4: a restore replaces rows and definitions, with the names that were dropped", async () => {
     await transact((tx) => tx.alterTable("lines", { dropIndexes: ["byCode"] }));
     // One at a time, because a command waits only briefly for a directory that another has open.
-    const describeAll = () => Array.fromAsync(["large", "lines", "typed"], (key) => must("describe", key));
+    const describeAll = async () => [
+      await must("describe", "large"),
+      await must("describe", "lines"),
+      await must("describe", "typed"),
+    ];
     const before = await describeAll();
     const rows = await must("get", "large");
     const backup = place(`${kind}.khonsu`);
