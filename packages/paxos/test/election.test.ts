@@ -238,3 +238,16 @@ test("PX-16 the leader is stable when all processes are busy for longer than an 
   cluster.settle();
   expect(cluster.leaders.map(({ replica }) => replica.status().ballot)).toEqual([ballot]);
 });
+
+test("PX-16 the only member of a group leads after one tick, also after a restart", () => {
+  const cluster = new Cluster({ electionTimeoutTicks: 1000 });
+  cluster.found({ voters: idsOf(1), learners: [], retired: [], quorums: "majority" });
+  cluster.settle();
+  cluster.tick(1);
+  expect(serves(cluster, 1)).toBe(true);
+  cluster.crash(replicaId(1));
+  cluster.restart(replicaId(1));
+  cluster.settle();
+  cluster.tick(1);
+  expect(serves(cluster, 2)).toBe(true);
+});

@@ -233,7 +233,7 @@ export class LeaderElection {
    * Whether the round is over. The caller then calls `endRound` and sends the pings of the next round.
    *
    * A round ends early if every voter has reported that it hears no leader, for example after all of them
-   * were restarted.
+   * were restarted. The only member of a group therefore campaigns at its first tick.
    */
   isRoundOver(view: ElectionView): boolean {
     return this.context.now >= this.roundEndsAt || this.isSureOfNoLeader(view);
@@ -267,8 +267,7 @@ export class LeaderElection {
       this.isHealthy = false;
       return "none";
     }
-    // No pings are sent in the first round.
-    if (this.roundNumber === 0) return "none";
+    if (!this.hasPolled(configuration)) return "none";
     const engaged = view.ballot.round > 0;
     if (this.isListening) {
       // The leader has stopped responding. This replica stops reporting a healthy leader, because others
@@ -292,7 +291,8 @@ export class LeaderElection {
   }
 
   private isSureOfNoLeader({ ballot, configuration, mayLead }: ElectionView): boolean {
-    if (configuration === undefined || this.roundNumber === 0 || ballot.round > 0 || !mayLead) return false;
+    if (configuration === undefined || ballot.round > 0 || !mayLead) return false;
+    if (!this.hasPolled(configuration)) return false;
     if (this.isHealthy || this.expecting || this.backoffRounds > 0) return false;
     const { options, self } = this.context;
     return configuration.voters.every((voter) => {
@@ -301,6 +301,11 @@ export class LeaderElection {
       const { heartbeat } = response;
       return !heartbeat.healthy && !(heartbeat.electable && heartbeat.priority > options.priority);
     });
+  }
+
+  /** No pings are sent in the first round, which matters unless there is no other member to ping. */
+  private hasPolled({ learners, voters }: Configuration): boolean {
+    return this.roundNumber > 0 || voters.length + learners.length === 1;
   }
 
   private reaches(configuration: Configuration): boolean {
