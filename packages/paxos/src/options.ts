@@ -57,7 +57,10 @@ export interface ReplicaLimits {
   readonly inFlightBytesMax: number;
   /** Proposals that wait at the leader until they can be sent. Default 8192. */
   readonly queueEntriesMax: number;
-  /** Bytes of the proposals that wait at the leader; at least `batchBytesMax`. Default 16 MiB. */
+  /**
+   * Bytes of the proposals that wait at the leader; at least `batchBytesMax`. Under a `Driver`, four times as
+   * much may wait behind a command that the application prepares. Default 16 MiB.
+   */
   readonly queueBytesMax: number;
   /** Proposals forwarded by this replica and not decided yet. Default 4096. */
   readonly forwardedMax: number;

@@ -25,6 +25,7 @@ class World implements DriverClock {
   readonly fenced: PaxosError[] = [];
 
   readonly stalls = new Map<ReplicaId, Promise<void>>();
+  readonly unreadable = new Set<ReplicaId>();
   /** The applications of these replicas pause before each command, until `resume` is called. */
   readonly slow = new Set<ReplicaId>();
   private readonly pauses = new Map<ReplicaId, () => void>();
@@ -110,13 +111,16 @@ class World implements DriverClock {
     return [replica, ...IDS.filter((id) => id !== replica)] as [ReplicaId, ReplicaId, ReplicaId];
   }
 
-  /** A storage that writes nothing while its replica's disk stalls. */
+  /** A storage that writes nothing while its disk stalls, and reads no entry while that is unreadable. */
   private stallable(self: ReplicaId, storage: AcceptorStorage): AcceptorStorage {
     const write = storage.write.bind(storage);
     storage.write = async (batch) => {
       await this.stalls.get(self);
       await write(batch);
     };
+    const read = storage.readEntries!.bind(storage);
+    storage.readEntries = (first, last) =>
+      this.unreadable.has(self) ? Promise.reject(new Error("EIO")) : read(first, last);
     return storage;
   }
 
@@ -419,5 +423,50 @@ describe("PX-23 a replica that is replaying", () => {
     const transferred = world.leader.transferLeadership(follower);
     await world.pass(2);
     await transferred;
+  });
+});
+
+test("PX-24 an I/O error in a read of evicted entries fences the replica, and a peer sends them", async () => {
+  const world = await threeDrivers({ cachedBytesMax: 0 });
+  const [leader, late] = world.ids;
+  await world.stop(late);
+  await world.commit(5);
+  world.unreadable.add(leader);
+  await world.open(late, { kind: "restart" });
+  await world.pass(60);
+  expect(world.fenced.map(({ code }) => code)).toEqual(["KHONSU_STORAGE_FAILED"]);
+  expect(world.logs.get(late)).toHaveLength(5);
+});
+
+describe("PX-20 the entries behind a pause of the application are bounded", () => {
+  const LIMITS = { batchBytesMax: 256, queueBytesMax: 512 };
+
+  test("at a follower, which catches up afterwards", async () => {
+    const world = await threeDrivers(LIMITS);
+    const [, slow] = world.ids;
+    world.slow.add(slow);
+    await world.commit(60);
+    expect(world.drivers.get(slow)!.status().decided).toBeLessThan(20);
+    await world.resume(slow, "all");
+    await world.pass(60);
+    expect(world.logs.get(slow)).toHaveLength(60);
+  });
+
+  test("at a leader, which refuses proposals and reads, and defers those of its followers", async () => {
+    const world = await threeDrivers(LIMITS);
+    const [leader, follower] = world.ids;
+    world.slow.add(leader);
+    await world.commit(60);
+    const command = Buffer.from("y");
+    const forwarded = world.drivers.get(follower)!.propose({ client: 2, sequence: 1, command });
+    await world.pass(5);
+    expect(world.leader.status().decided).toBeLessThan(20);
+    expect(world.logs.get(follower)).not.toContain("y");
+    const overloaded = { code: "KHONSU_OVERLOADED", retryable: true };
+    await expect(world.leader.propose({ client: 3, sequence: 1, command })).rejects.toMatchObject(overloaded);
+    await expect(world.leader.readBarrier()).rejects.toMatchObject(overloaded);
+    await world.resume(leader, "all");
+    await world.pass(40);
+    await forwarded;
   });
 });

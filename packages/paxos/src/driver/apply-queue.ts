@@ -1,7 +1,7 @@
 /**
  * Applies decided commands in order, and pauses before one that the application first has to prepare (PX-7).
  * The replica keeps voting and sending heartbeats meanwhile. Effects that promise an applied state wait
- * behind the command.
+ * behind the command. Once they fill the queue, the driver takes no more work until the pause ends (PX-20).
  */
 import type { EffectOf } from "../effect.ts";
 import type { DecidedEntry } from "../log/entry.ts";
@@ -12,7 +12,11 @@ export type OrderedEffect = EffectOf<
   "decided" | "alreadyDecided" | "readReady" | "takeCheckpoint" | "restore"
 >;
 
+/** What an effect or an entry counts in addition to its command. */
+const OVERHEAD_BYTES = 256;
+
 export interface ApplyQueueOptions {
+  readonly bytesMax: number;
   readonly stateMachine: Pick<StateMachine, "prepare">;
   apply(slot: Slot, entry: DecidedEntry): void;
   carryOut(effect: Exclude<OrderedEffect, { kind: "decided" }>): void;
@@ -24,6 +28,7 @@ export interface ApplyQueueOptions {
 export class ApplyQueue {
   private readonly options: ApplyQueueOptions;
   private waiting: OrderedEffect[] = [];
+  private waitingBytes = 0;
   /** The slot of the command that the application is preparing; undefined if there is none. */
   pausedAt: Slot | undefined;
 
@@ -31,9 +36,16 @@ export class ApplyQueue {
     this.options = options;
   }
 
+  /** A full queue still takes the effects of work that has begun. */
+  get isFull(): boolean {
+    return this.waitingBytes >= this.options.bytesMax;
+  }
+
   push(effect: OrderedEffect): void {
-    if (this.pausedAt !== undefined) this.waiting.push(effect);
-    else if (effect.kind === "decided") this.applyFrom(effect, 0, false);
+    if (this.pausedAt !== undefined) {
+      this.waiting.push(effect);
+      this.waitingBytes += bytesOf(effect);
+    } else if (effect.kind === "decided") this.applyFrom(effect, 0, false);
     else this.options.carryOut(effect);
   }
 
@@ -57,8 +69,16 @@ export class ApplyQueue {
   private continueAt(effect: EffectOf<"decided">, from: number): void {
     const { waiting } = this;
     this.waiting = [];
+    this.waitingBytes = 0;
     this.pausedAt = undefined;
     this.applyFrom(effect, from, true);
     for (const each of waiting) this.push(each);
   }
+}
+
+function bytesOf(effect: OrderedEffect): number {
+  if (effect.kind !== "decided") return OVERHEAD_BYTES;
+  let bytes = effect.entries.length * OVERHEAD_BYTES;
+  for (const entry of effect.entries) if (entry.kind === "command") bytes += entry.command.length;
+  return bytes;
 }

@@ -14,7 +14,7 @@ import type { AcceptorStorage } from "../log/acceptor-storage.ts";
 import type { DecidedEntry, Proposal } from "../log/entry.ts";
 import type { Slot } from "../log/slot.ts";
 import type { Configuration, MembershipChange } from "../membership/configuration.ts";
-import type { Envelope } from "../message.ts";
+import type { Envelope, Message } from "../message.ts";
 import { limitsOf, type ReplicaOptions } from "../options.ts";
 import { Replica } from "../replica.ts";
 import type { ReplicaId } from "../replica-id.ts";
@@ -24,7 +24,7 @@ import { readChunk, restore, takeCheckpoint } from "./checkpoint-data.ts";
 import { CheckpointGain } from "./checkpoint-gain.ts";
 import { DeferredFollowers } from "./deferred-followers.ts";
 import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts";
-import { PendingResults, stopped } from "./pending-results.ts";
+import { overloaded, PendingResults, stopped } from "./pending-results.ts";
 import { ProposalBatcher } from "./proposal-batcher.ts";
 import { Ticks } from "./ticks.ts";
 import type { ProposalOutcome, Waiter } from "./waiting.ts";
@@ -61,6 +61,8 @@ const CLOSED = "the driver is closed";
  */
 const IDLE_TICKS = 20;
 const CACHED_BYTES_DEFAULT = 2 ** 20;
+/** How many times `queueBytesMax` may wait behind a pause of the application. */
+const PAUSED_QUEUES_MAX = 4;
 
 export class Driver {
   private readonly options: DriverOptions;
@@ -120,6 +122,7 @@ export class Driver {
     });
     this.checkpointGain = new CheckpointGain(options.stateMachine);
     this.applying = new ApplyQueue({
+      bytesMax: PAUSED_QUEUES_MAX * limits.queueBytesMax,
       stateMachine: options.stateMachine,
       apply: (slot, entry) => this.apply(slot, entry),
       carryOut: (effect) => {
@@ -147,6 +150,7 @@ export class Driver {
   /** Handles a message for this replica. The caller passes in every incoming message. */
   receive(envelope: Envelope): void {
     const { from, to, message } = envelope;
+    if (this.applying.isFull && addsEntries(message)) return;
     this.reserves.onReceived(envelope);
     this.feed({ kind: "received", from, to, message });
   }
@@ -185,8 +189,8 @@ export class Driver {
    * may be notified before the call returns.
    */
   submit(proposal: Proposal, waiter: Waiter<ProposalOutcome>): void {
-    if (this.closed) {
-      waiter.reject(stopped(CLOSED));
+    if (this.closed || this.applying.isFull) {
+      waiter.reject(this.closed ? stopped(CLOSED) : overloaded());
       return;
     }
     this.results.outcomes.wait(proposal, waiter);
@@ -208,6 +212,7 @@ export class Driver {
    * @throws RefusedError `KHONSU_OVERLOADED`, `KHONSU_NOT_LEADER` or `KHONSU_REPLICA_STOPPED`.
    */
   readBarrier(): Promise<Slot> {
+    if (!this.closed && this.applying.isFull) return Promise.reject(overloaded());
     const id = ++this.readSequence;
     const index = this.results.reads.wait(id);
     this.feed({ kind: "readRequested", id });
@@ -330,7 +335,8 @@ export class Driver {
         this.writes.add(effect);
         break;
       case "send":
-        this.reserves.send(effect.envelope);
+        if (!(this.applying.isFull && effect.envelope.message.kind === "fetch"))
+          this.reserves.send(effect.envelope);
         break;
       case "decided":
       case "alreadyDecided":
@@ -433,4 +439,9 @@ export class Driver {
 
 function isHeartbeat(input: Input): boolean {
   return input.kind === "received" && (input.message.kind === "ping" || input.message.kind === "pong");
+}
+
+/** Their senders repeat these messages, so a replica may drop them. */
+function addsEntries(message: Message): boolean {
+  return message.kind === "forward" || (message.kind === "accept" && message.entries.length > 0);
 }

@@ -91,3 +91,9 @@ export class PendingResults {
 export function stopped(reason: string): RefusedError {
   return new RefusedError(refusal("KHONSU_REPLICA_STOPPED", `Cannot serve: ${reason}`, undefined));
 }
+
+/** The error for a request to a replica whose apply queue is full. */
+export function overloaded(): RefusedError {
+  const message = "Cannot serve: too many entries wait for the application";
+  return new RefusedError(refusal("KHONSU_OVERLOADED", message, undefined));
+}

@@ -130,8 +130,9 @@ export interface AcceptorStorage {
 
   /**
    * Returns the last entry that was written to each slot from `first` to `last`, up to the first slot for
-   * which it has none. It may lack writes that are in progress, and need not check what it reads. Without
-   * this method the replica keeps all entries since its checkpoint in memory.
+   * which it has none. It may lack writes that are in progress, and need not check what it reads. A
+   * rejection counts as a disk failure, and fences the replica. Without this method the replica keeps all
+   * entries since its checkpoint in memory.
    */
   readEntries?(first: Slot, last: Slot): Promise<readonly Entry[]>;
 

@@ -93,6 +93,14 @@ export class Log {
     return block.sizes[at - block.first] ?? 0;
   }
 
+  /** Whether the slot has another entry than this one, in memory or evicted. */
+  differsFrom(at: Slot, entry: Entry): boolean {
+    const held = this.heldAt(at);
+    return (
+      held !== undefined && (typeof held === "number" ? held : held.checksum | 0) !== (entry.checksum | 0)
+    );
+  }
+
   /** Whether an entry that was read from the disk is the one that was evicted from the slot. */
   wasEvicted(at: Slot, entry: Entry): boolean {
     return this.heldAt(at) === (entry.checksum | 0) && isIntact(entry, at);

@@ -31,7 +31,7 @@ function damagedAcceptor(): { acceptor: Acceptor; log: Log } {
   return { acceptor: new Acceptor(context, ballot(1), [], NO_SLOT, slot(3)), log };
 }
 
-function accept(acceptor: Acceptor, round: number, at: number, text: string): void {
+function accept(acceptor: Acceptor, round: number, at: number, text: string, decided = NO_SLOT): void {
   const message: MessageOf<"accept"> = {
     kind: "accept",
     ballot: ballot(round),
@@ -39,7 +39,7 @@ function accept(acceptor: Acceptor, round: number, at: number, text: string): vo
     entries: [entry(at, text)],
     decided: NO_SLOT,
   };
-  expect(acceptor.onAccept(LEADER, message, NO_SLOT)).toBe(true);
+  expect(acceptor.onAccept(LEADER, message, decided)).toBe(true);
 }
 
 /** Whether a promise reports slot `at` with a ballot above every other. */
@@ -63,4 +63,12 @@ test("PX-1 a decided entry is not replaced by the proposal of a leader that is u
   expect([acceptor.through, outranks(acceptor, 2)]).toEqual([NO_SLOT, true]);
   accept(acceptor, 2, 1, "first");
   expect(acceptor.through).toBe(1);
+});
+
+test("PX-1 a second value for a decided slot stops the replica, also after the entry is evicted", () => {
+  const { acceptor, log } = damagedAcceptor();
+  accept(acceptor, 2, 1, "first");
+  log.evict(slot(1), 0);
+  accept(acceptor, 2, 1, "first", slot(1));
+  expect(() => accept(acceptor, 2, 1, "another", slot(1))).toThrow("PX-1");
 });

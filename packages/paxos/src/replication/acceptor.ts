@@ -246,12 +246,7 @@ export class Acceptor {
     const ballot = log.ballotAt(at);
     const isLearned = ballot?.round === 0 || (this.vouched.has(at) && ballot !== this.promisedBallot);
     if (isLearned) return;
-    const here = log.entryAt(at);
-    invariant(
-      here === undefined || here.checksum === entry.checksum,
-      "PX-1",
-      `two values are proposed for slot ${at}`,
-    );
+    invariant(!log.differsFrom(at, entry), "PX-1", `two values are proposed for slot ${at}`);
   }
 
   /**
