@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { Router } from "../node/router.ts";
 import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
+import type { Transport } from "../ports/transport.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { Participants } from "./participants.ts";
 
@@ -101,4 +102,27 @@ test("the work for a shard that is down does not grow with the transactions that
   isUp = true;
   await resendFor(500);
   expect(waiting.size).toBe(0);
+});
+
+test("a request that every replica refuses does not hold back the resends of others", async () => {
+  const runtime = new ManualRuntime();
+  const refused: CommitRequest = { kind: "inquire", id: { ...ID, birth: 9 } };
+  const transport: Transport = {
+    ask: async (_node, _shard, asked) =>
+      asked.kind === "commit" && asked.request === refused ? { kind: "unavailable", message: "no" } : TOLD,
+  };
+  const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0], replicasOf: () => [1, 2, 3] };
+  const router = new Router({ placement, transport, runtime });
+  const unknown = () => undefined;
+  const participants = new Participants({ ledHere: unknown, leaderOf: unknown, transport, router, runtime });
+  const told: ShardStatus[] = [];
+  for (let round = 0; round < 3; round++) {
+    for (let left = 3000; left > 0; left -= 250) {
+      participants.call(0, refused, true, () => {});
+      await runtime.pass(250);
+    }
+    participants.call(0, INQUIRY, true, (status) => told.push(status));
+    await runtime.pass(0);
+  }
+  expect(told).toHaveLength(3);
 });

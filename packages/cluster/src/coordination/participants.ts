@@ -5,6 +5,7 @@
  *
  * While a shard is down, only one request keeps looking for it. Each unfinished transaction resends its
  * requests several times a second, and a search for each of them would leave the node no time for other work.
+ * A few resends still ask each replica once, because that one request may be failing for its own reasons.
  */
 
 import type { Runtime } from "@khonsu/core";
@@ -28,11 +29,17 @@ export interface ParticipantsOptions {
 /** A shard counts as down after this many milliseconds without a serving replica. An election is shorter. */
 const DOWN_AFTER_MS = 1000;
 
+/** How many resends pass in each `DOWN_AFTER_MS` meanwhile. Their jitter makes transactions take turns. */
+const RESENDS_MAX = 8;
+
 /** A time in which no replica has served a request for a shard. */
 interface Outage {
   readonly since: number;
   /** The request that keeps looking, once the shard counts as down. */
   probe: object | undefined;
+  /** The resends that have passed since `countedFrom`. */
+  resends: number;
+  countedFrom: number;
 }
 
 /**
@@ -60,7 +67,7 @@ export class Participants {
     isAgain: boolean,
     onStatus: (status: ShardStatus) => void,
   ): void {
-    if (isAgain && this.#outages.get(shard)?.probe !== undefined) return;
+    if (isAgain && !this.#mayResend(shard)) return;
     const onResponse = (status: ShardStatus): void => {
       this.#outages.delete(shard);
       onStatus(status);
@@ -79,10 +86,18 @@ export class Participants {
     else response.then((status) => (status === undefined ? route() : onResponse(status)), route);
   }
 
+  #mayResend(shard: number): boolean {
+    const outage = this.#outages.get(shard);
+    if (outage?.probe === undefined) return true;
+    const now = this.#options.runtime.now();
+    if (now - outage.countedFrom >= DOWN_AFTER_MS) [outage.resends, outage.countedFrom] = [0, now];
+    return outage.resends++ < RESENDS_MAX;
+  }
+
   /** @param search identifies a request that no replica has served */
   #mayRetry(shard: number, search: object): boolean {
     const now = this.#options.runtime.now();
-    const outage = this.#outages.get(shard) ?? { since: now, probe: undefined };
+    const outage = this.#outages.get(shard) ?? { since: now, probe: undefined, resends: 0, countedFrom: now };
     this.#outages.set(shard, outage);
     if (now - outage.since < DOWN_AFTER_MS) return true;
     outage.probe ??= search;

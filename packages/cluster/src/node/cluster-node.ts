@@ -3,7 +3,6 @@
  * clients. For each shard that it leads, it finishes transactions that were left in doubt.
  */
 
-import { DEFAULT_PACE, Recovery } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { CoordinatorDriver } from "../coordination/coordinator-driver.ts";
@@ -33,6 +32,7 @@ import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat } from "../time/pause.ts";
 import { responseOfRemovedShard } from "./removed-shard.ts";
 import { Router } from "./router.ts";
+import { ShardRecovery } from "./shard-recovery.ts";
 
 export interface ClusterNodeOptions {
   readonly self: number;
@@ -63,7 +63,7 @@ interface Hosted {
   readonly replica: ShardReplica;
   readonly history: ClockHistory;
   thresholds: ThresholdKeeper;
-  recovery: { readonly machine: object; readonly watch: Recovery } | undefined;
+  recovery: ShardRecovery | undefined;
 }
 
 /**
@@ -289,7 +289,7 @@ export class ClusterNode {
 
   #scheduleRecovery(): void {
     const { runtime, tickMs = 10 } = this.#options;
-    const isIdle = [...this.#hosted.values()].every(({ recovery }) => recovery?.watch.isIdle ?? true);
+    const isIdle = [...this.#hosted.values()].every(({ recovery }) => recovery?.isIdle ?? true);
     const ticks = isIdle ? IDLE_LOOK_TICKS : LOOK_TICKS;
     this.#cancelRecovery = runtime.schedule(untilBeat(runtime, ticks * tickMs), () => {
       for (const hosted of this.#hosted.values()) this.#recover(hosted);
@@ -335,15 +335,13 @@ export class ClusterNode {
       hosted.recovery = undefined;
       return;
     }
-    // TB-13: a transaction may stay prepared here while another participant builds an index.
-    if (this.replicas.some(({ log }) => log.isPreparing)) return;
     const { machine } = replica.log;
     if (hosted.recovery?.machine !== machine) {
       const seed = Math.floor(this.#options.runtime.random() * 2 ** 32);
-      const recoveryDelayTicks = DEFAULT_PACE.patienceTicks / LOOK_TICKS;
-      hosted.recovery = { machine, watch: new Recovery(machine, { seed, recoveryDelayTicks }) };
+      hosted.recovery = new ShardRecovery(machine, seed, LOOK_TICKS);
     }
-    for (const { id, participants } of hosted.recovery.watch.tick())
+    const isPreparing = (shard: number) => this.replicaOf(shard)?.log.isPreparing === true;
+    for (const { id, participants } of hosted.recovery.due(isPreparing))
       void this.coordinators.recover(id, participants);
   }
 }

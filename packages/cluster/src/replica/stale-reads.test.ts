@@ -2,6 +2,7 @@
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { ShardDriver } from "../../test/shard-driver.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { HybridClock } from "../time/hybrid-clock.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
@@ -42,7 +43,9 @@ function openReplica() {
     await runtime.pass(1000);
     return { answer, took };
   };
-  return { advance, others, reach, runtime };
+  const shard = new ShardDriver(0);
+  shard.machine = log.machine;
+  return { advance, others, reach, runtime, shard };
 }
 
 test("a replica that reaches a quorum is up to date and advances to the requested timestamp", async () => {
@@ -66,11 +69,24 @@ test.each<Barrier>(["hangs", "fails"])(
 );
 
 test("a commit that is hidden because other shards do not show it counts as missing since its commit time", async () => {
-  const { reach } = openReplica();
+  const { reach, shard } = openReplica();
+  shard.commit({ puts: { a: "" }, proposed: at(-399) });
   await reach(at(-50));
   // The helper advances time by a second after each request.
   const { answer } = await reach(0, [at(-400)]);
   expect(answer).toEqual({ kind: "reach", upTo: at(-400), ageMs: 1400 });
+});
+
+test("a cut below the clock adds no age if it hides no commit", async () => {
+  const { reach, shard } = openReplica();
+  shard.commit({ puts: { a: "" }, proposed: at(-57_000) });
+  await reach(at(0));
+  expect((await reach(0, [at(-57_000)])).answer).toEqual({ kind: "reach", upTo: at(-57_000), ageMs: 1000 });
+  // Its home shard may have committed this one.
+  shard.prepare({ puts: { a: "" }, home: 1 });
+  expect((await reach(0, [at(-57_000)])).answer).toMatchObject({ ageMs: 2000 });
+  await reach();
+  expect((await reach(0, [at(-57_000)])).answer).toMatchObject({ ageMs: 4000 });
 });
 
 test("after a restart without a quorum, the age is derived from the log, unless the log is empty", async () => {

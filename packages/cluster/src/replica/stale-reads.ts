@@ -65,8 +65,9 @@ export class StaleReads {
     for (const [shard, readAt] of cut.entries()) {
       upTo = shard === log.shard ? minimum(upTo, readAt) : shared.latestWith(shard, readAt, upTo);
     }
-    // Commits above the safe timestamp are hidden, although they are here.
-    const ageMs = upTo < machine.clock ? Math.max(age, clock.since(upTo)) : age;
+    // Commits above the safe timestamp are hidden, although they are here. A prepared one may be committed.
+    const hiddenAbove = upTo < machine.versions.lastInstalled ? upTo : machine.watermark;
+    const ageMs = hiddenAbove < machine.clock ? Math.max(age, clock.since(hiddenAbove)) : age;
     const hasMajority = this.#completeAt !== undefined && !this.#isAlone;
     const facts = rescue && rescueFacts(log, rescue.ids, cut, hasMajority);
     return { kind: "reach", upTo, ageMs: Math.ceil(ageMs), takenUpTo, rescue: facts };

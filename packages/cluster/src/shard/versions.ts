@@ -46,6 +46,7 @@ export class Versions {
   /** Whether there may be keys that the shard does not own. */
   #hasOthers = false;
   #byteLength = 0;
+  #lastInstalled = BEFORE_ANY;
   /** Whether a purge frees the chunks of a table's version too (TX-49). */
   freesChunks = false;
   readonly #arrivedTables = new Set<string>();
@@ -62,6 +63,11 @@ export class Versions {
   /** The GC threshold. Reads below it are rejected. Invariant: it never decreases. */
   get gcThreshold(): CommitTimestamp {
     return this.#threshold;
+  }
+
+  /** The highest timestamp of a version. The clock of an idle shard may be far above it. */
+  get lastInstalled(): CommitTimestamp {
+    return this.#lastInstalled;
   }
 
   get keyCount(): number {
@@ -389,6 +395,7 @@ export class Versions {
     }
     const version = new Version<ShardValue>(chain, timestamp, value, old);
     this.#byteLength += sizeOf(version) - sizeOf(old);
+    if (timestamp > this.#lastInstalled) this.#lastInstalled = timestamp;
     old.newer = version;
     old.overwrittenAt = timestamp;
     this.#store.install(version);
