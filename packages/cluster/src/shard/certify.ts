@@ -32,6 +32,8 @@ import {
 } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
+type ConflictDecision = ReturnType<typeof decideConflict>;
+
 const SHOWN_LENGTH_MAX = 200;
 
 /** The effect of the commit on a key. */
@@ -100,8 +102,8 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
       continue;
     }
     if (!isConflicting(write, transaction.snapshot, context.versions)) continue;
-    const refusal = refuseConflict(transaction, write, context);
-    if (refusal !== undefined) return refusal;
+    if (decisionOn(transaction, write) === "abort")
+      return conflict(write.isConditional ? "version" : "write-write", write.key, context);
     conflicts.push(write.key);
   }
   // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
@@ -137,11 +139,13 @@ export function* precomputeWrites(transaction: ShardTransaction, context: Certif
   const mode = { ...voteMode(context), supportsTables };
   for (const write of writes) {
     if (write.operation.kind === "rows") continue;
-    const isConflict = isConflicting(write, snapshot, context.versions);
-    if (isConflict && refuseConflict(transaction, write, context) !== undefined) return;
-    if (isConflict && write.onConflict === "ignore") continue;
+    const decision = isConflicting(write, snapshot, context.versions)
+      ? decisionOn(transaction, write)
+      : "write";
+    if (decision === "abort") return;
+    if (decision === "drop") continue;
     const base = context.versions.newest(write.key)?.value;
-    if (!(yield* precomputing(write, base, written(write, isConflict, base, mode)))) return;
+    if (!(yield* precomputing(write, base, written(write, decision, base, mode)))) return;
     yield;
   }
 }
@@ -198,17 +202,15 @@ function isConflicting(
   return baseline !== undefined && versions.identity(key) !== baseline;
 }
 
-/** The refusal if the write cannot resolve its conflict. */
-function refuseConflict(
+/** What becomes of a write that conflicts. It depends only on the transaction, so a restore repeats it. */
+function decisionOn(
   { isolation, readBack }: ShardTransaction,
   { key, onConflict, operation, isConditional }: Write,
-  context: CertifyContext,
-): Refusal | undefined {
-  if (isConditional) return conflict("version", key, context);
+): ConflictDecision {
+  if (isConditional) return "abort";
   // Reads before the write are certified with the other reads, so only reads after it remain to be checked.
   const isSeen = isolation === "serializable" && readBack.includes(key);
-  const isAborted = decideConflict(onConflict, operation.kind, isSeen) === "abort";
-  return isAborted ? conflict("write-write", key, context) : undefined;
+  return decideConflict(onConflict, operation.kind, isSeen);
 }
 
 /**
@@ -241,19 +243,20 @@ function certifyRows(
  * the versions no longer show which keys conflicted.
  */
 export function resolveWrites(
-  { supportsTables = false, writes }: ShardTransaction,
+  transaction: ShardTransaction,
   { conflicts, dropped }: Resolved,
   versions: Versions,
   { version, isVote = false }: ChangeMode,
 ): Certified | Extract<Refusal, { kind: "unmergeable" }> {
+  const { supportsTables = false, writes } = transaction;
   const mode = { version, isVote, supportsTables };
   let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
   for (const given of writes) {
     const write = withOwnKey(given, versions);
     const { key, operation } = write;
-    const isConflict = conflicts.includes(key);
-    if (isConflict && write.onConflict === "ignore") {
+    const decision = conflicts.includes(key) ? decisionOn(transaction, write) : "write";
+    if (decision === "drop") {
       ignored.push(key);
       continue;
     }
@@ -268,7 +271,7 @@ export function resolveWrites(
         installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;
       }
-      const value = resultOf(write, base, written(write, isConflict, base, mode));
+      const value = resultOf(write, base, written(write, decision, base, mode));
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
       return unmergeable(key, error, supportsTables);
@@ -295,11 +298,11 @@ function unmergeable(
 
 function* written(
   write: Write,
-  isConflict: boolean,
+  decision: ConflictDecision,
   base: ShardValue | undefined,
   mode: WriteMode,
 ): Steps<ShardValue | undefined> {
-  const { key, operation, onConflict, mergeBy } = write;
+  const { key, operation, mergeBy } = write;
   switch (operation.kind) {
     case "delete":
       return undefined;
@@ -310,7 +313,7 @@ function* written(
     case "merge":
       return yield* merged(base, write, operation.steps, mode);
     case "put": {
-      if (!isConflict || onConflict !== "append") return yield* replaced(base, write, operation);
+      if (decision !== "merge") return yield* replaced(base, write, operation);
       const working = mergeBy?.isDefaultKey === true ? ownKeyOf(base) : undefined;
       const own = base?.definition === undefined ? working : base.keyColumn;
       const by = own === undefined ? mergeBy : { keyColumn: own, isRequired: true };

@@ -34,5 +34,5 @@ export function* rebuildingIndexes(versions: Versions): Steps<void> {
 /** The previous version, if this one only adds chunks to it and an earlier pass has not built it. */
 function previousOf({ older, value }: Version<ShardValue>): Version<ShardValue> | undefined {
   const isNeeded = older?.value?.definition !== undefined && !older.value.isDecoded;
-  return isNeeded && value!.chunksBehind(older.value!) ? older : undefined;
+  return isNeeded && value!.bytesAfter(older.value!) !== undefined ? older : undefined;
 }
