@@ -25,8 +25,7 @@ export function toRowsOperation(
       group.push(change);
       continue;
     }
-    const { baselines, cells, isNew, isReadBack, onConflict } = change;
-    const name = `${onConflict} ${baselines?.row} ${isReadBack} ${cells && isNew} ${rows.columnsNameOf(change)}`;
+    const name = `${STEP_FIELDS.map((of) => of(change)).join()} ${rows.columnsNameOf(change)}`;
     group = groups.get(name) ?? [];
     groups.set(name, group);
     group.push(change);
@@ -51,11 +50,14 @@ export function toRowsOperation(
   return { kind: "rows", keyColumn: rows.keyColumn, steps };
 }
 
+/** What the rows of one step have in common, apart from their columns. */
+const STEP_FIELDS: readonly ((row: PendingRow) => unknown)[] = [
+  ({ onConflict }) => onConflict,
+  ({ baselines }) => baselines?.row,
+  ({ isReadBack }) => isReadBack,
+  ({ cells, isNew }) => cells && isNew,
+];
+
 function conflictAlike(a: PendingRow, b: PendingRow): boolean {
-  return (
-    a.onConflict === b.onConflict &&
-    a.baselines?.row === b.baselines?.row &&
-    a.isReadBack === b.isReadBack &&
-    a.isNew === b.isNew
-  );
+  return STEP_FIELDS.every((of) => of(a) === of(b));
 }

@@ -26,12 +26,19 @@ export interface ProjectedRows {
   readonly sources: readonly RecordBatch[];
 }
 
+/** What has been computed from one revision of a buffer. Its frozen copy shares this. */
+interface Derived {
+  readonly revision: number;
+  frozen?: ClientRows;
+  fitting?: ClientRows;
+  applied?: { readonly base: StoredValue | undefined; readonly result: StoredValue | undefined };
+}
+
 /** @internal */
 export class ClientRows extends RowBuffer {
   /** Whether a row may lack cells, which it then takes from the committed row. */
   isPartial = false;
-  #applied: { readonly base: StoredValue | undefined; readonly result: StoredValue | undefined } | undefined;
-  #frozen: { readonly revision: number; readonly rows: ClientRows } | undefined = undefined;
+  #derived: Derived | undefined = undefined;
 
   override write(row: PendingRow, savepoints: Savepoints): void {
     super.write(row, savepoints);
@@ -68,11 +75,30 @@ export class ClientRows extends RowBuffer {
 
   /** A copy that later writes leave unchanged. It is the same object until the next write. */
   frozen(): ClientRows {
-    if (this.#frozen?.revision === this.revision) return this.#frozen.rows;
-    const rows = this.convertedTo(this.table);
-    rows.#frozen = { revision: rows.revision, rows };
-    this.#frozen = { revision: this.revision, rows };
-    return rows;
+    const derived = this.#current();
+    if (derived.frozen === undefined) {
+      derived.frozen = this.convertedTo(this.table);
+      derived.frozen.revision = this.revision;
+      derived.frozen.#derived = derived;
+    }
+    return derived.frozen;
+  }
+
+  /**
+   * These rows with the columns of a table, to read them. A copy is kept until the next write.
+   *
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`
+   */
+  fitting(table: Table): ClientRows {
+    if (doRowsFit(table.schema, this.schema)) return this;
+    const derived = this.#current();
+    if (derived.fitting?.table !== table) derived.fitting = this.convertedTo(table);
+    return derived.fitting;
+  }
+
+  #current(): Derived {
+    if (this.#derived?.revision !== this.revision) this.#derived = { revision: this.revision };
+    return this.#derived;
   }
 
   /**
@@ -82,10 +108,10 @@ export class ClientRows extends RowBuffer {
    * `KHONSU_CONSTRAINT_VIOLATED`
    */
   appliedTo(base: StoredValue | undefined, name: string): StoredValue | undefined {
-    const rows = this.frozen();
-    if (rows.#applied === undefined || rows.#applied.base !== base)
-      rows.#applied = { base, result: rows.#apply(base, name) };
-    return rows.#applied.result;
+    const derived = this.#current();
+    if (derived.applied === undefined || derived.applied.base !== base)
+      derived.applied = { base, result: this.#apply(base, name) };
+    return derived.applied.result;
   }
 
   #apply(base: StoredValue | undefined, name: string): StoredValue | undefined {

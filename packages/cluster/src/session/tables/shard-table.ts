@@ -110,7 +110,7 @@ export class ShardTable implements TableAccess {
   }
 
   select(index: number, query: IndexQuery): readonly CellRow[] {
-    const buffer = this.#fittingBuffer();
+    const buffer = this.buffer?.fitting(this.table);
     const found = this.#selectAtShard(index, query, buffer);
     return found ?? this.#wholeTable().selectCells(query, this.#name, buffer);
   }
@@ -118,7 +118,7 @@ export class ShardTable implements TableAccess {
   count(index: number, range: IndexRange): number {
     const [state, name] = [this.#state, this.#name];
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
-    const buffer = this.#fittingBuffer();
+    const buffer = this.buffer?.fitting(this.table);
     const { definition, keyColumn } = this.table;
     if (this.#written === undefined && definition !== undefined) {
       const found = this.#operation.awaited("count", () => state.tables.range(name, keyColumn, query, true));
@@ -162,14 +162,6 @@ export class ShardTable implements TableAccess {
     this.buffer = continued ?? new ClientRows(table, table.keyColumn);
     const intent = withLastRows(former, this.buffer, continued !== undefined, this.#name);
     this.#state.setWrite(this.#name, intent, policy);
-  }
-
-  /** The buffer with the columns of the table. */
-  #fittingBuffer(): ClientRows | undefined {
-    const { buffer, table } = this;
-    return buffer === undefined || doRowsFit(table.schema, buffer.schema)
-      ? buffer
-      : buffer.convertedTo(table);
   }
 
   /** Undefined if the whole table has to be read. */
