@@ -6,7 +6,14 @@
 
 export { rowsOfBatch } from "./engine/batch-rows.ts";
 export { bindingOf, bindTable } from "./engine/cell-binding.ts";
-export { type Cell, type CellRow, type Cells, withMissingCells } from "./engine/cells/cell.ts";
+export {
+  byteString,
+  type Cell,
+  type CellRow,
+  type Cells,
+  copyByteString,
+  withMissingCells,
+} from "./engine/cells/cell.ts";
 export { ByteReader, ByteWriter } from "./engine/cells/cell-codec.ts";
 export {
   type ChangeRecord,

@@ -1,13 +1,54 @@
 /**
- * Bytes that are kept as their difference from a template. A shard keeps the chunk of each recent commit, and
- * most of such a chunk is the table's schema, at the same position as in the chunk before.
+ * Bytes that are kept in little memory. A shard keeps the chunk of each recent commit, and most of such a
+ * chunk is the table's schema, at the same position as in the chunk before.
  */
+import { byteString, copyByteString } from "@khonsu/core/engine";
 
 /** A longer chunk is mostly rows, and may be a view of a log entry. */
 const LENGTH_MAX = 8192;
 /** What differs is kept in the heap. */
 const REST_MAX = 1024;
 const SHARED_MIN = 64;
+/** The start and the end of the run take two characters each, so that the string has one byte a character. */
+const HEADER_LENGTH = 4;
+const NO_BYTES = new Uint8Array(0);
+/** The bytes of the difference that is being made. */
+const kept = new Uint8Array(HEADER_LENGTH + REST_MAX);
+
+/** It is extended instead of referred to, because one more object would cost as much as it saves. */
+export class SharedBytes {
+  protected readonly length: number;
+  /**
+   * The buffer that has the bytes, since a typed array would take more memory than this whole object. Or a
+   * template: the bytes themselves, or those that they differ from.
+   */
+  #shared: ArrayBufferLike | Uint8Array;
+  /** The offset in the buffer, or a result of `differenceFrom`. Undefined if the bytes are the template. */
+  #own: number | string | undefined;
+
+  /**
+   * @param isRepetitive whether similar bytes are likely to precede and to follow these
+   * @param previous the bytes that precede them
+   */
+  constructor(bytes: Uint8Array, isRepetitive: boolean, previous?: SharedBytes) {
+    this.length = bytes.length;
+    const template = isRepetitive && previous !== undefined ? previous.#shared : undefined;
+    const difference = template instanceof Uint8Array ? differenceFrom(template, bytes) : undefined;
+    if (difference !== undefined) [this.#shared, this.#own] = [template!, difference];
+    else [this.#shared, this.#own] = isRepetitive ? [bytes, undefined] : [bytes.buffer, bytes.byteOffset];
+  }
+
+  protected get bytes(): Uint8Array {
+    const [shared, own] = [this.#shared, this.#own];
+    if (!(shared instanceof Uint8Array)) return new Uint8Array(shared, own as number, this.length);
+    return own === undefined ? shared : withDifference(shared, own as string);
+  }
+
+  /** `bytes` is empty afterwards, and `length` stays. */
+  protected freeBytes(): void {
+    [this.#shared, this.#own] = [NO_BYTES, undefined];
+  }
+}
 
 /**
  * The bytes without their longest run that `template` has at the same position. The result begins with
@@ -24,20 +65,20 @@ export function differenceFrom(template: Uint8Array, bytes: Uint8Array): string 
   }
   const rest = bytes.length - (end - start);
   if (end - start < Math.max(SHARED_MIN, rest / 2) || rest > REST_MAX) return undefined;
-  // Each position takes two characters below 256, so that the string has one byte for each character.
-  const codes = [start >> 8, start & 255, end >> 8, end & 255];
-  for (let at = 0; at < start; at++) codes.push(bytes[at]!);
-  for (let at = end; at < bytes.length; at++) codes.push(bytes[at]!);
-  return String.fromCharCode.apply(null, codes);
+  kept.set([start >> 8, start, end >> 8, end]);
+  kept.set(bytes.subarray(0, start), HEADER_LENGTH);
+  kept.set(bytes.subarray(end), HEADER_LENGTH + start);
+  // Joining strings instead would keep their parts.
+  return byteString(kept, 0, HEADER_LENGTH + rest);
 }
 
 /** The opposite of `differenceFrom`. */
 export function withDifference(template: Uint8Array, difference: string): Uint8Array {
   const positionAt = (at: number) => (difference.charCodeAt(at) << 8) | difference.charCodeAt(at + 1);
   const [start, end] = [positionAt(0), positionAt(2)];
-  const bytes = new Uint8Array(difference.length - 4 + end - start);
+  const bytes = new Uint8Array(difference.length - HEADER_LENGTH + end - start);
+  copyByteString(difference.slice(HEADER_LENGTH, HEADER_LENGTH + start), bytes, 0);
   bytes.set(template.subarray(start, end), start);
-  for (let at = 0; at < difference.length - 4; at++)
-    bytes[at < start ? at : at + end - start] = difference.charCodeAt(at + 4);
+  copyByteString(difference.slice(HEADER_LENGTH + start), bytes, end);
   return bytes;
 }
