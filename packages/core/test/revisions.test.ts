@@ -8,6 +8,7 @@ import { Int32, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
+import { UndoLog } from "../src/engine/undo-log.ts";
 import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
 import { firstWith } from "../src/row-api/range-query.ts";
 import { FIRST, type IndexQuery, isInRange, LAST } from "../src/table/index-range.ts";
@@ -231,4 +232,14 @@ test("a large range is copied from the columns, also where rows were changed sin
   cellsRead.mockRestore();
   expect(shown(reversed)).toBe(shown(rows.with(9000, changed).reverse()));
   expect(shown(Item.rows(first.select(ALL, "t")))).toBe(shown(rows));
+});
+
+test("TB-8: an update keeps only its changed cells, and its new index entries are still found", () => {
+  const first = declared([{ id: 1, group: 1, code: "kept" }]);
+  const added = vi.spyOn(UndoLog.prototype, "add");
+  const second = first.apply([upsertOf(Item, { id: 1, group: 2, code: "kept" })], [], "t");
+  const isChanged = (group: number) => second.changesRange(first, firstWith("byBoth", [group, "kept"]), "t");
+  expect([1, 2, 3].map(isChanged)).toEqual([true, true, false]);
+  expect(added.mock.calls.map(([{ after }]) => after)).toEqual([[undefined, 2, undefined]]);
+  added.mockRestore();
 });

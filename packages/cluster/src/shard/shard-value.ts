@@ -8,14 +8,7 @@
  */
 
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
-import {
-  type EncodedChange,
-  finish,
-  isSameKeyName,
-  keyNameAfter,
-  mergeInSteps,
-  type Steps,
-} from "@khonsu/core/tables";
+import { type EncodedChange, finish, isSameKeyName, mergeInSteps, type Steps } from "@khonsu/core/tables";
 import {
   appendRows,
   chunksOf,
@@ -45,10 +38,12 @@ import {
   changeChunk,
   countWith,
   definitionChunk,
+  formWith,
   hashWith,
   mergeChunk,
   readTableChunk,
   tableChunk,
+  type ValueForm,
 } from "./table-chunks.ts";
 import { encodeFound } from "./tables/found-rows.ts";
 import {
@@ -63,6 +58,9 @@ import {
 /** The combined rows of a larger value are encoded for each read, so that a replica holds no second copy. */
 const CACHED_BYTES_MAX = 2 ** 20;
 
+/** Most versions never need theirs, because the undo log answers. */
+const changedKeys = new WeakMap<ShardValue, ReadonlySet<KeyValue>>();
+
 export class ShardValue {
   readonly #chunks: ChunkList;
   /** The value before the last chunk. It is kept until this one is decoded. */
@@ -71,20 +69,12 @@ export class ShardValue {
   /** The hash of the chunks in order. It is the same on every replica. */
   readonly hash: number;
   #byteLength: number;
-  /** The column by which rows were last changed. Undefined: the value was written as a whole. */
-  readonly keyColumn: string | undefined;
-  /** A result of `encodeDefinition`. Undefined unless the table is declared. */
-  readonly definition: string | undefined;
-  /** Whether some of the chunks are not Arrow streams. */
-  readonly isTable: boolean;
-  /** Whether the chunks are all `table` chunks. */
-  readonly #isWhole: boolean;
+  readonly #form: ValueForm;
   /**
    * The chunks after this many are the row changes that produced this value from the previous version.
    * Undefined: the value was written as a whole.
    */
   #changedFrom: number | undefined = undefined;
-  #changedKeys: ReadonlySet<KeyValue> | undefined;
   #rows: Uint8Array | undefined;
   #hasDictionaries: boolean | undefined;
 
@@ -103,14 +93,9 @@ export class ShardValue {
       chunk?.kind === "change",
     );
     this.#decoded = decoded;
-    this.isTable = chunk !== undefined || before?.isTable === true;
-    this.#isWhole = chunk?.kind === "table" && (before === undefined || before.#isWhole);
+    this.#form = formWith(before === undefined ? undefined : before.#form, chunk);
     this.#byteLength = this.#table()?.byteLength ?? (before?.byteLength ?? 0) + last.length;
     this.hash = hashWith(before?.hash, last, chunk);
-    const used = chunk?.kind === "merge" ? undefined : chunk?.keyColumn;
-    this.keyColumn = used === undefined ? before?.keyColumn : keyNameAfter(before?.keyColumn, used);
-    this.definition =
-      chunk?.kind === "definition" || chunk?.kind === "table" ? chunk.definition : before?.definition;
     if (before === undefined) return;
     if (chunk?.kind !== "definition") this.#hasDictionaries = before.#hasDictionaries;
     // Otherwise each version that was read would keep its own copy of the table until it is purged.
@@ -137,7 +122,7 @@ export class ShardValue {
   /** This value with more of its own chunks, which arrive in several parts. */
   continuedBy(chunks: readonly Uint8Array[]): ShardValue {
     if (chunks.length === 0) return this;
-    return this.#with(chunks, this.#isWhole ? this.chunkCount : this.#changedFrom);
+    return this.#with(chunks, this.#form.isWhole ? this.chunkCount : this.#changedFrom);
   }
 
   #with(chunks: readonly Uint8Array[], changedFrom: number | undefined): ShardValue {
@@ -149,10 +134,10 @@ export class ShardValue {
       const read = readTableChunk(chunk);
       value = new ShardValue(before, chunk, undefined, read);
       // The whole table replaces the previous version, so the chunks after it are changes.
-      if (value.#isWhole) from = value.chunkCount;
+      if (value.#form.isWhole) from = value.chunkCount;
       else isByKey &&= read?.kind === "change" && isSameKeyName(value.keyColumn, before.keyColumn);
     }
-    if (isByKey && !value.#isWhole) value.#changedFrom = from;
+    if (isByKey && !value.#form.isWhole) value.#changedFrom = from;
     return value;
   }
 
@@ -343,6 +328,21 @@ export class ShardValue {
     );
   }
 
+  /** The column by which rows were last changed. Undefined: the value was written as a whole. */
+  get keyColumn(): string | undefined {
+    return this.#form.keyColumn;
+  }
+
+  /** A result of `encodeDefinition`. Undefined unless the table is declared. */
+  get definition(): string | undefined {
+    return this.#form.definition;
+  }
+
+  /** Whether some of the chunks are not Arrow streams. */
+  get isTable(): boolean {
+    return this.#form.isTable;
+  }
+
   /** The size of the chunks, or of the rows of a table that was decoded when this value was made. */
   get byteLength(): number {
     return this.#byteLength;
@@ -420,7 +420,8 @@ export class ShardValue {
    * released clients cannot widen them.
    */
   rows(): readonly Uint8Array[] {
-    const isAsStored = (!this.isTable || this.#isWhole) && (this.chunkCount === 1 || !this.usesDictionaries);
+    const isAsStored =
+      (!this.isTable || this.#form.isWhole) && (this.chunkCount === 1 || !this.usesDictionaries);
     if (isAsStored) return this.isTable ? this.chunks().map(rowsOfTable) : this.chunks();
     const streams = this.#streamsOfDeclared();
     if (streams !== undefined) return streams;
@@ -478,8 +479,9 @@ export class ShardValue {
 
   /** The keys of the rows in `changes`. */
   changedKeys(): ReadonlySet<KeyValue> | undefined {
-    this.#changedKeys ??= this.isByRow ? new Set(this.changes()!.flatMap(keysOfChange)) : undefined;
-    return this.#changedKeys;
+    if (this.isByRow && !changedKeys.has(this))
+      changedKeys.set(this, new Set(this.changes()!.flatMap(keysOfChange)));
+    return changedKeys.get(this);
   }
 
   /** @internal */

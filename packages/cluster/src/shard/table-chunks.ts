@@ -9,6 +9,7 @@
  * - A table has the rows of the chunks that it replaced, and their hash. Replicas may encode its rows
  *   differently, so the hash cannot be computed from them. A large table has several such chunks.
  */
+import { keyNameAfter } from "@khonsu/core/tables";
 import { xxHash32 } from "@khonsu/core/values";
 import { ChangeChunk, DefinitionChunk, WholeTable } from "../gen/shard/chunk.ts";
 import { decode, encode } from "../wire/fields.ts";
@@ -72,6 +73,34 @@ export function hashWith(
 /** The number of chunks of a value that ends with this one. @param before the number before it */
 export function countWith(before: number, chunk: TableChunk | undefined): number {
   return (chunk?.kind === "table" && chunk.count) || before + 1;
+}
+
+/** What the chunks of a value say about it. `ShardValue` describes the fields. */
+export interface ValueForm {
+  readonly keyColumn: string | undefined;
+  readonly definition: string | undefined;
+  readonly isTable: boolean;
+  /** Whether the chunks are all `table` chunks. */
+  readonly isWhole: boolean;
+}
+
+const STREAMS: ValueForm = { keyColumn: undefined, definition: undefined, isTable: false, isWhole: false };
+
+/** The form of a value that ends with this chunk. Most versions share that of the one before. */
+export function formWith(before: ValueForm | undefined, chunk: TableChunk | undefined): ValueForm {
+  const last = before ?? STREAMS;
+  const used = chunk?.kind === "merge" ? undefined : chunk?.keyColumn;
+  const keyColumn = used === undefined ? last.keyColumn : keyNameAfter(last.keyColumn, used);
+  const definition =
+    chunk?.kind === "definition" || chunk?.kind === "table" ? chunk.definition : last.definition;
+  const isTable = chunk !== undefined || last.isTable;
+  const isWhole = chunk?.kind === "table" && (before === undefined || before.isWhole);
+  const isSame =
+    keyColumn === last.keyColumn &&
+    definition === last.definition &&
+    isTable === last.isTable &&
+    isWhole === last.isWhole;
+  return isSame ? last : { keyColumn, definition, isTable, isWhole };
 }
 
 function hasMark(chunk: Uint8Array, mark: Uint8Array): boolean {

@@ -47,6 +47,7 @@ class Chain {
     const { table } = this;
     table.apply(record, ++this.head, 0, OWNER)?.release(Number.POSITIVE_INFINITY);
     const records = table.log.recordsAfter(this.head - 1);
+    for (const each of records) dropUnchangedCells(each);
     if (this.#marker === undefined) [this.#marker, this.#markedAt] = [new WeakRef(records), this.head];
     this.#weight += records.length + record.size / BYTES_PER_WEIGHT;
     return records;
@@ -74,6 +75,11 @@ class Chain {
 
 type State = Pick<RowStore, "numRows" | "nextRowId" | "ordered">;
 
+/** The same rows in a copy of the table. Few revisions have one, and a field would cost each of them. */
+const copies = new WeakMap<Revision, WeakRef<Revision>>();
+/** The last result of `copyRows` that `rows` has returned. */
+const restored = new WeakMap<Revision, WeakRef<RowStore>>();
+
 export class Revision {
   readonly numRows: number;
   readonly nextRowId: number;
@@ -88,10 +94,6 @@ export class Revision {
   #next: Revision | undefined = undefined;
   /** The records of the change to `#next`. */
   #undo: readonly UndoRecord[] = NO_RECORDS;
-  /** The same rows in a copy of the table. */
-  #copy: WeakRef<Revision> | undefined = undefined;
-  /** The last result of `copyRows` that `rows` has returned. */
-  #restored: WeakRef<RowStore> | undefined = undefined;
 
   private constructor(chain: Chain, stamp: number, { numRows, nextRowId, ordered }: State) {
     this.numRows = numRows;
@@ -122,8 +124,8 @@ export class Revision {
   rows(): RowStore {
     this.apply();
     if (this.#next === undefined) return this.table.rows;
-    const rows = this.#restored?.deref() ?? this.copyRows();
-    this.#restored = new WeakRef(rows);
+    const rows = restored.get(this)?.deref() ?? this.copyRows();
+    restored.set(this, new WeakRef(rows));
     return rows;
   }
 
@@ -278,9 +280,9 @@ export class Revision {
   #asHead(): Revision {
     this.apply();
     if (this.#next === undefined) return this;
-    let copy = this.#copy?.deref();
+    let copy = copies.get(this)?.deref();
     if (copy === undefined || copy.#next !== undefined) copy = Revision.of(this.#copyTable());
-    this.#copy = new WeakRef(copy);
+    copies.set(this, new WeakRef(copy));
     return copy;
   }
 
@@ -307,6 +309,15 @@ export class Revision {
       for (const record of each.#undo) if (record.rowId >= 0) records.push(record);
     return records.reverse();
   }
+}
+
+/** A shard is sent whole rows, and keeps their records for a minute. */
+function dropUnchangedCells(record: UndoRecord): void {
+  const { before, after } = record;
+  if (before === undefined || after === undefined) return;
+  record.after = after.map((cell, i) =>
+    before[i] === undefined || Object.is(before[i], cell) ? undefined : cell,
+  );
 }
 
 /** The changes that undo records describe, for a table with the rows before them. */

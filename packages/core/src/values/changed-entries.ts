@@ -72,7 +72,7 @@ export function changedEntries(
   const entries: (readonly SortValue[])[] = [];
   for (const { before, after } of records) {
     if (before !== undefined) entries.push(layout.entryOf(before));
-    if (after !== undefined) entries.push(layout.entryOf(after));
+    if (after !== undefined) entries.push(layout.entryOf(after, before));
   }
   const changed = new ChangedEntries(entries);
   kept.get(later)!.set(earlier, byIndex.set(layout, changed));

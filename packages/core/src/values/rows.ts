@@ -50,6 +50,9 @@ const BYTES_PER_COPIED_ROW = 32;
 /** The tables over single batches: a batch becomes the same table each time, so that it is indexed once. */
 const tablesOfBatch = new WeakMap<RecordBatch, Rows>();
 
+/** The same table under the other name of its key. */
+const renamed = new WeakMap<Rows, Rows>();
+
 let lastLineage = 0;
 
 const readsOfBuffer = new WeakMap<RowBuffer, { readonly revision: Revision; readonly runs: RunsByIndex }>();
@@ -71,8 +74,6 @@ export class Rows implements RowTable {
   #byteLength: number | undefined = undefined;
   /** Whether changes go to a copy, so that they leave the table to its owner. */
   #isBorrowed = false;
-  /** The same table under the other name of its key. */
-  #renamed: Rows | undefined = undefined;
 
   private constructor(revision: Revision, keyColumn: string, lineage = ++lastLineage) {
     this.keyColumn = keyColumn;
@@ -193,9 +194,8 @@ export class Rows implements RowTable {
    */
   keyedAs(keyColumn: string): Rows {
     if (keyColumn === this.keyColumn || this.declaration !== undefined) return this;
-    if (this.#renamed?.keyColumn === keyColumn) return this.#renamed;
-    this.#renamed = this.#another(keyColumn);
-    return this.#renamed;
+    if (renamed.get(this)?.keyColumn !== keyColumn) renamed.set(this, this.#another(keyColumn));
+    return renamed.get(this)!;
   }
 
   /**

@@ -23,7 +23,8 @@ interface Block {
   readonly entries: (Entry | number | undefined)[];
   readonly sizes: number[];
   readonly ballots: (Ballot | undefined)[];
-  readonly chains: (number | undefined)[];
+  /** NaN if it is not known. With undefined, V8 would box each number. */
+  readonly chains: number[];
 }
 
 function emptyBlock(first: number): Block {
@@ -137,7 +138,8 @@ export class Log {
     if (at === NO_SLOT) return 0;
     if (at === this.chainAtTrim.slot) return this.chainAtTrim.chain;
     const block = this.blockOf(at);
-    return block.chains[at - block.first];
+    const chain = block.chains[at - block.first];
+    return Number.isNaN(chain) ? undefined : chain;
   }
 
   setChain(at: Slot, chain: number): void {
@@ -147,7 +149,7 @@ export class Log {
       return;
     }
     const { chains, first } = this.blockFor(at);
-    while (chains.length < at - first) chains.push(undefined);
+    while (chains.length < at - first) chains.push(Number.NaN);
     chains[at - first] = chain;
   }
 
