@@ -44,6 +44,16 @@ export async function openStore(flags: ConnectionFlags, options: OpenOptions = {
   throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
 }
 
+/**
+ * Opens or creates the store for a command that streams files into it. Full collections would otherwise take
+ * a third of the CPU time of such a command.
+ */
+export async function openForLoad(flags: ConnectionFlags): Promise<StoreClient> {
+  const store = await openStore(flags, { create: true });
+  (await import("../node/collection-pace.ts")).paceCollections();
+  return store;
+}
+
 /** The files of LevelDB. If any of them exists, the storage reports the problem. */
 const LEVEL_FILE = /^(CURRENT|LOCK|MANIFEST-\d+|\d+\.(ldb|log|sst))$/;
 

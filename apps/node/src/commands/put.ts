@@ -48,12 +48,12 @@ export function putCommand(): Command {
 }
 
 async function put(key: string, file: string, flags: PutFlags): Promise<void> {
-  const [{ openStore }, { loadTable }, { createProgress }] = await Promise.all([
+  const [{ openForLoad }, { loadTable }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/tables/load-table.ts"),
     import("../progress.ts"),
   ]);
-  const open = () => openStore(flags, { create: true });
+  const open = () => openForLoad(flags);
   // Scripts that read standard error get one line, as for a small file.
   const progress = createProgress(flags.quiet === true || !process.stderr.isTTY);
   const { rows, committed } = await loadTable(open, key, [file], flags, progress);

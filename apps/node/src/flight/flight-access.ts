@@ -13,7 +13,7 @@ import {
 } from "@khonsu/transport-connect/internal";
 import { SQL_MEMORY_PERCENT_DEFAULT } from "../node/config/schema.ts";
 import type { HttpAccess } from "../node/http/http-access.ts";
-import { memoryLimit } from "../node/resource-guard.ts";
+import { memoryLimit } from "../node/memory-limit.ts";
 import { VERSION } from "../node/version.ts";
 import { sqlAction } from "./sql-action.ts";
 import { StoredFlights } from "./stored-flights.ts";

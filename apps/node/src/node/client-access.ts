@@ -14,8 +14,9 @@ import {
 } from "@khonsu/transport-connect/internal";
 import type { Closers } from "./closers.ts";
 import type { NodeConfig } from "./config/schema.ts";
+import { memoryLimit } from "./memory-limit.ts";
 import type { Telemetry } from "./metrics/telemetry.ts";
-import { memoryLimit, type ResourceGuard, withinRoom } from "./resource-guard.ts";
+import { type ResourceGuard, withinRoom } from "./resource-guard.ts";
 
 /** @throws TransportError `KHONSU_INVALID_OPTION` */
 export function clientAccess(

@@ -1,5 +1,5 @@
 /**
- * Sets how often V8 collects the old generation, in a process that runs only a node.
+ * Sets how often V8 collects the old generation, in a process that runs only a node or a command.
  *
  * The values of a node are array buffers. By default V8 13 (Node 24) marks the whole heap whenever these have
  * grown by 64 MiB, in long steps on the main thread. A write then costs more as the number of keys grows, and
@@ -7,7 +7,8 @@
  * as a part of the heap, which is marked in the background once it has grown by a share of its size.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { type MemoryUse, memoryLimit } from "./resource-guard.ts";
+import { memoryLimit } from "./memory-limit.ts";
+import type { MemoryUse } from "./resource-guard.ts";
 
 /** Flags are not a stable interface, so they are set only where their effect was measured. */
 const V8_VERSION = "13.6.";
@@ -16,6 +17,7 @@ const PERCENT = { least: 5, most: 200 };
 /** After 2 GiB of new buffers V8 stops the process for a full collection. */
 const GROWTH_BYTES_MAX = 2 ** 30;
 
+/** Call it once the modules are loaded: V8 ignores code that was cached under other flags. */
 export function paceCollections(): void {
   if (!process.versions.v8.startsWith(V8_VERSION)) return;
   setFlagsFromString("--external-memory-accounted-in-global-limit");

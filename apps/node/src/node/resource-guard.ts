@@ -4,12 +4,12 @@
  * and deletions continue, and data is accepted again as soon as there is room.
  */
 
-import { totalmem } from "node:os";
 import { ClusterError, type CommitCoordinator, type MemoryEstimate } from "@khonsu/cluster";
 import type { ShardTransaction } from "@khonsu/cluster/internal";
 import { decodeBatches } from "@khonsu/core/values";
 import type { FreeSpace } from "@khonsu/storage-level/internal";
 import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";
+import { memoryLimit } from "./memory-limit.ts";
 
 /** The memory of a process, in bytes. */
 export interface MemoryUse {
@@ -168,13 +168,6 @@ function isEmptyTable(value: Uint8Array): boolean {
   } catch {
     return false;
   }
-}
-
-/** The memory of the machine or the container, in bytes. */
-export function memoryLimit(): number {
-  // Without a limit, the system reports 0 or more than the machine's memory.
-  const constrained = process.constrainedMemory();
-  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
 }
 
 /** The memory of the process, without its garbage if that decides whether it is above `percent`. */
