@@ -40,16 +40,21 @@ export async function openDatabase(location: string, options: DatabaseOptions = 
   }
 }
 
-/** Opens or creates a LevelDB that syncs each of its writes, so that any loss in its logs is damage. */
+/**
+ * Opens or creates a LevelDB that syncs each of its writes, so that any loss in its logs is damage. It does
+ * not compress: compactions rewrite each entry of an acceptor log about three times, and with Snappy they
+ * take two thirds more CPU time.
+ */
 export async function openSynced(location: string): Promise<LevelDatabase> {
   const { pristine } = await checkFiles(location);
-  return plain(await openLevel(location), pristine);
+  return plain(await openLevel(location, false), pristine);
 }
 
-async function openLevel(location: string): Promise<OpenLevel> {
+async function openLevel(location: string, compression = true): Promise<OpenLevel> {
   const level = new ClassicLevel<Uint8Array, Uint8Array>(location, {
     keyEncoding: "view",
     valueEncoding: "view",
+    compression,
   });
   try {
     await makeDirectory(location);
