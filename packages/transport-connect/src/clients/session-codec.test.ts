@@ -20,6 +20,7 @@ import {
   type ReplyItem,
   readRequest,
   readResponse,
+  requestInParts,
   writeRequest,
 } from "./session-codec.ts";
 
@@ -83,6 +84,17 @@ test("requests are encoded and decoded exactly like the generated code", () => {
     );
     expect(Buffer.from(writer.finish())).toEqual(Buffer.from(bytes));
     expect(readRequest(bytes)).toEqual(requests);
+  });
+  fc.assert(property, { numRuns: howMany(50, 500) });
+});
+
+test("a request in parts has the same bytes, and its body is not copied", () => {
+  const property = fc.property(request, (each) => {
+    fc.pre(each.body.length > 0);
+    const parts = requestInParts(each.number, { ...each, isWait: false, isSent: false });
+    const message = create(SessionRequestSchema, { questions: [toMessage(each)] });
+    expect(Buffer.concat(parts)).toEqual(Buffer.from(toBinary(SessionRequestSchema, message)));
+    expect(parts).toContain(each.body);
   });
   fc.assert(property, { numRuns: howMany(50, 500) });
 });

@@ -4,7 +4,7 @@
  * skipped, because later versions may add some.
  */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
-import { type WireReader, WireWriter } from "@khonsu/cluster/wire";
+import { LENGTH_DELIMITED, type WireReader, WireWriter } from "@khonsu/cluster/wire";
 import { type Failure, FailureSchema } from "../gen/khonsu/client/v1/failure_pb.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";
 import type { ClientRequest } from "./client-link.ts";
@@ -65,6 +65,31 @@ export function writeRequest(
     writer.end(inner, lengthMax);
   }
   writer.end(request, lengthMax);
+}
+
+/** The bytes of `writeRequest` in parts, one of which is the body itself. The body must not be empty. */
+export function requestInParts(number: number, { shard, body, timeoutMs }: ClientRequest): Uint8Array[] {
+  const integer = (field: number, value: number) => written((writer) => writer.uint(field, value));
+  const content =
+    shard === undefined
+      ? asField(3, [body])
+      : asField(2, [integer(1, shard), ...asField(2, [body]), integer(3, timeoutMs)]);
+  return asField(1, [integer(1, number), ...content]);
+}
+
+/** The parts after the tag and the length that make them one field. */
+function asField(field: number, parts: readonly Uint8Array[]): Uint8Array[] {
+  const head = written((writer) => {
+    writer.uintItem((field << 3) | LENGTH_DELIMITED);
+    writer.uintItem(parts.reduce((sum, { length }) => sum + length, 0));
+  });
+  return [head, ...parts];
+}
+
+function written(write: (writer: WireWriter) => void): Uint8Array {
+  const writer = new WireWriter(OVERHEAD);
+  write(writer);
+  return writer.finish();
 }
 
 /**

@@ -9,12 +9,18 @@ import type { TransportError } from "../errors.ts";
 import { SendQueue } from "../flow/send-queue.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { FlushScheduler } from "../grpc/flush-scheduler.ts";
-import { prefixed } from "../grpc/message-reader.ts";
+import { prefixed, prefixedParts } from "../grpc/message-reader.ts";
 import type { PeerStream } from "../peers/peer-stream.ts";
 import type { ClientLink, ClientRequest } from "./client-link.ts";
 import { ClientRequests, linkLost } from "./client-requests.ts";
 import { FRAME_BYTES } from "./protocol.ts";
-import { type LeaderHints, type ResponseHandlers, readResponse, writeRequest } from "./session-codec.ts";
+import {
+  type LeaderHints,
+  type ResponseHandlers,
+  readResponse,
+  requestInParts,
+  writeRequest,
+} from "./session-codec.ts";
 
 export interface SessionLinkOptions {
   readonly address: string;
@@ -47,8 +53,6 @@ export interface SessionLinkOptions {
 const SLOW_BYTES_PER_MS = 1000;
 /** The maximum overhead around the body of a request, in bytes. */
 const OVERHEAD_BYTES = 32;
-/** The request buffer is reused, unless it has grown larger than this. */
-const SPARE_BYTES_MAX = 4 * FRAME_BYTES;
 
 /** A frame without requests asks for a heartbeat. The response to a request also counts as one. */
 const HEARTBEAT = prefixed(new Uint8Array());
@@ -66,7 +70,7 @@ export class SessionLink implements ClientLink {
   readonly #queue: SendQueue<Numbered>;
   readonly #requests: ClientRequests;
   readonly #handlers: ResponseHandlers;
-  #writer = new WireWriter(1024);
+  readonly #writer = new WireWriter(1024);
   #heardAt: number;
   #pingedAt: number;
   #cancel = () => {};
@@ -74,14 +78,14 @@ export class SessionLink implements ClientLink {
   #isBroken = false;
 
   constructor(options: SessionLinkOptions) {
-    const { address, scheduler, description, runtime, stream } = options;
+    const { address, scheduler, description, runtime } = options;
     this.#options = options;
     this.address = address;
     this.description = description;
     this.broken = new Promise((resolve) => {
       this.#onBroken = resolve;
     });
-    const write = (items: readonly Numbered[]) => stream.write(this.#encode(items));
+    const write = (items: readonly Numbered[]) => this.#write(items);
     this.#queue = new SendQueue({ frameBytes: FRAME_BYTES, scheduler, write });
     const send = (number: number, request: ClientRequest) =>
       this.#queue.put({ number, request }, request.body.length + OVERHEAD_BYTES);
@@ -135,12 +139,19 @@ export class SessionLink implements ClientLink {
     stream.write(HEARTBEAT);
   }
 
-  #encode(items: readonly Numbered[]): Uint8Array {
+  /** @returns whether the stream has room for more */
+  #write(items: readonly Numbered[]): boolean {
+    const { stream } = this.#options;
+    const first = items[0]!;
+    // A request of this size is alone in its frame, and need not be copied into it.
+    if (first.request.body.length > FRAME_BYTES) {
+      const parts = prefixedParts(requestInParts(first.number, first.request));
+      return parts.map((part) => stream.write(part)).at(-1)!;
+    }
     const writer = this.#writer;
     writer.reset();
     for (const { number, request } of items) writeRequest(writer, number, request);
-    if (writer.capacity > SPARE_BYTES_MAX) this.#writer = new WireWriter(1024);
-    return prefixed(writer.finish());
+    return stream.write(prefixed(writer.finish()));
   }
 
   #watch(): void {

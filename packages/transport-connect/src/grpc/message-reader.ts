@@ -23,6 +23,14 @@ export function prefixed(message: Uint8Array): Buffer {
   return buffer;
 }
 
+/** The prefix of a message that consists of `parts`, followed by those that are not empty. */
+export function prefixedParts(parts: readonly Uint8Array[]): Uint8Array[] {
+  const prefix = Buffer.allocUnsafe(PREFIX_BYTES);
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  writePrefix(prefix, length);
+  return [prefix, ...parts.filter((part) => part.length > 0)];
+}
+
 export class MessageReader {
   readonly #bytesMax: number;
   readonly #onMessage: (message: Uint8Array) => void;

@@ -20,7 +20,7 @@ export interface PeerStream {
   /** The current receiver of events. */
   handlers: StreamHandlers;
   /**
-   * @param message with its prefix; it must not change afterwards
+   * @param message with its prefix, or the next part of one; it must not change afterwards
    * @returns whether there is room for more before `onDrain`
    */
   write(message: Uint8Array): boolean;

@@ -8,7 +8,8 @@ import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
 import type { UploadPiece } from "../../shard/uploads/uploads.ts";
-import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
+import { encodeCommand } from "../../wire/command-codec.ts";
+import { varintSize } from "../../wire/wire-writer.ts";
 import type { ShardLog } from "../shard-log.ts";
 
 export interface UploadLimits {
@@ -120,12 +121,21 @@ const ALIGNMENT = 8;
 const PADDING_HEAD_BYTES = 2;
 
 /** UP-7: an entry whose largest part can be decoded without a copy. */
-function alignedEntry(piece: UploadPiece): Uint8Array {
-  const plain = encodeCommand({ kind: "piece", ...piece });
-  const { parts } = decodeCommand(plain) as UploadPiece;
-  const largest = parts.reduce((a, b) => (b.length > a.length ? b : a), plain.subarray(0, 0));
-  const offset = largest.byteOffset % ALIGNMENT;
-  if (offset === 0) return plain;
-  const padding = new Uint8Array((2 * ALIGNMENT - PADDING_HEAD_BYTES - offset) % ALIGNMENT);
+export function alignedEntry(piece: UploadPiece): Uint8Array {
+  const offset = largestPartOffset(piece) % ALIGNMENT;
+  const padding =
+    offset === 0 ? undefined : new Uint8Array((2 * ALIGNMENT - PADDING_HEAD_BYTES - offset) % ALIGNMENT);
   return encodeCommand({ kind: "piece", ...piece, padding });
+}
+
+/** The offset of the largest part in an unpadded entry. Encoding it to find out would copy the parts. */
+function largestPartOffset({ parts, ...numbers }: UploadPiece): number {
+  // After the entry's tag and its length come the numbers, and each part with its tag and its length.
+  let end = encodeCommand({ kind: "piece", ...numbers, parts: [] }).length - 2;
+  let [start, largest] = [0, 0];
+  for (const { length } of parts) {
+    end += 1 + varintSize(length) + length;
+    if (length > largest) [start, largest] = [end - length, length];
+  }
+  return 1 + varintSize(end) + start;
 }
