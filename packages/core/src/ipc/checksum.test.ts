@@ -24,3 +24,11 @@ test.each([
 ])("xxHash32 of %j with seed %i matches the reference implementation", (text, seed, hash) => {
   expect(xxHash32(new TextEncoder().encode(text), seed)).toBe(hash);
 });
+
+test.each([
+  [2048, 0x64a8e425],
+  [2064, 0x6b73b5cd],
+  [5003, 0xd0e9e502],
+])("xxHash32 of %i bytes, which are mixed in blocks, has the known value", (length, hash) => {
+  expect(xxHash32(Uint8Array.from({ length }, (_, i) => i % 251))).toBe(hash);
+});

@@ -12,6 +12,13 @@ const PRIME_3 = 0xc2b2ae3d | 0;
 const PRIME_4 = 0x27d4eb2f | 0;
 const PRIME_5 = 0x165667b1 | 0;
 
+/**
+ * Long input is mixed in blocks. V8 optimizes a function that is called often, while the first hundreds of
+ * calls with one long loop run at half the speed.
+ */
+const BLOCK_BYTES = 2048;
+const lanes = new Int32Array(4);
+
 /** The xxHash32 of the bytes, as an unsigned number. @internal */
 export function xxHash32(bytes: Uint8Array, seed = 0): number {
   const { length } = bytes;
@@ -19,25 +26,13 @@ export function xxHash32(bytes: Uint8Array, seed = 0): number {
   let at = 0;
   let hash = (seed + PRIME_5) | 0;
   if (length >= 16) {
-    let a = (seed + PRIME_1 + PRIME_2) | 0;
-    let b = (seed + PRIME_2) | 0;
-    let c = seed | 0;
-    let d = (seed - PRIME_1) | 0;
-    // A bundler turns the constants of a module into variables, which the loop would reload on each
-    // iteration.
-    const prime1 = PRIME_1;
-    const prime2 = PRIME_2;
-    for (; at + 16 <= length; at += 16) {
-      a = (a + Math.imul(view.getInt32(at, true), prime2)) | 0;
-      b = (b + Math.imul(view.getInt32(at + 4, true), prime2)) | 0;
-      c = (c + Math.imul(view.getInt32(at + 8, true), prime2)) | 0;
-      d = (d + Math.imul(view.getInt32(at + 12, true), prime2)) | 0;
-      a = Math.imul((a << 13) | (a >>> 19), prime1);
-      b = Math.imul((b << 13) | (b >>> 19), prime1);
-      c = Math.imul((c << 13) | (c >>> 19), prime1);
-      d = Math.imul((d << 13) | (d >>> 19), prime1);
-    }
-    hash = (rotate(a, 1) + rotate(b, 7) + rotate(c, 12) + rotate(d, 18)) | 0;
+    lanes[0] = seed + PRIME_1 + PRIME_2;
+    lanes[1] = seed + PRIME_2;
+    lanes[2] = seed;
+    lanes[3] = seed - PRIME_1;
+    at = length - (length % 16);
+    for (let from = 0; from < at; from += BLOCK_BYTES) mix(view, from, Math.min(at, from + BLOCK_BYTES));
+    hash = (rotate(lanes[0], 1) + rotate(lanes[1], 7) + rotate(lanes[2], 12) + rotate(lanes[3], 18)) | 0;
   }
   hash = (hash + length) | 0;
   for (; at + 4 <= length; at += 4) {
@@ -47,6 +42,31 @@ export function xxHash32(bytes: Uint8Array, seed = 0): number {
     hash = Math.imul(rotate((hash + Math.imul(view.getUint8(at), PRIME_5)) | 0, 11), PRIME_1);
   }
   return avalanche(hash);
+}
+
+/** Mixes a multiple of 16 bytes into `lanes`. */
+function mix(view: DataView, from: number, to: number): void {
+  let a = lanes[0]!;
+  let b = lanes[1]!;
+  let c = lanes[2]!;
+  let d = lanes[3]!;
+  // A bundler turns the constants of a module into variables, which the loop would reload on each iteration.
+  const prime1 = PRIME_1;
+  const prime2 = PRIME_2;
+  for (let at = from; at < to; at += 16) {
+    a = (a + Math.imul(view.getInt32(at, true), prime2)) | 0;
+    b = (b + Math.imul(view.getInt32(at + 4, true), prime2)) | 0;
+    c = (c + Math.imul(view.getInt32(at + 8, true), prime2)) | 0;
+    d = (d + Math.imul(view.getInt32(at + 12, true), prime2)) | 0;
+    a = Math.imul((a << 13) | (a >>> 19), prime1);
+    b = Math.imul((b << 13) | (b >>> 19), prime1);
+    c = Math.imul((c << 13) | (c >>> 19), prime1);
+    d = Math.imul((d << 13) | (d >>> 19), prime1);
+  }
+  lanes[0] = a;
+  lanes[1] = b;
+  lanes[2] = c;
+  lanes[3] = d;
 }
 
 function rotate(word: number, bits: number): number {

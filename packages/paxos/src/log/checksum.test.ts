@@ -29,6 +29,11 @@ test("CRC-32C of a long input at any offset equals the byte-by-byte result", () 
   );
 });
 
+test.each([2048, 2064, 5003])("CRC-32C of %i bytes, in blocks, equals the byte-by-byte result", (length) => {
+  const bytes = Uint8Array.from({ length }, (_, i) => i % 251);
+  expect(crc32c(bytes, 5)).toBe(bytes.reduce((sum, byte) => crc32c(Uint8Array.of(byte), sum), 5));
+});
+
 test("PX-13 a flipped bit, a different slot or a different proposer changes the checksum of an entry", () => {
   const command = {
     kind: "command",
