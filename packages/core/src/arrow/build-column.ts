@@ -54,20 +54,25 @@ export function setDecimal(words: Uint32Array, stride: number, row: number, unit
 
 type Run = { readonly length: number } | null | undefined;
 
-/** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the runs are too long for 32-bit offsets */
-function offsetsOf(type: DataType, runs: readonly Run[]): Int32Array {
-  const offsets = new Int32Array(runs.length + 1);
+/**
+ * The offsets of consecutive values with these lengths, as wide as the type needs them.
+ *
+ * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the values are too long for 32-bit offsets
+ */
+export function offsetsOf(type: DataType, lengths: readonly number[]): Int32Array | BigInt64Array {
+  const isLarge = hasLargeOffsets(type);
+  const offsets = isLarge ? new BigInt64Array(lengths.length + 1) : new Int32Array(lengths.length + 1);
   let end = 0;
-  for (let row = 0; row < runs.length; row++) {
-    end += runs[row]?.length ?? 0;
-    offsets[row + 1] = end;
+  for (let row = 0; row < lengths.length; row++) {
+    end += lengths[row]!;
+    offsets[row + 1] = isLarge ? BigInt(end) : end;
   }
   assertAddressable(type, end);
   return offsets;
 }
 
-function widened(type: DataType, offsets: Int32Array): Int32Array | BigInt64Array {
-  return hasLargeOffsets(type) ? BigInt64Array.from(offsets, BigInt) : offsets;
+function lengthOf(run: Run): number {
+  return run?.length ?? 0;
 }
 
 type Pieces = readonly (Uint8Array | null | undefined)[];
@@ -82,11 +87,12 @@ export function joinBytes(
   pieces: Pieces,
   isOwn = false,
 ): readonly [offsets: Int32Array | BigInt64Array, bytes: Uint8Array] {
-  const offsets = offsetsOf(type, pieces);
-  if (isOwn && pieces.length === 1 && pieces[0]) return [widened(type, offsets), pieces[0]];
-  const bytes = new Uint8Array(offsets[pieces.length]!);
-  for (let row = 0; row < pieces.length; row++) if (pieces[row]) bytes.set(pieces[row]!, offsets[row]!);
-  return [widened(type, offsets), bytes];
+  const offsets = offsetsOf(type, pieces.map(lengthOf));
+  if (isOwn && pieces.length === 1 && pieces[0]) return [offsets, pieces[0]];
+  const bytes = new Uint8Array(Number(offsets[pieces.length]));
+  for (let row = 0; row < pieces.length; row++)
+    if (pieces[row]) bytes.set(pieces[row]!, Number(offsets[row]));
+  return [offsets, bytes];
 }
 
 /** A text or binary column, with offsets or with views. The bytes are copied. */
@@ -122,7 +128,7 @@ export function viewColumn(
  * @param items those of all rows. A null row has none, except in a list of fixed size.
  */
 export function listColumn(type: DataType, rows: readonly Run[], items: Data): Data {
-  const buffers = layoutOf(type) === "list" ? { offsets: widened(type, offsetsOf(type, rows)) } : {};
+  const buffers = layoutOf(type) === "list" ? { offsets: offsetsOf(type, rows.map(lengthOf)) } : {};
   return columnWith(type, rows, buffers, { children: [items] });
 }
 

@@ -1,12 +1,13 @@
 /** Reads cells from Arrow columns without children, and builds such columns from cells. */
 import { Data, DataType, Precision, Type, util } from "apache-arrow";
 import { isBitSet, isNullAt, newBitmap, setBit } from "../../arrow/bitmap.ts";
+import { offsetsOf } from "../../arrow/build-column.ts";
 import { asBytes, build, newArray } from "../../arrow/build-data.ts";
-import { assertAddressable } from "../../arrow/copy-buffers.ts";
 import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
-import { hasLargeOffsets } from "../../arrow/layout.ts";
 import { integerOfWords } from "../../arrow/read-column.ts";
 import { byteString, bytesOfCell, type Cell, copyByteString } from "./cell.ts";
+
+export { offsetsOf };
 
 /** How a chunk keeps the cells of a column that it has written. */
 export type CellStorage = "integer" | "float" | "int64" | "bytes" | "dictionary" | "encoded";
@@ -144,19 +145,6 @@ function fixedBytesCells(type: DataType, stride: number): CellType {
     accepts: (cell) => typeof cell === "string" && cell.length === width,
     toSortValue: DataType.isDecimal(type) ? unscaled : undefined,
   };
-}
-
-/** The offsets of values with these lengths. */
-export function offsetsOf(type: DataType, lengths: readonly number[]): Int32Array | BigInt64Array {
-  const isLarge = hasLargeOffsets(type);
-  const offsets = isLarge ? new BigInt64Array(lengths.length + 1) : new Int32Array(lengths.length + 1);
-  let end = 0;
-  for (let row = 0; row < lengths.length; row++) {
-    end += lengths[row]!;
-    offsets[row + 1] = isLarge ? BigInt(end) : end;
-  }
-  assertAddressable(type, end);
-  return offsets;
 }
 
 export function bytesCells(type: DataType): CellType {
