@@ -13,8 +13,11 @@ let lastValidKey = "a";
  *   KEY_LENGTH_MAX} code units.
  */
 export function checkKey(key: unknown): asserts key is string {
+  if (typeof key !== "string" || key !== lastValidKey) checkOtherKey(key);
+}
+
+function checkOtherKey(key: unknown): void {
   if (typeof key !== "string") throw invalidKey(`keys are strings, this is ${typeof key}`);
-  if (key === lastValidKey) return;
   if (key.length === 0) throw invalidKey("it is empty");
   if (key.length > KEY_LENGTH_MAX) {
     throw invalidKey(`it has ${key.length} code units, at most ${KEY_LENGTH_MAX} are allowed`);

@@ -7,7 +7,7 @@ import { Random } from "../../testkit/src/values/index.ts";
 import type { KeyValue } from "../src/arrow/key-value.ts";
 import { BTree } from "../src/engine/indexes/btree.ts";
 import { EntryList } from "../src/engine/indexes/entry-list.ts";
-import { HashIndex } from "../src/engine/indexes/hash-index.ts";
+import { HashIndex, hashOf } from "../src/engine/indexes/hash-index.ts";
 import type { Bound, IndexRange } from "../src/table/index-range.ts";
 import { comparePrefixes, type SortValue } from "../src/table/sort-value.ts";
 
@@ -113,7 +113,7 @@ test("a hash index and its copies find what a map finds", () => {
           index.add(key, keys.length - 1);
         } else if (model.size > 0) {
           const [key, rowId] = model.entries().next().value!;
-          index.remove(key, rowId);
+          index.remove(hashOf(key), rowId);
           model.delete(key);
         }
       }

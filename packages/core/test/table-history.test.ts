@@ -96,3 +96,23 @@ test("a table keeps no large old cells once its views are gone", async () => {
   const { rows, batch } = (await watch.next()).value!.changes[0]!;
   expect([rows!.deletedKeys, batch!.numRows]).toEqual([[1], 0]);
 });
+
+test("a watch replays commits to one table between which a commit has changed nothing", async () => {
+  await using db = await Khonsu.open();
+  await db.transact((tx) => tx.defineTable("notes", Note));
+  const fromTimestamp = db.stats().lastCommit;
+  const timestamps = [];
+  // While another transaction is open, the deletion of an absent row takes a timestamp.
+  using _other = db.begin();
+  for (let rank = 0; rank < 6; rank++) {
+    await db.transact((tx) => tx.table("notes", Note).upsert({ id: "a", text: null, rank, score: 0 }));
+    timestamps.push(db.stats().lastCommit);
+    if (rank % 2 === 1) await db.transact((tx) => tx.table("notes", Note).delete("absent"));
+  }
+  expect(timestamps.at(-1)! - timestamps[0]!).toBe(7);
+  const watch = db.watch({ key: "notes", fromTimestamp });
+  for (const [rank, timestamp] of timestamps.entries()) {
+    const event = (await watch.next()).value!;
+    expect([event.timestamp, ...Note.each([event.changes[0]!.batch!])]).toMatchObject([timestamp, { rank }]);
+  }
+});

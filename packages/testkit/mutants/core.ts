@@ -416,8 +416,8 @@ const durabilityMutants: readonly Mutant[] = [
     name: "served-after-failure",
     description: "After a storage failure reads continue.",
     file: source("transaction/scoped-state.ts"),
-    search: 'if (this.status === "open" && this.scope === scope && this.host.stopped === undefined) return;',
-    replace: 'if (this.status === "open" && this.scope === scope) return;',
+    search: " || this.host.stopped !== undefined)",
+    replace: ")",
   },
 ];
 

@@ -114,8 +114,8 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-11-old-entry-stays",
     description: "An updated row keeps its old index entry.",
-    file: core("engine/table.ts"),
-    search: "index.remove(rowId, before);",
+    file: core("engine/indexes/row-index.ts"),
+    search: "this.#tree?.remove(old, rowId);",
     replace: "",
   },
   {

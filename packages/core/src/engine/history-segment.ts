@@ -1,14 +1,14 @@
 /**
  * Consecutive commits of a table, with the old cells of their rows. A store keeps its last 1,024 commits, and
- * each young collection of the heap copies them. So they are slots of two arrays, and a commit becomes an
- * object only for a watch or a storage.
+ * each young collection of the heap would copy them. So they are numbers in an array that is used again, and
+ * a commit becomes an object only for a watch or a storage.
  */
 import type { Schema } from "apache-arrow";
 import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { byteString, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
-import { type OldBytes, SAVED_BYTES_MAX } from "./rows/columns.ts";
+import { type OldCells, SAVED_BYTES_MAX } from "./rows/columns.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
 /** A row before a commit updated or deleted it. */
@@ -76,27 +76,37 @@ export class TableCommit implements Derivation {
 
 type CommitState = Pick<TableCommit, "addedFrom" | "hasNewOrder" | "nextRowId" | "numRows">;
 
-/** In place of a column's position: the value is the whole row. */
-const DELETED = -1;
-/** In place of a column's position: an update has left all cells as they were. */
-const UNCHANGED = -2;
-
 const COMMITS_MAX = 32;
-/** A commit has its timestamp, its end in `#cells`, and then the next row id and the number of rows. */
+/** A commit has its timestamp, the end of its entries, and then the next row id and the number of rows. */
 const COMMIT_SLOTS = 4;
-/**
- * An old cell has its row id, the position of its column, and its value. Short text has the complement of the
- * row id, the position and its length, and then its bytes in words of four.
- */
-const CELL_SLOTS = 3;
-/** A segment with this many cells takes no further commit. */
-const CELLS_MAX = 64;
-/** Copying an array is much faster than filling one. */
-const NO_CELLS: readonly Cell[] = Array.from({ length: CELL_SLOTS * CELLS_MAX }, () => null);
+/** The entries follow the commits. */
+const FIRST_ENTRY = COMMIT_SLOTS * COMMITS_MAX;
+/** An entry has a row id, a tag and a value. The tag is a kind, and above it the position of a column. */
+const ENTRY_SLOTS = 3;
+/** A segment that is this long takes no further commit. */
+const SLOTS_MAX = FIRST_ENTRY + 64 * ENTRY_SLOTS;
+
+const KIND_BITS = 3;
+/** The value is the old cell. */
+const NUMBER = 0;
+/** The value is the position of the old cell in `#others`. */
+const OTHER = 1;
+/** The value is the length of the old cell. Its bytes follow the entry, in words of four. */
+const BYTES = 2;
+/** The value is the position of the row in `#others`, or -1 if its cells have the next entries. */
+const DELETED = 3;
+/** An update has left all cells as they were. */
+const UNCHANGED = 4;
+
+/** V8 keeps an array that starts with fractions unboxed. Most last commits fit into the room at its end. */
+const BLANK_SLOTS: readonly number[] = Array.from({ length: SLOTS_MAX + 32 }, () => 0.5);
+const RELEASED_SLOTS = [0.5];
+const SPARE_SLOTS_MAX = 32;
+const spareSlots: number[][] = [];
 
 const scratch = new Uint8Array(SAVED_BYTES_MAX);
 
-export class HistorySegment implements OldBytes {
+export class HistorySegment implements OldCells {
   readonly table: CommittedTable;
   /** The ordered dictionaries after each of the commits. */
   readonly ordered: OrderedValues | undefined;
@@ -111,9 +121,9 @@ export class HistorySegment implements OldBytes {
   /** These two describe the first commit. */
   #addedFrom: number;
   #hasNewOrder: boolean;
-  readonly #commitSlots: number[] = new Array(COMMIT_SLOTS * COMMITS_MAX);
-  #cells: Cell[] = NO_CELLS.slice();
-  #end = 0;
+  #slots: number[] = spareSlots.pop() ?? BLANK_SLOTS.slice();
+  #end = FIRST_ENTRY;
+  #others: Cell[] | undefined = undefined;
 
   constructor(
     table: CommittedTable,
@@ -128,50 +138,39 @@ export class HistorySegment implements OldBytes {
   }
 
   get isFull(): boolean {
-    return this.commits === COMMITS_MAX || this.#end >= CELL_SLOTS * CELLS_MAX;
+    return this.commits === COMMITS_MAX || this.#end >= SLOTS_MAX;
   }
 
   /** The cells of a row must follow each other. */
   addCell(rowId: number, position: number, old: Cell): void {
-    this.#add(rowId, position, old);
-    if (typeof old !== "number") this.size += sizeOfCell(old);
-  }
-
-  #add(rowId: number, position: number, old: Cell): void {
-    const cells = this.#cells;
-    const at = this.#end;
-    cells[at] = rowId;
-    cells[at + 1] = position;
-    cells[at + 2] = old;
-    this.#end = at + CELL_SLOTS;
+    if (typeof old === "number") this.#add(rowId, (position << KIND_BITS) | NUMBER, old);
+    else this.#add(rowId, (position << KIND_BITS) | OTHER, this.#keep(old, sizeOfCell(old)));
   }
 
   /** Like `addCell`, for text or bytes. Making a string of them would cost a tenth of a small transaction. */
-  addBytes(rowId: number, position: number, bytes: Uint8Array, from: number, to: number): void {
-    this.#add(~rowId, position, to - from);
-    const cells = this.#cells;
+  addBytes(rowId: number, position: number, bytes: DataView, from: number, to: number): void {
+    this.#add(rowId, (position << KIND_BITS) | BYTES, to - from);
+    const slots = this.#slots;
     let at = this.#end;
     // The last word may take bytes of the next cell, which are never read.
-    for (let i = from; i < to; i += 4)
-      cells[at++] = bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
+    for (let i = from; i < to; i += 4) slots[at++] = bytes.getInt32(i, true);
     this.#end = at;
   }
 
   /** Notes an update without its old cells. */
   addRow(rowId: number): void {
-    this.#add(rowId, UNCHANGED, null);
+    this.#add(rowId, UNCHANGED, 0);
   }
 
-  addDeleted(rowId: number, cells: CellRow): void {
-    this.#add(rowId, DELETED, cells);
-    const { sizedPositions } = this.table.rows;
-    for (let i = 0; i < sizedPositions.length; i++) this.size += sizeOfCell(cells[sizedPositions[i]!]);
+  /** @param cells undefined if the caller adds each of them next */
+  addDeleted(rowId: number, cells: CellRow | undefined): void {
+    this.#add(rowId, DELETED, cells === undefined ? -1 : this.#keep(cells, sizeOfCell(cells) - cells.length));
   }
 
   /** Ends a commit that has the cells since the one before, and the table's present state. */
   addCommit(timestamp: number): void {
     const { rows } = this.table;
-    const slots = this.#commitSlots;
+    const slots = this.#slots;
     const at = COMMIT_SLOTS * this.commits++;
     slots[at] = timestamp;
     slots[at + 1] = this.#end;
@@ -180,38 +179,41 @@ export class HistorySegment implements OldBytes {
   }
 
   commitAt(timestamp: number): TableCommit {
-    const slots = this.#commitSlots;
+    const slots = this.#slots;
     let number = this.commits - 1;
     while (number >= 0 && slots[COMMIT_SLOTS * number] !== timestamp) number--;
     if (number < 0) throw new Error("Invariant RW-16: a commit is kept while a view can be made of it");
     const at = COMMIT_SLOTS * number;
     return new TableCommit(this, number, {
-      addedFrom: number === 0 ? this.#addedFrom : slots[at - COMMIT_SLOTS + 2]!,
+      addedFrom: number === 0 ? this.#addedFrom : slots[at - COMMIT_SLOTS + 2]! | 0,
       hasNewOrder: number === 0 && this.#hasNewOrder,
-      nextRowId: slots[at + 2]!,
-      numRows: slots[at + 3]!,
+      nextRowId: slots[at + 2]! | 0,
+      numRows: slots[at + 3]! | 0,
     });
   }
 
   /** The old rows of the commits from one position up to another, in the order of their changes. */
   oldRowsOf(from: number, to: number): OldRow[] {
     const rows: OldRow[] = [];
-    const slots = this.#cells;
+    const slots = this.#slots;
     for (let number = from, at = this.#endOf(from - 1); number < to; number++) {
       let cells: (Cell | undefined)[] = [];
-      for (let last = -1; at < this.#endOf(number); at += CELL_SLOTS) {
-        const first = slots[at] as number;
-        const rowId = first < 0 ? ~first : first;
-        const position = slots[at + 1] as number;
-        const value = slots[at + 2] as Cell;
+      for (let last = -1; at < this.#endOf(number); ) {
+        const rowId = slots[at++]! | 0;
+        const tag = slots[at++]!;
+        const value = slots[at++]!;
+        const [position, kind] = [tag >> KIND_BITS, tag & ((1 << KIND_BITS) - 1)];
         if (rowId !== last) {
-          cells = position === DELETED ? (value as Cell[]) : this.table.noCells();
-          rows.push({ rowId, isDeleted: position === DELETED, cells });
+          cells = kind === DELETED && value >= 0 ? (this.#others![value] as Cell[]) : this.table.noCells();
+          rows.push({ rowId, isDeleted: kind === DELETED, cells });
           last = rowId;
         }
-        if (position >= 0)
-          cells[position] = first < 0 ? this.#bytesAt(at + CELL_SLOTS, value as number) : value;
-        if (first < 0) at += Math.ceil((value as number) / 4);
+        if (kind === NUMBER) cells[position] = value;
+        else if (kind === OTHER) cells[position] = this.#others![value];
+        else if (kind === BYTES) {
+          cells[position] = this.#bytesAt(at, value | 0);
+          at += (value + 3) >> 2;
+        }
       }
     }
     return rows;
@@ -236,26 +238,43 @@ export class HistorySegment implements OldBytes {
    */
   release(upTo: number): void {
     const last = COMMIT_SLOTS * (this.commits - 1);
-    if (this.isViewed || last < 0 || this.#commitSlots[last]! > upTo) return;
-    if (this.next !== undefined) {
-      this.next = undefined;
-      this.commits = 0;
-      return;
+    if (this.isViewed || last < 0 || this.#slots[last]! > upTo) return;
+    const slots = this.#slots;
+    const hasGrown = slots.length > BLANK_SLOTS.length;
+    if (this.next === undefined) this.#slots = hasGrown ? BLANK_SLOTS.slice() : slots;
+    else {
+      if (!hasGrown && spareSlots.length < SPARE_SLOTS_MAX) spareSlots.push(slots);
+      this.#slots = RELEASED_SLOTS;
     }
-    if (this.#cells.length > NO_CELLS.length) this.#cells = NO_CELLS.slice();
-    else for (let at = 0; at < this.#end; at++) this.#cells[at] = null;
-    this.#addedFrom = this.#commitSlots[last + 2]!;
+    this.#addedFrom = slots[last + 2]! | 0;
     this.#hasNewOrder = false;
-    this.commits = this.size = this.#end = 0;
+    this.next = this.#others = undefined;
+    this.commits = this.size = 0;
+    this.#end = FIRST_ENTRY;
+  }
+
+  #add(rowId: number, tag: number, value: number): void {
+    const slots = this.#slots;
+    const at = this.#end;
+    slots[at] = rowId;
+    slots[at + 1] = tag;
+    slots[at + 2] = value;
+    this.#end = at + ENTRY_SLOTS;
+  }
+
+  /** Returns the position in `#others`. */
+  #keep(value: Cell, size: number): number {
+    this.size += size;
+    this.#others ??= [];
+    return this.#others.push(value) - 1;
   }
 
   #bytesAt(start: number, length: number): string {
-    for (let i = 0; i < length; i++)
-      scratch[i] = (this.#cells[start + (i >>> 2)] as number) >>> (8 * (i & 3));
+    for (let i = 0; i < length; i++) scratch[i] = this.#slots[start + (i >>> 2)]! >>> (8 * (i & 3));
     return byteString(scratch, 0, length);
   }
 
   #endOf(number: number): number {
-    return number < 0 ? 0 : this.#commitSlots[COMMIT_SLOTS * number + 1]!;
+    return number < 0 ? FIRST_ENTRY : this.#slots[COMMIT_SLOTS * number + 1]! | 0;
   }
 }

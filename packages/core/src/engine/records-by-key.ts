@@ -23,16 +23,14 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
   #size = 0;
 
   get(key: KeyValue): R | undefined {
-    let record = this.#size === 0 ? undefined : this.#buckets[this.#bucketOf(hashOf(key))];
-    while (record !== undefined && !isSameKey(record.key, key)) record = record.nextInBucket;
-    return record;
+    return this.#size === 0 ? undefined : this.#find(key, hashOf(key));
   }
 
   /** Returns the record that it replaces. */
   set(record: R): R | undefined {
     if (this.#size >= this.#buckets.length) this.#resize(Math.max(BITS_MIN, this.#bits + 1));
     record.hash = hashOf(record.key!);
-    const old = this.get(record.key!);
+    const old = this.#find(record.key!, record.hash);
     if (old !== undefined) this.#unlink(old);
     this.#link(record);
     return old;
@@ -42,6 +40,12 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
   delete(record: R): void {
     this.#unlink(record);
     if (this.#bits > BITS_MIN && 8 * this.#size < this.#buckets.length) this.#resize(this.#bits - 1);
+  }
+
+  #find(key: KeyValue, hash: number): R | undefined {
+    let record = this.#buckets[this.#bucketOf(hash)];
+    while (record !== undefined && !isSameKey(record.key, key)) record = record.nextInBucket;
+    return record;
   }
 
   #bucketOf(hash: number): number {

@@ -46,6 +46,8 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   const keyColumn =
     buffer.keyColumn === table.keyColumn ? table.keyColumn : keyNameAfter(table.keyColumn, buffer.keyColumn);
   let hasUniqueCells = false;
+  let hasEffect = false;
+  let size = 0;
   const hasLostRows = table.rows.deletions !== buffer.deletionsSeen;
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!;
@@ -53,12 +55,16 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
     const isKnown = row.seenRowId >= 0 && isSameTable && (!hasLostRows || table.rows.has(row.seenRowId));
     row.rowId = isKnown ? row.seenRowId : row.key === null ? -1 : table.primary.find(row.key);
     if (!isKnown || row.origin === "append") checkRow(table, row, keyColumn);
-    if (row.cells !== undefined && table.hasUniqueCell(row.cells)) hasUniqueCells = true;
+    const { cells } = row;
+    if (cells !== undefined || row.rowId >= 0) hasEffect = true;
+    if (cells === undefined) continue;
+    size += table.rows.sizeOf(cells);
+    if (table.hasUniqueCell(cells)) hasUniqueCells = true;
   }
   if (hasUniqueCells)
     for (const number of table.uniqueIndexes) checkUnique(table, table.indexes[number]!, rows);
   const ordered = table.rows.ordered === undefined ? undefined : newOrderOf(table.rows, rows, buffer);
-  const record = TableWrite.of(table, rows, keyColumn, ordered);
+  const record = new TableWrite(table, rows, keyColumn, ordered, size, hasEffect);
   checkCapacity(table, record);
   return record;
 }

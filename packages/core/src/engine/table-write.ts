@@ -1,6 +1,5 @@
 /** A change record on its way into a table, and what certification and publication need to know of it. */
 import type { RowReads, RowTracker, RowWrites } from "../isolation/row-tracker.ts";
-import { sizeOfCell } from "./cells/cell.ts";
 import type { ChangeRecord, NewOrder, RowChange } from "./change-record.ts";
 import type { HistorySegment } from "./history-segment.ts";
 import type { Table } from "./table.ts";
@@ -20,7 +19,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
   declare segment: HistorySegment | undefined;
   declare private keys: Set<RowChange["key"]> | undefined;
 
-  private constructor(
+  constructor(
     table: Table,
     changes: readonly RowChange[],
     keyColumn: string,
@@ -40,17 +39,12 @@ export class TableWrite implements ChangeRecord, RowWrites {
 
   /** The loop is not in the constructor, because V8 would then construct the object in a generic way. */
   static of(table: Table, changes: readonly RowChange[], keyColumn: string, ordered?: NewOrder): TableWrite {
-    const positions = table.rows.sizedPositions;
     let size = 0;
     let hasEffect = false;
     for (let i = 0; i < changes.length; i++) {
       const { cells, rowId } = changes[i]!;
       if (cells !== undefined || rowId >= 0) hasEffect = true;
-      if (cells === undefined) continue;
-      for (let j = 0; j < positions.length; j++) {
-        const cell = cells[positions[j]!];
-        if (cell !== undefined) size += typeof cell === "string" ? cell.length : sizeOfCell(cell);
-      }
+      if (cells !== undefined) size += table.rows.sizeOf(cells);
     }
     return new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
   }

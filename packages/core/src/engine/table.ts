@@ -18,7 +18,7 @@ import {
 import { finish, type Steps } from "../table/steps.ts";
 import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
-import type { Cell, Cells } from "./cells/cell.ts";
+import type { Cell, CellRow, Cells } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
 import type { Derivation, HistorySegment } from "./history-segment.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
@@ -60,8 +60,6 @@ export class Table {
   readonly uniqueIndexes: readonly number[];
   readonly #uniquePositions: readonly number[];
   readonly #noCells: Cells;
-  /** For each column, whether a secondary index is on it. */
-  readonly #isIndexed: readonly boolean[];
   /** The columns of all index entries. */
   readonly #entryPositions: readonly number[];
 
@@ -90,8 +88,6 @@ export class Table {
       layouts[i]!.positions.slice(0, layouts[i]!.width),
     );
     this.#noCells = schema.fields.map(() => undefined);
-    const indexed = layouts.slice(1).flatMap(({ positions, width }) => positions.slice(0, width));
-    this.#isIndexed = schema.fields.map((_, position) => indexed.includes(position));
     this.#entryPositions = [...new Set(layouts.flatMap(({ positions }) => positions))];
   }
 
@@ -263,7 +259,9 @@ export class Table {
       } else if (cells !== undefined) {
         before = this.#update(rowId, cells, segment!, isObserved);
       } else {
-        before = this.#delete(rowId, segment);
+        before = isObserved ? rows.row(rowId) : undefined;
+        this.#saveDeleted(rowId, before as CellRow | undefined, segment!);
+        this.#delete(rowId);
         hasDeleted = true;
       }
       if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker !== undefined);
@@ -291,8 +289,11 @@ export class Table {
     const end = rows.nextRowId;
     if (count === 0 || rowId === end) return apply();
     const moved: [number, Cells][] = [];
-    for (let each = end - 1; each >= rowId; each--)
-      if (rows.has(each)) moved.push([each, this.#delete(each)]);
+    for (let each = end - 1; each >= rowId; each--) {
+      if (!rows.has(each)) continue;
+      moved.push([each, rows.row(each)]);
+      this.#delete(each);
+    }
     rows.nextRowId = rowId;
     this.primary.truncate(rowId);
     const result = apply();
@@ -320,61 +321,56 @@ export class Table {
   #insert(cells: Cells, rowId: number): number {
     const { indexes } = this;
     this.rows.insert(rowId, cells);
-    for (let i = 0; i < indexes.length; i++) indexes[i]!.add(rowId, cells, cells);
+    for (let i = 0; i < indexes.length; i++) indexes[i]!.add(rowId, cells);
     return rowId;
   }
 
-  /** Returns the old cells. */
-  #delete(rowId: number, segment?: HistorySegment): Cells {
+  #delete(rowId: number): void {
     const { indexes } = this;
-    const before = this.rows.row(rowId);
-    for (let i = 0; i < indexes.length; i++) indexes[i]!.remove(rowId, before);
+    for (let i = 0; i < indexes.length; i++) indexes[i]!.remove(rowId);
     this.rows.delete(rowId);
-    segment?.addDeleted(rowId, before);
-    return before;
+  }
+
+  #saveDeleted(rowId: number, cells: CellRow | undefined, segment: HistorySegment): void {
+    const { rows } = this;
+    // Single cells need no objects, but more memory, which matters in a large commit.
+    const row = cells ?? (segment.isFull ? rows.row(rowId) : undefined);
+    segment.addDeleted(rowId, row);
+    if (row !== undefined) return;
+    const chunk = rows.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    const { columns } = chunk;
+    for (let i = 0; i < columns.length; i++) columns[i]!.save(slot, segment, rowId, i);
   }
 
   /** Returns the old cells that have changed, if `needsOld` is set. */
   #update(rowId: number, cells: Cells, segment: HistorySegment, needsOld: boolean): Cells | undefined {
-    const { rows } = this;
+    const { rows, indexes } = this;
+    for (let i = 1; i < indexes.length; i++)
+      if (indexes[i]!.layout.isAffectedBy(cells)) indexes[i]!.move(rowId, cells);
     const chunk = rows.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
-    let before = needsOld ? this.noCells() : undefined;
+    const before = needsOld ? this.noCells() : undefined;
     let hasChanged = false;
-    let movesEntries = false;
     for (let i = nextCell(cells, 0); i >= 0; i = nextCell(cells, i + 1)) {
       const cell = cells[i]!;
       const column = chunk.columns[i]!;
-      const isIndexed = this.#isIndexed[i] === true;
-      if (needsOld || isIndexed || !column.saveBytes(slot, segment, rowId, i)) {
+      // A shared column is copied only if the cell changes.
+      if (before === undefined && !column.isShared) {
+        column.replace(slot, cell, segment, rowId, i);
+        rows.changed(i);
+      } else {
         const old = column.get(slot);
         // Zero may change its sign.
         if (old === cell && (old !== 0 || Object.is(old, cell))) continue;
         segment.addCell(rowId, i, old);
-        if (isIndexed) {
-          movesEntries = true;
-          before ??= this.noCells();
-        }
         if (before !== undefined) before[i] = old;
+        rows.set(chunk, slot, i, cell);
       }
-      rows.set(chunk, slot, i, cell);
       hasChanged = true;
     }
     if (!hasChanged) segment.addRow(rowId);
-    if (movesEntries) this.#moveEntries(rowId, cells, before!);
     return before;
-  }
-
-  /** Called after the cells were written. */
-  #moveEntries(rowId: number, cells: Cells, before: Cells): void {
-    const { indexes } = this;
-    for (let i = 1; i < indexes.length; i++) {
-      const index = indexes[i]!;
-      if (!index.layout.differs(cells, before)) continue;
-      this.#addCells(before, rowId, index.layout.positions);
-      index.remove(rowId, before);
-      index.add(rowId, cells, before);
-    }
   }
 
   /** Adds the cells at these positions to the old cells of an update, which lack those that stay. */

@@ -7,6 +7,11 @@ import type { CommitTimestamp } from "./timestamp.ts";
 
 export type IsolationLevel = "read-committed" | "repeatable-read" | "serializable";
 
+/** The first read of a row. Without a second one or a concurrent commit, it never needs a read set. */
+export interface DeferredRead {
+  toRowReads(): RowReads;
+}
+
 export class ActiveTransaction<V> {
   /** The transaction's sequence number in its store, starting at 1. */
   declare readonly sequence: number;
@@ -21,8 +26,9 @@ export class ActiveTransaction<V> {
   declare readonly isTracked: boolean;
   /** The reads of keys. Undefined if there are none, or if they are not tracked. */
   declare reads: ReadSet<V> | undefined;
-  /** The reads of rows of tables, newest first. Undefined if there are none, or if they are not tracked. */
-  declare rowReads: RowReads | undefined;
+  declare deferredRead: DeferredRead | undefined;
+  /** Undefined while there is a `deferredRead`. Use `rowReads` to read it. */
+  declare recordedRowReads: RowReads | undefined;
   declare isFinished: boolean;
 
   constructor(
@@ -40,8 +46,18 @@ export class ActiveTransaction<V> {
     this.snapshotAt = snapshot.timestamp;
     this.isTracked = isTracked;
     this.reads = undefined;
-    this.rowReads = undefined;
+    this.deferredRead = undefined;
+    this.recordedRowReads = undefined;
     this.isFinished = false;
+  }
+
+  /** The reads of rows of tables, newest first. Undefined if there are none, or if they are not tracked. */
+  get rowReads(): RowReads | undefined {
+    if (this.deferredRead !== undefined) {
+      this.recordedRowReads = this.deferredRead.toRowReads();
+      this.deferredRead = undefined;
+    }
+    return this.recordedRowReads;
   }
 
   /** Whether it can be the pivot of a dangerous structure. */

@@ -12,7 +12,10 @@ export const NONE = [null as never].filter(Boolean) as readonly never[];
  * call it.
  */
 export function appended<T>(list: readonly T[], element: T): readonly T[] {
-  if (list.length === 0) return [element];
+  return list.length === 0 ? [element] : appendedToMore(list, element);
+}
+
+function appendedToMore<T>(list: readonly T[], element: T): readonly T[] {
   if (list.length === 1) return [list[0]!, element];
   if (list.length === 2) return [list[0]!, list[1]!, element];
   (list as T[]).push(element);

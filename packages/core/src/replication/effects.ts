@@ -58,7 +58,7 @@ function resolvedOperation(entry: Entry): Entry["operation"] | undefined {
   const { key, result, isDerived, isDropped, isIgnored, resolution: operation = entry.operation } = entry;
   if (isDropped) return isIgnored || operation.kind === "merge" ? undefined : { kind: "ensure" };
   if (!isDerived) return result === undefined ? { kind: "delete" } : { kind: "put", value: result };
-  return operation instanceof BufferedRows ? new MergeOperation(key, operation.buffer) : operation;
+  return operation instanceof BufferedRows ? new MergeOperation(key, operation) : operation;
 }
 
 /** The effect of an operation on the newest version of a key. */

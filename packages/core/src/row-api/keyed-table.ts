@@ -283,7 +283,7 @@ export class KeyedTable<
 
   #opened(): TableAccess {
     const known = this.#open;
-    if (known?.isCurrent === true) return known;
+    if (known?.isCurrent) return known;
     const open = this.#source.open(this.#state, this.#name, this.#type.keyColumn, this.#type.schema);
     this.#open = open;
     return open;
@@ -308,7 +308,11 @@ export class KeyedTable<
   }
 
   #bind(open: TableAccess): CellBinding {
-    if (open.table.binding?.type === this.#type) return open.table.binding;
+    const { binding } = open.table;
+    return binding !== undefined && binding.type === this.#type ? binding : this.#bindAgain(open);
+  }
+
+  #bindAgain(open: TableAccess): CellBinding {
     try {
       return bindTable(this.#type, open.table);
     } catch (error) {

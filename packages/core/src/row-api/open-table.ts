@@ -15,8 +15,9 @@ import { countRows, selectRows } from "../engine/range-scan.ts";
 import { type Baselines, type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { completeRow, entryOf, type Found, keyOf, type TableReader } from "../engine/table-reader.ts";
-import type { TableReads } from "../engine/table-reads.ts";
+import { TableReads } from "../engine/table-reads.ts";
 import { isTableBy, tableBy, type Value } from "../engine/value.ts";
+import type { DeferredRead } from "../isolation/active-transaction.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { ANY_COMMIT } from "../isolation/write-validation.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
@@ -30,7 +31,7 @@ import { RowReadTimes, type TransactionState } from "../transaction/transaction-
 import { continueWrite, startOf, startRowWrites, stepsOf } from "../transaction/writes.ts";
 import type { TableAccess } from "./table-access.ts";
 
-export class OpenTable implements TableAccess, TableReader {
+export class OpenTable implements TableAccess, TableReader, DeferredRead {
   declare table: Table;
   declare readonly snapshot: number;
   /** The transaction's changes on top of `table`. */
@@ -44,6 +45,8 @@ export class OpenTable implements TableAccess, TableReader {
   declare private entry: Entry | undefined;
   /** Null until the first read. */
   declare private reads: TableReads | undefined | null;
+  /** The key of the first read, if that was deferred. */
+  declare private deferredKey: KeyValue | undefined;
   declare private revision: number;
   /** The changes by another key that `table` includes. Their handle adds to them without a new entry. */
   declare private included: { readonly buffer: RowBuffer; readonly revision: number } | undefined;
@@ -65,6 +68,7 @@ export class OpenTable implements TableAccess, TableReader {
     this.version = version;
     this.entry = entry;
     this.reads = null;
+    this.deferredKey = undefined;
     this.revision = state.writes.revision;
     this.included = undefined;
   }
@@ -89,7 +93,7 @@ export class OpenTable implements TableAccess, TableReader {
   private includeOwnWrites(name: string, schema: Schema): void {
     const { below: value, keyColumn } = this;
     const operation = this.entry?.operation;
-    const buffer = operation instanceof BufferedRows ? operation.buffer : undefined;
+    const buffer = operation instanceof BufferedRows ? operation : undefined;
     const hasOnlyRows = buffer !== undefined || operation?.kind === "ensure";
     if (hasOnlyRows && isTableBy(value, keyColumn) && (buffer === undefined || buffer.fits(value))) {
       this.buffer = buffer;
@@ -211,9 +215,9 @@ export class OpenTable implements TableAccess, TableReader {
   }
 
   private writeFirst(version: Version<Value>, row: PendingRow, policy: ConflictPolicy): void {
-    const buffer = new RowBuffer(this.table, this.keyColumn, row);
+    const buffer = new BufferedRows(this.table, this.keyColumn, row);
     this.buffer = buffer;
-    this.entry = startRowWrites(this.state, version, new BufferedRows(buffer), policy);
+    this.entry = startRowWrites(this.state, version, buffer, policy);
     this.revision = this.state.writes.revision;
   }
 
@@ -273,9 +277,9 @@ export class OpenTable implements TableAccess, TableReader {
     const below = this.below;
     if (below !== table && below instanceof Table && below.definition !== undefined)
       throw keyMismatch(table.name, below.definition.key, columnsOfKey(this.keyColumn));
-    const buffer = new RowBuffer(table, this.keyColumn);
+    const buffer = new BufferedRows(table, this.keyColumn);
     this.buffer = buffer;
-    this.setOperation(this.version === undefined ? this.stepsWith(buffer) : new BufferedRows(buffer), policy);
+    this.setOperation(this.version === undefined ? this.stepsWith(buffer) : buffer, policy);
     return buffer;
   }
 
@@ -306,6 +310,23 @@ export class OpenTable implements TableAccess, TableReader {
   }
 
   private noteKey(key: KeyValue): void {
+    const { active } = this.state;
+    if (this.deferredKey === key) return;
+    const isFirst = active.deferredRead === undefined && active.recordedRowReads === undefined;
+    if (isFirst && this.version !== undefined && active.isTracked && !active.isReadCommitted) {
+      this.deferredKey = key;
+      active.deferredRead = this;
+    } else this.recordKey(key);
+  }
+
+  toRowReads(): TableReads {
+    const reads = new TableReads(this.table, this.version!, this.snapshot, undefined);
+    reads.addKey(this.deferredKey!);
+    this.reads = reads;
+    return reads;
+  }
+
+  private recordKey(key: KeyValue): void {
     const reads = this.noteRead();
     if (reads === undefined) return;
     reads.addKey(key);

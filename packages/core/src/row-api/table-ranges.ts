@@ -86,7 +86,7 @@ export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, foun
     if (!layout.isAffectedBy(cells)) continue;
     const others = found === undefined || layout.width === 1 ? cells : cellsOf(table, found);
     const values = layout.entryOf(cells, others, layout.width);
-    if (values.includes(null)) continue;
+    if (layout.width === 1 ? values[0] === null : values.includes(null)) continue;
     const holder = open.select(number, firstWith(layout.definition.name, values))[0];
     if (holder !== undefined && !isSameKey(keyOf(table, holder), key))
       throw table.violation(index, cells, others);

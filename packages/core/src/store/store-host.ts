@@ -289,7 +289,7 @@ export class StoreHost implements TransactionHost {
     if (this.#storage?.refusal === undefined) return;
     const addsData = ({ operation }: Entry) =>
       operation instanceof BufferedRows
-        ? operation.buffer.rows.some(({ cells }) => cells !== undefined)
+        ? operation.rows.some(({ cells }) => cells !== undefined)
         : operation.kind === "put" || operation.kind === "merge";
     if (!writes.entries.some(addsData)) return;
     const refusal = this.#storage.refusal();

@@ -4,7 +4,7 @@
  */
 import { Draft } from "../engine/draft.ts";
 import { canChangeInPlace, rowsWithChanges, writeInPlace } from "../engine/resolve-changes.ts";
-import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
+import { type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { type Contents, contentsOf, NEWEST, type Value } from "../engine/value.ts";
@@ -12,18 +12,19 @@ import { writeConflict } from "../isolation/commit-conflict.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { Outcome, RowCheck } from "../isolation/write-set.ts";
 
-export class BufferedRows {
-  declare readonly kind: "rows";
-  declare readonly buffer: RowBuffer;
+export class BufferedRows extends RowBuffer {
   /** The last result of `contentsOver`. */
   declare private read:
     | { readonly changedAt: number; readonly revision: number; readonly rows: RowStore }
     | undefined;
 
-  constructor(buffer: RowBuffer) {
-    this.buffer = buffer;
-    this.kind = "rows";
+  constructor(table: Table, keyColumn: string, first?: PendingRow) {
+    super(table, keyColumn, first);
     this.read = undefined;
+  }
+
+  get kind(): "rows" {
+    return "rows";
   }
 
   resolveConflicts({
@@ -33,8 +34,7 @@ export class BufferedRows {
     isSerializable,
     isReadBack,
   }: RowCheck<Value>): "none" | "replaced" | "all ignored" {
-    const { buffer } = this;
-    const { rows } = buffer;
+    const { rows } = this;
     let hasReplaced = false;
     for (let i = 0; i < rows.length; i++) {
       const row = rows[i]!;
@@ -46,19 +46,21 @@ export class BufferedRows {
         (key === null || !(base instanceof Table) || base.log.newestAfter(key, baseline) === undefined)
       )
         continue;
-      if (!resolveRow(buffer, row, isSerializable && (isReadBack || row.isReadBack)))
-        throw writeConflict(buffer.table.name, isReplaced ? undefined : key!);
+      if (!resolveRow(this, row, isSerializable && (isReadBack || row.isReadBack)))
+        throw writeConflict(this.table.name, isReplaced ? undefined : key!);
       hasReplaced ||= !row.isIgnored;
     }
     if (hasReplaced) return "replaced";
-    return buffer.hasIgnored && rows.every(({ isIgnored }) => isIgnored) ? "all ignored" : "none";
+    return this.hasIgnored && rows.every(({ isIgnored }) => isIgnored) ? "all ignored" : "none";
   }
 
   applyTo(outcome: Outcome<Value>): void {
-    const { buffer } = this;
     const { base } = outcome;
-    if (base instanceof Table && canChangeInPlace(base, buffer.keyColumn, buffer.rows.length)) {
-      writeInPlace(outcome, base, buffer);
+    if (
+      (base === this.table || base instanceof Table) &&
+      canChangeInPlace(base as Table, this.keyColumn, this.rows.length)
+    ) {
+      writeInPlace(outcome, base as Table, this);
     } else {
       outcome.result = this.valueOver(base, NEWEST);
       outcome.isDropped = outcome.result === base;
@@ -67,21 +69,21 @@ export class BufferedRows {
 
   /** The rows that the transaction sees. */
   contentsOver(base: Value | undefined, snapshot: number): Contents | undefined {
-    const { table, revision } = this.buffer;
+    const { table, revision } = this;
     if (base !== table) {
       const value = this.valueOver(base, snapshot);
       return value && contentsOf(value, snapshot);
     }
     const changedAt = table.timestampAt(snapshot);
     if (this.read?.changedAt !== changedAt || this.read.revision !== revision)
-      this.read = { changedAt, revision, rows: rowsWithChanges(this.buffer, table, snapshot) };
+      this.read = { changedAt, revision, rows: rowsWithChanges(this, table, snapshot) };
     return this.read.rows;
   }
 
   /** For a table that another transaction has replaced. */
   private valueOver(base: Value | undefined, snapshot: number): Value | undefined {
-    const draft = new Draft(this.buffer.table.name, base, snapshot, base);
-    draft.change(this.buffer);
+    const draft = new Draft(this.table.name, base, snapshot, base);
+    draft.change(this);
     return draft.value instanceof Table ? draft.value.verify() : draft.value;
   }
 }

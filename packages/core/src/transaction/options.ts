@@ -106,7 +106,13 @@ export function rowPolicy(
 export function mergePolicy(base: ConflictPolicy, options: MergeOptions | undefined): ConflictPolicy {
   if (options === undefined || (options.onConflict === undefined && options.keyColumn === undefined))
     return base;
-  const { onConflict = base.onConflict, keyColumn } = options;
+  return overridden(base, options);
+}
+
+function overridden(
+  base: ConflictPolicy,
+  { onConflict = base.onConflict, keyColumn }: MergeOptions,
+): ConflictPolicy {
   if (!RESOLUTIONS.includes(onConflict) && typeof onConflict !== "function") {
     throw invalidOption("onConflict", `${RESOLUTIONS.join(", ")}, or a function`, onConflict);
   }

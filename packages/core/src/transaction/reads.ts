@@ -63,8 +63,8 @@ export function tableReadsOf(state: TransactionState, version: Version<Value>): 
     if (reads.version === version) return reads;
     reads = reads.next as TableReads | undefined;
   }
-  reads = new TableReads(version.value as Table, version, snapshot, active.rowReads);
-  active.rowReads = reads;
+  reads = new TableReads(version.value as Table, version, snapshot, active.recordedRowReads);
+  active.recordedRowReads = reads;
   return reads;
 }
 

@@ -95,23 +95,24 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
 
   /** @throws KhonsuError unless the transaction is open and `scope` is the innermost open scope. */
   checkUsable(scope: number): void {
-    if (this.status === "open" && this.scope === scope && this.host.stopped === undefined) return;
-    if (this.closedBy !== undefined) throw this.closedBy;
-    if (this.host.stopped !== undefined) throw this.host.stopped;
-    if (this.status !== "open") {
-      throw new KhonsuError("KHONSU_TRANSACTION_CLOSED", `Cannot use the transaction: it is ${this.status}`);
-    }
-    throw new KhonsuError(
-      "KHONSU_TRANSACTION_BUSY",
-      "Cannot use this handle: a nested transaction is running, or the handle's own transaction has ended",
-    );
+    if (this.status !== "open" || this.scope !== scope || this.host.stopped !== undefined)
+      throw this.unusable();
   }
 
   checkWritable(scope: number): void {
     this.checkUsable(scope);
-    if (this.isReadOnly) {
-      throw new KhonsuError("KHONSU_READ_ONLY", "Cannot write: the transaction was begun read-only");
-    }
+    if (this.isReadOnly) throw readOnly();
+  }
+
+  private unusable(): KhonsuError {
+    if (this.closedBy !== undefined) return this.closedBy;
+    if (this.host.stopped !== undefined) return this.host.stopped;
+    if (this.status !== "open")
+      return new KhonsuError("KHONSU_TRANSACTION_CLOSED", `Cannot use the transaction: it is ${this.status}`);
+    return new KhonsuError(
+      "KHONSU_TRANSACTION_BUSY",
+      "Cannot use this handle: a nested transaction is running, or the handle's own transaction has ended",
+    );
   }
 
   /** @throws KhonsuError unless the caller may commit or roll back with the handle of `scope`. */
@@ -285,6 +286,10 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     this.rollback(error);
     throw error;
   }
+}
+
+function readOnly(): KhonsuError {
+  return new KhonsuError("KHONSU_READ_ONLY", "Cannot write: the transaction was begun read-only");
 }
 
 function runHooks<H>(hooks: readonly H[], run: (hook: H) => void, what: string): void {

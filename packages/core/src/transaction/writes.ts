@@ -53,7 +53,7 @@ export function ensure(state: TransactionState, key: string): void {
 /** The steps that the transaction has added to a key. */
 export function stepsOf(entry: Entry | undefined): MergeOperation | undefined {
   const operation = entry?.operation;
-  if (operation instanceof BufferedRows) return new MergeOperation(entry!.key, operation.buffer);
+  if (operation instanceof BufferedRows) return new MergeOperation(entry!.key, operation);
   if (operation instanceof OwnValue) return operation.steps;
   return operation instanceof MergeOperation ? operation : undefined;
 }
@@ -129,7 +129,7 @@ function wholeBaseline(
   if (baseline !== ANY_COMMIT) return baseline;
   let read: number = state.host.manager.baseline(state.active, key);
   if (read === ANY_COMMIT) read = state.rowReadTimes?.get(key)?.first ?? ANY_COMMIT;
-  const rows = operation instanceof BufferedRows ? operation.buffer.rows : [];
+  const rows = operation instanceof BufferedRows ? operation.rows : [];
   for (const { baselines } of rows) read = Math.min(read, baselines!.row);
   return read as CommitTimestamp;
 }

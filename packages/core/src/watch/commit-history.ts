@@ -1,7 +1,7 @@
 /**
  * The latest commits, for a watch that begins in the past. They are stored side by side in short arrays,
  * which are dropped whole. Most of these die young, so a commit writes to memory that is in the CPU cache,
- * and needs no write barrier, unlike with a ring buffer.
+ * and needs no write barrier, unlike with a ring buffer. Consecutive commits to one table share an entry.
  *
  * Invariant: timestamps increase, and all commits after `forgottenUpTo` are kept.
  */
@@ -10,7 +10,7 @@ import { HistorySegment, TableCommit } from "../engine/history-segment.ts";
 import { Table } from "../engine/table.ts";
 import type { TableWrite } from "../engine/table-write.ts";
 import type { PlainValue } from "../engine/value.ts";
-import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
+import { BEFORE_ANY, type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 
 /** A value as of its commit. */
@@ -55,42 +55,65 @@ const SEGMENT_COMMITS_MAX = 64;
 
 /** Consecutive commits. */
 class Segment {
-  /** The timestamp, key and value of each write. */
+  /** The timestamp, key and value of each write. One without a key repeats the write before it until then. */
   readonly writes: (CommitTimestamp | string | KeptValue | undefined)[];
   length = 0;
   commits = 0;
+  /** The last commit. Those after `#lastWritten` repeat the last write. */
   last = BEFORE_ANY;
+  #lastWritten = BEFORE_ANY;
+  lastValue: KeptValue | undefined = undefined;
   /** The segments of tables among the values. */
   readonly releases: HistorySegment[] = [];
 
-  constructor(commits: number) {
-    this.writes = new Array(3 * commits);
+  constructor(length: number) {
+    this.writes = new Array(length);
   }
 
-  *[Symbol.iterator](): IterableIterator<Committed> {
+  add(timestamp: CommitTimestamp, key: string, value: KeptValue | undefined): void {
+    if (this.last !== this.#lastWritten) this.#write(this.last, undefined, undefined);
+    if (timestamp !== this.last) this.commits++;
+    this.#write(timestamp, key, value);
+    if (value !== this.lastValue && value instanceof HistorySegment) this.releases.push(value);
+    this.last = timestamp;
+    this.lastValue = value;
+  }
+
+  list(): Committed[] {
+    if (this.last !== this.#lastWritten) this.#write(this.last, undefined, undefined);
     const { writes } = this;
-    for (let at = 0; at < this.length; ) {
-      const timestamp = writes[at] as CommitTimestamp;
-      const keys: string[] = [];
-      const values: (CommittedValue | undefined)[] = [];
-      for (; writes[at] === timestamp; at += 3) {
-        keys.push(writes[at + 1] as string);
-        values.push(valueAt(timestamp, writes[at + 2] as KeptValue | undefined));
+    const commits: { timestamp: CommitTimestamp; keys: string[]; values: (CommittedValue | undefined)[] }[] =
+      [];
+    for (let at = 0, write = 0; at < this.length; at += 3) {
+      const last = writes[at] as CommitTimestamp;
+      if (writes[at + 1] !== undefined) write = at;
+      const first = write === at ? last : next(writes[at - 3] as CommitTimestamp);
+      for (let timestamp = first; timestamp <= last; timestamp++) {
+        if (commits.at(-1)?.timestamp !== timestamp) commits.push({ timestamp, keys: [], values: [] });
+        commits.at(-1)!.keys.push(writes[write + 1] as string);
+        commits.at(-1)!.values.push(valueAt(timestamp, writes[write + 2] as KeptValue | undefined));
       }
-      yield { timestamp, keys, values };
     }
+    return commits;
+  }
+
+  #write(timestamp: CommitTimestamp, key: string | undefined, value: KeptValue | undefined): void {
+    const { writes, length } = this;
+    writes[length] = timestamp;
+    writes[length + 1] = key;
+    writes[length + 2] = value;
+    this.length = length + 3;
+    this.#lastWritten = timestamp;
   }
 }
 
 export class CommitHistory {
   readonly #commitsMax: number;
-  /** At most a sixteenth more commits than `#commitsMax` stay in memory. */
+  /** About a sixteenth more commits than `#commitsMax` stay in memory. */
   readonly #segmentCommits: number;
-  /** Oldest first. The last one is `#current`. */
+  /** Oldest first. All are full but the last one, which is `#current`. */
   readonly #segments: Segment[];
   #current: Segment;
-  /** In all segments. */
-  #commits = 0;
   /** The last commit that is in no segment. */
   #droppedUpTo: CommitTimestamp;
 
@@ -98,20 +121,35 @@ export class CommitHistory {
   constructor(commitsMax: number, lastCommit: CommitTimestamp) {
     this.#commitsMax = commitsMax;
     this.#segmentCommits = Math.min(SEGMENT_COMMITS_MAX, Math.ceil(commitsMax / 16));
-    this.#current = new Segment(this.#segmentCommits);
+    this.#current = new Segment(3 * this.#segmentCommits);
     this.#segments = [this.#current];
     this.#droppedUpTo = lastCommit;
   }
 
   /** At least one commit up to this timestamp is missing. */
   get forgottenUpTo(): CommitTimestamp {
-    const surplus = this.#commits - this.#commitsMax;
-    return surplus > 0 ? [...this.#segments[0]!][surplus - 1]!.timestamp : this.#droppedUpTo;
+    const size = this.#segmentCommits;
+    const newest = (this.#segments.length - 1) * size + this.#current.commits - this.#commitsMax - 1;
+    if (newest < 0) return this.#droppedUpTo;
+    return this.#segments[Math.floor(newest / size)]!.list()[newest % size]!.timestamp;
   }
 
   addCommit({ timestamp, keys, values }: Committed): void {
     for (const [i, value] of values.entries())
       this.add(timestamp, keys[i]!, value instanceof TableCommit ? value.segment : value);
+  }
+
+  /** Like `add`, for a write that has changed rows in place. */
+  addRows(timestamp: CommitTimestamp, key: string, value: HistorySegment): void {
+    const segment = this.#current;
+    if (
+      value === segment.lastValue &&
+      timestamp === segment.last + 1 &&
+      segment.commits < this.#segmentCommits
+    ) {
+      segment.last = timestamp;
+      segment.commits++;
+    } else this.add(timestamp, key, value);
   }
 
   /** Adds one write of a commit. */
@@ -121,39 +159,27 @@ export class CommitHistory {
       if (value instanceof HistorySegment) value.release(timestamp);
       return;
     }
-    let segment = this.#current;
-    if (timestamp !== segment.last) {
-      if (segment.commits === this.#segmentCommits) segment = this.#startSegment();
-      segment.commits++;
-      segment.last = timestamp;
-      if (++this.#commits === this.#commitsMax + this.#segmentCommits) this.#dropOldest();
-    }
-    const { writes, length } = segment;
-    writes[length] = timestamp;
-    writes[length + 1] = key;
-    writes[length + 2] = value;
-    segment.length = length + 3;
-    if ((length === 0 || writes[length - 1] !== value) && value instanceof HistorySegment)
-      segment.releases.push(value);
+    if (this.#current.commits === this.#segmentCommits && timestamp !== this.#current.last)
+      this.#startSegment();
+    this.#current.add(timestamp, key, value);
   }
 
   /** Oldest first. */
   *[Symbol.iterator](): IterableIterator<Committed> {
     const { forgottenUpTo } = this;
     for (const segment of this.#segments)
-      for (const committed of segment) if (committed.timestamp > forgottenUpTo) yield committed;
+      for (const committed of segment.list()) if (committed.timestamp > forgottenUpTo) yield committed;
   }
 
-  #startSegment(): Segment {
-    this.#current = new Segment(this.#segmentCommits);
-    this.#segments.push(this.#current);
-    return this.#current;
-  }
-
-  #dropOldest(): void {
-    const { commits, last, releases } = this.#segments.shift()!;
-    for (const value of releases) value.release(last);
-    this.#commits -= commits;
-    this.#droppedUpTo = last;
+  /** Called for the first commit of the new segment. */
+  #startSegment(): void {
+    const segments = this.#segments;
+    if ((segments.length - 1) * this.#segmentCommits + 1 >= this.#commitsMax) {
+      const { last, releases } = segments.shift()!;
+      for (const value of releases) value.release(last);
+      this.#droppedUpTo = last;
+    }
+    this.#current = new Segment(Math.min(this.#current.length, 3 * this.#segmentCommits));
+    segments.push(this.#current);
   }
 }

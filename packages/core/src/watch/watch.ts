@@ -3,6 +3,7 @@
  * that no consumer acts on a change that a crash undoes.
  */
 
+import type { TableWrite } from "../engine/table-write.ts";
 import { KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
@@ -53,7 +54,10 @@ export class WatchHub {
     }
     for (let i = 0; i < entries.length; i++) {
       const entry = entries[i]!;
-      if (!entry.isDropped) this.#history.add(timestamp, entry.key, keptValueOf(timestamp, entry));
+      if (entry.isDropped) continue;
+      const rows = entry.rows as TableWrite | undefined;
+      if (rows !== undefined) this.#history.addRows(timestamp, entry.key, rows.segment!);
+      else this.#history.add(timestamp, entry.key, keptValueOf(timestamp, entry));
     }
   }
 

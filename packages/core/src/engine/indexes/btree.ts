@@ -38,9 +38,11 @@ export class BTree {
   /** The result of a search: a slot at each level, starting with the leaf. */
   readonly #path: number[] = [0];
   #leaf = 0;
-  /** What is searched for: its prefixes, values and side, and its row if it is an entry. */
+  /**
+   * What is searched for: its prefixes and side, and its row if it is an entry. Its values are arguments,
+   * because storing a new array in an old object is slow.
+   */
   readonly #probe = { first: 0.5, second: 0.5 };
-  #values: readonly SortValue[] = [];
   #isAfter = false;
   #rowId = -1;
 
@@ -108,14 +110,13 @@ export class BTree {
 
   add(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, -1);
-    this.#seek(1);
+    this.#seek(entry, 1);
     this.#insert(0, this.#leaf, this.#path[0]!, this.#probe.first, this.#probe.second, rowId);
   }
 
-  /** The row may have other values by now. */
   remove(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, rowId);
-    this.#seek(-1);
+    this.#seek(entry, -1);
     let slot = this.#path[0]! - 1;
     if (slot >> FANOUT_BITS !== this.#leaf || this.#targets[slot] !== rowId)
       throw new Error("Invariant TB-11: a tree has the entry of every row");
@@ -142,12 +143,13 @@ export class BTree {
   scan({ low, high }: IndexRange, isReverse: boolean, visit: (rowId: number) => boolean): void {
     const [start, end] = isReverse ? [high, low] : [low, high];
     this.#aim(start.values, start.isAfter, -1);
-    this.#seek(0);
+    this.#seek(start.values, 0);
     this.#aim(end.values, end.isAfter, -1);
     const step = isReverse ? -1 : 1;
     for (let slot = this.#path[0]! + (isReverse ? -1 : 0); ; slot += step) {
       if (!this.#isSlotOf(this.#leaf, slot)) slot = this.#nextLeaf(step);
-      if (slot < 0 || this.#isBefore(slot, 0) === isReverse || !visit(this.#targets[slot]!)) return;
+      if (slot < 0 || this.#isBefore(slot, 0, end.values) === isReverse || !visit(this.#targets[slot]!))
+        return;
     }
   }
 
@@ -159,20 +161,19 @@ export class BTree {
     if (first !== undefined && !isWholePrefix(first))
       probe.second = typeof first === "string" ? prefixOf(first, 1) : 0;
     else probe.second = values.length > 1 ? prefixOf(values[1]!, 0) : beyond;
-    this.#values = values;
     this.#isAfter = isAfter;
     this.#rowId = rowId;
   }
 
   /** Whether the first entry at or below a slot is before the probe. */
-  #isBefore(slot: number, level: number): boolean {
+  #isBefore(slot: number, level: number, values: readonly SortValue[]): boolean {
     const prefixes = this.#prefixes;
     const { first, second } = this.#probe;
     if (prefixes[2 * slot] !== first) return prefixes[2 * slot]! < first;
     if (prefixes[2 * slot + 1] !== second) return prefixes[2 * slot + 1]! < second;
     let target = this.#targets[slot]!;
     for (let below = level; below > 0; below--) target = this.#targets[target << FANOUT_BITS]!;
-    const order = target === this.#rowId ? 0 : this.#rows.compare(target, this.#values);
+    const order = target === this.#rowId ? 0 : this.#rows.compare(target, values);
     return order < 0 || (order === 0 && this.#isAfter);
   }
 
@@ -181,7 +182,7 @@ export class BTree {
    *
    * @param change is added to the number of entries of each node on the way
    */
-  #seek(change: number): void {
+  #seek(values: readonly SortValue[], change: number): void {
     const prefixes = this.#prefixes;
     const sizes = this.#sizes;
     const { first, second } = this.#probe;
@@ -202,7 +203,7 @@ export class BTree {
         if (prefix >= first && (prefix > first || prefixes[at | 1]! >= second)) break;
       }
       const isEqual = at < end && prefixes[at | 1] === second && prefixes[at] === first;
-      const low = isEqual ? this.#seekAmongEqual(at >> 1, end >> 1, level) : at >> 1;
+      const low = isEqual ? this.#seekAmongEqual(at >> 1, end >> 1, level, values) : at >> 1;
       if (level === 0) {
         this.#path[0] = low;
         this.#leaf = node;
@@ -214,14 +215,14 @@ export class BTree {
   }
 
   /** Like `#seek` within a node, from a slot that has the prefixes of the probe. */
-  #seekAmongEqual(from: number, to: number, level: number): number {
+  #seekAmongEqual(from: number, to: number, level: number, values: readonly SortValue[]): number {
     if (level === 0 && this.#targets[from] === this.#rowId) return from + 1;
-    if (!this.#isBefore(from, level)) return from;
-    if (from + 1 === to || !this.#isBefore(from + 1, level)) return from + 1;
+    if (!this.#isBefore(from, level, values)) return from;
+    if (from + 1 === to || !this.#isBefore(from + 1, level, values)) return from + 1;
     let low = from + 2;
     for (let high = to; low < high; ) {
       const middle = (low + high) >>> 1;
-      if (this.#isBefore(middle, level)) low = middle + 1;
+      if (this.#isBefore(middle, level, values)) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -239,7 +240,7 @@ export class BTree {
 
   #rank({ values, isAfter }: Bound): number {
     this.#aim(values, isAfter, -1);
-    this.#seek(0);
+    this.#seek(values, 0);
     let rank = this.#path[0]! & (FANOUT - 1);
     for (let level = 1; level <= this.#height; level++) {
       const end = this.#path[level]!;

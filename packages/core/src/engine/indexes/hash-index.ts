@@ -44,10 +44,11 @@ export class HashIndex {
     this.#put(hashOf(key), rowId + 1);
   }
 
-  remove(key: KeyValue, rowId: number): void {
+  /** @param hash `hashOf` the row's key */
+  remove(hash: number, rowId: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    let free = this.#first(hashOf(key));
+    let free = this.#first(hash);
     for (; slots[free + 1] !== rowId + 1; free = (free + 2) & mask) {
       if (slots[free + 1] === 0) throw new Error("Invariant TB-11: a hash index has every row with a key");
     }

@@ -42,14 +42,17 @@ export class IndexLayout {
     return false;
   }
 
-  /** Whether an update from `before` to `cells` changes an indexed column. Both have the changed cells. */
-  differs(cells: Cells, before: Cells): boolean {
-    for (let i = 0; i < this.width; i++) {
-      const position = this.positions[i]!;
-      const old = before[position];
-      if (old !== undefined && cells[position] !== undefined && !Object.is(old, cells[position])) return true;
+  /** The entry of a row after an update. It is `old` itself if no indexed value changes. */
+  entryAfter(old: readonly SortValue[], cells: Cells): readonly SortValue[] {
+    let entry: SortValue[] | undefined;
+    for (let part = 0; part < this.width; part++) {
+      const cell = cells[this.positions[part]!];
+      const value = cell === undefined ? old[part]! : this.sortValueOf(cell, part);
+      if (value === old[part]) continue;
+      entry ??= old.length === 2 ? [old[0]!, old[1]!] : old.slice();
+      entry[part] = value;
     }
-    return false;
+    return entry ?? old;
   }
 
   /** @param part the position in the entry */
@@ -67,6 +70,7 @@ export class IndexLayout {
   entryOf(cells: Cells, others: Cells = cells, length = this.positions.length): SortValue[] {
     // Most entries have one column and the key. A literal is much cheaper than the loop.
     if (length === 2) return [this.#valueOf(cells, others, 0), this.#valueOf(cells, others, 1)];
+    if (length === 1) return [this.#valueOf(cells, others, 0)];
     const entry = new Array<SortValue>(length);
     for (let part = 0; part < entry.length; part++) entry[part] = this.#valueOf(cells, others, part);
     return entry;

@@ -13,7 +13,7 @@ import type { RowStore } from "../rows/row-store.ts";
 import { BTree, type SortedRows } from "./btree.ts";
 import { sortedRowIds } from "./build-index.ts";
 import { ConsecutiveKeys } from "./consecutive-keys.ts";
-import { HashIndex, type KeyedRows } from "./hash-index.ts";
+import { HashIndex, hashOf, type KeyedRows } from "./hash-index.ts";
 import type { IndexLayout } from "./index-layout.ts";
 import { type TextKey, textKeyOf } from "./text-key.ts";
 
@@ -103,7 +103,7 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   /** Like `copyFrom`, but `source` loses its entries. */
   takeFrom(source: RowIndex, changed: ReadonlySet<number>): void {
-    for (const rowId of changed) if (source.#rows.has(rowId)) source.remove(rowId, source.cellsAt(rowId));
+    for (const rowId of changed) if (source.#rows.has(rowId)) source.remove(rowId);
     // The source may have rows without a key, which only a build finds.
     this.#hash = this.#refusesNull && !source.#refusesNull ? undefined : source.#hash;
     this.#consecutive = source.#consecutive.copy();
@@ -114,7 +114,7 @@ export class RowIndex implements KeyedRows, SortedRows {
       const cells = this.cellsAt(rowId);
       if (this.#hash !== undefined)
         this.#checkNew(this.#hash, this.#consecutive, rowId, this.layout.keyOf(cells));
-      this.add(rowId, cells, cells);
+      this.add(rowId, cells);
     }
   }
 
@@ -152,23 +152,44 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   /** Adds the entry of a row that has been written. */
-  add(rowId: number, cells: Cells, others: Cells): void {
+  add(rowId: number, cells: Cells): void {
     const consecutive = this.#consecutive;
     if (this.#hash !== undefined && rowId >= consecutive.end) {
-      const key = this.layout.keyOf(cells, others);
+      const key = this.layout.keyOf(cells);
       const isNext = rowId === consecutive.end && this.layout.isPrimary && consecutive.extend(rowId, key);
       if (key !== null && !isNext) this.#hash.add(key, rowId);
     }
-    this.#tree?.add(this.layout.entryOf(cells, others), rowId);
+    this.#tree?.add(this.layout.entryOf(cells), rowId);
   }
 
-  /** Removes the entry that a row has with these cells. */
-  remove(rowId: number, cells: Cells): void {
-    if (this.#hash !== undefined && rowId >= this.#consecutive.end) {
-      const key = this.layout.keyOf(cells);
-      if (key !== null) this.#hash.remove(key, rowId);
+  /** Removes the entry of a row that is about to be deleted. */
+  remove(rowId: number): void {
+    if (this.#hash !== undefined && rowId >= this.#consecutive.end) this.#unhash(this.#hash, rowId);
+    this.#tree?.remove(this.entryAt(rowId), rowId);
+  }
+
+  /** Moves the entry of a row in a secondary index, before the row gets these cells. */
+  move(rowId: number, cells: Cells): void {
+    const { layout } = this;
+    const old = this.entryAt(rowId);
+    const entry = layout.entryAfter(old, cells);
+    if (entry === old) return;
+    if (this.#hash !== undefined) {
+      this.#unhash(this.#hash, rowId);
+      const key = layout.width === 1 ? (entry[0] as KeyValue | null) : joinKey(entry.slice(0, layout.width));
+      if (key !== null) this.#hash.add(key, rowId);
     }
-    this.#tree?.remove(this.layout.entryOf(cells), rowId);
+    this.#tree?.remove(old, rowId);
+    this.#tree?.add(entry, rowId);
+  }
+
+  #unhash(hash: HashIndex, rowId: number): void {
+    const { width, positions } = this.layout;
+    const chunk = this.#rows.chunkOf(rowId);
+    const isText = width === 1 && this.#hasPlainParts;
+    const ofBytes = isText ? chunk.columns[positions[0]!]!.hashOfBytes(chunk.slotOf(rowId)) : undefined;
+    const key = ofBytes === undefined ? this.keyAt(rowId) : null;
+    if (ofBytes !== undefined || key !== null) hash.remove(ofBytes ?? hashOf(key!), rowId);
   }
 
   /** Rebuilds a tree that has lost most of its entries. No row may be between `remove` and `add`. */
@@ -217,8 +238,11 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   entryAt(rowId: number): SortValue[] {
-    const entry = new Array<SortValue>(this.layout.positions.length);
-    for (let part = 0; part < entry.length; part++) entry[part] = this.#valueAt(rowId, part);
+    const { length } = this.layout.positions;
+    // Most entries have one column and the key. A literal is much cheaper than the loop.
+    if (length === 2) return [this.#valueAt(rowId, 0), this.#valueAt(rowId, 1)];
+    const entry = new Array<SortValue>(length);
+    for (let part = 0; part < length; part++) entry[part] = this.#valueAt(rowId, part);
     return entry;
   }
 

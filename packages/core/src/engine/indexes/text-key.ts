@@ -5,6 +5,7 @@
 
 /** The bytes of a longer key are not kept. */
 const BYTES_MAX = 64;
+const FNV_PRIME = 0x01000193;
 /** See `cell.ts`. */
 const { charCodeAt } = String.prototype;
 
@@ -28,7 +29,7 @@ export class TextKey {
       const code = charCodeAt.call(text, i);
       bytes[i & (BYTES_MAX - 1)] = code;
       bits |= code;
-      hash = Math.imul(hash ^ code, 0x01000193);
+      hash = Math.imul(hash ^ code, FNV_PRIME);
     }
     this.text = text;
     this.hash = hash ^ (hash >>> 15);
@@ -36,6 +37,13 @@ export class TextKey {
     this.hasBytes = bits < 256 && length <= BYTES_MAX;
     this.foundBy = 0;
   }
+}
+
+/** `TextKey.hash` of the text with these characters. */
+export function hashOfBytes(bytes: Uint8Array, from: number, to: number): number {
+  let hash = to - from;
+  for (let i = from; i < to; i++) hash = Math.imul(hash ^ bytes[i]!, FNV_PRIME);
+  return hash ^ (hash >>> 15);
 }
 
 const recent = [new TextKey(), new TextKey()] as const;

@@ -111,9 +111,21 @@ export class Chunk {
     this.#assign(offset, -1);
     this.numRows--;
     this.batch = undefined;
+    if (4 * this.numRows >= this.#size) return;
     // A shared column keeps the bytes of its deleted rows, which may be large.
-    const isWorthIt = this.#size >= COMPACTED_SLOTS_MIN || isAnyShared;
-    if (isWorthIt && 4 * this.numRows < this.#size) this.compact();
+    if (isAnyShared) this.compact();
+    else if (this.#size >= COMPACTED_SLOTS_MIN) this.#dropDeletedSlots();
+  }
+
+  /** Like `compact`, but the columns stay writable. */
+  #dropDeletedSlots(): void {
+    const { columns } = this;
+    const offsets = this.offsets();
+    const slots = offsets.map((offset) => this.slotOf(offset));
+    this.#size = slots.length;
+    this.#capacity = Math.max(CAPACITY_MIN, slots.length);
+    for (let i = 0; i < columns.length; i++) columns[i] = columns[i]!.select(slots, this.#capacity);
+    this.#number(offsets);
   }
 
   /** The offsets of the rows, ascending. */
@@ -228,6 +240,7 @@ export class Chunk {
     const end = (offsets.at(-1) ?? -1) + 1;
     this.#isCompact = true;
     this.#slots = end === offsets.length ? undefined : new Int16Array(end).fill(-1);
-    if (this.#slots !== undefined) for (const [slot, offset] of offsets.entries()) this.#slots[offset] = slot;
+    if (this.#slots !== undefined)
+      for (let slot = 0; slot < offsets.length; slot++) this.#slots[offsets[slot]!] = slot;
   }
 }

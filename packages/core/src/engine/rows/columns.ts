@@ -19,12 +19,17 @@ import {
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { buildDictionary, type CellType, isNumeric } from "../cells/cell-types.ts";
 import { type FloatArray, offsetsOf, readNaN, writeNaN } from "../cells/flat-cells.ts";
+import { hashOfBytes } from "../indexes/text-key.ts";
 
-export const SAVED_BYTES_MAX = 32;
+/** V8 folds a constant into the code only if it is not exported. */
+const SAVED_MAX = 32;
+export const SAVED_BYTES_MAX = SAVED_MAX;
 
-/** Takes the bytes, at most `SAVED_BYTES_MAX`, of a cell that is about to be overwritten. */
-export interface OldBytes {
-  addBytes(rowId: number, position: number, bytes: Uint8Array, from: number, to: number): void;
+/** Takes the cells that are about to be overwritten or deleted. */
+export interface OldCells {
+  addCell(rowId: number, position: number, old: Cell): void;
+  /** At most `SAVED_BYTES_MAX` bytes. Three more can be read. */
+  addBytes(rowId: number, position: number, bytes: DataView, from: number, to: number): void;
 }
 
 export abstract class Column {
@@ -55,9 +60,20 @@ export abstract class Column {
     return Object.is(this.get(slot), other.get(otherSlot));
   }
 
-  /** Passes on the bytes of a cell, if that is cheaper than `get`. Returns whether it has. */
-  saveBytes(_slot: number, _target: OldBytes, _rowId: number, _position: number): boolean {
-    return false;
+  /** Passes on a cell in its cheapest form. */
+  save(slot: number, target: OldCells, rowId: number, position: number): void {
+    target.addCell(rowId, position, this.get(slot));
+  }
+
+  /** `save`, and then `set`. The column must not be shared. */
+  replace(slot: number, cell: Cell, target: OldCells, rowId: number, position: number): void {
+    this.save(slot, target, rowId, position);
+    this.set(slot, cell);
+  }
+
+  /** `hashOf` the cell, if it is a byte string and need not be made for that. */
+  hashOfBytes(_slot: number): number | undefined {
+    return undefined;
   }
 
   /** Whether the cell is known to have these bytes, or to be the number with these digits. */
@@ -85,6 +101,13 @@ export abstract class Column {
     return copy;
   }
 
+  /** Replaces an unshared column by one with the cells of these slots. The others were released. */
+  select(slots: readonly number[], capacity: number): Column {
+    const copy = emptyColumn(this.type, capacity);
+    for (let i = 0; i < slots.length; i++) copy.set(i, this.get(slots[i]!));
+    return copy;
+  }
+
   /** The first `size` cells. The result may share buffers with this column. */
   toArrow(size: number): Data {
     return this.type.build(Array.from({ length: size }, (_, slot) => this.get(slot)));
@@ -106,12 +129,13 @@ export abstract class Column {
   }
 
   protected setNull(slot: number, isNull: boolean): void {
-    if (isNull) {
-      this.validity ??= newBitmap(this.capacity).fill(255);
-      this.validity[slot >>> 3]! &= ~(1 << (slot & 7));
-    } else if (this.validity !== undefined) {
-      this.validity[slot >>> 3]! |= 1 << (slot & 7);
-    }
+    if (isNull || this.validity !== undefined) this.setValidity(slot, isNull);
+  }
+
+  private setValidity(slot: number, isNull: boolean): void {
+    this.validity ??= newBitmap(this.capacity).fill(255);
+    if (isNull) this.validity[slot >>> 3]! &= ~(1 << (slot & 7));
+    else this.validity[slot >>> 3]! |= 1 << (slot & 7);
   }
 
   protected withValidityOf(source: Column, size: number): this {
@@ -230,6 +254,8 @@ class HeapColumn extends Column {
   readonly #spans: Int32Array;
   readonly #stride: 1 | 2;
   #heap: Uint8Array;
+  /** Of the heap. Undefined until it is needed. */
+  #view: DataView | undefined = undefined;
   #used = 0;
   /** The bytes of the heap that cells refer to. */
   #live = 0;
@@ -266,13 +292,25 @@ class HeapColumn extends Column {
     return this.#start(slot);
   }
 
-  override saveBytes(slot: number, target: OldBytes, rowId: number, position: number): boolean {
+  override save(slot: number, target: OldCells, rowId: number, position: number): void {
     const start = this.#start(slot);
     const end = this.#end(slot);
-    // A shared column is copied only if the cell changes, so the caller has to compare it.
-    if (this.isShared || start === LARGE || end - start > SAVED_BYTES_MAX || this.isNull(slot)) return false;
-    target.addBytes(rowId, position, this.#heap, start, end);
-    return true;
+    if (this.#hasShortBytes(slot, start, end)) target.addBytes(rowId, position, this.#words(), start, end);
+    else super.save(slot, target, rowId, position);
+  }
+
+  override replace(slot: number, cell: Cell, target: OldCells, rowId: number, position: number): void {
+    const start = this.#start(slot);
+    const end = this.#end(slot);
+    if (typeof cell === "string" && cell.length === end - start && this.#hasShortBytes(slot, start, end)) {
+      target.addBytes(rowId, position, this.#words(), start, end);
+      copyByteString(cell, this.#heap, start);
+    } else super.replace(slot, cell, target, rowId, position);
+  }
+
+  override hashOfBytes(slot: number): number | undefined {
+    const start = this.#start(slot);
+    return start === LARGE || this.isNull(slot) ? undefined : hashOfBytes(this.#heap, start, this.#end(slot));
   }
 
   override hasBytes(slot: number, bytes: Uint8Array, from: number, to: number): boolean {
@@ -338,6 +376,23 @@ class HeapColumn extends Column {
     return copy.withValidityOf(this, size);
   }
 
+  /** The copy takes over the heap, and compacts it when it is mostly garbage, as this one would. */
+  override select(slots: readonly number[], capacity: number): Column {
+    const copy = emptyColumn(this.type, capacity) as HeapColumn;
+    [copy.#heap, copy.#used, copy.#live] = [this.#heap, this.#used, this.#live];
+    for (let i = 0; i < slots.length; i++) {
+      const slot = slots[i]!;
+      const start = this.#start(slot);
+      copy.#spans[2 * i] = start;
+      copy.#spans[2 * i + 1] = this.#end(slot);
+      copy.setNull(i, this.isNull(slot));
+      if (start !== LARGE) continue;
+      copy.#large ??= new Map();
+      copy.#large.set(i, this.#large!.get(slot)!);
+    }
+    return copy;
+  }
+
   override toArrow(size: number): Data {
     const { type } = this.type;
     if (!hasOffsets(type)) return super.toArrow(size);
@@ -384,6 +439,20 @@ class HeapColumn extends Column {
     return this.#spans[this.#stride * slot + 1]!;
   }
 
+  #hasShortBytes(slot: number, start: number, end: number): boolean {
+    return end - start <= SAVED_MAX && start >= 0 && end + 3 <= this.#heap.length && !this.isNull(slot);
+  }
+
+  #words(): DataView {
+    return this.#view ?? this.#makeView();
+  }
+
+  #makeView(): DataView {
+    const { buffer, byteOffset, length } = this.#heap;
+    this.#view = new DataView(buffer, byteOffset, length);
+    return this.#view;
+  }
+
   #setLarge(slot: number, bytes: Uint8Array): void {
     this.#allocate(slot, bytes.length);
     this.#large!.set(slot, bytes);
@@ -420,6 +489,7 @@ class HeapColumn extends Column {
 
   #compact(room: number): void {
     const [spans, old] = [this.#spans, this.#heap];
+    this.#view = undefined;
     this.#heap = new Uint8Array(Math.ceil(1.5 * (this.#live + room)) + this.capacity);
     if (this.#used === this.#live) {
       this.#heap.set(old.subarray(0, this.#used));
@@ -428,7 +498,8 @@ class HeapColumn extends Column {
     let used = 0;
     for (let slot = 0; slot < this.capacity; slot++) {
       const start = spans[2 * slot]!;
-      if (start === LARGE) continue;
+      // The cell is large, or has no bytes and starts at 0.
+      if (spans[2 * slot + 1]! <= 0) continue;
       copyBytes(old, start, spans[2 * slot + 1]!, this.#heap, used);
       spans[2 * slot] = used;
       used += spans[2 * slot + 1]! - start;
@@ -455,8 +526,13 @@ class EncodedColumn extends HeapColumn {
     scratch.clear();
   }
 
-  override saveBytes(): boolean {
-    return false;
+  override save(slot: number, target: OldCells, rowId: number, position: number): void {
+    target.addCell(rowId, position, this.get(slot));
+  }
+
+  override replace(slot: number, cell: Cell, target: OldCells, rowId: number, position: number): void {
+    this.save(slot, target, rowId, position);
+    this.set(slot, cell);
   }
 
   protected override decode(bytes: Uint8Array, from: number, to: number): Cell {

@@ -12,7 +12,7 @@ import { someType } from "../../arrow/layout.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
 import { pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
-import type { Cell, CellRow, Cells } from "../cells/cell.ts";
+import { type Cell, type CellRow, type Cells, sizeOfCell } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
 import { type Column, columnOver } from "./columns.ts";
@@ -148,9 +148,25 @@ export class RowStore implements Model {
     return row;
   }
 
+  /** An upper bound on the bytes or items that the cells add to any buffer with offsets. */
+  sizeOf(cells: Cells): number {
+    const positions = this.sizedPositions;
+    let size = 0;
+    for (let i = 0; i < positions.length; i++) {
+      const cell = cells[positions[i]!];
+      if (cell !== undefined) size += typeof cell === "string" ? cell.length : sizeOfCell(cell);
+    }
+    return size;
+  }
+
   /** @param chunk one of `chunks` */
   set(chunk: Chunk, slot: number, position: number, cell: Cell): void {
     chunk.set(position, slot, cell);
+    this.changed(position);
+  }
+
+  /** Called after a cell of a column was written. */
+  changed(position: number): void {
     if (this.#columns !== undefined) this.#columns[position] = undefined;
     this.#batch = undefined;
   }
