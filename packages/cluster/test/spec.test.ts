@@ -85,7 +85,7 @@ test("every invariant has a scenario", () => {
     ...readdirSync(`${PACKAGE}scenarios`).map((name) => `${PACKAGE}scenarios/${name}`),
     ...filesUnder(`${PACKAGE}src`).filter((name) => name.endsWith(".test.ts")),
     ...["rules", "starvation.long", "large-entries.long"].map(
-      (name) => `${ROOT}packages/testkit/src/simulator/cluster/${name}.test.ts`,
+      (name) => `${PACKAGE}test/simulated/${name}.test.ts`,
     ),
   ];
   const covered = new Set(files.flatMap((name) => [...idsIn(readFileSync(name, "utf8"))]));

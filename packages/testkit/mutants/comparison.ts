@@ -38,6 +38,6 @@ const mutants: readonly Mutant[] = [
 
 export const comparisonMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: vitestTrial(10, { root: "testkit", args: "-t RC- cluster/supervision", isLong: true }),
+  trial: vitestTrial(10, { root: "cluster", args: "-t RC- simulated/supervision", isLong: true }),
   mutants,
 };

@@ -269,7 +269,7 @@ export const migrationsMutants: MutantSuite = {
       args: "-t 'seed .?.$|SH-' src/shard/shard-migration src/migration/copy-keys src/watch shard-removal",
       isLong: true,
     },
-    { root: "testkit", args: "-t SH- cluster/removal after-migrations supervision" },
+    { root: "cluster", args: "-t SH- simulated/removal simulated/after-migrations simulated/supervision" },
   ),
   mutants,
 };

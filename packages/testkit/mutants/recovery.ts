@@ -148,7 +148,7 @@ export const recoveryMutants: MutantSuite = {
     5,
     { root: "paxos", args: "-t PX-23 test/driver" },
     { root: "cluster", args: "rescue claims progress.test sliced-apply" },
-    { root: "testkit", args: "cluster/rescue cluster/starvation cluster/large-entries" },
+    { root: "cluster", args: "simulated/starvation simulated/large-entries" },
   ),
   mutants,
 };

@@ -74,9 +74,10 @@ const mutants: readonly Mutant[] = [
 
 export const rowApiMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: vitestTrial(5, {
-    root: "testkit",
-    args: "src/transaction-suite src/simulator/cluster/client-rows.test.ts",
-  }),
+  trial: vitestTrial(
+    5,
+    { root: "testkit", args: "src/transaction-suite" },
+    { root: "cluster", args: "simulated/client-rows" },
+  ),
   mutants,
 };

@@ -168,7 +168,8 @@ export const tablesMutants: MutantSuite = {
     5,
     { root: "core", args: "declared-tables" },
     { root: "cluster", args: "unique-locks sliced-apply" },
-    { root: "testkit", args: "src/transaction-suite declared-tables definition-changes" },
+    { root: "testkit", args: "src/transaction-suite" },
+    { root: "cluster", args: "simulated/declared-tables simulated/definition-changes" },
   ),
   mutants,
 };

@@ -115,6 +115,6 @@ const mutants: readonly Mutant[] = [
 
 export const uploadsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
-  trial: vitestTrial(10, { root: "testkit", args: "-t UP- values/uploads" }),
+  trial: vitestTrial(10, { root: "cluster", args: "-t UP- simulated/uploads" }),
   mutants,
 };

@@ -2,8 +2,8 @@
 import { DIRECTORY_GROUP } from "@khonsu/cluster/internal";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { isSettled } from "./check-members.ts";
-import { TestCluster } from "./test-cluster.ts";
+import { isSettled } from "../../../testkit/src/simulator/cluster/check-members.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const batch = (value: number): RecordBatch =>
   tableFromArrays({ id: Int32Array.of(1), value: Int32Array.of(value) }).batches[0]!;

@@ -3,8 +3,8 @@ import type { ClusterTransaction } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { batch, inCluster } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Row = rowType({ id: new Int32() }, { key: "id" });
 const RETENTION = { snapshotMs: 1000, outcomeMs: 4000, everyMs: 250 };

@@ -16,8 +16,8 @@ import {
   Utf8,
 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { Prng } from "../prng.ts";
-import { inCluster, outsideSession } from "./in-cluster.ts";
+import { inCluster, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { Prng } from "../../../testkit/src/simulator/prng.ts";
 
 const [id, group] = [new Int32(), new Int32()];
 const note = optional(new Dictionary(new Utf8(), new Int32()));

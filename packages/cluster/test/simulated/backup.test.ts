@@ -5,7 +5,7 @@
 import { type BackupSink, backup, readBackup, restore, verifyBackup } from "@khonsu/cluster";
 import { type RecordBatch, Table, tableFromArrays, vectorFromArray } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const batch = (value: number): RecordBatch =>
   tableFromArrays({ id: Int32Array.of(1), value: Int32Array.of(value) }).batches[0]!;

@@ -4,8 +4,8 @@ import { KeyMap, LATEST_VERSION, type ShardChange } from "@khonsu/cluster/intern
 import { rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { inCluster, migration, outsideSession } from "../in-cluster.ts";
-import type { TestCluster } from "../test-cluster.ts";
+import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const SPLIT: ShardChange = { kind: "split", shard: 0 };
 /** A key that the first split of a single shard moves. */

@@ -3,9 +3,9 @@
 
 import { migrationsOf, shardsOf } from "@khonsu/cluster/internal";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
-import { ensure } from "../failure.ts";
-import { isSettled } from "./check-members.ts";
-import { TestCluster, type TestClusterOptions } from "./test-cluster.ts";
+import { isSettled } from "../../../testkit/src/simulator/cluster/check-members.ts";
+import { TestCluster, type TestClusterOptions } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import { ensure } from "../../../testkit/src/simulator/failure.ts";
 
 const ACCOUNTS = Array.from({ length: 12 }, (_, index) => `account-${index}`);
 const CLIENTS = [0, 1, 2];

@@ -5,7 +5,7 @@ import type { ClusterTransaction } from "@khonsu/cluster";
 import { type IsolationLevel, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { batch, EVEN, inCluster, ODD } from "./in-cluster.ts";
+import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 
 const WRITERS = 12;
 const Seat = rowType(

@@ -4,8 +4,8 @@ import { shardsOf } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { isSettled } from "./check-members.ts";
-import { TestCluster } from "./test-cluster.ts";
+import { isSettled } from "../../../testkit/src/simulator/cluster/check-members.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Count = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const TABLES = Array.from({ length: 8 }, (_, table) => `table-${table}`);

@@ -5,8 +5,8 @@
 
 import { someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { batch, EVEN, inCluster, numberIn, ODD } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const HOUR_US = 3_600_000_000;
 const DAY_US = 24 * HOUR_US;

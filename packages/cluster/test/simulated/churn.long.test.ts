@@ -6,9 +6,13 @@
 import { howMany, isLong } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { checkMembers, checkShards, isSettled } from "./check-members.ts";
+import {
+  checkMembers,
+  checkShards,
+  isSettled,
+} from "../../../testkit/src/simulator/cluster/check-members.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 import { Churn } from "./churn.ts";
-import { TestCluster } from "./test-cluster.ts";
 
 const batch = (value: number): RecordBatch =>
   tableFromArrays({ id: Int32Array.of(1), value: Int32Array.of(value) }).batches[0]!;

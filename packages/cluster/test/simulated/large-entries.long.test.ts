@@ -5,8 +5,8 @@ import type { ClusterTransaction, MemoryEstimate } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { batch, EVEN, inCluster, ODD } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Seat = rowType({ id: new Int32(), seat: new Int32() }, { key: "id" });
 const ROWS = 30_000;

@@ -5,7 +5,7 @@
 import { ClusterSession, type ShardAccess } from "@khonsu/cluster";
 import type { ServedResponse } from "@khonsu/cluster/internal";
 import { expect, test } from "vitest";
-import { batch, inCluster } from "./in-cluster.ts";
+import { batch, inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 
 const SHARDS = 4;
 const KEYS = Array.from({ length: 400 }, (_, index) => `key/${String(index).padStart(4, "0")}`);

@@ -1,8 +1,16 @@
 /** Tests that non-strict reads keep their guarantees after keys have migrated to another shard. */
 import type { ClusterSession } from "@khonsu/cluster";
 import { expect, test } from "vitest";
-import { batch, EVEN, inCluster, migration, numberIn, ODD, outsideSession } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import {
+  batch,
+  EVEN,
+  inCluster,
+  migration,
+  numberIn,
+  ODD,
+  outsideSession,
+} from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 function keyOf(cluster: TestCluster, shard: number): string {
   return [..."abcdefghijklmnopqrstuvwxyz"].find((key) => cluster.placement.shardOf(key) === shard)!;

@@ -1,6 +1,6 @@
 /** Tests how long transactions wait for shards that have lost their majority. */
 import { expect, test } from "vitest";
-import { batch, EVEN, inCluster, numberIn } from "./in-cluster.ts";
+import { batch, EVEN, inCluster, numberIn } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 
 test("a transaction fails half a minute after the majority is gone, and names the missing nodes", () =>
   inCluster({}, async (cluster) => {

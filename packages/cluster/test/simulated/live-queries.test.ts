@@ -3,7 +3,7 @@ import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32, tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Item = rowType(
   { id: new Int32(), group: new Int32() },

@@ -1,8 +1,8 @@
 /** Tests what transactions with `consistency: "available"` show, with and without a majority. */
 import type { ClusterSession } from "@khonsu/cluster";
 import { describe, expect, test } from "vitest";
-import { batch, EVEN, inCluster, numberIn, ODD } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 /** Reads both shards, and returns the age of the data. */
 async function look(cluster: TestCluster, session: ClusterSession, maxAge?: number) {

@@ -5,8 +5,8 @@ import { encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Dictionary, Int16, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { batch, inCluster, migration } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, inCluster, migration } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Row = rowType({ id: new Int32(), city: new Utf8() }, { key: "id" });
 const CITY = new Dictionary(new Utf8(), new Int16());

@@ -7,10 +7,16 @@ import { transferOf } from "@khonsu/core/tables";
 import { chunksOf } from "@khonsu/core/values";
 import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { COLUMN_KINDS, TableGenerator } from "../../../values/index.ts";
-import { EVEN, inCluster, migration, ODD, outsideSession } from "../in-cluster.ts";
-import type { TestCluster, TestClusterOptions } from "../test-cluster.ts";
-import { withinLimit } from "./message-limit.ts";
+import {
+  EVEN,
+  inCluster,
+  migration,
+  ODD,
+  outsideSession,
+} from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster, TestClusterOptions } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import { withinLimit } from "../../../testkit/src/simulator/cluster/values/message-limit.ts";
+import { COLUMN_KINDS, TableGenerator } from "../../../testkit/src/values/index.ts";
 
 const MESSAGE_BYTES = 2 ** 15;
 /** A key that the first split of a single shard moves. */

@@ -5,9 +5,21 @@ import { migrationsOf, shardsOf } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { checkMembers, checkShards, isSettled } from "./check-members.ts";
-import { batch, EVEN, inCluster, migration, numberIn, ODD, outsideSession } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import {
+  checkMembers,
+  checkShards,
+  isSettled,
+} from "../../../testkit/src/simulator/cluster/check-members.ts";
+import {
+  batch,
+  EVEN,
+  inCluster,
+  migration,
+  numberIn,
+  ODD,
+  outsideSession,
+} from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const SOON = { retention: { outcomeMs: 1000 }, isOnTime: true };
 const Row = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });

@@ -2,7 +2,7 @@ import type { ClusterCommitEvent } from "@khonsu/cluster";
 import { type RowTableContext, rowType } from "@khonsu/core";
 import { Int32, type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const batch = (value: number): RecordBatch => tableFromArrays({ value: Int32Array.of(value) }).batches[0]!;
 const valueIn = (found: RecordBatch | undefined): unknown => found?.getChild("value")?.get(0);

@@ -2,8 +2,12 @@
 import { migrationsOf, shardsOf } from "@khonsu/cluster/internal";
 import { tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { checkMembers, checkShards, isSettled } from "./check-members.ts";
-import { TestCluster } from "./test-cluster.ts";
+import {
+  checkMembers,
+  checkShards,
+  isSettled,
+} from "../../../testkit/src/simulator/cluster/check-members.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const batch = tableFromArrays({ text: ["x".repeat(500)] }).batches[0]!;
 

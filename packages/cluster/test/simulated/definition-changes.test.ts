@@ -4,8 +4,8 @@ import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { optional, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { batch, EVEN, inCluster, ODD } from "../in-cluster.ts";
-import type { TestCluster } from "../test-cluster.ts";
+import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Before = rowType(
   { id: new Int32(), seat: new Int32() },

@@ -4,8 +4,8 @@
  */
 import { ClusterError, ClusterSession, type CommitCoordinator } from "@khonsu/cluster";
 import { describe, expect, test } from "vitest";
-import { batch, EVEN, inCluster, numberIn, ODD } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 describe("snapshots that are too old", () => {
   const retention = { snapshotMs: 5000, outcomeMs: 300_000, everyMs: 250 };

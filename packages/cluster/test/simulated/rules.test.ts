@@ -6,8 +6,8 @@ import { ClusterSession, type CommitCoordinator } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { batch, EVEN, inCluster, numberIn, ODD } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Count = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 

@@ -5,7 +5,11 @@
 import { migrationsOf, spareShards } from "@khonsu/cluster/internal";
 import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { checkMembers, checkShards, isSettled } from "./check-members.ts";
+import {
+  checkMembers,
+  checkShards,
+  isSettled,
+} from "../../../testkit/src/simulator/cluster/check-members.ts";
 import { Churn, MIGRATIONS } from "./churn.ts";
 
 const seeds = Array.from({ length: howMany(1, 20) }, (_, index) => index + 1);

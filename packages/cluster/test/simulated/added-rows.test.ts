@@ -5,7 +5,7 @@ import { LATEST_VERSION } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { inCluster } from "../in-cluster.ts";
+import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 
 const Login = rowType({ email: new Utf8(), id: new Int32() }, { key: "email" });
 

@@ -4,8 +4,8 @@
  */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { describe, expect, test } from "vitest";
-import { batch, EVEN, inCluster, numberIn, ODD } from "./in-cluster.ts";
-import type { TestCluster } from "./test-cluster.ts";
+import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const SYNC_MEAN_US = 500;
 

@@ -7,8 +7,8 @@ import { isKhonsuError, type RowOf, rowType, type TransactionContext } from "@kh
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { Prng } from "../prng.ts";
-import { batch, inCluster, migration } from "./in-cluster.ts";
+import { batch, inCluster, migration } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { Prng } from "../../../testkit/src/simulator/prng.ts";
 
 const Seat = rowType(
   { id: new Int32(), room: new Int32(), ticket: new Int32() },

@@ -3,7 +3,7 @@ import type { ClusterTransaction } from "@khonsu/cluster";
 import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const batch = (value: number): RecordBatch =>
   tableFromArrays({ id: Int32Array.of(1), value: Int32Array.of(value) }).batches[0]!;
