@@ -1,8 +1,7 @@
 /** The text that a failed command prints, for expected errors and for bugs. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { CommandError, describeFailure } from "../src/failure.ts";
-import { NEXT_STEPS } from "../src/next-step.ts";
+import { CommandError, describeFailure, NEXT_STEPS } from "../src/failure.ts";
 
 test("an error is printed with its code and its causes, each once", () => {
   const refused = new Error("connect ECONNREFUSED 127.0.0.1:1");

@@ -8,9 +8,21 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gitUrl } from "./git-url.ts";
+import { npm } from "./npm.ts";
+import type { Packed } from "./pack-all.ts";
 import { packAll } from "./pack-all.ts";
-import { PARTS } from "./parts.ts";
+import { pnpm } from "./pnpm.ts";
 import { seconds } from "./seconds.ts";
+import { yarn } from "./yarn.ts";
+
+/** The parts of the check, in the order in which they run. */
+const PARTS: Readonly<Record<string, (folder: string, packed: Packed) => Promise<void>>> = {
+  npm,
+  pnpm,
+  yarn,
+  git: gitUrl,
+};
 
 const chosen = process.argv.slice(2);
 const unknown = chosen.find((name) => !(name in PARTS));

@@ -3,10 +3,10 @@
  * cluster that loses its leader.
  */
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { mkdirSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { checkTypes } from "./check-types.ts";
 import { newProject } from "./new-project.ts";
-import { installNode } from "./nodes.ts";
 import type { Packed } from "./pack-all.ts";
 import { run } from "./run.ts";
 import { seconds } from "./seconds.ts";
@@ -44,4 +44,18 @@ export async function npm(folder: string, packed: Packed): Promise<void> {
     const report = JSON.parse(await run(oldest, "npx", "khonsu", "demo", "--json", "--seconds", "3"));
     assert.equal(report.ok, true);
   });
+}
+
+/** The versions of Node that the check uses. The oldest is the one that the packages' `engines` name. */
+const VERSIONS = { oldest: "22.12.0", newest: "latest", tooOld: "18" } as const;
+
+/**
+ * Installs one of these versions.
+ * @returns the directory of its `node`
+ */
+async function installNode(which: keyof typeof VERSIONS, folder: string): Promise<string> {
+  const workspace = { folder: join(folder, `node-${which}`), node: dirname(process.execPath) };
+  mkdirSync(workspace.folder, { recursive: true });
+  await run(workspace, "npm", "install", "--prefix", ".", `node@${VERSIONS[which]}`);
+  return join(workspace.folder, "node_modules/node/bin");
 }

@@ -11,12 +11,11 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { assemble } from "./assemble.ts";
 import { bundleCommand } from "./bundle-command.ts";
-import { linkPackages } from "./link-packages.ts";
-import { ROOT, readPackages } from "./packages.ts";
+import { type Package, ROOT, readPackages } from "./packages.ts";
 import { step } from "./progress.ts";
 
 const isCheckoutOfPnpm =
@@ -35,4 +34,16 @@ if (!isCheckoutOfPnpm) {
   const target = join(ROOT, "dist");
   rmSync(target, { recursive: true, force: true });
   await step("3/3 assembling the package", async () => assemble(packages, target));
+}
+
+/** The packages cannot resolve each other when only the root was installed. */
+function linkPackages(packages: readonly Package[]): void {
+  const scope = join(ROOT, "node_modules/@khonsu");
+  mkdirSync(scope, { recursive: true });
+  for (const { name, directory } of packages) {
+    const link = join(scope, name);
+    // npm has made a link to a directory that is not built yet.
+    rmSync(link, { force: true });
+    symlinkSync(directory, link, "junction");
+  }
 }

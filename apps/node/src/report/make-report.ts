@@ -1,9 +1,17 @@
 /**
  * Builds the cluster report from one node's status and the responses of the others. It is a pure function.
  */
+
+import { Counts } from "../node/metrics/recent-events.ts";
 import type { MemberStatus, NodeStatus } from "../node/node-status.ts";
-import type { ClusterReport, NodeReport, ShardReport, TableReport, TrafficReport } from "./cluster-report.ts";
-import { functionReports } from "./function-reports.ts";
+import type {
+  ClusterReport,
+  FunctionReport,
+  NodeReport,
+  ShardReport,
+  TableReport,
+  TrafficReport,
+} from "./cluster-report.ts";
 import { largest } from "./largest-tables.ts";
 import type { NodeDigest, NodeResponse } from "./node-digest.ts";
 import { shardReports } from "./shard-reports.ts";
@@ -123,4 +131,22 @@ function trafficOf(digests: readonly NodeDigest[]): Omit<TrafficReport, "latency
       refused[kind] = (refused[kind] ?? 0) + count;
   }
   return { ...total, refused };
+}
+
+/** Adds up the calls of each function over all nodes. */
+function functionReports(digests: readonly NodeDigest[]): FunctionReport[] {
+  const all = digests.flatMap(({ functions = [] }) => functions);
+  const reports = Array.from(
+    Map.groupBy(all, ({ name }) => name),
+    ([name, parts]) => {
+      const total = { calls: 0, appErrors: 0, failures: 0, callsPerSecond: 0 };
+      const counts = new Counts();
+      for (const part of parts) {
+        for (const field of Object.keys(total) as (keyof typeof total)[]) total[field] += part[field];
+        for (const [bucket, count] of part.latency) counts.addToBucket(bucket, count);
+      }
+      return { name, ...total, latencyMs: counts.quantiles() };
+    },
+  );
+  return reports.sort((a, b) => (a.name < b.name ? -1 : 1));
 }

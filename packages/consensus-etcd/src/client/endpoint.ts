@@ -1,10 +1,14 @@
 /** One etcd member. Calls to it share one HTTP/2 connection. */
+
+import { get as getPlain, type IncomingMessage } from "node:http";
 import type { SecureClientSessionOptions } from "node:http2";
+import { get as getSecure } from "node:https";
+import { text } from "node:stream/consumers";
+import type { SecureContextOptions } from "node:tls";
 import { type Client, createClient } from "@connectrpc/connect";
 import { createGrpcTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { EtcdError } from "../errors.ts";
 import { Auth, KV, Lease, Maintenance, Watch } from "../gen/etcdserverpb/rpc_pb.ts";
-import { quotaInMetrics } from "./quota.ts";
 
 /** PEM-encoded strings. */
 export interface EtcdTls {
@@ -77,4 +81,26 @@ function urlOf(text: string, isSecure: boolean): URL {
     );
   }
   return url;
+}
+
+/**
+ * Before version 3.6, etcd reports its quota only among the metrics on its client port.
+ * @returns the quota in bytes; undefined if the metrics cannot be read, or the quota is turned off
+ */
+async function quotaInMetrics(
+  member: URL,
+  tls: SecureContextOptions,
+  timeoutMs: number,
+): Promise<number | undefined> {
+  const get = member.protocol === "https:" ? getSecure : getPlain;
+  const options = { ...tls, agent: false, signal: AbortSignal.timeout(timeoutMs) };
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      get(new URL("/metrics", member), options, resolve).on("error", reject);
+    });
+    const bytes = Number(/^etcd_server_quota_backend_bytes (\S+)$/m.exec(await text(response))?.[1]);
+    return bytes > 0 ? bytes : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -4,17 +4,21 @@
  */
 import { create, isMessage, toBinary } from "@bufbuild/protobuf";
 import type { RecordBatch, Schema } from "apache-arrow";
-import { invalid } from "../flight-error.ts";
+import { invalid, unsupported } from "../flight-error.ts";
 import type { Descriptor, Flight, FlightAction, FlightCall, Rows, SentRows } from "../flight-source.ts";
 import * as pb from "../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
+import {
+  type CommandStatementIngest,
+  CommandStatementIngest_TableDefinitionOptions_TableExistsOption as IfExists,
+  CommandStatementIngest_TableDefinitionOptions_TableNotExistOption as IfMissing,
+} from "../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import type { CommandFlights } from "../service/flight-service.ts";
-import type { SqlCall, SqlDatabase, SqlStatement } from "../sql-database.ts";
+import type { IngestTarget, SqlCall, SqlDatabase, SqlStatement } from "../sql-database.ts";
 import { sqlActions } from "./actions.ts";
 import { Catalog } from "./catalog/catalog.ts";
 import type { Product } from "./catalog/sql-info.ts";
 import { commandOf, isSqlCommand, packed } from "./commands.ts";
 import { HandleRegistry, type OnConnection } from "./handle-registry.ts";
-import { ingestTarget } from "./ingest-target.ts";
 import { OpenResult } from "./open-result.ts";
 import { isAdbc, OpenTransaction, openTransactionsOf } from "./open-transaction.ts";
 import { NO_COLUMNS, parametersOf, withinBytes } from "./parameters.ts";
@@ -228,3 +232,22 @@ function updated(count: number): Uint8Array {
   const result = create(pb.DoPutUpdateResultSchema, { recordCount: BigInt(count) });
   return toBinary(pb.DoPutUpdateResultSchema, result);
 }
+
+/** @throws FlightError `KHONSU_FLIGHT_INVALID`, `KHONSU_FLIGHT_UNSUPPORTED` */
+function ingestTarget(command: CommandStatementIngest): IngestTarget {
+  const { catalog, schema, table, tableDefinitionOptions: wish, temporary } = command;
+  if (table === "") throw invalid("an ingest must name its table");
+  if (temporary) throw unsupported("there are no temporary tables");
+  if (catalog) throw unsupported("there are no catalogs: name a schema and a table");
+  return {
+    schema: schema || undefined,
+    table,
+    ifAbsent: wish?.ifNotExist === IfMissing.FAIL ? "fail" : "create",
+    ifPresent: IF_PRESENT[wish?.ifExists ?? IfExists.UNSPECIFIED] ?? "fail",
+  };
+}
+
+const IF_PRESENT: { readonly [option: number]: IngestTarget["ifPresent"] } = {
+  [IfExists.APPEND]: "append",
+  [IfExists.REPLACE]: "replace",
+};

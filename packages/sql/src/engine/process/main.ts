@@ -4,7 +4,6 @@
  */
 import type { Fault, FromEngine, RequestKind, Requests, Responses, ToEngine } from "../protocol.ts";
 import { faultOf } from "./fault.ts";
-import { watchMemory } from "./memory-watch.ts";
 
 type Handlers = typeof import("./handlers.ts");
 
@@ -20,6 +19,26 @@ function end(): void {
 /** The process exits, because it may hold memory that no request can free. */
 function endFull(): void {
   process.send!({ full: true } satisfies FromEngine, end);
+}
+
+const MEMORY_CHECK_MS = 50;
+
+/**
+ * Reports when the process uses more memory than its parent allows.
+ * @param onFull notifies the parent, and ends the process
+ * @returns a function that sets the largest resident size, in bytes
+ */
+function watchMemory(onFull: () => void): (bytesMax: number) => void {
+  let most = Number.POSITIVE_INFINITY;
+  const timer = setInterval(() => {
+    if (process.memoryUsage.rss() <= most) return;
+    clearInterval(timer);
+    onFull();
+  }, MEMORY_CHECK_MS);
+  timer.unref();
+  return (bytesMax) => {
+    most = bytesMax;
+  };
 }
 
 const limitMemory = watchMemory(endFull);

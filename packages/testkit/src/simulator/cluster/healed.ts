@@ -2,12 +2,14 @@
 // group must have a leader that the others follow. No transaction may stay in doubt, replicas at the same
 // index must have the same state, and each node must serve clients.
 
-import { DIRECTORY_GROUP, stateHash } from "@khonsu/cluster/internal";
+import { DIRECTORY_GROUP, type ShardStateMachine, ShardValue, stateHash } from "@khonsu/cluster/internal";
 import { isKhonsuError } from "@khonsu/core";
+import { toBatch } from "@khonsu/core/values";
+import { DataType } from "apache-arrow";
+import { describeRows } from "../../values/index.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { groupsOf } from "./surface.ts";
 import type { TestCluster } from "./test-cluster.ts";
-import { compareContents } from "./values/compare-contents.ts";
 
 /** The cluster must be quiescent after this much virtual time, in milliseconds. */
 const LIMIT_MS = 60_000;
@@ -80,4 +82,36 @@ async function checkServes(cluster: TestCluster, id: number): Promise<void> {
     }
   }
   throw new SimulationFailure("liveness", "serves", `node ${id} does not serve: ${last}`);
+}
+
+const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };
+
+/**
+ * Compares the rows that the replicas of a shard hold, with each other and with the rows that a restart would
+ * decode (TX-41). The state hash covers only the bytes that were logged.
+ * @param machines of one shard, which have applied the same entries
+ */
+function compareContents(machines: readonly ShardStateMachine[]): void {
+  const [first] = machines;
+  if (first === undefined) return;
+  for (const { key, newest } of first.versions.chainsIn(EVERYTHING)) {
+    if (newest.value === undefined) continue;
+    const expected = describeValue(ShardValue.ofChunks(newest.value.chunks()));
+    for (const { shard, versions } of machines) {
+      const found = describeValue(versions.newest(key)!.value!);
+      ensure(
+        found === expected,
+        "contents",
+        () => `${key} in shard ${shard} is ${found}, and restored ${expected}`,
+      );
+    }
+  }
+}
+
+function describeValue(value: ShardValue): string {
+  const batch = toBatch(value.decode());
+  const ordered = batch.data.children.filter(({ type }) => DataType.isDictionary(type) && type.isOrdered);
+  // Values that occur twice in a written dictionary are merged when the table is next copied.
+  const orders = ordered.map(({ dictionary }) => [...new Set(dictionary)]);
+  return JSON.stringify([value.chunkCount, String(batch.schema), orders, describeRows(batch)]);
 }
