@@ -1,6 +1,8 @@
 /** A table whose rows come and go keeps its cells, indexes and history while its memory is reused. */
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { Binary, Dictionary, Field, Float64, Int32, List, Utf8 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { type CommitTimestamp, Khonsu, optional, rowType } from "../src/index.ts";
 
@@ -98,4 +100,35 @@ test.each([1, 2])("rows, indexes and past commits match a model, with the seed %
     const event = (await watch.next()).value!;
     expect([event.timestamp, ...Job.each([event.changes[0]!.batch!])]).toEqual([timestamp, ...rows]);
   }
+});
+
+setFlagsFromString("--expose-gc");
+const collectGarbage = runInNewContext("gc") as () => void;
+
+function bufferBytes(): number {
+  collectGarbage();
+  return process.memoryUsage().arrayBuffers;
+}
+
+// A chunk of 40 rows is too small to drop its deleted slots.
+test.each([4000, 40])("of %i rows, those deleted after a whole read are freed", async (count) => {
+  const Message = rowType({ id: new Int32(), body: new Utf8() }, { key: "id" });
+  const rowOf = (id: number) => ({ id, body: String(id).padEnd(8e6 / count) });
+  await using db = await Khonsu.open({ watchHistoryCommits: 0 });
+  await db.transact((tx) => tx.defineTable("messages", Message));
+  const insert = (from: number, to: number) =>
+    db.transact((tx) => {
+      for (let id = from; id < to; id++) tx.table("messages", Message).insert(rowOf(id));
+    });
+  const remove = (from: number, to: number) =>
+    db.transact((tx) => tx.table("messages", Message).deleteRange({ from: [from], to: [to] }));
+  const before = bufferBytes();
+  await insert(0, count);
+  await db.transact((tx) => tx.read("messages"));
+  await remove(1, 0.7 * count);
+  await insert(count, count + 1);
+  await remove(1, count);
+  // The rows had 8 MB. The garbage collector frees buffers in the background.
+  await vi.waitFor(() => expect(bufferBytes() - before).toBeLessThan(1e6), 3000);
+  expect(await db.transact((tx) => [...tx.table("messages", Message).rows()])).toEqual([0, count].map(rowOf));
 });

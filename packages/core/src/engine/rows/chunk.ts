@@ -6,7 +6,7 @@ import { type Data, Field, type RecordBatch } from "apache-arrow";
 import { gatherColumns } from "../../arrow/gather.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
-import type { CellType } from "../cells/cell-types.ts";
+import { type CellType, isNumeric } from "../cells/cell-types.ts";
 import { type Column, columnOver, emptyColumn } from "./columns.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
@@ -77,7 +77,7 @@ export class Chunk {
   set(position: number, slot: number, cell: Cell): void {
     let column = this.columns[position]!;
     if (column.isShared) {
-      column = column.copy(this.#size, this.#capacity);
+      column = this.#writableCopy(column);
       this.columns[position] = column;
       this.batch = undefined;
     }
@@ -91,7 +91,7 @@ export class Chunk {
     if (slot === this.#capacity) {
       const doubled = Math.max(CAPACITY_MIN, 2 * slot);
       this.#capacity = slot < CHUNK_ROWS ? Math.min(CHUNK_ROWS, doubled) : doubled;
-      for (let i = 0; i < columns.length; i++) columns[i] = columns[i]!.copy(slot, this.#capacity);
+      for (let i = 0; i < columns.length; i++) columns[i] = this.#writableCopy(columns[i]!);
     }
     for (let i = 0; i < columns.length; i++) this.set(i, slot, cells[i] ?? null);
     if (this.#slots !== undefined || offset !== slot) this.#assign(offset, slot);
@@ -219,6 +219,16 @@ export class Chunk {
     copy.numRows = this.numRows;
     copy.#slots = this.#slots?.slice();
     copy.#isCompact = this.#isCompact;
+    return copy;
+  }
+
+  /** The rows that were deleted while the column was shared release their cells in the copy. */
+  #writableCopy(column: Column): Column {
+    const copy = column.copy(this.#size, this.#capacity);
+    if (!column.isShared || this.numRows === this.#size || isNumeric(column.type)) return copy;
+    const isUsed = new Uint8Array(this.#size);
+    for (const slot of this.#slots!) if (slot >= 0) isUsed[slot] = 1;
+    for (let slot = 0; slot < isUsed.length; slot++) if (isUsed[slot] === 0) copy.release(slot);
     return copy;
   }
 
