@@ -37,7 +37,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   durable: suite(durable, 1, 0.4),
   files: suite(files, 2, 0.3),
   calls: suite(calls, 3.5, 0.9),
-  load: suite(load, 7, 1.5),
+  load: suite(load, 3.5, 1),
   sql: suite(sql, 8, 2),
   flight: suite(flight, 3, 1),
   smallbank: suite(smallBank, 7, 3),

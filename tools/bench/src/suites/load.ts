@@ -1,7 +1,8 @@
 /**
  * The cost of `khonsu put` of a large file into one node, beside DuckDB loading the same file into a database
- * on disk. Each load has new processes. CPU time includes the start of the client and of Python. Then
- * the memory that a node needs for such a table, with an index, while its rows are updated.
+ * on disk. Each load has new processes, and the figures are medians. CPU time includes the start of the
+ * client and of Python. Then the memory that a node needs for such a table, with an index, while its rows are
+ * updated.
  */
 import { type ChildProcess, execFile, fork } from "node:child_process";
 import { once } from "node:events";
@@ -24,14 +25,19 @@ import {
   updateSteadily,
 } from "../cluster/large-table.ts";
 import type { Usage } from "../cluster/usage-probe.ts";
+import { median } from "../compare.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 const KHONSU = fileURLToPath(new URL("../../../../apps/node/bin/khonsu.mjs", import.meta.url));
 const DUCKDB = fileURLToPath(new URL("../peers/duckdb-load.py", import.meta.url));
 const PROBE = ["--expose-gc", "--import", new URL("../cluster/usage-probe.ts", import.meta.url).href];
+/** The probe loads before the command turns its cache on, and would count a TypeScript parser. */
+const NODE_COMPILE_CACHE = fileURLToPath(new URL("../../node_modules/.cache/compiled", import.meta.url));
 /** The node's checkpoint after the load counts too. */
 const SETTLE_MS = 3000;
+const ROWS = 2_000_000;
+const ROUNDS = 5;
 
 const UPDATES_PER_SECOND = 1000;
 /** Longer than a node keeps old versions, so that their number has stopped growing. */
@@ -40,12 +46,11 @@ const STEADY_SECONDS = 80;
 /** The values of `--only`. */
 export const LOAD_GROUPS: readonly string[] = ["put", "memory"];
 
-export async function load({ quick, progress, only, rows: size }: SuiteOptions): Promise<SuiteResult> {
-  const sizes = size === undefined ? (quick ? [200_000, 2_000_000] : [2_000_000, 20_000_000]) : [size];
+export async function load({ quick, progress, only, rows = ROWS }: SuiteOptions): Promise<SuiteResult> {
   const cases = new Map<string, (directory: string) => Promise<Detail>>();
   for (const format of only === "memory" ? [] : ["csv", "parquet"])
-    for (const rows of sizes) cases.set(`${format}, ${rows} rows`, (path) => measure(path, format, rows));
-  if (only !== "put") cases.set("memory", (path) => memoryOf(path, sizes[0]!, quick ? 10 : STEADY_SECONDS));
+    cases.set(format, (path) => costOfPut(path, format, rows, quick ? 1 : ROUNDS));
+  if (only !== "put") cases.set("memory", (path) => memoryOf(path, rows, quick ? 10 : STEADY_SECONDS));
   const details: Detail[] = [];
   progress.plan(cases.size);
   for (const [name, run] of cases) {
@@ -57,13 +62,28 @@ export async function load({ quick, progress, only, rows: size }: SuiteOptions):
     }
     progress.step(name);
   }
+  if (only !== "memory" && details[0]!["× DuckDB"] === undefined)
+    progress.note("skipped DuckDB: Python has no duckdb");
   return { rows: [], details };
 }
 
-async function measure(directory: string, format: string, rows: number): Promise<Detail> {
+async function costOfPut(directory: string, format: string, rows: number, rounds: number): Promise<Detail> {
   const path = join(directory, `trips.${format}`);
   const batches = tripsWithIds(rows);
   await writeBatches(path, batches);
+  const all: Record<string, number>[] = [];
+  while (all.length < rounds) all.push(await putOnce(await mkdtemp(join(directory, "round-")), path));
+  const medians = Object.keys(all[0]!).map((name) => [name, rounded(median(all.map((each) => each[name]!)))]);
+  return {
+    format,
+    rows,
+    rounds,
+    ...Object.fromEntries(medians),
+    "columns MB": rounded(bytesOf(batches) / 1e6),
+  };
+}
+
+async function putOnce(directory: string, path: string): Promise<Record<string, number>> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const node = await startNode(directory, address);
   try {
@@ -76,17 +96,16 @@ async function measure(directory: string, format: string, rows: number): Promise
     const nodeSeconds = after.cpuSeconds - before.cpuSeconds;
     const peerSeconds = await duckdbSeconds(directory, path);
     return {
-      format,
-      rows,
-      seconds: rounded(seconds),
-      "client CPU s": rounded(client.cpuSeconds),
-      "node CPU s": rounded(nodeSeconds),
-      "DuckDB CPU s": peerSeconds ?? "no duckdb in Python",
-      "× DuckDB": peerSeconds === undefined ? "" : rounded((client.cpuSeconds + nodeSeconds) / peerSeconds),
-      "client peak MB": rounded(client.peakBytes / 1e6),
-      "node peak MB": rounded(after.peakBytes / 1e6),
-      "node holds MB": rounded((after.heldBytes - before.heldBytes) / 1e6),
-      "columns MB": rounded(bytesOf(batches) / 1e6),
+      seconds,
+      "client CPU s": client.cpuSeconds,
+      "node CPU s": nodeSeconds,
+      ...(peerSeconds !== undefined && {
+        "DuckDB CPU s": peerSeconds,
+        "× DuckDB": (client.cpuSeconds + nodeSeconds) / peerSeconds,
+      }),
+      "client peak MB": client.peakBytes / 1e6,
+      "node peak MB": after.peakBytes / 1e6,
+      "node holds MB": (after.heldBytes - before.heldBytes) / 1e6,
     };
   } finally {
     if (node.kill("SIGKILL")) await once(node, "exit");
@@ -154,7 +173,7 @@ export async function runCommand(
   ...args: readonly string[]
 ): Promise<Usage> {
   const file = join(directory, "usage.json");
-  const env = { ...process.env, KHONSU_DIR: undefined, BENCH_USAGE_FILE: file };
+  const env = { ...process.env, KHONSU_DIR: undefined, BENCH_USAGE_FILE: file, NODE_COMPILE_CACHE };
   const command = [KHONSU, ...args, "--address", address, "--timeout", "120"];
   await promisify(execFile)(process.execPath, [...PROBE, ...command], { env });
   return JSON.parse(await readFile(file, "utf8"));
