@@ -3,14 +3,14 @@
  * Apache ECharts writes the SVG as text, without a browser. Bars of other products are grey, so that Khonsu's
  * stand out.
  */
-import { BarChart, CustomChart } from "echarts/charts";
-import { GridComponent, TitleComponent } from "echarts/components";
+import { BarChart } from "echarts/charts";
+import { GridComponent, MarkLineComponent, TitleComponent } from "echarts/components";
 import { type EChartsCoreOption, init, use } from "echarts/core";
 import { SVGRenderer } from "echarts/renderers";
 import type { Provenance } from "./provenance.ts";
-import type { MeasuredRow } from "./row.ts";
+import type { MeasuredRow, Overview } from "./row.ts";
 
-use([BarChart, CustomChart, GridComponent, TitleComponent, SVGRenderer]);
+use([BarChart, GridComponent, MarkLineComponent, TitleComponent, SVGRenderer]);
 
 const WIDTH = 960;
 const LEFT = 330;
@@ -33,10 +33,40 @@ export function chartOf(suite: string, rows: readonly MeasuredRow[], from: Prove
   const panels = panelsOf(rows);
   const last = panels.at(-1);
   const height = (last === undefined ? TOP : last.top + last.height) + 20;
+  return render(optionsOf(suite, panels, from), height, `${suite}: operations per second`);
+}
+
+/** One bar for each ratio, on a linear scale, with a line at the peer's speed. */
+export function overviewOf({ title, rows }: Overview, from: Provenance): string {
+  const options = {
+    title: heading(title, from),
+    grid: { left: LEFT, right: RIGHT / 2, top: TOP, height: rows.length * BAR },
+    xAxis: { type: "value", show: false },
+    yAxis: { type: "category", inverse: true, axisTick: { show: false }, data: rows.map((row) => row.case) },
+    series: {
+      type: "bar",
+      barWidth: 13,
+      color: OURS,
+      data: rows.map(({ ratio_to_khonsu: value }) => ({
+        value,
+        label: { show: true, position: "right", formatter: `${value.toFixed(1)} ×` },
+      })),
+      markLine: {
+        symbol: "none",
+        lineStyle: { color: "#333333" },
+        label: { formatter: "equally fast" },
+        data: [{ xAxis: 1 }],
+      },
+    },
+  };
+  return render(options, TOP + (rows.length + 2) * BAR, title);
+}
+
+function render(options: EChartsCoreOption, height: number, title: string): string {
   const chart = init(null, null, { renderer: "svg", ssr: true, width: WIDTH, height });
   try {
-    chart.setOption(optionsOf(suite, panels, from));
-    return titled(chart.renderToSVGString(), `${suite}: operations per second`);
+    chart.setOption({ animation: false, backgroundColor: "#ffffff", ...options });
+    return titled(chart.renderToSVGString(), title);
   } finally {
     chart.dispose();
   }
@@ -58,8 +88,6 @@ function optionsOf(suite: string, panels: readonly Panel[], from: Provenance): E
   const min = 10 ** (Math.floor(Math.log10(Math.min(...rates))) - 1);
   const max = 10 ** Math.ceil(Math.log10(Math.max(...rates)));
   return {
-    animation: false,
-    backgroundColor: "#ffffff",
     title: [heading(`${suite}: operations per second, logarithmic`, from), ...panels.map(panelTitle)],
     grid: panels.map(({ top, height }) => ({ left: LEFT, right: RIGHT, top, height })),
     // Without a start value, bars begin at 1, and values below 1 grow to the left.

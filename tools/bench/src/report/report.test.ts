@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { chartOf } from "./chart.ts";
+import { chartOf, overviewOf } from "./chart.ts";
 import { byTimes, timesFrom, watchLoad } from "./machine-load.ts";
 import { madeUpRow } from "./made-up-row.ts";
 import { type Provenance, provenance } from "./provenance.ts";
@@ -69,6 +69,17 @@ test("every bar begins at the axis, even for rates near one", () => {
     ...chartOf("failover", slow, from).matchAll(/<path d="M([\d.]+) [^>]*fill="#(?:c8782a|8f979e)"/g),
   ];
   expect(starts.map((match) => match[1])).toEqual(["330", "330", "330"]);
+});
+
+test("the bars of an overview are in proportion to the ratios, and have them as labels", () => {
+  const ratios = [
+    { case: "reads", ratio_to_khonsu: 3 },
+    { case: "writes", ratio_to_khonsu: 0.5 },
+  ];
+  const svg = overviewOf({ title: "Beside lmdb", rows: ratios }, from);
+  const [fast, slow] = [...svg.matchAll(/<path d="M330 [^ ]*l([\d.]+) [^>]*fill="#c8782a"/g)];
+  expect(Number(fast![1]) / Number(slow![1])).toBeCloseTo(6, 1);
+  for (const text of ["Beside lmdb", "writes", "3.0 ×", "0.5 ×", from.command]) expect(svg).toContain(text);
 });
 
 test("the data file has the rows, a table for each form of details, the notes and the provenance", async () => {

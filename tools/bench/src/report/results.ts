@@ -2,7 +2,7 @@
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { chartOf, count } from "./chart.ts";
+import { chartOf, count, overviewOf } from "./chart.ts";
 import type { Provenance } from "./provenance.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "./row.ts";
 
@@ -66,7 +66,7 @@ function rounded(value: number): number {
   return Number(value.toPrecision(3));
 }
 
-/** Saves the results of a suite: a data file and a chart. */
+/** Saves the results of a suite: a data file and its charts. */
 export async function keep(
   directory: string,
   suite: string,
@@ -76,6 +76,8 @@ export async function keep(
   await mkdir(directory, { recursive: true });
   if (result.rows.length > 0)
     await writeFile(join(directory, `${suite}.svg`), chartOf(suite, result.rows, from));
+  if (result.overview !== undefined)
+    await writeFile(join(directory, `${suite}-overview.svg`), overviewOf(result.overview, from));
   await writeFile(
     join(directory, `${suite}.json`),
     `${JSON.stringify(resultsOf(suite, result, from), null, 2)}\n`,

@@ -25,11 +25,18 @@ export interface MeasuredRow extends Row {
 /** Figures beside the rows, such as bytes, abort rates or seconds. */
 export type Detail = Readonly<Record<string, string | number>>;
 
+/** Khonsu's speed relative to one peer, for a chart that is small enough for the README. */
+export interface Overview {
+  readonly title: string;
+  readonly rows: readonly Pick<Row, "case" | "ratio_to_khonsu">[];
+}
+
 export interface SuiteResult {
   readonly rows: readonly MeasuredRow[];
   readonly details: readonly Detail[];
   /** Sentences that a reader needs to understand the page's figures. */
   readonly notes?: readonly string[] | undefined;
+  readonly overview?: Overview | undefined;
 }
 
 /** The row without its spread: exactly the fields of the JSON file, in their order. */

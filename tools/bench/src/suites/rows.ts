@@ -41,17 +41,22 @@ export function rowsCases(layout: LayoutName, rows: number, operations: number):
     }));
 }
 
+/** The rows of SQLite in a group, under the names of their workloads. */
+function peersOf(group: LayoutName, measured: readonly MeasuredRow[]): MeasuredRow[] {
+  return measured
+    .filter((row) => row.case.startsWith(`${group}: `) && row.subject.startsWith("node:sqlite"))
+    .map((row) => ({ ...row, case: row.case.slice(`${group}: `.length) }));
+}
+
 /** The geometric mean and the lowest of Khonsu's ratios to SQLite. */
 export function summaryOf(group: LayoutName, measured: readonly MeasuredRow[]): Detail {
-  const peers = measured
-    .filter((row) => row.case.startsWith(`${group}: `) && row.subject.startsWith("node:sqlite"))
-    .sort((a, b) => a.ratio_to_khonsu - b.ratio_to_khonsu);
+  const peers = peersOf(group, measured).sort((a, b) => a.ratio_to_khonsu - b.ratio_to_khonsu);
   const mean = Math.exp(peers.reduce((sum, row) => sum + Math.log(row.ratio_to_khonsu), 0) / peers.length);
   return {
     group,
     "geometric mean × SQLite": Number(mean.toPrecision(3)),
     "lowest × SQLite": Number(peers[0]!.ratio_to_khonsu.toPrecision(3)),
-    "lowest workload": peers[0]!.case.slice(`${group}: `.length),
+    "lowest workload": peers[0]!.case,
   };
 }
 
@@ -69,8 +74,10 @@ export async function rows({ quick, progress, only, rows: size }: SuiteOptions):
     details.push(...(await memoryOfRows(largeRows)), ...(await indexBuilds(largeRows)));
     measured.push(...(await compare([sumCase(largeRows, quick ? 10 : 40)], options)));
   }
+  const title = "Serializable transactions on an indexed table: Khonsu's speed × that of node:sqlite";
   return {
     rows: measured,
+    overview: layouts.includes("everyday") ? { title, rows: peersOf("everyday", measured) } : undefined,
     details: [...details, ...layouts.map((layout) => summaryOf(layout, measured))],
     notes: [
       `Transactions run on ${tableRows.toLocaleString("en-US")} rows. Their figures are from CPU time.`,
