@@ -25,7 +25,8 @@ test.each(packages)("%s has no import cycles", (path) => {
 test("no folder of core imports one that architecture.md lists after it", () => {
   const core = join(ROOT, "packages/core/src");
   const page = readFileSync(join(ROOT, "docs/internals/architecture.md"), "utf8");
-  const layers = Array.from(page.matchAll(/^\| `([\w-]+)\/` /gm), ([, name]) => name!);
+  const [overview] = page.split("\n## ");
+  const layers = Array.from(overview!.matchAll(/^\| `([\w-]+)\/` /gm), ([, name]) => name!);
   const folders = readdirSync(core, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   expect(layers.toSorted()).toEqual(folders.map(({ name }) => name).sort());
   expect(upwardImports(core, layers)).toEqual([]);
