@@ -46,8 +46,9 @@ export type Input =
   /**
    * The application needs a long time for the delivered entry `at`, and has applied none from there on.
    * Without `at`, it has applied them all. A driver that applies entries on delivery never feeds it.
+   * `isFull` says that the driver lets the replica take no more entries meanwhile (PX-7).
    */
-  | { readonly kind: "paused"; readonly at: Slot | undefined }
+  | { readonly kind: "paused"; readonly at: Slot | undefined; readonly isFull?: boolean }
   /** Requests a `takeCheckpoint` now, to replace one that the driver has ignored. */
   | { readonly kind: "checkpointRequested" }
   /**

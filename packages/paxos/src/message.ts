@@ -30,7 +30,7 @@ export interface HeartbeatState {
   /** Whether the sender is a leader that reaches a quorum, or hears from one. */
   readonly healthy: boolean;
   /**
-   * Whether the sender could lead: it votes, its disk keeps up, it is not replaying, and its last round
+   * Whether the sender could lead: it votes, its disk and its application keep up, and its last round
    * reached a quorum.
    */
   readonly electable: boolean;

@@ -156,8 +156,8 @@ export class Replica {
       const { leadership, membership } = this.roles;
       membership.request(change, leadership.leader, leadership.known);
     },
-    paused: ({ at }) => {
-      this.roles.replay.onPaused(at);
+    paused: ({ at, isFull = false }) => {
+      this.roles.replay.onPaused(at, isFull);
       this.roles.leadership.onPaused();
     },
     checkpointRequested: () => this.roles.learner.requestCheckpointAgain(),

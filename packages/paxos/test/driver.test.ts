@@ -470,3 +470,43 @@ describe("PX-20 the entries behind a pause of the application are bounded", () =
     await forwarded;
   });
 });
+
+describe("PX-16 a replica whose apply queue is full", () => {
+  const LIMITS = { batchBytesMax: 256, queueBytesMax: 512 };
+
+  /** The replica with the highest priority follows, and pauses at a new command. */
+  async function withSlowFavourite(): Promise<World> {
+    const world = new World();
+    for (const [i, id] of IDS.entries())
+      await world.open(id, { kind: "found", configuration: GROUP }, { ...LIMITS, priority: i === 0 ? 9 : 0 });
+    await world.pass(40);
+    const transferred = world.leader.transferLeadership(IDS[1]!);
+    await world.pass(5);
+    await transferred;
+    world.slow.add(IDS[0]!);
+    await world.commit(30);
+    return world;
+  }
+
+  test("does not delay an election with campaigns in which it cannot fetch", async () => {
+    const world = await withSlowFavourite();
+    const candidates = new Set<ReplicaId>();
+    world.onSend = ({ from, message }) => message.kind === "prepare" && candidates.add(from);
+    await world.stop(IDS[1]!);
+    await world.open(IDS[1]!, { kind: "restart" }, LIMITS);
+    await world.pass(40);
+    expect(candidates).not.toContain(IDS[0]);
+    await world.commit(1);
+    expect(world.logs.get(IDS[2]!)).toHaveLength(31);
+    expect(world.drivers.get(IDS[0]!)!.status().replaying).toBe(false);
+  });
+
+  test("may lead again once the application has continued", async () => {
+    const world = await withSlowFavourite();
+    await world.resume(IDS[0]!, "all");
+    await world.pass(60);
+    await world.stop(IDS[1]!);
+    await world.pass(40);
+    expect(world.ids[0]).toBe(IDS[0]);
+  });
+});

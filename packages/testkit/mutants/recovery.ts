@@ -11,8 +11,8 @@ const mutants: readonly Mutant[] = [
     name: "px-23-elected",
     description: "A replica that is replaying may lead.",
     file: paxos("election/eligibility.ts"),
-    search: "!replay.active",
-    replace: "!(replay.active && learner.restoring)",
+    search: "!replay.forbidsLeading",
+    replace: "!(replay.forbidsLeading && learner.restoring)",
   },
   {
     name: "px-23-fetched",

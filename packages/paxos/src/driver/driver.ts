@@ -87,6 +87,7 @@ export class Driver {
   private applied: Slot;
   /** The pause of the application as the replica knows it. */
   private pausedAt: Slot | undefined;
+  private wasFull = false;
 
   /** Recovers the disk, restores the application from it and starts the replica. */
   static async open(options: DriverOptions): Promise<Driver> {
@@ -296,9 +297,11 @@ export class Driver {
 
   /** A pause comes first, because a waiting input could otherwise make a replaying replica the leader. */
   private nextInput(): Input | undefined {
-    if (this.pausedAt === this.applying.pausedAt) return this.inputs.shift();
-    this.pausedAt = this.applying.pausedAt;
-    return { kind: "paused", at: this.pausedAt };
+    const { isFull, pausedAt } = this.applying;
+    if (this.pausedAt === pausedAt && this.wasFull === isFull) return this.inputs.shift();
+    this.pausedAt = pausedAt;
+    this.wasFull = isFull;
+    return { kind: "paused", at: pausedAt, isFull };
   }
 
   /**

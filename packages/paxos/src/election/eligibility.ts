@@ -51,11 +51,11 @@ export class Eligibility {
     return this.isFit && !admission.retired && !lease.forbids(this.nextBallot);
   }
 
-  /** Whether this replica is an admitted voter, its disk keeps up, and it is not replaying (PX-23). */
+  /** Whether this replica is an admitted voter, its disk keeps up, and so does its application (PX-23). */
   get isFit(): boolean {
     const { admission, context, learner, replay } = this.roles;
     const votes = isVoter(learner.configuration, context.self);
-    return votes && admission.admitted && !this.stalled && !replay.active;
+    return votes && admission.admitted && !this.stalled && !replay.forbidsLeading;
   }
 
   /** The ballot that this replica would campaign with. */

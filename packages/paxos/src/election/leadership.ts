@@ -138,13 +138,13 @@ export class Leadership {
     const follows = compareBallots(ballot, acceptor.promised) === 0 && this.ballot.round === 0;
     const flushed = Math.max(acceptor.through, learner.decided) >= through;
     if (follows && flushed && this.eligibility.isFit) this.begin(true);
-    else if (replay.active)
+    else if (replay.forbidsLeading)
       this.context.outbox.send(from, { kind: "ping", round: election.round, standing: this.heartbeat });
   }
 
   /** PX-23: a candidate that has fetched a backlog leaves the election to those that have applied it. */
   onPaused(): void {
-    if (this.ownCampaign !== undefined && this.roles.replay.active) this.resign();
+    if (this.ownCampaign !== undefined && this.roles.replay.forbidsLeading) this.resign();
   }
 
   onTick(): void {

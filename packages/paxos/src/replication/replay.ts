@@ -13,6 +13,8 @@ export class Replay {
   private through: Slot;
   /** The slot that the application is preparing; undefined if it has applied all that was delivered. */
   private pausedAt: Slot | undefined;
+  /** Whether so much waits behind the pause that the replica takes no more entries. */
+  private isFull = false;
   /** How many entries had accumulated when the application last reached `through`. */
   private accumulated = Number.POSITIVE_INFINITY;
   /** The decided index of the group when this replica first knew a leader. */
@@ -27,6 +29,14 @@ export class Replay {
   /** It ends without any message from other replicas, so a group whose replicas all replay gets a leader. */
   get active(): boolean {
     return this.learner.restoring || (this.pausedAt !== undefined && this.pausedAt <= this.through);
+  }
+
+  /**
+   * Whether the replica must not become the leader. With a full queue it could not fetch what a candidate has
+   * to learn, and its campaigns would only hold up the others.
+   */
+  get forbidsLeading(): boolean {
+    return this.active || this.isFull;
   }
 
   /** Whether entries that were decided before this replica first knew a leader are still missing here. */
@@ -51,9 +61,10 @@ export class Replay {
    * The entries that were decided during a replay are replayed too, as long as each round is shorter than the
    * one before. Waiting for an empty queue instead could last as long as the load does.
    */
-  onPaused(at: Slot | undefined): void {
+  onPaused(at: Slot | undefined, isFull: boolean): void {
     const wasActive = this.active;
     this.pausedAt = at;
+    this.isFull = isFull;
     if (this.active) return;
     const { decided } = this.learner;
     const isShrinking = wasActive && at !== undefined && decided - at < this.accumulated;
