@@ -71,8 +71,11 @@ export function offsetsOf(type: DataType, lengths: readonly number[]): Int32Arra
   return offsets;
 }
 
-function lengthOf(run: Run): number {
-  return run?.length ?? 0;
+/** `map` would keep the holes of a sparse array, which are null rows. */
+function lengthsOf(runs: readonly Run[]): number[] {
+  const lengths: number[] = [];
+  for (let row = 0; row < runs.length; row++) lengths.push(runs[row]?.length ?? 0);
+  return lengths;
 }
 
 type Pieces = readonly (Uint8Array | null | undefined)[];
@@ -87,7 +90,7 @@ export function joinBytes(
   pieces: Pieces,
   isOwn = false,
 ): readonly [offsets: Int32Array | BigInt64Array, bytes: Uint8Array] {
-  const offsets = offsetsOf(type, pieces.map(lengthOf));
+  const offsets = offsetsOf(type, lengthsOf(pieces));
   if (isOwn && pieces.length === 1 && pieces[0]) return [offsets, pieces[0]];
   const bytes = new Uint8Array(Number(offsets[pieces.length]));
   for (let row = 0; row < pieces.length; row++)
@@ -128,7 +131,7 @@ export function viewColumn(
  * @param items those of all rows. A null row has none, except in a list of fixed size.
  */
 export function listColumn(type: DataType, rows: readonly Run[], items: Data): Data {
-  const buffers = layoutOf(type) === "list" ? { offsets: offsetsOf(type, rows.map(lengthOf)) } : {};
+  const buffers = layoutOf(type) === "list" ? { offsets: offsetsOf(type, lengthsOf(rows)) } : {};
   return columnWith(type, rows, buffers, { children: [items] });
 }
 

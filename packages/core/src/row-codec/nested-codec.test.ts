@@ -1,4 +1,4 @@
-import { Field, FixedSizeList, Float32, Float64, Vector } from "apache-arrow";
+import { Field, FixedSizeList, Float32, Float64, LargeUtf8, List, Utf8, Vector } from "apache-arrow";
 import { expect, test } from "vitest";
 import { columnCodec } from "./column-codec.ts";
 
@@ -20,4 +20,14 @@ test.each([new Float32(), new Float64()])("fixed-size lists of %s are read as th
 
 test.each([[[1]], [new Float32Array(3)], [[1, "2"]], ["12"]])("a list of two floats rejects %j", (value) => {
   expect(() => codecOf(new Float32()).write([value])).toThrow('Cannot set the column "v');
+});
+
+test.each([
+  [new Utf8(), "a"],
+  [new LargeUtf8(), "a"],
+  [new List(new Field("item", new Float64(), true)), [1]],
+])("a hole in a sparse array is a null in a column of %s", (type, value) => {
+  const codec = columnCodec(new Field("v", type, true));
+  const column = codec.write(Object.assign(new Array(3), { 0: value, 2: value }));
+  expect([0, 1, 2].map((row) => codec.read(column, row))).toEqual([value, null, value]);
 });

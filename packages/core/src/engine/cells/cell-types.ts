@@ -11,19 +11,12 @@ import {
   Vector,
 } from "apache-arrow";
 import { isNullAt } from "../../arrow/bitmap.ts";
+import { offsetsOf } from "../../arrow/build-column.ts";
 import { asBytes, build, newArray } from "../../arrow/build-data.ts";
 import { childTypes, layoutOf } from "../../arrow/layout.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
 import type { Cell } from "./cell.ts";
-import {
-  booleanCells,
-  bytesCells,
-  type CellType,
-  fixedCells,
-  offsetsOf,
-  validityOf,
-  viewCells,
-} from "./flat-cells.ts";
+import { booleanCells, bytesCells, type CellType, fixedCells, validityOf, viewCells } from "./flat-cells.ts";
 
 export type { CellType };
 

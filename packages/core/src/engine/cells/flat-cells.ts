@@ -7,8 +7,6 @@ import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
 import { integerOfWords } from "../../arrow/read-column.ts";
 import { byteString, bytesOfCell, type Cell, copyByteString } from "./cell.ts";
 
-export { offsetsOf };
-
 /** How a chunk keeps the cells of a column that it has written. */
 export type CellStorage = "integer" | "float" | "int64" | "bytes" | "dictionary" | "encoded";
 

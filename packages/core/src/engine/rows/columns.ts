@@ -6,6 +6,7 @@
  */
 import { type Data, DataType, type Dictionary, Type } from "apache-arrow";
 import { copyBits, newBitmap } from "../../arrow/bitmap.ts";
+import { offsetsOf } from "../../arrow/build-column.ts";
 import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
 import { integerKey, naturalOf } from "../../arrow/key-value.ts";
 import {
@@ -18,7 +19,7 @@ import {
 } from "../cells/cell.ts";
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { buildDictionary, type CellType, isNumeric } from "../cells/cell-types.ts";
-import { type FloatArray, offsetsOf, readNaN, writeNaN } from "../cells/flat-cells.ts";
+import { type FloatArray, readNaN, writeNaN } from "../cells/flat-cells.ts";
 import { hashOfBytes } from "../indexes/text-key.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
