@@ -12,6 +12,7 @@ import { ClassicLevel as Level } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type LevelDatabase, LevelStorage } from "../src/index.ts";
 import { makeDirectory } from "../src/journal/durable-file.ts";
+import { openSynced } from "../src/node/open-database.ts";
 import { memoryDatabase } from "./media.ts";
 
 let location: string;
@@ -149,4 +150,15 @@ test("synced writes also work with the extra flush for macOS", async () => {
   } finally {
     Object.defineProperty(process, "platform", platform);
   }
+});
+
+test("the database of an acceptor log reads the compressed blocks of earlier releases", async () => {
+  const [key, value] = [Uint8Array.of(1), new Uint8Array(100_000).fill(7)];
+  const earlier = new Level<Uint8Array, Uint8Array>(location, { keyEncoding: "view", valueEncoding: "view" });
+  await earlier.put(key, value);
+  await earlier.compactRange(Uint8Array.of(0), Uint8Array.of(2));
+  await earlier.close();
+  const database = await openSynced(location);
+  expect(Buffer.from(value).equals((await database.getMany([key]))[0]!)).toBe(true);
+  await database.close();
 });
