@@ -131,6 +131,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #firstReadAt: number | undefined = undefined;
   #lastReadAt = 0;
   #isRenewed = false;
+  /** Under read committed, the timestamp of the first read in each shard. */
+  #firstReadTimes: Map<number, CommitTimestamp> | undefined = undefined;
   #tables: TableReads | undefined = undefined;
   #rowRequests: RowRequests | undefined = undefined;
 
@@ -294,6 +296,16 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The timestamp at which the transaction has read `shard`. */
   readAt(shard: number): CommitTimestamp {
     return this.snapshot ?? this.cut?.times[shard] ?? this.observed;
+  }
+
+  /**
+   * The timestamp from which on a change makes the reads of `shard` outdated. Read committed has no lease, so
+   * it is undefined once the GC threshold may have passed the first read.
+   */
+  validFrom(shard: number): CommitTimestamp | undefined {
+    if (this.isolation !== "read-committed") return this.snapshot;
+    const isRecent = this.host.runtime.now() - (this.#firstReadAt ?? 0) < RENEWED_FROM_MS;
+    return isRecent ? this.#firstReadTimes?.get(shard) : undefined;
   }
 
   /** The reads in each shard, by the current key map. */
@@ -532,6 +544,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
     }
     if (response.kind !== "read") throw unexpected("a read", response.kind);
     this.isFresh = response.isNewest;
+    if (time.kind === "newest" && !this.isReadOnly) {
+      this.#firstReadTimes ??= new Map();
+      if (!this.#firstReadTimes.has(shard)) this.#firstReadTimes.set(shard, response.at);
+    }
     this.observe(response.at);
     this.host.seen.noteResponse(shard, response);
     this.host.clock.merge(response.at);

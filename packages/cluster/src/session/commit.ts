@@ -60,15 +60,17 @@ export async function validateReads(tx: ClusterState): Promise<void> {
 }
 
 async function validateSome(tx: ClusterState, select: (all: Validation) => Validation): Promise<void> {
-  const { snapshot, reads, host } = tx;
+  const { reads, host } = tx;
   tx.followKeys();
-  if (snapshot === undefined) return;
   const responses = await Promise.all(
-    reads
-      .shards()
-      .map((shard) =>
-        host.shards.ask(shard, { kind: "validate", validation: select(reads.validationOf(shard, snapshot)) }),
-      ),
+    reads.shards().flatMap((shard) => {
+      const from = tx.validFrom(shard);
+      if (from === undefined) return [];
+      return host.shards.ask(shard, {
+        kind: "validate",
+        validation: select(reads.validationOf(shard, from)),
+      });
+    }),
   );
   for (const response of responses) {
     if (response.kind !== "outdated") continue;
@@ -173,7 +175,7 @@ export async function commitWrites(
 
 /**
  * TB-6: a shard or the client refuses rows without knowing whether the reads in other shards are outdated,
- * from which they may have been computed. Under repeatable read only those of written keys would conflict.
+ * from which they may have been computed. Below serializable only those of written keys would conflict.
  *
  * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if they are. If no shard responds, the refusal stands.
  */
@@ -187,7 +189,7 @@ async function confirmRefusal(tx: ClusterState, refusedKey: string | undefined):
     rows: all.rows?.filter(matters),
   });
   try {
-    await (tx.isolation === "repeatable-read" ? validateSome(tx, ofWrittenKeys) : validateReads(tx));
+    await (tx.isolation === "serializable" ? validateReads(tx) : validateSome(tx, ofWrittenKeys));
   } catch (error) {
     if (!(error instanceof ClusterError && error.code === "KHONSU_SERIALIZATION_FAILURE")) return;
     tx.hasConflicted = true;

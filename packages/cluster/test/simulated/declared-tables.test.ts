@@ -180,7 +180,7 @@ test("a watch gets the deleted composite keys, and a watch from an earlier relea
     ]);
   }));
 
-test.each(["serializable", "repeatable-read"] as const)(
+test.each(["serializable", "repeatable-read", "read-committed"] as const)(
   "TB-6: a duplicate that comes from an outdated read in another shard is retried, under %s",
   (isolation) =>
     inCluster({ seed: 1, shards: 3 }, async (cluster) => {
@@ -204,3 +204,30 @@ test.each(["serializable", "repeatable-read"] as const)(
       }
     }),
 );
+
+test("TB-6: under read committed, a duplicate from valid reads is reported at the first attempt", () =>
+  inCluster({ seed: 1, shards: 3 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    const transact = (body: (tx: TransactionContext) => Promise<unknown>) =>
+      session.transact(body, { isolation: "read-committed" });
+    const count = (id: number) => transact(async (tx) => tx.table("counter", Seat).upsert(seatOf(id)));
+    const seatOf = (id: number) => ({ id, room: 0, ticket: id });
+    await cluster.runtime.settle(count(0));
+    for (const table of ["a", "b", "c", "d", "e", "f"]) {
+      const fill = transact(async (tx) => {
+        tx.defineTable(table, Seat);
+        tx.table(table, Seat).insert(seatOf(1));
+      });
+      await cluster.runtime.settle(fill);
+      let attempts = 0;
+      const refused = transact(async (tx) => {
+        attempts++;
+        await tx.table("counter", Seat).update(0, { room: 1 });
+        // Another row of the counter's table changes.
+        await count(1);
+        tx.table(table, Seat).upsert({ ...seatOf(1), id: 2 });
+      }).catch((error: unknown) => error);
+      expect(await cluster.runtime.settle(refused)).toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
+      expect(attempts).toBe(1);
+    }
+  }));
