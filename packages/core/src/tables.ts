@@ -20,7 +20,6 @@ export {
   selectionOf,
   stageRows,
   type TableSummary,
-  type TableTransfer,
   transferOf,
   type UploadingStore,
 } from "./row-api/table-transfer.ts";
@@ -51,7 +50,6 @@ export {
   type TableDefinition,
 } from "./table/definition.ts";
 export {
-  type Bound,
   decodeQuery,
   encodeQuery,
   FIRST,
@@ -60,20 +58,15 @@ export {
   LAST,
   rangeRead,
 } from "./table/index-range.ts";
-export type { SortValue } from "./table/sort-value.ts";
 export { finish, type Steps } from "./table/steps.ts";
-export type { DefiningType } from "./table/table-change.ts";
 export {
-  type Alter,
   alterOf,
   changesNullability,
-  type Define,
   defineOf,
   strictDefineOf,
   type TableChange,
 } from "./table/table-change.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
-export { tableOfChunks } from "./values/chunked-table.ts";
 export { batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";
 export { mergeInSteps } from "./values/merge-in-steps.ts";
 export { tableBy } from "./values/rows-by-key.ts";
@@ -86,5 +79,6 @@ export {
   definitionOf,
   mergeRows,
   replaceRows,
+  tableOfChunks,
   withDefinition,
 } from "./values/table-writes.ts";

@@ -34,7 +34,7 @@ export { type Identity, identityReader } from "./arrow/value-identity.ts";
 export { addLoads, type Load, loadOf } from "./deprecated.ts";
 export { keysIn } from "./engine/batch-keys.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
-export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-message.ts";
+export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-batch.ts";
 export { readFlatStream, rememberSchema, writeFlatStream } from "./ipc/flat-stream.ts";
 export { decodeForeign } from "./ipc/foreign-ipc.ts";
 export { decodeBatches, decodeStream, encodeBatches } from "./ipc/ipc.ts";

@@ -35,8 +35,8 @@ import {
   Utf8,
   Utf8View,
 } from "apache-arrow";
-import { KhonsuError } from "../errors.ts";
 import { DEPTH_MAX } from "./check-type.ts";
+import { unknownType } from "./layout.ts";
 
 /** Whether a type, or any type nested in it, comes from another copy of apache-arrow. */
 export function isForeign(type: DataType): boolean {
@@ -132,10 +132,7 @@ function adoptType(type: DataType): DataType {
       );
     }
   }
-  throw new KhonsuError(
-    "KHONSU_UNSUPPORTED_TYPE",
-    `Cannot handle the Arrow type ${type} (type id ${typeId})`,
-  );
+  throw unknownType(type);
 }
 
 /** Types without parameters. */

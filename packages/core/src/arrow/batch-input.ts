@@ -5,7 +5,7 @@
 import { RecordBatch, Schema, Table } from "apache-arrow";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
-import { checkBatch, isChecked } from "./check-batch.ts";
+import { checkBatch, invalid, isChecked } from "./check-batch.ts";
 import { concatBatches } from "./concat.ts";
 import { adoptBatch } from "./retype.ts";
 
@@ -48,8 +48,7 @@ function adopt(batch: RecordBatch): RecordBatch {
     return adoptBatch(batch, adoptSchema(batch.schema));
   } catch (cause) {
     if (isKhonsuError(cause)) throw cause;
-    const reason = "it comes from another copy of apache-arrow and is incomplete";
-    throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot take the batch: ${reason}`, { cause });
+    throw invalid("it comes from another copy of apache-arrow and is incomplete", cause);
   }
 }
 

@@ -134,6 +134,6 @@ function childrenOf(data: Data, type: DataType, name: string): readonly Data[] {
   throw invalid(`${name} has ${data.children.length} of ${wanted} children`);
 }
 
-function invalid(reason: string): KhonsuError {
-  return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot take the batch: ${reason}`);
+export function invalid(reason: string, cause?: unknown): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot take the batch: ${reason}`, { cause });
 }

@@ -4,7 +4,7 @@
  * untrusted sources and those whose cells are read (AV-3), after `checkBatch`.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Union } from "apache-arrow";
-import { KhonsuError } from "../errors.ts";
+import { invalid } from "./check-batch.ts";
 import { childTypes, type Layout, layoutOf, strideOf } from "./layout.ts";
 
 /** Checking fewer rows again costs less than remembering their batch. */
@@ -113,8 +113,4 @@ function checkUnion(data: Data, type: Union, name: string, isDense: boolean): vo
     if (!(position >= 0 && position < data.children[child]!.length))
       throw invalid(`row ${i} of ${name} points beyond its child`);
   }
-}
-
-function invalid(reason: string): KhonsuError {
-  return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot take the batch: ${reason}`);
 }

@@ -80,13 +80,13 @@ export function layoutOf(type: DataType): Layout {
   if (type.typeId === Type.Union)
     return (type as Union).mode === UnionMode.Dense ? "dense-union" : "sparse-union";
   const layout = LAYOUTS.get(type.typeId);
-  if (layout === undefined) {
-    throw new KhonsuError(
-      "KHONSU_UNSUPPORTED_TYPE",
-      `Cannot handle the Arrow type ${type} (type id ${type.typeId})`,
-    );
-  }
+  if (layout === undefined) throw unknownType(type);
   return layout;
+}
+
+export function unknownType(type: DataType): KhonsuError {
+  const message = `Cannot handle the Arrow type ${type} (type id ${type.typeId})`;
+  return new KhonsuError("KHONSU_UNSUPPORTED_TYPE", message);
 }
 
 /** Whether the type's offsets are 64 bits wide. @internal */

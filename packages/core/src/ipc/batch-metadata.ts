@@ -5,12 +5,11 @@
  * copies the template and sets the numbers. Reading compares all other bytes with the template.
  */
 import { FlatBuffer } from "./flatbuffer.ts";
+import { PREFIX_BYTES } from "./message-prefix.ts";
 
 /** Field numbers in Message.fbs. */
 const MESSAGE = { header: 2, bodyLength: 3 } as const;
 const BATCH = { length: 0, nodes: 1, buffers: 2 } as const;
-/** The prefix of the metadata: the continuation marker and the metadata length. */
-const PREFIX_BYTES = 8;
 const WORD = 2 ** 32;
 
 export class BatchMetadata {

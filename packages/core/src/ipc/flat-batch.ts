@@ -5,7 +5,7 @@
  * byte-aligned, and 64-bit offsets that do not begin at 0.
  */
 import type { Data, RecordBatch } from "apache-arrow";
-import type { FlatLayout, FlatSchema } from "./flat-schema.ts";
+import { type FlatLayout, type FlatSchema, flatSchemaOf } from "./flat-schema.ts";
 
 export interface FlatBatch {
   /** The numbers for `BatchMetadata.write`. */
@@ -86,7 +86,7 @@ function first(array: Elements, length: number): Elements {
   return array.length === length ? array : array.subarray(0, length);
 }
 
-export function bytesOf(view: ArrayBufferView): Uint8Array {
+function bytesOf(view: ArrayBufferView): Uint8Array {
   return view instanceof Uint8Array ? view : new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
 }
 
@@ -140,4 +140,41 @@ function validityOf(column: Data, rows: number): Uint8Array | undefined {
   const bytes = Math.ceil(rows / 8);
   if (column.offset !== 0 || bitmap === undefined || bitmap.length < bytes) return undefined;
   return bitmap.subarray(0, bytes);
+}
+
+/** The bytes of a message in pieces, which may be views of the batch's buffers. @internal */
+export interface EncodedBatch {
+  readonly pieces: readonly Uint8Array[];
+  readonly bytes: number;
+}
+
+const PADDING = new Uint8Array(8);
+/** Up to this size one copied piece is cheaper than views of the buffers. */
+const COPIED_BYTES_MAX = 4096;
+
+/**
+ * The message of `batch`, for storages that keep the schema elsewhere. Undefined if apache-arrow has to write
+ * it.
+ * @internal
+ */
+export function encodeFlatBatch(batch: RecordBatch): EncodedBatch | undefined {
+  const flat = flatSchemaOf(batch.schema);
+  const parts = flat && flatBatch(batch, flat);
+  if (parts === undefined) return undefined;
+  const { metadata } = flat!;
+  const bytes = metadata.bytes + parts.bytes;
+  if (bytes <= COPIED_BYTES_MAX) {
+    const message = new Uint8Array(bytes);
+    writeFlatBatch(flat!, parts, message, new DataView(message.buffer), 0);
+    return { pieces: [message], bytes };
+  }
+  const head = new Uint8Array(metadata.bytes);
+  metadata.write(head, new DataView(head.buffer), 0, parts.numbers);
+  const pieces: Uint8Array[] = [head];
+  for (const buffer of parts.buffers) {
+    const padding = padded(buffer.byteLength) - buffer.byteLength;
+    if (buffer.byteLength > 0) pieces.push(bytesOf(buffer));
+    if (padding > 0) pieces.push(PADDING.subarray(0, padding));
+  }
+  return { pieces, bytes };
 }

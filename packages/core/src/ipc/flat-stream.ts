@@ -12,8 +12,8 @@ import { sameSchema } from "../arrow/same-schema.ts";
 import { type FlatBatch, flatBatch, writeFlatBatch } from "./flat-batch.ts";
 import { bufferCount, type FlatLayout, type FlatSchema, flatSchemaOf } from "./flat-schema.ts";
 import { isEndOfStream, PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
+import { ROWS_MAX } from "./verify-stream.ts";
 
-const ROWS_MAX = 2 ** 31 - 1;
 const EMPTY = new Uint8Array(0);
 
 /**

@@ -8,7 +8,6 @@
 /** The positions of a table and of its vtable. */
 export interface Table {
   readonly at: number;
-  readonly size: number;
   readonly vtable: number;
   readonly vtableSize: number;
 }
@@ -40,13 +39,13 @@ export class FlatBuffer {
 
   /** The table that field `index` refers to. */
   child(table: Table, index: number): Table | undefined {
-    const at = this.#fieldAt(table, index, 4);
+    const at = this.offsetOfField(table, index, 4);
     return at === undefined ? undefined : this.#table(at + this.#uint32(at));
   }
 
   /** The vector of field `index`, whose elements have `size` bytes each. */
   vector(table: Table, index: number, size: number): Vector | undefined {
-    const field = this.#fieldAt(table, index, 4);
+    const field = this.offsetOfField(table, index, 4);
     if (field === undefined) return undefined;
     const at = field + this.#uint32(field);
     const length = this.#uint32(at);
@@ -65,26 +64,21 @@ export class FlatBuffer {
     });
   }
 
-  /** The position of field `index`, which has `bytes` bytes; undefined if the field is absent. */
-  offsetOfField(table: Table, index: number, bytes: number): number | undefined {
-    return this.#fieldAt(table, index, bytes);
-  }
-
   /** 0 if the field is absent. */
   uint8(table: Table, index: number): number {
-    const at = this.#fieldAt(table, index, 1);
+    const at = this.offsetOfField(table, index, 1);
     return at === undefined ? 0 : this.#view.getUint8(at);
   }
 
   /** 0 if the field is absent. */
   uint16(table: Table, index: number): number {
-    const at = this.#fieldAt(table, index, 2);
+    const at = this.offsetOfField(table, index, 2);
     return at === undefined ? 0 : this.#view.getUint16(at, true);
   }
 
   /** 0 if the field is absent. */
   int64(table: Table, index: number): number {
-    const at = this.#fieldAt(table, index, 8);
+    const at = this.offsetOfField(table, index, 8);
     return at === undefined ? 0 : this.int64At(at);
   }
 
@@ -115,10 +109,11 @@ export class FlatBuffer {
     ) {
       throw new FlatBufferError("a table is beyond the end");
     }
-    return { at, size, vtable, vtableSize };
+    return { at, vtable, vtableSize };
   }
 
-  #fieldAt({ at, vtable, vtableSize }: Table, index: number, bytes: number): number | undefined {
+  /** The position of field `index`, which has `bytes` bytes; undefined if the field is absent. */
+  offsetOfField({ at, vtable, vtableSize }: Table, index: number, bytes: number): number | undefined {
     const entry = 4 + 2 * index;
     if (entry + 2 > vtableSize) return undefined;
     const offset = this.#view.getUint16(vtable + entry, true);

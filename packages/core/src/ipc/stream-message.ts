@@ -3,6 +3,8 @@
  * apache-arrow reads it. Compressed buffers are decompressed here, because apache-arrow does not check their
  * length. Source: Message.fbs and File.fbs of the Arrow format.
  */
+
+import { padded } from "./flat-batch.ts";
 import { FlatBuffer, FlatBufferError, type Table } from "./flatbuffer.ts";
 import {
   blocksOf,
@@ -127,10 +129,6 @@ function decompressed(
   // Clearing its vtable slot removes the codec. No other kind of table in a message shares this vtable.
   fields.setUint16(batch.vtable + 4 + 2 * 3, 0, true);
   return { metadata: changed, body: whole };
-}
-
-function padded(length: number): number {
-  return Math.ceil(length / 8) * 8;
 }
 
 /** @throws FlatBufferError that describes the problem @internal */

@@ -29,7 +29,7 @@ export type ReadConflict = CommitConflict["detail"];
  * Calls `visit` for each commit that has overwritten a read of `transaction`, until `visit` returns false.
  * Returns whether it has visited all.
  */
-export function eachOutConflict<V>(
+function eachOutConflict<V>(
   transaction: ActiveTransaction<V>,
   ranges: RangeTracker,
   visit: OverwriterVisitor,

@@ -6,7 +6,6 @@
  * anomaly, so its reads need no tracking (Ports & Grittner 2012, §4.2).
  */
 import { ActiveTransaction, type IsolationLevel } from "./active-transaction.ts";
-import { DeferredReaders } from "./deferred-readers.ts";
 import type { Snapshots } from "./snapshot.ts";
 import { BEFORE_ANY, type CommitTimestamp } from "./timestamp.ts";
 
@@ -110,5 +109,32 @@ export class OpenTransactions<V> {
   mayHaveWriterBefore(transaction: ActiveTransaction<V>, timestamp: CommitTimestamp): boolean {
     const own = !transaction.isFinished && transaction.isSerializableWriter ? 1 : 0;
     return this.#writers > own && this.#snapshots.oldestCertified!.timestamp < timestamp;
+  }
+}
+
+interface DeferredReader {
+  readonly sequence: number;
+  /** How many of its writers are still open. */
+  writers: number;
+  readonly settle: () => void;
+}
+
+/**
+ * Read-only transactions that wait for a safe snapshot. Each waits until the writers that were open at its
+ * arrival have ended.
+ */
+class DeferredReaders {
+  #waiting: DeferredReader[] = [];
+
+  /** Resolves once this many writers with a sequence number up to `sequence` have ended. */
+  wait(sequence: number, writers: number): Promise<void> {
+    return new Promise((settle) => this.#waiting.push({ sequence, writers, settle }));
+  }
+
+  writerEnded(sequence: number): void {
+    if (this.#waiting.length === 0) return;
+    for (const reader of this.#waiting)
+      if (sequence <= reader.sequence && --reader.writers === 0) reader.settle();
+    this.#waiting = this.#waiting.filter(({ writers }) => writers > 0);
   }
 }

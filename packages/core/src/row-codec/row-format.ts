@@ -6,7 +6,7 @@
 import { type Data, DataType, type Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { codecsOf } from "./plain-columns.ts";
-import { compiledMakers, loopingMakers, type RowMakers, type ValueSource } from "./row-makers.ts";
+import { compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
 import type { StoredRow } from "./stored-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
@@ -50,11 +50,6 @@ export class RowFormat {
    */
   keep(row: Readonly<Record<string, unknown>>): StoredRow {
     return this.#makersForRow().keep(row);
-  }
-
-  /** The row with values that were taken from a kept row. They are not checked again. */
-  fill(source: ValueSource): StoredRow {
-    return this.#makersForRow().fill(source);
   }
 
   /** Row `index` of the columns, whose schema must have been checked. */

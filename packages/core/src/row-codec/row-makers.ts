@@ -6,13 +6,7 @@ import type { Data } from "apache-arrow";
 import type { StoredRow } from "./stored-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
-/** Returns the kept values of a row one at a time, in column order. */
-export interface ValueSource {
-  value(): unknown;
-}
-
 export interface RowMakers {
-  fill(source: ValueSource): StoredRow;
   /** A copy of a caller's row, with the values that its columns would return. */
   keep(row: StoredRow): StoredRow;
   read(columns: readonly Data[], index: number): Record<string, unknown>;
@@ -24,11 +18,6 @@ export function loopingMakers(names: readonly string[], codecs: readonly ColumnC
   // Copies of a row with all properties have one shape, which is faster than adding properties.
   const blank: StoredRow = Object.fromEntries(names.map((name) => [name, null]));
   return {
-    fill: (source) => {
-      const row = { ...blank };
-      for (let i = 0; i < names.length; i++) row[names[i]!] = source.value();
-      return row;
-    },
     keep: (row) => {
       const kept = { ...blank };
       for (let i = 0; i < names.length; i++) kept[names[i]!] = codecs[i]!.keep(row[names[i]!]);
@@ -65,7 +54,6 @@ export function compiledMakers(
     names,
     codecs,
     (each) => `{
-      fill: (source) => new Row(${each(() => "source.value()")}),
       keep: (row) => new Row(${each((i) => `part${i}.keep(row[name${i}])`)}),
       read: (columns, index) => new Row(${each((i) => `part${i}.read(columns[${i}], index)`)}),
       copy: (row) => new Row(${each((i) => `row[name${i}]`)}),

@@ -17,7 +17,7 @@ export type MakeColumns = (rows: readonly StoredRow[]) => Data[];
 const NONE: readonly never[] = [];
 
 /** The rows of a batch, with the properties of `Data` for a struct without nulls. */
-export class StoredRows {
+class StoredRows {
   readonly type: Struct;
   readonly dictionary = undefined;
   readonly offset = 0;

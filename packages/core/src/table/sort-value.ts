@@ -5,7 +5,7 @@
 import { type Data, DataType, type Dictionary, Precision, type Schema } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
-import { integerOfWords } from "../arrow/read-column.ts";
+import { decimalAt, entryAt } from "../arrow/read-column.ts";
 import { codecsOf, plainKeyReader } from "../row-codec/plain-columns.ts";
 
 /** Like `KeyValue`, except that a decimal is its unscaled integer. @internal */
@@ -40,19 +40,9 @@ export function sortReader(type: DataType): SortReader {
 function valueReader(type: DataType): SortReader {
   if (DataType.isDictionary(type)) {
     const read = sortReader((type as Dictionary).dictionary);
-    return ({ dictionary, values }, row) => {
-      let index = Number(values[row]);
-      for (const part of dictionary!.data) {
-        if (index < part.length) return read(part, index);
-        index -= part.length;
-      }
-      return null;
-    };
+    return (column, row) => entryAt(column, row, read);
   }
-  if (DataType.isDecimal(type)) {
-    return ({ values, stride }, row) =>
-      integerKey(integerOfWords(values.subarray(row * stride, (row + 1) * stride)));
-  }
+  if (DataType.isDecimal(type)) return (column, row) => integerKey(decimalAt(column, row));
   if (DataType.isUtf8(type)) {
     return ({ values, valueOffsets }, row) => bytesKey(values, valueOffsets[row], valueOffsets[row + 1]);
   }

@@ -1,13 +1,13 @@
 /** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
-import { Field, type RecordBatch, Schema } from "apache-arrow";
+import { DataType, Dictionary, Field, type RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
+import { withChildFields } from "../arrow/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { type IndexDefinition, isNames, keyMismatch, type TableDefinition } from "./definition.ts";
-import { withOwnDictionaryIds } from "./dictionary-ids.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import { columnWithNull, withNullability } from "./nullability.ts";
 
@@ -302,4 +302,16 @@ function refusal(table: string, why: string): KhonsuError {
 
 function invalid(why: string): KhonsuError {
   return new KhonsuError("KHONSU_INVALID_OPTION", `Cannot change the definition of a table: ${why}`);
+}
+
+/** Columns with one dictionary id share a dictionary, so an added column needs unused ids. */
+function withOwnDictionaryIds(added: readonly Field[], table: Schema): Field[] {
+  let next = Math.max(-1, ...table.dictionaries.keys()) + 1;
+  const renumbered = (field: Field): Field => {
+    const { name, type, nullable, metadata } = field;
+    if (!DataType.isDictionary(type)) return withChildFields(field, (type.children ?? []).map(renumbered));
+    const values = renumbered(new Field("", type.dictionary)).type;
+    return new Field(name, new Dictionary(values, type.indices, next++, type.isOrdered), nullable, metadata);
+  };
+  return added.map(renumbered);
 }

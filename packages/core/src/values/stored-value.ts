@@ -7,7 +7,7 @@
 import { type RecordBatch, Table } from "apache-arrow";
 import { concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
 import { hasDictionaries } from "../arrow/index-types.ts";
-import { mergeRanges } from "../arrow/merge-ranges.ts";
+import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
 import { assertUnique } from "../engine/batch-keys.ts";
@@ -159,4 +159,33 @@ export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
 export function chunksAddedTo(base: StoredValue, value: StoredValue): readonly RecordBatch[] | undefined {
   if (value instanceof Rows) return value.addedTo(tableOver(base, value.column));
   return base instanceof Rows ? undefined : appendedChunks(base, value);
+}
+
+/**
+ * The rows of the chunks, in which incoming rows replace those that they match, and then the other incoming
+ * rows.
+ *
+ * @param matches for each incoming row the position of the row that it replaces, or -1
+ */
+function mergeRanges(chunks: readonly RecordBatch[], matches: readonly number[]): readonly RowRange[] {
+  const incoming = chunks.length;
+  const replacements = Array.from(matches, (position, row) => ({ position, row }))
+    .filter(({ position }) => position >= 0)
+    .sort((a, b) => a.position - b.position);
+  const ranges: RowRange[] = [];
+  let next = 0;
+  let start = 0;
+  for (const [source, { numRows }] of chunks.entries()) {
+    let at = 0;
+    for (; next < replacements.length && replacements[next]!.position < start + numRows; next++) {
+      const { position, row } = replacements[next]!;
+      pushRange(ranges, source, at, position - start - at);
+      pushRange(ranges, incoming, row, 1);
+      at = position - start + 1;
+    }
+    pushRange(ranges, source, at, numRows - at);
+    start += numRows;
+  }
+  for (const [row, position] of matches.entries()) if (position < 0) pushRange(ranges, incoming, row, 1);
+  return ranges;
 }

@@ -5,7 +5,7 @@
 
 import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
-import { declaredSchema } from "../arrow/index-types.ts";
+import { declaredSchema, hasDictionaries } from "../arrow/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { columnsOfKey, isInferredKey, isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";
@@ -15,7 +15,7 @@ import { keyMismatch, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { planTableChange, type TableChange } from "../table/table-change.ts";
 import { Rows } from "./rows.ts";
-import { appendRows, chunksOf, type StoredValue, tableOver, toBatch } from "./stored-value.ts";
+import { appendRows, chunksOf, fromChunks, type StoredValue, tableOver, toBatch } from "./stored-value.ts";
 
 /** Undefined unless the value is a declared table. @internal */
 export function definitionOf(value: StoredValue | undefined): TableDefinition | undefined {
@@ -141,4 +141,27 @@ export function applyTableChange(base: StoredValue | undefined, change: TableCha
   const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
   const { definition, schema, sources } = plan;
   return table.declared(definition, sources && { schema, sources });
+}
+
+/** Smaller chunks are combined, because each takes at least one chunk of the table. */
+const SHARED_BYTES_MIN = 2 ** 14;
+
+/**
+ * Like `withDefinition`, for the chunks of a value, without combining them (UP-7).
+ *
+ * @internal
+ */
+export function tableOfChunks(
+  chunks: readonly RecordBatch[],
+  definition: TableDefinition,
+  key: string,
+): Rows {
+  const { schema } = chunks[0]!;
+  const bytes = chunks.reduce((sum, { data }) => sum + data.byteLength, 0);
+  const isShared =
+    chunks.length > 1 && !hasDictionaries(schema) && bytes >= SHARED_BYTES_MIN * (chunks.length - 1);
+  const rows = isShared
+    ? Rows.overAll(chunks, keyColumnIndex(schema, keyNameOf(definition.key), key), key)
+    : fromChunks(chunks);
+  return withDefinition(rows, definition, key);
 }
