@@ -11,6 +11,7 @@ export {
   type StoppedNodeOptions,
   tablesToBackUp,
 } from "./backup/index.ts";
+export { restoreValues } from "./backup/restore.ts";
 export {
   type ComparisonReport,
   ReplicaComparison,

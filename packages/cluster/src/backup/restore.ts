@@ -5,11 +5,19 @@
  *
  * A large value is uploaded, so that each value appears atomically and with its definition (BK-4).
  */
-import { type LoadOptions, loadRows, type TableDefinition } from "@khonsu/core/tables";
+
+import type { TransactionContext } from "@khonsu/core";
+import {
+  type LoadOptions,
+  loadRows,
+  stageRows,
+  type TableDefinition,
+  type UploadingStore,
+} from "@khonsu/core/tables";
 import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import type { BackupManifest, BackupProgress } from "./backup-frames.ts";
-import { type BackupValue, groupForRestore, readValues, type SmallValue } from "./backup-values.ts";
+import { type BackupValue, groupForRestore, readValues } from "./backup-values.ts";
 import { verifyBackup } from "./read-backup.ts";
 
 export interface RestoreOptions {
@@ -39,15 +47,30 @@ export async function restore(
 ): Promise<BackupManifest> {
   const manifest = await verifyBackup(open());
   if (options.resume !== true) await assertEmpty(session);
-  const loader = new Loader(session, options);
-  const onEntry = (bytes: number): void => loader.noteRead(bytes);
-  for await (const part of groupForRestore(
-    readValues(open(), { onEntry }),
-    options.keysPerTransaction ?? 200,
-  )) {
-    await (Array.isArray(part) ? loader.addSmall(part) : loader.addLarge(part));
-  }
-  await loader.end();
+  const { keysPerTransaction = 200, transactionsMax = 4, onProgress } = options;
+  let [keys, bytes] = [0, 0];
+  const writing = new Set<Promise<unknown>>();
+  const failures: unknown[] = [];
+  await restoreValues(readValues(open(), { onEntry: (size) => (bytes += size) }), {
+    store: { upload: (key, batches) => session.upload(key, batches, { inlineBytes: 0 }) },
+    keysMax: keysPerTransaction,
+    howToWrite,
+    async commit({ rows, write, isLarge }) {
+      const transact = async (): Promise<void> => {
+        await session.transact(write);
+        keys += rows.size;
+        onProgress?.({ keys, bytes });
+      };
+      if (isLarge) return transact();
+      while (writing.size >= transactionsMax) await Promise.race(writing);
+      if (failures.length > 0) throw failures[0];
+      const pending = transact().catch((error: unknown) => failures.push(error));
+      writing.add(pending);
+      void pending.finally(() => writing.delete(pending));
+    },
+  });
+  await Promise.all(writing);
+  if (failures.length > 0) throw failures[0];
   return manifest;
 }
 
@@ -66,61 +89,46 @@ async function assertEmpty(session: ClusterSession): Promise<void> {
   );
 }
 
-/** Writes the values, several transactions at a time. */
-class Loader {
-  readonly #session: ClusterSession;
-  readonly #options: RestoreOptions;
-  readonly #writing = new Set<Promise<void>>();
-  #failure: unknown = undefined;
-  #keys = 0;
-  #bytes = 0;
+/** How the transactions of a restore are committed. `khonsu restore` records its progress in them. */
+export interface RestoreTarget {
+  readonly store: UploadingStore;
+  /** The maximum number of keys in one transaction. */
+  readonly keysMax: number;
+  howToWrite(definition: TableDefinition | undefined): LoadOptions;
+  /** Whether an earlier run has committed the next part, which then needs no upload. */
+  isNextPartDone?(): boolean;
+  commit(part: {
+    /** The number of rows by key. */
+    readonly rows: ReadonlyMap<string, number>;
+    readonly write: (tx: TransactionContext) => void;
+    /** The rows of a large value are freed when `commit` returns, so it must wait for the transaction. */
+    readonly isLarge: boolean;
+  }): Promise<void>;
+}
 
-  constructor(session: ClusterSession, options: RestoreOptions) {
-    this.#session = session;
-    this.#options = options;
-  }
-
-  noteRead(bytes: number): void {
-    this.#bytes += bytes;
-  }
-
-  async addLarge(value: Exclude<BackupValue, SmallValue>): Promise<void> {
-    const upload = await this.#session.upload(value.key, value.batches, { inlineBytes: 0 });
-    await this.#session
-      .transact((tx) => tx.load(upload, howToWrite(value.definition)))
-      .finally(() => upload.drop());
-    this.#count(1);
-  }
-
-  async end(): Promise<void> {
-    await Promise.all(this.#writing);
-    this.#assertNotFailed();
-  }
-
-  async addSmall(values: readonly SmallValue[]): Promise<void> {
-    while (this.#writing.size >= (this.#options.transactionsMax ?? 4)) await Promise.race(this.#writing);
-    this.#assertNotFailed();
-    const writing = this.#write(values).catch((error: unknown) => {
-      this.#failure ??= error;
-    });
-    this.#writing.add(writing);
-    void writing.finally(() => this.#writing.delete(writing));
-  }
-
-  #assertNotFailed(): void {
-    if (this.#failure !== undefined) throw this.#failure;
-  }
-
-  async #write(values: readonly SmallValue[]): Promise<void> {
-    await this.#session.transact((tx) => {
-      for (const { key, batch, definition } of values) loadRows(tx, key, batch, howToWrite(definition));
-    });
-    this.#count(values.length);
-  }
-
-  #count(keys: number): void {
-    this.#keys += keys;
-    this.#options.onProgress?.({ keys: this.#keys, bytes: this.#bytes });
+/** BK-4: each value is written whole and with its definition. A large one is a separate part. */
+export async function restoreValues(
+  values: AsyncIterable<BackupValue>,
+  target: RestoreTarget,
+): Promise<void> {
+  for await (const part of groupForRestore(values, target.keysMax)) {
+    if (Array.isArray(part)) {
+      const rows = new Map(part.map(({ key, batch }) => [key, batch.numRows]));
+      const write = (tx: TransactionContext): void => {
+        for (const { key, batch, definition } of part)
+          loadRows(tx, key, batch, target.howToWrite(definition));
+      };
+      await target.commit({ rows, write, isLarge: false });
+      continue;
+    }
+    const { key, batches, definition } = part;
+    const staged = target.isNextPartDone?.() ? undefined : await stageRows(target.store, key, batches);
+    let count = staged?.numRows ?? 0;
+    if (staged === undefined) for await (const { numRows } of batches) count += numRows;
+    const write = (tx: TransactionContext): void => staged!.writeIn(tx, target.howToWrite(definition));
+    await target
+      .commit({ rows: new Map([[key, count]]), write, isLarge: true })
+      .finally(() => staged?.drop());
   }
 }
 

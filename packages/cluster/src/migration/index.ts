@@ -6,4 +6,3 @@
  * versions that it sends. `digest.ts` and `received-digest.ts` compare the data of both shards afterwards.
  * The state machine of the shard enforces the invariants (`shard/shard-migration.ts`).
  */
-export { type CopyOptions, copyKeys } from "./copy-keys.ts";

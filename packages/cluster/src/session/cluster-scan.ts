@@ -55,7 +55,7 @@ export async function* scanCluster(
  * three such roots, few shards have to be read twice. Asking each shard for `limit` keys would fetch too
  * much, and all fetched keys count as read.
  */
-export function pageKeys(limit: number, shards: number): number {
+function pageKeys(limit: number, shards: number): number {
   const share = limit / shards;
   const likely = shards > 1 ? Math.ceil(share + 3 * Math.sqrt(share)) : limit;
   return Math.min(limit, likely, PAGE_KEYS);

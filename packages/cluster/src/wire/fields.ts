@@ -57,8 +57,8 @@ export function decodeSent<T>(what: string, codec: Codec<T>, bytes: Uint8Array):
   }
 }
 
-export function malformed(what: string, cause?: unknown): ClusterError {
-  return new ClusterError("KHONSU_ENTRY_MALFORMED", `Cannot decode: ${what}`, { cause });
+export function malformed(what: string): ClusterError {
+  return new ClusterError("KHONSU_ENTRY_MALFORMED", `Cannot decode: ${what}`);
 }
 
 function unsupported(what: string): ClusterError {

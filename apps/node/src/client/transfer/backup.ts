@@ -1,9 +1,8 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
 import { backupFrames } from "@khonsu/cluster";
-import { type BackupValue, groupForRestore, tablesToBackUp } from "@khonsu/cluster/internal";
+import { restoreValues, tablesToBackUp } from "@khonsu/cluster/internal";
 import type { TransactionContext } from "@khonsu/core";
-import { type LoadOptions, loadRows, stageRows } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
 import { renameDurably } from "../../durable-file.ts";
@@ -75,39 +74,21 @@ export async function restore(
   };
   try {
     await run.begin();
-    await writeValues(store, run, readBackup(path, manifest, onEntry), options.exists);
+    await restoreValues(readBackup(path, manifest, onEntry), {
+      store,
+      keysMax: PART_KEYS,
+      howToWrite: (definition) =>
+        options.exists === "replace"
+          ? { mode: "replace", definition }
+          : { mode: definition === undefined ? "write" : "replace", definition, ifAbsent: true },
+      isNextPartDone: () => run.isNextPartDone,
+      commit: ({ rows, write }) => run.addWhole(rows, write),
+    });
     await run.end();
     return run.result;
   } catch (error) {
     throw run.explain(error);
   } finally {
     phase.end();
-  }
-}
-
-/** BK-4: each value is written whole and with its definition. A large one is a separate part. */
-async function writeValues(
-  store: StoreClient,
-  run: Import,
-  values: AsyncIterable<BackupValue>,
-  exists: "fail" | "replace",
-): Promise<void> {
-  const how = ({ definition }: BackupValue): LoadOptions =>
-    exists === "replace"
-      ? { mode: "replace", definition }
-      : { mode: definition === undefined ? "write" : "replace", definition, ifAbsent: true };
-  for await (const value of groupForRestore(values, PART_KEYS)) {
-    if (Array.isArray(value)) {
-      await run.addWhole(new Map(value.map(({ key, batch }) => [key, batch.numRows])), (tx) => {
-        for (const small of value) loadRows(tx, small.key, small.batch, how(small));
-      });
-      continue;
-    }
-    const rows = run.isNextPartDone ? undefined : await stageRows(store, value.key, value.batches);
-    let count = rows?.numRows ?? 0;
-    if (rows === undefined) for await (const { numRows } of value.batches) count += numRows;
-    await run
-      .addWhole(new Map([[value.key, count]]), (tx) => rows!.writeIn(tx, how(value)))
-      .finally(() => rows?.drop());
   }
 }
