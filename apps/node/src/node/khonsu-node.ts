@@ -415,7 +415,7 @@ export class KhonsuNode implements RunningNode {
     const seeds = seedsOf(this.#config);
     const member = await ClusterMember.open({
       self: { node, address: this.address, zone, weight },
-      founders: bootstrap?.map((initialMember) => initialMember.node),
+      bootstrap: bootstrap?.map((initialMember) => initialMember.node),
       seeds: [...seeds.keys()],
       layout: { shardCount: shards, delimiter, replicas },
       store: new RecordFile(join(data, "node.json")),
@@ -435,7 +435,7 @@ export class KhonsuNode implements RunningNode {
         log.warn({ shard, err }, "keys could not move to another shard yet"),
       shardBytesMax: shardBytes === 0 ? undefined : shardBytes,
       cooldownMs: placement.cooldownMs,
-      processorMs,
+      cpuTimeMs,
       transport: shardTransport(peers),
       runtime: systemRuntime,
       wallClock: Date.now,
@@ -562,7 +562,7 @@ async function atMost(milliseconds: number, work: Promise<void>): Promise<void> 
   await Promise.race([work, isLate]).finally(() => cancel());
 }
 
-function processorMs(): number {
+function cpuTimeMs(): number {
   const { system, user } = process.cpuUsage();
   return (system + user) / 1000;
 }

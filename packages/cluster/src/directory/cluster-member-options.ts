@@ -23,6 +23,8 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
    * All bootstrap members including this node; the list must be the same on each. Undefined if the node joins
    * an existing cluster.
    */
+  readonly bootstrap?: readonly number[] | undefined;
+  /** @deprecated Use `bootstrap`. */
   readonly founders?: readonly number[] | undefined;
   /** Other nodes that may be members. This node asks them to admit it. */
   readonly seeds: readonly number[];
@@ -48,6 +50,8 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly pieceBytes?: number | undefined;
   /** Receives the error if keys cannot be moved to another shard. The node retries. */
   readonly onMigrationProblem?: ((shard: number, error: unknown) => void) | undefined;
+  /** @deprecated Use `onMigrationProblem`. */
+  readonly onShiftProblem?: ((shard: number, error: unknown) => void) | undefined;
   /** Called every ten seconds while a key migration from a shard that this node leads makes no progress. */
   readonly onMigrationStalled?: ((migration: StalledMigration) => void) | undefined;
   /**
@@ -60,7 +64,11 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
    * minutes.
    */
   readonly cooldownMs?: number | undefined;
+  /** @deprecated Use `cooldownMs`. */
+  readonly restMs?: number | undefined;
   /** The milliseconds of CPU time that the process has used. Default: no shard counts as busy. */
+  readonly cpuTimeMs?: (() => number) | undefined;
+  /** @deprecated Use `cpuTimeMs`. */
   readonly processorMs?: (() => number) | undefined;
   /** The response timeout for other nodes, in milliseconds. Default 2,000. */
   readonly callTimeoutMs?: number | undefined;

@@ -94,8 +94,8 @@ export class ClusterMember {
       runtime,
       call: this.#call,
       bytesMax: options.shardBytesMax,
-      cooldownMs: options.cooldownMs,
-      processorMs: options.processorMs,
+      cooldownMs: options.cooldownMs ?? options.restMs,
+      cpuTimeMs: options.cpuTimeMs ?? options.processorMs,
       changeShards: (change) => this.changeShards(change),
       onProblem: this.#onMigrationProblem,
     });
@@ -239,7 +239,7 @@ export class ClusterMember {
   readonly #onMigrationProblem = (shard: number, error: unknown): void => {
     // Another node or an operator has changed the shards first. The next round uses the new state.
     if (error instanceof ClusterError && error.code === "KHONSU_SHIFT_REFUSED") return;
-    this.#options.onMigrationProblem?.(shard, error);
+    (this.#options.onMigrationProblem ?? this.#options.onShiftProblem)?.(shard, error);
   };
 
   readonly #call: CallNode = (node, request) => {
@@ -268,10 +268,10 @@ export class ClusterMember {
   }
 
   #enrol(): Promise<DirectoryState> {
-    const { founders, seeds, layout = {}, runtime } = this.#options;
+    const { founders, bootstrap = founders, seeds, layout = {}, runtime } = this.#options;
     return enrol({
       self: this.#self,
-      founders,
+      founders: bootstrap,
       seeds,
       layout,
       runtime,

@@ -55,6 +55,8 @@ export interface ClusterNodeOptions {
    * lower one.
    */
   readonly featureVersion?: number;
+  /** @deprecated Use `featureVersion`. */
+  readonly rules?: number;
   /** The length of a tick, in milliseconds. Recovery checks for work every ten ticks. Default 10. */
   readonly tickMs?: number;
 }
@@ -165,7 +167,7 @@ export class ClusterNode {
 
   /** Serves a request from another node, or from a client through that node, to a shard on this node. */
   serve(shard: number, request: ShardRequest): Promise<ShardResponse> {
-    const { placement, featureVersion = LATEST_VERSION } = this.#options;
+    const { placement, rules, featureVersion = rules ?? LATEST_VERSION } = this.#options;
     const isUnknown =
       request.kind === "featureVersion" &&
       (featureVersion < ROWS_VERSION ||
@@ -255,7 +257,7 @@ export class ClusterNode {
 
   /** TX-38: the highest feature version that all nodes with replicas confirm. */
   async #commonVersion(shard: number): Promise<number> {
-    const { placement, featureVersion = LATEST_VERSION, self, transport } = this.#options;
+    const { placement, rules, featureVersion = rules ?? LATEST_VERSION, self, transport } = this.#options;
     // A node that has just started may not know the other nodes yet.
     if (placement.replicasOf(shard).length === 0) return MERGE_VERSION;
     const nodes = new Set<number>();

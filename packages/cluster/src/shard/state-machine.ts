@@ -309,7 +309,7 @@ export class ShardStateMachine {
         // A GC threshold above the clock could pass a version before it is installed. Only prepared
         // transactions may install below the threshold.
         this.versions.raiseThreshold(Math.min(command.gcFloor, this.#clock) as CommitTimestamp);
-        this.#table.raiseFloor(command.idFloor);
+        this.#table.raiseThreshold(command.idFloor);
         return NOTHING;
       case "acknowledgements":
         for (const item of command.items) this.#table.apply({ kind: "acknowledge", ...item });

@@ -44,6 +44,8 @@ export interface DriverOptions {
    * them as one message. A command waits that much longer when a needed follower pauses. Keep it below a
    * tick. Default 0 (disabled).
    */
+  readonly followerDelayMilliseconds?: number;
+  /** @deprecated Use `followerDelayMilliseconds`. */
   readonly reserveDelayMilliseconds?: number;
   /**
    * Called once when the replica has stopped permanently, including when it was removed. The application must
@@ -118,7 +120,7 @@ export class Driver {
       transport: options.transport,
       clock: options.clock,
       limits,
-      delayMs: options.reserveDelayMilliseconds ?? 0,
+      delayMs: options.followerDelayMilliseconds ?? options.reserveDelayMilliseconds ?? 0,
       configuration: () => replica.configuration,
     });
     this.checkpointGain = new CheckpointGain(options.stateMachine);

@@ -3,7 +3,7 @@
  * response.
  */
 import { Child } from "../child.ts";
-import type { FromClient, Operation, RanOperations, ToClient } from "./client-messages.ts";
+import type { ClientOperation, FromClient, RanOperations, ToClient } from "./client-messages.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
 const CHILD = "cluster/client-process.ts";
@@ -27,7 +27,7 @@ export class ClientFork {
 
   /** @param shards the shards whose keys are written or read; default: all */
   async run(
-    operation: Operation,
+    operation: ClientOperation,
     count: number,
     inFlight: number,
     shards?: readonly number[],

@@ -1,7 +1,7 @@
 /** The messages between a suite and the process that runs its clients. */
 import type { ClusterKind } from "./test-cluster.ts";
 
-export type Operation = "write" | "writeBoth" | "updateBoth" | "updateRows" | "read";
+export type ClientOperation = "write" | "writeBoth" | "updateBoth" | "updateRows" | "read";
 
 export type ToClient =
   /** Connects and writes the first `keys` keys. Operations pick among these, but among at least 10,000. */
@@ -16,7 +16,7 @@ export type ToClient =
    */
   | {
       readonly kind: "run";
-      readonly operation: Operation;
+      readonly operation: ClientOperation;
       readonly count: number;
       readonly inFlight: number;
       readonly shards?: readonly number[] | undefined;

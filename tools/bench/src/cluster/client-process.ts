@@ -6,7 +6,7 @@ import { replyToParent } from "../child.ts";
 import { concurrently } from "../concurrently.ts";
 import { BATCH, SEALED } from "../one-row.ts";
 import { pickKeys } from "../workload.ts";
-import type { FromClient, Operation, ToClient } from "./client-messages.ts";
+import type { ClientOperation, FromClient, ToClient } from "./client-messages.ts";
 import { type KeyClient, openKeyClient } from "./key-client.ts";
 import { KEY_MAP } from "./khonsu-cluster.ts";
 import { Probe } from "./probe.ts";
@@ -34,7 +34,7 @@ function keysIn(shards: readonly number[]): string[] {
 
 function operationOf(
   opened: KeyClient,
-  operation: Operation,
+  operation: ClientOperation,
   shards: readonly number[] | undefined,
 ): () => Promise<unknown> {
   if (operation === "write") {

@@ -13,7 +13,7 @@
  * since all share one machine.
  */
 import { ClientFork } from "../cluster/client-fork.ts";
-import type { Operation } from "../cluster/client-messages.ts";
+import type { ClientOperation } from "../cluster/client-messages.ts";
 import { CpuTime } from "../cluster/cpu-time.ts";
 import { etcdCluster } from "../cluster/etcd-cluster.ts";
 import { khonsuCluster } from "../cluster/khonsu-cluster.ts";
@@ -37,7 +37,7 @@ export const SUBJECTS = {
   khonsuOnEtcd: "khonsu, three nodes with their logs in that etcd",
 } as const;
 
-export const OPERATIONS: Readonly<Record<Operation, string>> = {
+export const OPERATIONS: Readonly<Record<ClientOperation, string>> = {
   write: `write of one key, ${SEALED.length} bytes`,
   writeBoth: `write of two keys, ${SEALED.length} bytes each`,
   updateBoth: `read and write of two keys, ${SEALED.length} bytes each`,
@@ -46,7 +46,7 @@ export const OPERATIONS: Readonly<Record<Operation, string>> = {
 };
 
 /** The operations of a subject in a round. They take a second or two on two CPUs. */
-const ROUND: Readonly<Record<Operation, Readonly<Record<InFlight, number>>>> = {
+const ROUND: Readonly<Record<ClientOperation, Readonly<Record<InFlight, number>>>> = {
   write: { 1: 600, 16: 3000, 64: 6000, 256: 8000 },
   writeBoth: { 1: 300, 16: 1200, 64: 2000, 256: 3000 },
   updateBoth: { 1: 200, 16: 800, 64: 1500, 256: 2000 },
@@ -93,7 +93,7 @@ async function operations({ quick, progress, only }: SuiteOptions): Promise<Suit
       progress.note(`skipped etcd: ${error.message}`);
     }
     const cases = (only === undefined ? Object.keys(OPERATIONS) : [only]).flatMap((operation) =>
-      IN_FLIGHT.map((inFlight) => caseOf(driven, operation as Operation, inFlight, warm)),
+      IN_FLIGHT.map((inFlight) => caseOf(driven, operation as ClientOperation, inFlight, warm)),
     );
     const rows = await compare(cases, { suite: "cluster", rounds, progress });
     const cost = only !== undefined ? [] : await costOfReplication(driven[0]!.cluster, replicated);
@@ -118,13 +118,13 @@ async function drive(
   return { subject, cluster: started, clients, time: await CpuTime.of(started.members) };
 }
 
-function caseName(operation: Operation, inFlight: InFlight): string {
+function caseName(operation: ClientOperation, inFlight: InFlight): string {
   return `${OPERATIONS[operation]}, ${inFlight} in flight`;
 }
 
 function caseOf(
   driven: readonly Driven[],
-  operation: Operation,
+  operation: ClientOperation,
   inFlight: InFlight,
   warm: number,
 ): BenchCase {

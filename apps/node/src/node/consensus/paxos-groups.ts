@@ -25,7 +25,7 @@ import { SharedTimers } from "./shared-timers.ts";
 /** Larger messages are sent separately, so that they do not delay others. */
 const BULK_BYTES = 2 ** 17;
 /** The maximum delay of a commit when the fastest follower pauses. */
-const RESERVE_DELAY_MS = 10;
+const FOLLOWER_DELAY_MS = 10;
 
 export interface PaxosGroupsOptions {
   readonly runtime: Runtime;
@@ -102,7 +102,7 @@ export class PaxosGroups implements HostedGroups {
         clock: { now: () => runtime.now(), after: (ms, callback) => this.#timers.after(ms, callback) },
         stateMachine: application,
         tickMilliseconds: tickMs,
-        reserveDelayMilliseconds: Math.min(RESERVE_DELAY_MS, tickMs / 2),
+        followerDelayMilliseconds: Math.min(FOLLOWER_DELAY_MS, tickMs / 2),
         random: () => runtime.random(),
         onFenced: (error) => this.#onFenced(group, error),
       });

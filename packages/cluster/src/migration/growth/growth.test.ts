@@ -45,7 +45,7 @@ class Leader {
       node: { replicas: [replica], replicaOf: () => replica },
       runtime: this.#runtime,
       bytesMax: 1024 * MIB,
-      processorMs: () => this.#usedMs,
+      cpuTimeMs: () => this.#usedMs,
       call: async (node) => this.#usageOf(node),
       changeShards: async (change) => void this.changes.push(change),
       onProblem: (_, error) => expect.unreachable(String(error)),

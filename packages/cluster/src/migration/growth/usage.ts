@@ -22,7 +22,7 @@ export interface UsageMeterOptions {
   readonly node: Pick<ClusterNode, "replicas">;
   readonly runtime: Pick<Runtime, "now">;
   /** The milliseconds of CPU time that the process has used. Default: always 0. */
-  readonly processorMs?: (() => number) | undefined;
+  readonly cpuTimeMs?: (() => number) | undefined;
 }
 
 /**
@@ -42,13 +42,13 @@ export class UsageMeter {
   constructor(options: UsageMeterOptions) {
     this.#options = options;
     this.#measuredAt = options.runtime.now();
-    this.#usedMs = options.processorMs?.() ?? 0;
+    this.#usedMs = options.cpuTimeMs?.() ?? 0;
   }
 
   /** Ends a period. Loads and samples are those of this period until the next one ends. */
   measure(): void {
-    const { node, processorMs, runtime } = this.#options;
-    const [now, usedMs] = [runtime.now(), processorMs?.() ?? 0];
+    const { node, cpuTimeMs, runtime } = this.#options;
+    const [now, usedMs] = [runtime.now(), cpuTimeMs?.() ?? 0];
     const periodMs = Math.max(1, now - this.#measuredAt);
     this.#sampled = new Map(node.replicas.map(({ log }) => [log.shard, log.loadSampler.take()]));
     const requests = [...this.#sampled.values()].reduce((sum, { count }) => sum + count, 0);

@@ -281,7 +281,7 @@ export class TestCluster {
     const layout: ClusterLayout = { shardCount: shards, replicas, delimiter };
     const member = await ClusterMember.open({
       self: { node: id, address: `node-${id}` },
-      founders: this.#bootstrapNodes.includes(id) ? this.#bootstrapNodes : undefined,
+      bootstrap: this.#bootstrapNodes.includes(id) ? this.#bootstrapNodes : undefined,
       seeds: this.#bootstrapNodes,
       layout,
       store: disk.record(process),
@@ -370,7 +370,7 @@ export class TestCluster {
         cachedBytesMax: 8192,
         batchBytesMax: this.#messageBytes,
       },
-      reserveDelayMilliseconds: 10,
+      followerDelayMilliseconds: 10,
       storage: {
         ...storage,
         recover: async () => {
