@@ -13,3 +13,16 @@ export {
 export type { BufferArray } from "./arrow/build-data.ts";
 export { nullColumn } from "./arrow/null-column.ts";
 export { bytesAt, decimalAt, entryAt, itemsAt, memberAt } from "./arrow/read-column.ts";
+export {
+  canonicalUuid,
+  holdsText,
+  isJson,
+  LOGICAL_TYPE,
+  textTypeOf,
+  uuidOfDigits,
+} from "./arrow/text-types.ts";
+export { columnsWithLostTypes } from "./ipc/lost-types.ts";
+export { decideConflict } from "./isolation/conflict-decision.ts";
+export { refuseUnknownBounds } from "./key.ts";
+export { silence } from "./transaction/operation-queue.ts";
+export { andThen } from "./transaction/promise.ts";

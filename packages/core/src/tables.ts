@@ -67,9 +67,12 @@ export {
   type TableChange,
 } from "./table/table-change.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
+export type { ChangePart } from "./values/change-part.ts";
 export { batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";
 export { mergeInSteps } from "./values/merge-in-steps.ts";
-export { tableBy } from "./values/rows-by-key.ts";
+export { RowList } from "./values/row-list.ts";
+export type { AddedRows } from "./values/rows.ts";
+export { changeRows, keyedBy, tableBy } from "./values/rows-by-key.ts";
 export { differenceSince, type TableVersion } from "./values/table-difference.ts";
 export {
   applyTableChange,

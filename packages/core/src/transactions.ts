@@ -13,13 +13,11 @@ export {
   type RowWrite,
   rowOf,
 } from "./deprecated.ts";
-export { refuseUnknownBounds } from "./key.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";
 export { TransactionHandle } from "./store/transaction-handle.ts";
 export { AbortScope } from "./transaction/abort-scope.ts";
 export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
-export { silence } from "./transaction/operation-queue.ts";
 export {
   checkExpectation,
   checkIsolation,
@@ -31,7 +29,6 @@ export {
   type UpsertPolicy,
   upsertPolicy,
 } from "./transaction/options.ts";
-export { andThen } from "./transaction/promise.ts";
 export { callResolver, type ErrorClass } from "./transaction/resolver.ts";
 export {
   RETRY,

@@ -21,15 +21,7 @@ export type { RowRange } from "./arrow/ranges.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
-export { assertRowsFit, assertSchemaFits, doRowsFit } from "./arrow/schema.ts";
-export {
-  canonicalUuid,
-  holdsText,
-  isJson,
-  LOGICAL_TYPE,
-  textTypeOf,
-  uuidOfDigits,
-} from "./arrow/text-types.ts";
+export { assertRowsFit, assertSchemaFits } from "./arrow/schema.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";
 export { addLoads, type Load, loadOf } from "./deprecated.ts";
 export { keysIn } from "./engine/batch-keys.ts";
@@ -38,7 +30,6 @@ export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-batch.ts";
 export { readFlatStream, rememberSchema, writeFlatStream } from "./ipc/flat-stream.ts";
 export { decodeForeign } from "./ipc/foreign-ipc.ts";
 export { decodeBatches, decodeStream, encodeBatches } from "./ipc/ipc.ts";
-export { columnsWithLostTypes } from "./ipc/lost-types.ts";
 export { PREFIX_BYTES, prefixBytesAt } from "./ipc/message-prefix.ts";
 export { emptyBatch, type MessageBatches, readMessages } from "./ipc/read-messages.ts";
 export { nameFields } from "./ipc/read-stream.ts";
@@ -54,10 +45,8 @@ export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capa
 export type { ChunkedValue } from "./table/chunked-value.ts";
 export type { KeyColumns } from "./table/key-column.ts";
 export type { ChangedPlaces, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
-export type { ChangePart } from "./values/change-part.ts";
-export { RowList } from "./values/row-list.ts";
-export type { AddedRows, Rows } from "./values/rows.ts";
-export { changeRows, deleteRows, findRows, keyColumnOf, keyedBy } from "./values/rows-by-key.ts";
+export type { Rows } from "./values/rows.ts";
+export { deleteRows, findRows, keyColumnOf } from "./values/rows-by-key.ts";
 export {
   appendRows,
   chunksAddedTo,

@@ -26,7 +26,8 @@ import { ByteWriter } from "../src/engine/cells/cell-codec.ts";
 import { encodeChanges, type RowChange } from "../src/engine/change-record.ts";
 import { isKhonsuError } from "../src/index.ts";
 import { flatSchemaOf } from "../src/ipc/flat-schema.ts";
-import { changeRows, keysIn, RowList, toBatch } from "../src/values.ts";
+import { changeRows, RowList } from "../src/tables.ts";
+import { keysIn, toBatch } from "../src/values.ts";
 import { encodeList } from "./row-changes.ts";
 
 function outcome(action: () => unknown): unknown {

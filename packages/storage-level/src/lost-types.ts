@@ -2,7 +2,9 @@
  * Reads the records of a key whose schema was stored without the parameters of its types (SF-15). They cannot
  * be derived from the values, so the key is unreadable unless the caller supplies them.
  */
-import { columnsWithLostTypes, layoutOf, ownSchema } from "@khonsu/core/values";
+
+import { columnsWithLostTypes } from "@khonsu/core/internal";
+import { layoutOf, ownSchema } from "@khonsu/core/values";
 import { type RecordBatch, Schema } from "apache-arrow";
 import { decodeSchema, encodeSchema } from "./arrow-messages.ts";
 import { corrupt, quoted } from "./failures.ts";

@@ -3,8 +3,9 @@
  * columns. The ticket of a flight is its name.
  */
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
+import { holdsText } from "@khonsu/core/internal";
 import { orEmpty } from "@khonsu/core/tables";
-import { assertSchemaFits, holdsText } from "@khonsu/core/values";
+import { assertSchemaFits } from "@khonsu/core/values";
 import { checkingText } from "@khonsu/files/values";
 import {
   type Descriptor,

@@ -9,8 +9,9 @@ import {
   type IndexDefinition,
   isBulk,
   isHeavy,
+  RowList,
 } from "@khonsu/core/tables";
-import { decodeBatches, RowList, rowCount } from "@khonsu/core/values";
+import { decodeBatches, rowCount } from "@khonsu/core/values";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";

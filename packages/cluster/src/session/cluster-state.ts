@@ -6,10 +6,11 @@
 
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
 import type { Baselines } from "@khonsu/core/engine";
+import { andThen } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { doRowsFit, ownKeyOf } from "@khonsu/core/tables";
-import { andThen, type ConflictPolicy, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
-import { type KeyValue, RowList, type StoredValue } from "@khonsu/core/values";
+import { doRowsFit, ownKeyOf, RowList } from "@khonsu/core/tables";
+import { type ConflictPolicy, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
+import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";

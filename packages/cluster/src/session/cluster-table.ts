@@ -19,8 +19,9 @@ import {
   type Unchecked,
 } from "@khonsu/core";
 import { bindingOf, bindTable } from "@khonsu/core/engine";
+import { silence } from "@khonsu/core/internal";
 import { type BoundOf, emptyTable, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
-import { type RowPolicy, silence } from "@khonsu/core/transactions";
+import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { findRow } from "./tables/find-row.ts";
 import { certainOwnHead, ownHead } from "./tables/own-tables.ts";

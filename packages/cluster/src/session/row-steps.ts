@@ -1,7 +1,7 @@
 /** Row-level changes as a shard receives them. Those that conflict in the same way share one step. */
 import type { PendingRow } from "@khonsu/core/engine";
-import { batchOfProjected, type ClientRows } from "@khonsu/core/tables";
-import { encodeBatches, RowList } from "@khonsu/core/values";
+import { batchOfProjected, type ClientRows, RowList } from "@khonsu/core/tables";
+import { encodeBatches } from "@khonsu/core/values";
 import type { Baseline, Operation, RowsStep } from "../shard/transaction.ts";
 
 /**

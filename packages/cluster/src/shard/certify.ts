@@ -8,7 +8,8 @@
 import type { TransactionId } from "@khonsu/2pc";
 import { compareTransactionIds } from "@khonsu/2pc";
 import type { KhonsuError } from "@khonsu/core";
-import { BEFORE_ANY, type CommitTimestamp, decideConflict, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import { decideConflict } from "@khonsu/core/internal";
+import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { Steps } from "@khonsu/core/tables";
 import { isSameKeyName, ownKeyOf } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../wire/codec.ts";

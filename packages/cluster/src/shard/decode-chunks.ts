@@ -1,6 +1,7 @@
 /** Computes the rows of a value from its chunks, which `table-chunks.ts` describes. */
 import {
   applyTableChange,
+  changeRows,
   decodeDefinition,
   decodeTableChange,
   definitionOf,
@@ -9,14 +10,7 @@ import {
   tableOfChunks,
   withDefinition,
 } from "@khonsu/core/tables";
-import {
-  appendRows,
-  changeRows,
-  fromChunks,
-  type Rows,
-  type StoredValue,
-  toBatch,
-} from "@khonsu/core/values";
+import { appendRows, fromChunks, type Rows, type StoredValue, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { decodeRows, partsOf, type RowsChange } from "./rows-change.ts";
 import { readTableChunk } from "./table-chunks.ts";

@@ -6,7 +6,8 @@
 
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import { type KeyValue, RowList } from "@khonsu/core/values";
+import { RowList } from "@khonsu/core/tables";
+import type { KeyValue } from "@khonsu/core/values";
 import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./blockers.ts";
 import { readFootprint } from "./footprint.ts";
 import { type AssumedOutcome, AssumedOutcomes } from "./rescue.ts";

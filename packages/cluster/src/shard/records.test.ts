@@ -2,8 +2,8 @@
 import { rowType } from "@khonsu/core";
 import { Table as EngineTable, RowStore } from "@khonsu/core/engine";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { encodeTableChange } from "@khonsu/core/tables";
-import { appendRows, decodeBatches, RowList, toBatch } from "@khonsu/core/values";
+import { encodeTableChange, RowList } from "@khonsu/core/tables";
+import { appendRows, decodeBatches, toBatch } from "@khonsu/core/values";
 import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { encodeList } from "../../../core/test/row-changes.ts";

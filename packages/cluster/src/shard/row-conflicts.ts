@@ -5,8 +5,8 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
-import { isSameKeyName } from "@khonsu/core/tables";
-import { encodeBatches, fromChunks, type KeyValue, RowList, toBatch } from "@khonsu/core/values";
+import { isSameKeyName, RowList } from "@khonsu/core/tables";
+import { encodeBatches, fromChunks, type KeyValue, toBatch } from "@khonsu/core/values";
 import { chunksAfterCompaction } from "./legacy/compaction.ts";
 import { firstChangedSince } from "./legacy/first-change.ts";
 import { wrapRowErrors } from "./row-error.ts";

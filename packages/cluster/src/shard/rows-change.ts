@@ -1,13 +1,12 @@
 /** A change to individual rows of a table, which are identified by a key column. */
 
+import { type ChangePart, RowList } from "@khonsu/core/tables";
 import {
-  type ChangePart,
   checkRows,
   decodeBatches,
   encodeBatches,
   fromChunks,
   type KeyValue,
-  RowList,
   type StoredValue,
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";

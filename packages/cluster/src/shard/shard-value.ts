@@ -8,7 +8,14 @@
  */
 
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
-import { type EncodedChange, finish, isSameKeyName, mergeInSteps, type Steps } from "@khonsu/core/tables";
+import {
+  type EncodedChange,
+  finish,
+  isSameKeyName,
+  keyedBy,
+  mergeInSteps,
+  type Steps,
+} from "@khonsu/core/tables";
 import {
   appendRows,
   chunksOf,
@@ -18,7 +25,6 @@ import {
   hasDictionaries,
   type KeyValue,
   keyColumnOf,
-  keyedBy,
   mergeToBatch,
   type Rows,
   rowCount,

@@ -5,8 +5,8 @@
  */
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { isStrictChange } from "@khonsu/core/tables";
-import { type KeyValue, RowList } from "@khonsu/core/values";
+import { isStrictChange, RowList } from "@khonsu/core/tables";
+import type { KeyValue } from "@khonsu/core/values";
 import type { RowsChange } from "./rows-change.ts";
 
 /** The version of a key: its commit timestamp, or 0 if there is none. A deletion is a version too. */

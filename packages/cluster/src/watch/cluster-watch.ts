@@ -7,8 +7,8 @@
  * its commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
  */
 import { type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
+import { refuseUnknownBounds } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { refuseUnknownBounds } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../errors.ts";

@@ -6,7 +6,6 @@
  * keys, timestamps, and the versions of each key.
  */
 
-export { decideConflict } from "./conflict-decision.ts";
 export { LargeMap } from "./large-map.ts";
 export type { KeyCursor } from "./ordered-keys.ts";
 export { contains, type KeyRange, prefixRange } from "./predicate.ts";

@@ -1,8 +1,8 @@
 /** Checks the text that is written to the UUID and JSON columns of a table. */
 
 import { KhonsuError } from "@khonsu/core/errors";
-import { uncheckedBatch } from "@khonsu/core/internal";
-import { canonicalUuid, holdsText, isJson, textTypeOf, toRecordBatch } from "@khonsu/core/values";
+import { canonicalUuid, holdsText, isJson, textTypeOf, uncheckedBatch } from "@khonsu/core/internal";
+import { toRecordBatch } from "@khonsu/core/values";
 import type { Data, Field, RecordBatch, Schema } from "apache-arrow";
 import { printable } from "../printable.ts";
 import { buildColumn } from "./build-column.ts";

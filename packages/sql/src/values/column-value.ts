@@ -1,6 +1,6 @@
 /** Converts a constant to the value that a column stores, or is compared with. */
 
-import { canonicalUuid } from "@khonsu/core/values";
+import { canonicalUuid } from "@khonsu/core/internal";
 import type { Field } from "apache-arrow";
 import { converted, type Scalar } from "./scalar.ts";
 import { logicalTypeOf } from "./sql-type.ts";

@@ -1,6 +1,6 @@
 /** Maps Arrow types to the types of the engine. `engine/process/result-type.ts` is the inverse. */
 
-import { LOGICAL_TYPE, textTypeOf } from "@khonsu/core/values";
+import { LOGICAL_TYPE, textTypeOf } from "@khonsu/core/internal";
 import {
   DataType,
   type Decimal,

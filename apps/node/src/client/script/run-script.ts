@@ -2,7 +2,7 @@
 
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
-import { holdsText } from "@khonsu/core/values";
+import { holdsText } from "@khonsu/core/internal";
 import type { RowsInput } from "@khonsu/files";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson, withCheckedText } from "@khonsu/files/values";

@@ -1,8 +1,8 @@
 /** Finds one row for a transaction on a cluster, among its own writes and the committed rows. */
 import type { MaybePromise } from "@khonsu/core";
 import { type CellRow, type PendingRow, withMissingCells } from "@khonsu/core/engine";
+import { andThen } from "@khonsu/core/internal";
 import { doRowsFit, emptyTable, tableBy } from "@khonsu/core/tables";
-import { andThen } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";

@@ -1,6 +1,7 @@
 /** The writes of a transaction on a cluster that depend on the definition of their table, or change it. */
 import type { MaybePromise } from "@khonsu/core";
 import { rowsOfBatch, type Table } from "@khonsu/core/engine";
+import { andThen } from "@khonsu/core/internal";
 import {
   applyTableChange,
   ClientRows,
@@ -15,7 +16,6 @@ import {
   type TableMetadata,
   withDefinition,
 } from "@khonsu/core/tables";
-import { andThen } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import { NULLABILITY_VERSION } from "../../shard/transaction.ts";

@@ -2,6 +2,7 @@
 
 import type { IsolationLevel, MaybePromise } from "@khonsu/core";
 import type { CellRow } from "@khonsu/core/engine";
+import { andThen } from "@khonsu/core/internal";
 import {
   decodeDefinition,
   doRowsFit,
@@ -13,7 +14,6 @@ import {
   type TableVersion,
   withDefinition,
 } from "@khonsu/core/tables";
-import { andThen } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";

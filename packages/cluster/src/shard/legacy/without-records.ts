@@ -2,7 +2,8 @@
  * Before `RECORDS_VERSION`, rows are Arrow streams. A leader of an earlier release may log any bytes, and its
  * replicas refuse a change record like other corrupt rows.
  */
-import { RowList } from "@khonsu/core/values";
+
+import { RowList } from "@khonsu/core/tables";
 import { hasRecords, type ShardTransaction } from "../transaction.ts";
 import { mapPayloads } from "../uploads/payloads.ts";
 

@@ -3,7 +3,9 @@
  * applied in an order that is not known at the vote, so the table has to hold all their rows in addition to
  * its own, whichever rows they replace or delete.
  */
-import { hasRoomFor, RowList } from "@khonsu/core/values";
+
+import { RowList } from "@khonsu/core/tables";
+import { hasRoomFor } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { changedRows, type RowsChange } from "../rows-change.ts";
 import type { ShardValue } from "../shard-value.ts";

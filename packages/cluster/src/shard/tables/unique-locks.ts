@@ -3,8 +3,8 @@
  * such value in common, so they can be applied in any order without a violation (TX-40).
  */
 import { indexNamesOf } from "@khonsu/core/isolation";
-import { checkKeyColumn, conformRows, uniqueValuesOf } from "@khonsu/core/tables";
-import { type AddedRows, doRowsFit, type Rows } from "@khonsu/core/values";
+import { type AddedRows, checkKeyColumn, conformRows, doRowsFit, uniqueValuesOf } from "@khonsu/core/tables";
+import type { Rows } from "@khonsu/core/values";
 import type { RowsOperation } from "../row-conflicts.ts";
 import { keysOfChange, listOf } from "../rows-change.ts";
 import type { ShardValue } from "../shard-value.ts";

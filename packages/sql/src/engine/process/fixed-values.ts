@@ -1,6 +1,6 @@
 /** The values of Arrow columns whose rows all have one width, as the engine stores them. */
 import duckdb, { type LogicalType } from "@duckdb/node-bindings";
-import { canonicalUuid } from "@khonsu/core/values";
+import { canonicalUuid } from "@khonsu/core/internal";
 import {
   type Data,
   type DataType,

@@ -4,8 +4,7 @@
  */
 
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
-import { bitsOf, bytesColumn, isBitSet } from "@khonsu/core/internal";
-import { uuidOfDigits } from "@khonsu/core/values";
+import { bitsOf, bytesColumn, isBitSet, uuidOfDigits } from "@khonsu/core/internal";
 import {
   Type as ArrowType,
   type Data,

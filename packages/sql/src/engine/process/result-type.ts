@@ -1,6 +1,6 @@
 /** Maps the types of the engine to Arrow types. `values/sql-type.ts` is the inverse. */
 import duckdb, { type LogicalType } from "@duckdb/node-bindings";
-import { LOGICAL_TYPE } from "@khonsu/core/values";
+import { LOGICAL_TYPE } from "@khonsu/core/internal";
 import {
   Binary,
   Bool,
