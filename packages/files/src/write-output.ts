@@ -10,10 +10,11 @@ import type { RecordBatch } from "apache-arrow";
 import { type ArrowCompression, arrowBytes } from "./arrow/arrow-write.ts";
 import { type CsvStyle, csvHeader, csvRows } from "./csv/csv-write.ts";
 import { FileError } from "./file-error.ts";
-import { jsonLines } from "./json/json-write.ts";
 import { type ParquetCompression, parquetBytes } from "./parquet/parquet-write.ts";
 import { delimiterOf, formatOf, STANDARD, wrappingOfName } from "./source/formats.ts";
 import { wrapped } from "./source/wrap.ts";
+import { toJson } from "./values/plain.ts";
+import { rowsOf } from "./values/rows.ts";
 import { schemaText } from "./values/type-text.ts";
 import { writeFile } from "./write-file.ts";
 
@@ -172,4 +173,9 @@ export async function print(
       throw new FileError("KHONSU_FILE_FAILED", `Cannot write standard output: ${messageOf(error)}`, error);
     }
   }
+}
+
+/** Writes rows as JSON objects, one per line. */
+export function* jsonLines(batch: RecordBatch): Generator<string> {
+  for (const row of rowsOf(batch)) yield `${toJson(row)}\n`;
 }

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { typesOf } from "../src/csv/cell-types.ts";
 import { quickTypes } from "../src/csv/column-types.ts";
 import { Cells, RAW } from "../src/text/cells.ts";
-import { newColumn } from "../src/text/new-column.ts";
+import { newColumn } from "../src/text/read-table.ts";
 import { RowFault } from "../src/text/scanner.ts";
 import { fixedValues } from "../src/values/fixed-value.ts";
 import { toText } from "../src/values/plain.ts";

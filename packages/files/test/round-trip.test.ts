@@ -10,11 +10,11 @@ import { expect, test } from "vitest";
 import { readCsv } from "../src/csv/csv-read.ts";
 import { csvHeader, csvRows } from "../src/csv/csv-write.ts";
 import { readJson } from "../src/json/json-read.ts";
-import { jsonLines } from "../src/json/json-write.ts";
 import { batchOf } from "../src/values/build-batch.ts";
 import { fromJson, type Plain, toJson } from "../src/values/plain.ts";
 import { columnReaders } from "../src/values/rows.ts";
 import { parseSchema, schemaText } from "../src/values/type-text.ts";
+import { jsonLines } from "../src/write-output.ts";
 import { columnsOf, schemas } from "./random-rows.ts";
 
 const cases = schemas.chain((schema) =>

@@ -1,7 +1,7 @@
 /** The engine's version, and the memory that it shares with the process of the store (SQ-9). */
 import { Khonsu } from "@khonsu/core";
 import { afterEach, expect, test, vi } from "vitest";
-import { errorOf } from "../src/engine/fault-error.ts";
+import { errorOf } from "../src/engine/engine.ts";
 import { engineBytes, residentBytesMax } from "../src/engine/memory-budget.ts";
 import { faultOf } from "../src/engine/process/fault.ts";
 import { checkVersion } from "../src/engine/process/instance.ts";

@@ -1,9 +1,8 @@
 /** `khonsu shards`: lists, splits and merges the shards of a cluster. */
 
-import { Argument, Command } from "commander";
+import { Argument, Command, InvalidArgumentError } from "commander";
 import type { MigrationCommand } from "../client/status/migrate-keys.ts";
 import type { AdminCommand } from "../node/http/admin-route.ts";
-import { byteSize } from "./flags/byte-size.ts";
 import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
 
 interface WaitFlags extends ConnectionFlags {
@@ -163,4 +162,21 @@ async function change(flags: ConnectionFlags, command: AdminCommand): Promise<vo
     import("../client/connection.ts"),
   ]);
   await changeMembers(await connectionOf(flags), command);
+}
+
+/** A smaller limit would split every shard. Most likely the user has omitted the unit. */
+const BYTES_MIN = 2 ** 16;
+const BYTES_MAX = 2 ** 50;
+
+/**
+ * Reads a size such as "2GiB" or "500 MB" from the command line.
+ *
+ * KiB, MiB, GiB and TiB are powers of 1,024, and kB, MB, GB and TB of 1,000. The B may be omitted.
+ */
+export function byteSize(text: string): number {
+  const [, number, prefix = " ", binary] =
+    /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i)?)?b?$/.exec(text.trim().toLowerCase()) ?? [];
+  const bytes = Math.round(Number(number) * (binary ? 1024 : 1000) ** " kmgt".indexOf(prefix));
+  if (bytes >= BYTES_MIN && bytes <= BYTES_MAX) return bytes;
+  throw new InvalidArgumentError("Expected a size from 64KiB to 1024TiB, such as 2GiB or 500MB.");
 }

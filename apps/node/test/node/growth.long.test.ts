@@ -3,7 +3,7 @@
 import { connectCluster } from "@khonsu/transport-connect";
 import { tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
-import { byteSize } from "../../src/commands/flags/byte-size.ts";
+import { byteSize } from "../../src/commands/shards.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { CALM } from "./calm.ts";
 import { LocalCluster } from "./local-cluster.ts";

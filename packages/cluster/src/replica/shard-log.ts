@@ -5,18 +5,21 @@
 
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
+import type { Steps } from "@khonsu/core/tables";
 import { xxHash32 } from "@khonsu/core/values";
 import type { LogApplication } from "../ports/consensus.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { Command } from "../shard/command.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
+import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
+import { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
-import { encodeCheckpoint } from "../wire/checkpoint-codec.ts";
+import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
+import { CheckpointReader } from "../wire/checkpoint-reader.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { IndexBuilds } from "./index-builds.ts";
 import { LoadSampler } from "./load-sampler.ts";
 import { PreviousEpoch } from "./previous-epoch.ts";
-import { Restoring } from "./restoring.ts";
 import { SharedCommits } from "./shared-commits.ts";
 
 /** The maximum size of a checkpoint chunk. Encoding one blocks the event loop for a millisecond or two. */
@@ -207,5 +210,29 @@ export class ShardLog implements LogApplication {
     }
     this.#onTimestamp(Math.max(clock, idFloor) as CommitTimestamp);
     for (const listener of this.#listeners) listener();
+  }
+}
+
+/** Builds the state of a shard from the chunks of a checkpoint as they arrive. */
+class Restoring {
+  readonly #versions = new Versions(0 as CommitTimestamp);
+  readonly #reader = new CheckpointReader(FORMAT, (entry) => this.#versions.restore(entry));
+
+  /** Accepts the next chunk, which must not change afterwards. */
+  push(piece: Uint8Array): void {
+    this.#reader.push(piece);
+  }
+
+  /** Builds the indexes of the declared tables, after the last chunk. */
+  indexing(): Steps<void> {
+    return rebuildingIndexes(this.#versions);
+  }
+
+  /**
+   * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if the checkpoint is incomplete or belongs to another
+   * shard
+   */
+  end(shard: number): ShardStateMachine {
+    return new ShardStateMachine(shard, { ...this.#reader.end(), entries: [] }, this.#versions);
   }
 }

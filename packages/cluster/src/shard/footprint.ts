@@ -6,12 +6,13 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import { anyRowOf, type KeyRange, nameOfRow } from "@khonsu/core/isolation";
-import { isSameKeyName } from "@khonsu/core/tables";
+import { decodeQuery, hasAddedRowInRange, hasRowInRange, isSameKeyName } from "@khonsu/core/tables";
+import type { Rows } from "@khonsu/core/values";
 import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
+import type { ShardValue } from "./shard-value.ts";
 import { withOwnKey } from "./tables/own-key.ts";
-import { affectsRange } from "./tables/range-locks.ts";
-import { uniqueLocks } from "./tables/unique-locks.ts";
+import { completedRows, uniqueLocks } from "./tables/unique-locks.ts";
 import type { RowsRead, ShardTransaction } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
@@ -120,4 +121,27 @@ function namesIn({ key, rows }: RowsRead): RowFootprint[] {
 
 function hasNames(versions: Versions, key: string, keyColumn: string): boolean {
   return isSameKeyName(versions.newest(key)?.value?.keyColumn, keyColumn);
+}
+
+/**
+ * Whether a row change affects an index range that another transaction has read (TB-8). A prepared writer
+ * locks its rows and the definition, so the result is the same at every time until its decision.
+ *
+ * @param value a declared table, whose key is that of the operation
+ */
+function affectsRange(value: ShardValue, key: string, operation: RowsOperation, query: string): boolean {
+  const { keyColumn, steps } = operation;
+  const table = value.decode() as Rows;
+  try {
+    const range = decodeQuery(query);
+    return steps.some((step) => {
+      if (hasRowInRange(table, keysOfChange({ ...step, keyColumn }), range, key)) return true;
+      const rows = completedRows(table, key, keyColumn, step);
+      return rows !== undefined && hasAddedRowInRange(table, rows, range, key);
+    });
+  } catch (error) {
+    // A conflict may drop the rows that do not match the table, and keep the others.
+    if (isKhonsuError(error)) return true;
+    throw error;
+  }
 }

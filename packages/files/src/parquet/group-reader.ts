@@ -1,7 +1,9 @@
 /** Reads a row group as a Parquet file of its own, and checks its pages. */
+
+import { crc32 } from "node:zlib";
 import type { PlainFile } from "../source/plain-file.ts";
-import { checkPages } from "./check-pages.ts";
 import {
+  type Chunk,
   COLUMN,
   chunkAt,
   countOf,
@@ -11,11 +13,12 @@ import {
   GROUP,
   groupAt,
   MAGIC,
+  PAGE,
   REPEATED,
   type TopColumn,
 } from "./footer.ts";
 import { asBytes } from "./legacy-types.ts";
-import { type ThriftStruct, thrift } from "./thrift.ts";
+import { ThriftReader, type ThriftStruct, thrift } from "./thrift.ts";
 
 export class GroupReader {
   readonly #file: PlainFile;
@@ -86,4 +89,31 @@ export function encodeGroupFooter(
 ): Uint8Array {
   const groups = rows === 0 ? [] : [groupAt(MAGIC.length, rows, columns)];
   return encodeFooter(head.with({ [FILE.rows]: thrift.i64(rows), [FILE.groups]: thrift.structs(groups) }));
+}
+
+/** Each kind of page header begins with the number of its values. */
+const VALUES = 1;
+
+/**
+ * Checks the pages of a column chunk before they are decoded. parquet-wasm does not verify checksums.
+ *
+ * @throws Error that describes the problem
+ */
+function checkPages({ column, bytes }: Chunk, name: string): void {
+  const fault = (why: string): Error => new Error(`column ${JSON.stringify(name)} is damaged: ${why}`);
+  const expected = countOf(column, COLUMN.values);
+  const reader = new ThriftReader(bytes);
+  let values = 0;
+  while (values < expected && reader.at < bytes.length) {
+    const header = reader.struct();
+    const end = reader.at + countOf(header, PAGE.bytes);
+    if (end > bytes.length) throw fault("a page is longer than its column chunk");
+    const checksum = header.number(PAGE.checksum);
+    if (checksum !== undefined && crc32(bytes.subarray(reader.at, end)) !== checksum >>> 0)
+      throw fault("a page does not match its checksum");
+    const data = header.struct(PAGE.data) ?? header.struct(PAGE.dataV2);
+    if (data !== undefined) values += countOf(data, VALUES);
+    reader.at = end;
+  }
+  if (values !== expected) throw fault(`its pages have ${values} values instead of ${expected}`);
 }

@@ -1,8 +1,8 @@
 /** One file of a table in any format: its columns, and its rows as those of a schema. */
 import { messageOf } from "@khonsu/core/errors";
+import { emptyBatch, readMessages, type StreamMessage } from "@khonsu/core/values";
 import { Field, type RecordBatch } from "apache-arrow";
 import { messagesOfFile, messagesOfStream } from "../arrow/arrow-messages.ts";
-import { batchesOf } from "../arrow/arrow-read.ts";
 import { FileError } from "../file-error.ts";
 import { parquetBatches } from "../parquet/parquet-read.ts";
 import type { FindLayout, Pool } from "../text/layout.ts";
@@ -116,4 +116,22 @@ function readParquet(input: Input, options: ColumnarOptions) {
     // The input was already read, and counted, when the temporary copy was made.
     yield* parquetBatches(file, input.path === undefined ? { ...options, onRead: undefined } : options);
   });
+}
+
+/**
+ * Converts the checked messages of an Arrow IPC stream or file to batches, one at a time.
+ *
+ * @returns at least one batch; it is empty if there are no rows
+ * @throws KhonsuError for data that core cannot hold; Error that describes the problem
+ */
+async function* batchesOf(
+  messages: AsyncIterable<StreamMessage>,
+): AsyncGenerator<RecordBatch, void, undefined> {
+  const { schema, batches } = await readMessages(messages);
+  let isEmpty = true;
+  for await (const batch of batches) {
+    isEmpty = false;
+    yield batch;
+  }
+  if (isEmpty) yield emptyBatch(schema);
 }

@@ -4,16 +4,18 @@
  * cell that does not fit is an error.
  */
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { type RecordBatch, Schema } from "apache-arrow";
+import { DataType, type RecordBatch, Schema, Type } from "apache-arrow";
 import { FileError } from "../file-error.ts";
 import type { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";
 import { checkEncoding, otherEncoding, toUtf8 } from "./encoding.ts";
+import { FixedColumn } from "./fixed-column.ts";
 import type { FindLayout, Layout } from "./layout.ts";
-import { newColumn } from "./new-column.ts";
+import { PlainColumn } from "./plain-column.ts";
 import { planColumns } from "./plan-columns.ts";
 import { Replay } from "./replay.ts";
 import { EncodingFault, RowFault, scanBlocks } from "./scanner.ts";
+import { TextColumn } from "./text-column.ts";
 import type { TextOptions, TextSource } from "./text-options.ts";
 
 interface Findings {
@@ -213,4 +215,26 @@ async function* convert(
   if (rows !== undefined && done + gathered < rows)
     throw new RowFault(0, "the file shrank while it was read");
   if (gathered > 0 || done === 0) yield finish();
+}
+
+const FIXED = new Set([
+  Type.Bool,
+  Type.Int,
+  Type.Float,
+  Type.Decimal,
+  Type.Date,
+  Type.Time,
+  Type.Timestamp,
+  Type.Duration,
+]);
+
+/**
+ * Chooses the builder for a column by its type.
+ *
+ * @param capacity the maximum number of rows
+ */
+export function newColumn(plan: ColumnPlan, capacity: number): ColumnBuilder {
+  const { type } = plan.field;
+  if (DataType.isUtf8(type) || DataType.isLargeUtf8(type)) return new TextColumn(plan, capacity);
+  return FIXED.has(type.typeId) ? new FixedColumn(plan, capacity) : new PlainColumn(plan, capacity);
 }

@@ -3,8 +3,9 @@
  * is in `catalog/`. Clients prepare statements, begin transactions and cancel through actions.
  */
 import { create, isMessage, toBinary } from "@bufbuild/protobuf";
-import type { RecordBatch, Schema } from "apache-arrow";
-import { invalid, unsupported } from "../flight-error.ts";
+import { toRecordBatch } from "@khonsu/core/values";
+import { type RecordBatch, Schema, Table } from "apache-arrow";
+import { FlightError, invalid, unsupported } from "../flight-error.ts";
 import type { Descriptor, Flight, FlightAction, FlightCall, Rows, SentRows } from "../flight-source.ts";
 import * as pb from "../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import {
@@ -21,7 +22,6 @@ import { commandOf, isSqlCommand, packed } from "./commands.ts";
 import { HandleRegistry, type OnConnection } from "./handle-registry.ts";
 import { OpenResult } from "./open-result.ts";
 import { isAdbc, OpenTransaction, openTransactionsOf } from "./open-transaction.ts";
-import { NO_COLUMNS, parametersOf, withinBytes } from "./parameters.ts";
 import { PreparedStatement } from "./prepared-statement.ts";
 import { SqlSessions } from "./sql-sessions.ts";
 
@@ -251,3 +251,25 @@ const IF_PRESENT: { readonly [option: number]: IngestTarget["ifPresent"] } = {
   [IfExists.APPEND]: "append",
   [IfExists.REPLACE]: "replace",
 };
+
+const NO_COLUMNS = new Schema([]);
+
+/**
+ * Reads to the end of the stream, so that a partial request never runs.
+ *
+ * @returns undefined if there are no columns, which is how clients send no parameters
+ * @throws FlightError `KHONSU_FRAME_TOO_LARGE`
+ */
+async function parametersOf(rows: SentRows, bytesMax: number): Promise<RecordBatch | undefined> {
+  const { schema } = rows;
+  const all: RecordBatch[] = [];
+  for await (const batch of withinBytes(rows, bytesMax)) all.push(batch);
+  return schema.fields.length === 0 ? undefined : toRecordBatch(new Table(schema, all));
+}
+
+/** The batches, which throw FlightError `KHONSU_FRAME_TOO_LARGE` once the client has sent more bytes. */
+function withinBytes(rows: SentRows, bytesMax: number): AsyncIterable<RecordBatch> {
+  const message = `Cannot take more than ${bytesMax} bytes of rows at a time: send them in parts, which append to the table`;
+  rows.limitTo?.(bytesMax, () => new FlightError("KHONSU_FRAME_TOO_LARGE", message));
+  return rows.batches;
+}

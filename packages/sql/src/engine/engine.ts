@@ -7,9 +7,9 @@ import { randomBytes } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { SqlError } from "../sql-error.ts";
-import { errorOf } from "./fault-error.ts";
-import type { FromEngine, RequestKind, Requests, Responses, ToEngine } from "./protocol.ts";
+import { SqlError, type SqlErrorCode } from "../sql-error.ts";
+import { ColumnNotLoaded, NOT_LOADED } from "./column-not-loaded.ts";
+import type { Fault, FromEngine, RequestKind, Requests, Responses, ToEngine } from "./protocol.ts";
 
 /** The engine runs a query in each thread of Node's pool. */
 const QUERIES_MAX = 64;
@@ -171,4 +171,29 @@ function failed(cause: Error): SqlError {
 
 export function aborted(signal: AbortSignal): SqlError {
   return new SqlError("KHONSU_ABORTED", "The statement was cancelled", { cause: signal.reason });
+}
+
+/** The error code for each of the engine's error classes. All others mean an invalid statement. */
+const CODES: Readonly<Record<string, SqlErrorCode>> = {
+  "Out of Memory": "KHONSU_SQL_TOO_LARGE",
+  "Not implemented": "KHONSU_SQL_UNSUPPORTED",
+  Permission: "KHONSU_SQL_UNSUPPORTED",
+  INTERRUPT: "KHONSU_ABORTED",
+  Absent: "KHONSU_SQL_ENGINE_ABSENT",
+  Unsupported: "KHONSU_SQL_UNSUPPORTED",
+  Fault: "KHONSU_SQL_ENGINE_FAILED",
+  INTERNAL: "KHONSU_SQL_ENGINE_FAILED",
+};
+
+/** Converts the engine's errors to those of this package. */
+export function errorOf({ type, message, position }: Fault): SqlError {
+  if (message.includes(NOT_LOADED)) return new ColumnNotLoaded();
+  if (message.startsWith("memory exhausted") || message.startsWith("Max expression depth"))
+    return new SqlError("KHONSU_SQL_TOO_LARGE", "The statement is nested too deeply", { position });
+  // The other lines suggest settings of the engine, which users cannot change.
+  const isMemory = type === "Out of Memory";
+  const what = isMemory
+    ? `The statement needs more memory than it may use: ${message.split("\n")[0]}`
+    : message;
+  return new SqlError(CODES[type] ?? "KHONSU_SQL_INVALID", what, { position });
 }
