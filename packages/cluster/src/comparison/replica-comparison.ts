@@ -65,7 +65,6 @@ export class ReplicaComparison {
   readonly #options: ReplicaComparisonOptions;
   readonly #timer: BackgroundTimer;
   readonly #shards = new WeakMap<ShardReplica, { slices: number; readonly differing: Set<number> }>();
-  #isClosed = false;
 
   constructor(options: ReplicaComparisonOptions) {
     this.#options = options;
@@ -74,7 +73,6 @@ export class ReplicaComparison {
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#timer.close();
   }
 
@@ -104,7 +102,7 @@ export class ReplicaComparison {
       await this.#pause(roundMs);
       for (const replica of node.replicas) {
         await this.#compareShard(replica).catch((error) => {
-          if (!this.#isClosed) onProblem(replica.log.shard, error);
+          if (!this.#timer.isClosed) onProblem(replica.log.shard, error);
         });
       }
     }
@@ -186,6 +184,6 @@ export class ReplicaComparison {
 
   readonly #nextTurn = async (): Promise<void> => {
     await pause(this.#options.runtime, SLICE_PAUSE_MS);
-    if (this.#isClosed) throw new Error("The node is closed");
+    if (this.#timer.isClosed) throw new Error("The node is closed");
   };
 }

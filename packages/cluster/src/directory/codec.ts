@@ -2,23 +2,16 @@
  * Encodes and decodes the directory's state, commands, requests and responses (proto/khonsu/directory/v1).
  * Unknown fields are errors.
  */
-import { messageOf } from "@khonsu/core/errors";
-import { ClusterError } from "../errors.ts";
 import { Command, State } from "../gen/directory/directory.ts";
 import { Request, Response } from "../gen/directory/request.ts";
-import { type Codec, decode, encode } from "../wire/fields.ts";
+import { type Codec, decodeSent, encode } from "../wire/fields.ts";
 import type { DirectoryCommand } from "./command.ts";
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import type { DirectoryState } from "./state.ts";
 
 /** Every decoder throws ClusterError `KHONSU_DIRECTORY_MALFORMED`, and nothing else. */
 function decoding<T>(what: string, codec: Codec<T>, bytes: Uint8Array): T {
-  try {
-    return decode(codec, bytes);
-  } catch (cause) {
-    const text = `Cannot decode ${bytes.length} bytes as a directory ${what}: ${messageOf(cause)}`;
-    throw new ClusterError("KHONSU_DIRECTORY_MALFORMED", text, { cause });
-  }
+  return decodeSent(`a directory ${what}`, codec, bytes, "KHONSU_DIRECTORY_MALFORMED");
 }
 
 export function encodeState(value: DirectoryState): Uint8Array {

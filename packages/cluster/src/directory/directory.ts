@@ -39,7 +39,6 @@ export class Directory {
   readonly #listeners = new Set<(state: DirectoryState) => void>();
   #state: DirectoryState | undefined = undefined;
   #consensus: Consensus | undefined = undefined;
-  #isClosed = false;
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
@@ -103,7 +102,7 @@ export class Directory {
         last = error;
       }
       await pause(runtime, jittered(runtime, 100));
-    } while (runtime.now() < deadline && !this.#isClosed);
+    } while (runtime.now() < deadline && !this.#timer.isClosed);
     throw unavailable(last);
   }
 
@@ -150,7 +149,6 @@ export class Directory {
 
   /** Stops polling other nodes. */
   close(): void {
-    this.#isClosed = true;
     this.#timer.close();
   }
 

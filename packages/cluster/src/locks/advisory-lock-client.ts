@@ -4,6 +4,8 @@
  * so that a transaction never holds one lock while it waits for another. If no lock is granted, the next
  * attempt starts anyway (TX-33).
  */
+
+import { KEY_LENGTH_MAX } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
@@ -14,9 +16,6 @@ import {
   DEFAULT_LOCK_LIMITS,
   type Footprint,
 } from "./advisory-locks.ts";
-
-/** The maximum key length, in UTF-16 code units. */
-const KEY_LENGTH_MAX = 4096;
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
 const RENEW_MS = 200;

@@ -35,7 +35,6 @@ export class MigrationRunner {
   /** Undefined unless this node has led the source shard since its last round. */
   #progress: MigrationProgress | undefined;
   #isRunning = false;
-  #isClosed = false;
 
   constructor(options: MigrationRunnerOptions) {
     this.#options = options;
@@ -46,7 +45,6 @@ export class MigrationRunner {
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#timer.close();
     this.#stallTimer.close();
   }
@@ -84,7 +82,7 @@ export class MigrationRunner {
    */
   #look(): void {
     const { roundMs, runtime } = this.#options;
-    if (this.#isRunning || this.#isClosed || this.#inProgress() === undefined) return;
+    if (this.#isRunning || this.#timer.isClosed || this.#inProgress() === undefined) return;
     this.#isRunning = true;
     this.#timer.set(jittered(runtime, 2 * roundMs), () => {
       void this.#run().finally(() => {
@@ -96,13 +94,13 @@ export class MigrationRunner {
 
   async #run(): Promise<void> {
     const migration = this.#inProgress();
-    if (this.#isClosed || migration === undefined) return;
+    if (this.#timer.isClosed || migration === undefined) return;
     try {
       await this.#advance(migration);
     } catch (error) {
       this.#progress?.fail(error);
       // Another leader may have ended the migration meanwhile, and its target shard may be removed.
-      const isOpen = !this.#isClosed && this.#inProgress()?.number === migration.number;
+      const isOpen = !this.#timer.isClosed && this.#inProgress()?.number === migration.number;
       if (isOpen && this.#isLeading(migration)) this.#options.onProblem(migration.source, error);
     }
   }
@@ -130,7 +128,7 @@ export class MigrationRunner {
       const { isCancelled: is, inFlight } = migrationsOf(directory.state!);
       return inFlight?.number !== number || (is && !isGiven());
     };
-    const isOver = () => this.#isClosed || !this.#isLeading(migration) || isCancelled();
+    const isOver = () => this.#timer.isClosed || !this.#isLeading(migration) || isCancelled();
     const { pieceBytes } = this.#options;
     const options = { source: replica, layout, shards: node.router, runtime, pieceBytes, isOver, onProgress };
     if (await copyKeys(options)) {

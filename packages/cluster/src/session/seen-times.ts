@@ -2,7 +2,7 @@
  * The timestamp up to which a session has seen each shard. Later transactions see at least as much, including
  * stale reads (TX-36).
  */
-import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import type { ReadResponse } from "./first-reads.ts";
 
 /**
@@ -11,15 +11,13 @@ import type { ReadResponse } from "./first-reads.ts";
  */
 export type SessionPosition = Readonly<Record<number, CommitTimestamp>>;
 
-const BEGINNING = 0 as CommitTimestamp;
-
 export class SeenTimes {
   readonly #byShard = new Map<number, CommitTimestamp>();
   /** The timestamp that was seen in every shard. */
-  #everywhere = BEGINNING;
+  #everywhere = BEFORE_ANY;
 
   of(shard: number): CommitTimestamp {
-    return later(this.#byShard.get(shard) ?? BEGINNING, this.#everywhere);
+    return later(this.#byShard.get(shard) ?? BEFORE_ANY, this.#everywhere);
   }
 
   note(shard: number, timestamp: CommitTimestamp): void {
@@ -36,7 +34,7 @@ export class SeenTimes {
    */
   noteResponse(shard: number, { at, entries, ranges, rows = [] }: ReadResponse): void {
     const isVersions = ranges.length + rows.length === 0 && entries.every(({ version }) => version > 0);
-    const newest = entries.reduce((latest, { version }) => later(latest, version), BEGINNING);
+    const newest = entries.reduce((latest, { version }) => later(latest, version), BEFORE_ANY);
     this.note(shard, isVersions ? newest : at);
   }
 

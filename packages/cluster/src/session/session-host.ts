@@ -4,7 +4,7 @@
  */
 
 import type { Runtime, TransactionOptions } from "@khonsu/core";
-import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { type AbortScope, checkIsolation, DEFAULT_POLICY, mergePolicy } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
 import { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
@@ -63,7 +63,6 @@ export interface ClusterTransactionOptions extends TransactionOptions {
 const SNAPSHOT_AGE_MS = 1000;
 /** After this many failed validations, the reads of a strict reader are certified like those of a writer. */
 const VALIDATIONS_MAX = 3;
-const BEGINNING = 0 as CommitTimestamp;
 const CONSISTENCIES: readonly Consistency[] = ["strict", "snapshot", "available"];
 
 /** How the earlier attempts of the same `transact` ended. */
@@ -84,7 +83,7 @@ export class SessionHost implements ClusterHost, CommitHost {
   readonly advisoryLocks: AdvisoryLockTable;
   readonly connection: ConnectionState | undefined;
   /** The largest timestamp that this session has seen. */
-  observed = BEGINNING;
+  observed = BEFORE_ANY;
   readonly seen = new SeenTimes();
   readonly #name: string;
   #transactions = 0;
@@ -123,7 +122,7 @@ export class SessionHost implements ClusterHost, CommitHost {
       isReadOnly: readOnly || consistency !== "strict",
       policy: mergePolicy(DEFAULT_POLICY, options),
       observed: this.observed,
-      since: isSnapshot || former.wasTooOld ? this.clock.before(SNAPSHOT_AGE_MS) : BEGINNING,
+      since: isSnapshot || former.wasTooOld ? this.clock.before(SNAPSHOT_AGE_MS) : BEFORE_ANY,
       isManaged,
       certifiesReads: former.restarts >= VALIDATIONS_MAX,
     });

@@ -2,7 +2,7 @@
  * The part of a shard's state that says which keys it owns, and the progress of a key migration from or to it
  * (docs/internals/spec/key-migration.md). Like all of the state, it follows from the log alone.
  */
-import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { KeyMap } from "../placement/key-map.ts";
 import { isWithin } from "../placement/span-table.ts";
 import { epochIn, type KeyLayout, type KeyMigration, type Span } from "../ports/key-layout.ts";
@@ -221,7 +221,7 @@ export class ShardMigration {
         incoming === undefined || migrationOf(incoming).number < migration || incoming.attempt < attempt;
       if (!isLater || layout?.migrations.at(-1)?.number !== migration) return false;
       const before = { ...layout, migrations: layout.migrations.slice(0, -1) };
-      const next = { layout, attempt, pieces: 1, upTo: upTo ?? START };
+      const next = { layout, attempt, pieces: 1, upTo: upTo ?? BEFORE_ANY };
       this.#update({ ...this.#state, layout: before, incoming: next });
       return true;
     }
@@ -290,5 +290,3 @@ export class ShardMigration {
         : { keys: new KeyMap(closing.layout), spans: migrationOf(closing).spans };
   }
 }
-
-const START = 0 as CommitTimestamp;

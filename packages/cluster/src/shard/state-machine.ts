@@ -16,7 +16,7 @@ import {
   TransactionMap,
   type Vote,
 } from "@khonsu/2pc";
-import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { Steps } from "@khonsu/core/tables";
 import { ClusterError, violated } from "../errors.ts";
 import {
@@ -139,7 +139,6 @@ const PACKING: Packing<Commitment> = {
   unpack: (timestamp) => ({ timestamp: timestamp as CommitTimestamp, ignored: [] }),
 };
 
-const START = 0 as CommitTimestamp;
 const NOTHING: Applied = { status: undefined, installed: undefined };
 
 export class ShardStateMachine {
@@ -169,15 +168,15 @@ export class ShardStateMachine {
       throw new ClusterError("KHONSU_CHECKPOINT_CORRUPT", message);
     }
     this.shard = shard;
-    this.#clock = checkpoint?.clock ?? START;
+    this.#clock = checkpoint?.clock ?? BEFORE_ANY;
     this.#featureVersion = checkpoint?.featureVersion ?? MERGE_VERSION;
     this.#fragments = new Fragments(checkpoint?.fragments);
     this.uploads = new Uploads(checkpoint?.uploads);
-    this.versions = versions ?? new Versions(START);
+    this.versions = versions ?? new Versions(BEFORE_ANY);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
     this.versions.freesChunks = this.#featureVersion >= HELD_ROWS_VERSION;
     this.migration = new ShardMigration(shard, checkpoint?.migration);
-    this.versions.restored(checkpoint?.gcFloor ?? START, this.#clock, this.migration.ownership());
+    this.versions.restored(checkpoint?.gcFloor ?? BEFORE_ANY, this.#clock, this.migration.ownership());
     this.#table = new OutcomeTable(
       shard,
       (request, _, votes) => this.#certify(request, votes),

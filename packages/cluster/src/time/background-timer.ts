@@ -20,6 +20,10 @@ export class BackgroundTimer {
     this.#runtime = runtime;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   get isSet(): boolean {
     return this.#cancel !== undefined;
   }

@@ -41,7 +41,7 @@ export type Fields<T> = { readonly [K in keyof T]-?: Field<T[K]> };
  * meets a frozen list becomes slow for all lists.
  */
 export const NO_ITEMS: readonly never[] = [];
-const NO_BYTES: Uint8Array = new Uint8Array();
+export const NO_BYTES: Uint8Array = new Uint8Array();
 
 /** Branded numbers such as `Slot` are plain numbers to a codec. */
 export function uint<T extends number = number>(number: number): Field<T> {

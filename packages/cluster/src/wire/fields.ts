@@ -2,20 +2,19 @@
  * Encodes and decodes whole messages, and has the functions that the codecs in `gen/` call.
  * tools/codec-generator generates those from `proto/khonsu`. They reject all that they do not know (WIRE-11).
  */
-import { ClusterError } from "../errors.ts";
+
+import { KEY_LENGTH_MAX } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
+import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import { type Codec, NO_ITEMS } from "./codec.ts";
 import { WireReader } from "./wire-reader.ts";
 import { WireWriter } from "./wire-writer.ts";
 
 export type { CommitTimestamp } from "@khonsu/core/isolation";
-export { append, type Codec, NO_ITEMS, writeNested, writeWithRows } from "./codec.ts";
+export { append, type Codec, NO_BYTES, NO_ITEMS, writeNested, writeWithRows } from "./codec.ts";
 
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-export const NO_BYTES: Uint8Array = new Uint8Array();
-
-/** The maximum key length, in UTF-16 code units, as in `@khonsu/core`. */
-const KEY_LENGTH_MAX = 4096;
 /** A writer that has grown beyond this many bytes is not kept. */
 const KEPT_BYTES_MAX = 256 * 1024;
 
@@ -45,15 +44,20 @@ export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
  * Like `decode`, for bytes that came over a network: every error has the same code.
  *
  * @param what the kind of message that is expected, for errors
- * @throws ClusterError `KHONSU_REQUEST_MALFORMED`; nothing else
+ * @throws ClusterError with `code`; nothing else
  */
-export function decodeSent<T>(what: string, codec: Codec<T>, bytes: Uint8Array): T {
+export function decodeSent<T>(
+  what: string,
+  codec: Codec<T>,
+  bytes: Uint8Array,
+  code: ClusterErrorCode = "KHONSU_REQUEST_MALFORMED",
+): T {
   try {
     return decode(codec, bytes);
   } catch (cause) {
-    const why = cause instanceof Error ? `: ${cause.message}` : "";
-    const message = `Cannot decode ${bytes.length} bytes as ${what}${why}`;
-    throw new ClusterError("KHONSU_REQUEST_MALFORMED", message, { cause });
+    throw new ClusterError(code, `Cannot decode ${bytes.length} bytes as ${what}: ${messageOf(cause)}`, {
+      cause,
+    });
   }
 }
 

@@ -32,7 +32,6 @@ export class LeaderSurvey {
   /** According to the runtime's clock. */
   #lookedAt = Number.NEGATIVE_INFINITY;
   #isRunning = false;
-  #isClosed = false;
   /** The first shard of the next round, counted among those without a replica here. */
   #next = 0;
 
@@ -45,7 +44,7 @@ export class LeaderSurvey {
   /** The leader of a shard without a replica here; undefined until it is known. */
   leaderOf(shard: number): number | undefined {
     this.#lookedAt = this.#options.runtime.now();
-    if (!this.#isRunning && !this.#isClosed) {
+    if (!this.#isRunning && !this.#timer.isClosed) {
       this.#isRunning = true;
       void this.#round();
     }
@@ -54,14 +53,13 @@ export class LeaderSurvey {
 
   /** Stops querying. */
   close(): void {
-    this.#isClosed = true;
     this.#timer.close();
   }
 
   async #round(): Promise<void> {
     const { directory, runtime } = this.#options;
     if (directory.state !== undefined) await this.#call(directory.state);
-    this.#isRunning = !this.#isClosed && runtime.now() - this.#lookedAt < LOOKED_AT_MS;
+    this.#isRunning = !this.#timer.isClosed && runtime.now() - this.#lookedAt < LOOKED_AT_MS;
     if (this.#isRunning) this.#timer.set(EVERY_MS, () => void this.#round());
     else this.#leaders.clear();
   }

@@ -64,7 +64,6 @@ export class Mover {
     | undefined;
   /** How many consecutive rounds have found nothing to do. */
   #quietRounds = 0;
-  #isClosed = false;
 
   constructor(options: MoverOptions) {
     this.#options = options;
@@ -81,7 +80,6 @@ export class Mover {
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#timer.close();
   }
 
@@ -133,7 +131,7 @@ export class Mover {
   }
 
   async #advance(group: number): Promise<Advance> {
-    for (let step = 0; step < STEPS_MAX && !this.#isClosed; step++) {
+    for (let step = 0; step < STEPS_MAX && !this.#timer.isClosed; step++) {
       const state = this.#options.directory.state!;
       const record = state.groups.get(group);
       if (record?.move === undefined) return {};
