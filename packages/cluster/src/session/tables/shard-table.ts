@@ -89,6 +89,7 @@ export class ShardTable implements TableAccess {
     return -1;
   }
 
+  /** An operation looks up one key only, so later attempts find its result under a fixed name. */
   find(key: KeyValue): CellRow | undefined {
     const { keyColumn, schema } = this.table;
     const found = this.#operation.awaited("row", () =>
