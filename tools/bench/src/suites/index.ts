@@ -42,7 +42,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   flight: suite(flight, 3, 1),
   smallbank: suite(smallBank, 7, 3),
   ycsb: suite(ycsb, 12, 5),
-  cluster: suite(cluster, 13, 4.5),
+  cluster: suite(cluster, 20, 4.5),
   split: suite(split, 5, 1),
   "split-keys": suite(splitKeys, 5, 1),
   failover: {
