@@ -18,7 +18,7 @@ export {
   type KhonsuErrorOptions,
 } from "./errors.ts";
 export { batchForIpc } from "./ipc/ipc-input.ts";
-export type { IsolationLevel } from "./isolation/active-transaction.ts";
+export type { IsolationLevel } from "./isolation/open-transactions.ts";
 export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./isolation/timestamp.ts";
 export { checkKey, KEY_LENGTH_MAX, type KeySelection, toRange } from "./key.ts";
 export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";

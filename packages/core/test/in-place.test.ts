@@ -177,6 +177,30 @@ test("batches, snapshots, watch events and a storage's tables keep their rows", 
   );
 });
 
+test("`readTable` combines the chunks only of rows that it has returned many times", async () => {
+  await using db = await Khonsu.open();
+  const model = Array.from({ length: 10_000 }, (_, id) => item(id));
+  await db.transact((tx) => tx.write("t", Item.toBatch(model)));
+  const change = (id: number) => {
+    model[id] = { ...item(id), price: -1, name: "changed" };
+    return db.transact((tx) => tx.table("t", Item).upsert(model[id]!));
+  };
+  const read = () => db.transact((tx) => tx.readTable("t")!.batches);
+  for (let id = 0; id < 20; id++) {
+    await change(id * 500);
+    for (let i = 0; i < 3; i++) expect(await read()).toHaveLength(3);
+  }
+  const [chunks, expected] = [await read(), shown(model)];
+  for (let i = 0; i < 10; i++) await read();
+  const combined = await read();
+  expect(combined).toHaveLength(1);
+
+  await change(7);
+  expect(await read()).toHaveLength(3);
+  expect(shown(rowsOf(await read()))).toBe(shown(model));
+  for (const batches of [chunks, combined]) expect(shown(rowsOf(batches))).toBe(expected);
+});
+
 test("a full read copies the changed column and reuses the others", async () => {
   await using db = await Khonsu.open();
   const given = Item.toBatch(Array.from({ length: 10_000 }, (_, id) => item(id)));

@@ -210,7 +210,7 @@ const mutants: readonly Mutant[] = [
     name: "rw-3-deleted-row-id-trusted",
     profile: "test/keyed-table.test.ts",
     description: "A resolved write goes to the id of a row that has been deleted.",
-    file: source("engine/resolve-changes.ts"),
+    file: source("engine/table-write.ts"),
     search: "table.rows.deletions !== buffer.deletionsSeen;",
     replace: "false;",
   },

@@ -30,14 +30,14 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-6-change-record-not-checked",
     description: "A change record is not checked against a unique index.",
-    file: core("engine/resolve-changes.ts"),
+    file: core("engine/table-write.ts"),
     search: "checkUnique(table, table.indexes[number]!, rows);",
     replace: "continue;",
   },
   {
     name: "tb-6-nulls-collide",
     description: "Two nulls violate a unique index.",
-    file: core("engine/resolve-changes.ts"),
+    file: core("engine/table-write.ts"),
     search: "const key = layout.keyOf(cells, others);",
     replace: "const key = layout.keyOf(cells, others) ?? 0;",
   },

@@ -19,10 +19,10 @@ import { keyColumnIndex, keysReader } from "../table/key-column.ts";
 import { planTableChange, type TableChange, type TablePlan } from "../table/table-change.ts";
 import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
 import type { Derivation, OldRow } from "./history-segment.ts";
-import { resolveChanges } from "./resolve-changes.ts";
 import { NO_SAVEPOINTS, RowBuffer } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
+import { resolveChanges } from "./table-write.ts";
 import {
   batchesOfContents,
   batchOfContents,

@@ -35,7 +35,7 @@ export function batchesOfContents(contents: Contents): readonly RecordBatch[] {
 }
 
 export function arrowTableOf(contents: Contents): ArrowTable {
-  const batches = batchesOfContents(contents);
+  const batches = contents instanceof RowStore ? contents.batchesToScan() : batchesOfContents(contents);
   return new ArrowTable(batches[0]!.schema, [...batches]);
 }
 

@@ -16,9 +16,10 @@
  * concurrent with it, so the same structure cannot recur. As in the theorem, only the transaction that
  * installed the very next version counts as the one that has overwritten a read.
  */
-import type { ActiveTransaction } from "./active-transaction.ts";
+
 import { type CommitConflict, conflictOn } from "./commit-conflict.ts";
 import { NONE } from "./growing-list.ts";
+import type { ActiveTransaction } from "./open-transactions.ts";
 import type { RangeRead, RangeTracker } from "./range-tracker.ts";
 import type { OverwriterVisitor, RowTracker } from "./row-tracker.ts";
 import type { WriteEntry } from "./write-set.ts";

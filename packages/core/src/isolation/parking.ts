@@ -4,8 +4,9 @@
  * that it has read, and pins them, so that the store keeps those of absent keys. A transaction is parked in
  * the same synchronous step that finds its reads current, so it cannot miss a change.
  */
-import type { ActiveTransaction } from "./active-transaction.ts";
+
 import { type Interval, IntervalTree } from "./interval-tree.ts";
+import type { ActiveTransaction } from "./open-transactions.ts";
 import type { VersionChain } from "./version-chain.ts";
 
 export interface Parked {

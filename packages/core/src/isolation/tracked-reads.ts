@@ -2,8 +2,7 @@
  * Transaction reads for each isolation level. Each read finds the visible version and records it, so that the
  * commit can check whether it is still the newest.
  */
-import type { ActiveTransaction } from "./active-transaction.ts";
-import type { OpenTransactions } from "./open-transactions.ts";
+import type { ActiveTransaction, OpenTransactions } from "./open-transactions.ts";
 import type { KeyRange } from "./predicate.ts";
 import type { RangeRead } from "./range-tracker.ts";
 import { ReadSet } from "./read-set.ts";

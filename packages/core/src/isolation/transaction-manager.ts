@@ -10,9 +10,9 @@
  *   conflicts between writes.
  */
 import { isKhonsuError } from "../errors.ts";
-import type { ActiveTransaction } from "./active-transaction.ts";
 import { CommitConflict } from "./commit-conflict.ts";
 import { areReadsCurrent, dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-structure.ts";
+import type { ActiveTransaction } from "./open-transactions.ts";
 import { OpenTransactions } from "./open-transactions.ts";
 import { type Parked, ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";

@@ -5,9 +5,9 @@
  * entries of the write set (IS-3). The invariants are in docs/internals/spec/isolation.md.
  */
 import { KhonsuError } from "../errors.ts";
-import type { ActiveTransaction } from "./active-transaction.ts";
 import { CommitConflict, writeConflict } from "./commit-conflict.ts";
 import { firstOutdatedRead } from "./dangerous-structure.ts";
+import type { ActiveTransaction } from "./open-transactions.ts";
 import { contains } from "./predicate.ts";
 import type { RangeTracker } from "./range-tracker.ts";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";

@@ -6,7 +6,7 @@
 
 import { definitionOf, type Value } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
-import type { ActiveTransaction } from "../isolation/active-transaction.ts";
+import type { ActiveTransaction } from "../isolation/open-transactions.ts";
 import { type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import { commitWithinResolver } from "../isolation/write-validation.ts";
 import { StoreHost } from "../store/store-host.ts";

@@ -17,7 +17,7 @@ import { Table } from "../engine/table.ts";
 import { completeRow, entryOf, type Found, keyOf, type TableReader } from "../engine/table-reader.ts";
 import { TableReads } from "../engine/table-reads.ts";
 import { isTableBy, tableBy, type Value } from "../engine/value.ts";
-import type { DeferredRead } from "../isolation/active-transaction.ts";
+import type { DeferredRead } from "../isolation/open-transactions.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { ANY_COMMIT } from "../isolation/write-validation.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";

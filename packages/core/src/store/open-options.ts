@@ -1,5 +1,5 @@
 /** The options of `Khonsu.open`. */
-import type { IsolationLevel } from "../isolation/active-transaction.ts";
+import type { IsolationLevel } from "../isolation/open-transactions.ts";
 import type { VersionStore } from "../isolation/version-store.ts";
 import type { Runtime } from "../runtime.ts";
 import type { LoadProgress, Storage } from "../storage/storage.ts";

@@ -5,8 +5,8 @@
 
 import { definitionOf, type Value } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
-import type { ActiveTransaction, IsolationLevel } from "../isolation/active-transaction.ts";
 import { CommitConflict } from "../isolation/commit-conflict.ts";
+import type { ActiveTransaction, IsolationLevel } from "../isolation/open-transactions.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
 import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";

@@ -113,7 +113,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /**
-   * Like `read`, but returns the chunks as an Arrow table without combining them.
+   * Like `read`, but returns the chunks as an Arrow table without combining them. Only a table that was
+   * changed by row, and then read many times without a change, is combined.
    *
    * @example
    * ```ts

@@ -3,10 +3,10 @@
  * policy, and conflicts separately (RW-3, RW-4 in docs/internals/spec/isolation.md).
  */
 import { Draft } from "../engine/draft.ts";
-import { canChangeInPlace, rowsWithChanges, writeInPlace } from "../engine/resolve-changes.ts";
 import { type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
+import { canChangeInPlace, rowsWithChanges, writeInPlace } from "../engine/table-write.ts";
 import { type Contents, contentsOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";

@@ -7,9 +7,9 @@
 import type { RecordBatch } from "apache-arrow";
 import { addsDuplicate, checkUniqueKeys, isBulk } from "../engine/batch-rows.ts";
 import { bufferOf, Draft } from "../engine/draft.ts";
-import { canChangeInPlace, writeInPlace } from "../engine/resolve-changes.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
+import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
 import { NEWEST, type PlainValue, type Value } from "../engine/value.ts";
 import type { Outcome } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";

@@ -1,7 +1,7 @@
 /** The options of a transaction, a scan and a write, and their validation. */
 
 import { KhonsuError } from "../errors.ts";
-import type { IsolationLevel } from "../isolation/active-transaction.ts";
+import type { IsolationLevel } from "../isolation/open-transactions.ts";
 import type { KeyRange } from "../isolation/predicate.ts";
 import { refuseUnknownBounds, toRange } from "../key.ts";
 import { warnOfUnknownOptions } from "../unknown-options.ts";

@@ -7,7 +7,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { HiddenRuns } from "../engine/hidden-runs.ts";
 import type { RowIndex } from "../engine/indexes/row-index.ts";
 import type { Value } from "../engine/value.ts";
-import type { ActiveTransaction } from "../isolation/active-transaction.ts";
+import type { ActiveTransaction } from "../isolation/open-transactions.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
 import { WriteSet } from "../isolation/write-set.ts";

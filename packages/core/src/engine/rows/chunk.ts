@@ -227,7 +227,7 @@ export class Chunk {
     const copy = column.copy(this.#size, this.#capacity);
     if (!column.isShared || this.numRows === this.#size || isNumeric(column.type)) return copy;
     const isUsed = new Uint8Array(this.#size);
-    for (const slot of this.#slots!) if (slot >= 0) isUsed[slot] = 1;
+    for (const offset of this.offsets()) isUsed[this.slotOf(offset)] = 1;
     for (let slot = 0; slot < isUsed.length; slot++) if (isUsed[slot] === 0) copy.release(slot);
     return copy;
   }

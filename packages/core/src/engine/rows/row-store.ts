@@ -25,6 +25,7 @@ export const ROW_IDS_MAX = 2 ** 30;
 const BITS = CHUNK_BITS;
 /** For each chunk, whose written columns are converted to Arrow as a whole. */
 const GATHERED_ROWS_MIN = 1024;
+const REPEATED_SCANS_MAX = 8;
 const PREFETCHED_ROWS_MIN = 4096;
 /** So many rows are requested together. */
 export const PREFETCHED_ROWS_MAX = 32;
@@ -53,6 +54,7 @@ export class RowStore implements Model {
   #columns: (Data | undefined)[] | undefined = undefined;
   /** How many rows the buffers have that several chunks share. */
   #sharedRows = 0;
+  #repeatedScans = 0;
   #prefetcher: Prefetcher | undefined = undefined;
   #lastPrefetched = -1;
 
@@ -328,6 +330,20 @@ export class RowStore implements Model {
       chunk.batch ??= this.batchOfChunk(chunk);
       return chunk.batch;
     });
+  }
+
+  /**
+   * Like `batches`, for a caller who scans them. A scan of one batch is a third faster than one of many
+   * chunks, so they are combined once the same rows have been read often enough to pay for the copy.
+   */
+  batchesToScan(): readonly RecordBatch[] {
+    if (this.#batch !== undefined) return [this.#batch];
+    const isUnchanged = [...this.#numbers].every((number) => {
+      const { batch, numRows } = this.chunks[number]!;
+      return batch !== undefined || numRows === 0;
+    });
+    this.#repeatedScans = isUnchanged ? this.#repeatedScans + 1 : 0;
+    return this.#repeatedScans < REPEATED_SCANS_MAX ? this.batches() : [this.toBatch()];
   }
 
   /** The rows of a chunk that has some. Dictionaries hold only the values in use. */
