@@ -228,3 +228,11 @@ test("a sheet that is cut short is rejected", async () => {
   const parts = { "xl/worksheets/sheet0.xml": "<worksheet><sheetData><row><c><v>1</v></c></row>" };
   await expect(table(workbook({ Sheet: [] }, "", parts))).rejects.toThrow("the workbook is damaged");
 });
+
+test("a row of units is noted with its number in the sheet, and can be the header", async () => {
+  const path = workbook({ Runs: [["Trial"], [], ["mass", "speed"], ["kg", "m/s"], [1.5, 2]] });
+  expect((await table(path)).notes).toContainEqual(
+    expect.stringMatching(/line 4 looks like units \("kg" in column "mass", .* --header-line 4/),
+  );
+  expect(await table(path, { headerLine: 4 })).toMatchObject({ rows: [[1.5, 2]], notes: [] });
+});

@@ -14,6 +14,7 @@ import { CsvScanner, type Quoting } from "./csv-scanner.ts";
 import { type CsvOptions, type Dialect, findDialect, quotingsOf } from "./dialect.ts";
 import { TITLE_ROWS_MAX } from "./find-header.ts";
 import { settleTypes } from "./settle-types.ts";
+import { findUnitRow, type UnitRow, unitRowNote } from "./unit-row.ts";
 
 /**
  * @param name the file's name in messages
@@ -52,6 +53,8 @@ class CsvLayout implements Layout {
   /** The columns of this file, and of the others that share its conventions. */
   #pooled: ReadonlyMap<string, ColumnTypes>;
   #nullRowLine: number | undefined;
+  #unitRow: UnitRow | undefined;
+  #isFirstBlock = true;
 
   constructor(dialect: Dialect, options: CsvOptions, isQuotingGiven: boolean) {
     this.#dialect = dialect;
@@ -76,6 +79,8 @@ class CsvLayout implements Layout {
   look(cells: Cells): void {
     for (const [i, column] of this.#columns.entries()) column.add(cells, i);
     if (this.names.length > 1) this.#nullRowLine ??= findNullRow(cells);
+    if (this.#isFirstBlock && this.headerLine > 0) this.#unitRow = findUnitRow(cells, this.names);
+    this.#isFirstBlock = false;
   }
 
   check(cells: Cells): void {
@@ -118,7 +123,8 @@ class CsvLayout implements Layout {
       onNote?.(`lines with only separators, such as line ${this.#nullRowLine}, were read as rows of nulls`);
     // With a schema no column stays text for lack of a type.
     const given = { decimal, dates, onNote: schema === undefined ? onNote : undefined };
-    const judged = settleTypes(this.#pooled, this.#dialect.form.delimiter, given);
+    if (this.#unitRow !== undefined) given.onNote?.(unitRowNote(this.#unitRow));
+    const judged = settleTypes(this.#pooled, this.#dialect.form.delimiter, given, this.#unitRow?.units);
     return this.names.map((name) => judged.get(name)!);
   }
 }

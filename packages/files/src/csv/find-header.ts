@@ -105,7 +105,7 @@ function kindsOf(cell: string): number {
   return (types & (POINTS | COMMAS) ? POINTS : 0) | (types & TIMES ? TIMES : 0) | (types & BOOL);
 }
 
-function hasValue(cell: string): boolean {
+export function hasValue(cell: string): boolean {
   return cell.trim() !== "" && !isMissingWord(cell.trim());
 }
 

@@ -29,11 +29,15 @@ import { type Decimal, findConvention, hasMarks, isAddress, markFor, ownMarkOf }
 
 type Given = Pick<TextOptions, "decimal" | "dates" | "onNote">;
 
-/** @returns the inferred type of each column, by name */
+/**
+ * @param units the columns that a note about a row of units has explained already
+ * @returns the inferred type of each column, by name
+ */
 export function settleTypes(
   columns: ReadonlyMap<string, ColumnTypes>,
   delimiter: string,
   { decimal, dates, onNote }: Given,
+  units?: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, Judgement> {
   const convention = findConvention([...columns.values()], delimiter, decimal);
   const order = dates ?? only([...columns.values()].map(orderOf));
@@ -48,7 +52,7 @@ export function settleTypes(
       onNote?.(`column ${JSON.stringify(name)} stays text: ${JSON.stringify(example)} ${why}`);
       return text;
     };
-    const cause = causeOfText(column);
+    const cause = units?.has(name) ? undefined : causeOfText(column);
     if (cause !== undefined) onNote?.(`column ${JSON.stringify(name)} stays text: ${cause}`);
     if (isText || isAddress(column)) return text;
     if (fits & BOOL) return { ...text, type: new Bool() };
