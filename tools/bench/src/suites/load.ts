@@ -72,7 +72,11 @@ async function costOfPut(directory: string, format: string, rows: number, rounds
   const batches = tripsWithIds(rows);
   await writeBatches(path, batches);
   const all: Record<string, number>[] = [];
-  while (all.length < rounds) all.push(await putOnce(await mkdtemp(join(directory, "round-")), path));
+  while (all.length < rounds) {
+    const round = await mkdtemp(join(directory, "round-"));
+    all.push(await putOnce(round, path));
+    await rm(round, { recursive: true });
+  }
   const medians = Object.keys(all[0]!).map((name) => [name, rounded(median(all.map((each) => each[name]!)))]);
   return {
     format,
