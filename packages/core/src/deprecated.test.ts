@@ -1,5 +1,5 @@
 /** The expectations are what release 0.1.0+3 does. */
-import { Float64, Int32, Utf8 } from "apache-arrow";
+import { Dictionary, Float64, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { optional, rowType } from "./index.ts";
 import {
@@ -11,6 +11,7 @@ import {
   RowsOperation,
   rowOf,
 } from "./transactions.ts";
+import { Rows } from "./values/rows.ts";
 import { addLoads, loadOf, type StoredValue, toBatch } from "./values.ts";
 
 const Item = rowType({ id: new Int32(), price: new Float64(), note: optional(new Utf8()) }, { key: "id" });
@@ -84,4 +85,37 @@ test("checkKeyUnchanged refuses a value for the key", () => {
 
 test("loads add up", () => {
   expect(addLoads(loadOf(items), loadOf(items))).toEqual([12]);
+});
+
+test("Rows finds the key of a row id, and checks a schema", () => {
+  const rows = Rows.over(items, 0);
+  expect([0, 2, 3].map((rowId) => rows.keyAt(rowId))).toEqual([1, 3, undefined]);
+  expect(() => rows.checkSchema(Item.schema, "items")).not.toThrow();
+  expect(() => rows.checkSchema(Price.schema, "items")).toThrow(
+    expect.objectContaining({ code: "KHONSU_SCHEMA_MISMATCH" }),
+  );
+});
+
+test("Rows has the changes of the last upsert or append", () => {
+  const batchOf = (ids: number[]) => Item.toBatch(ids.map((id) => ({ id, price: 0, note: null })));
+  const rows = Rows.over(items, 0);
+  const added = { changed: [], addedFrom: 3, deletedKeys: [] };
+  expect(rows.lastChanges).toBeUndefined();
+  expect(rows.upsert(batchOf([2, 4]), "items").lastChanges).toEqual({ ...added, changed: [1] });
+  for (const length of [1, 10_000]) {
+    const ids = Array.from({ length }, (_, i) => 4 + i);
+    expect(rows.append(batchOf(ids), "items").lastChanges).toEqual(added);
+  }
+});
+
+test.each([true, false])("Rows tells whether its dictionaries have changed; ordered: %s", (isOrdered) => {
+  const type = new Dictionary(new Utf8(), new Int8(), 0, isOrdered);
+  const batchOf = (first: number, sizes: string[]) => {
+    const id = vectorFromArray(Int32Array.from(sizes, (_, i) => first + i));
+    return new Table({ id, size: vectorFromArray(sizes, type) }).batches[0]!;
+  };
+  const hundred = (prefix: string) => Array.from({ length: 100 }, (_, i) => `${prefix}${i}`);
+  const base = Rows.over(batchOf(0, hundred("a")), 0);
+  const isKept = (sizes: string[]) => base.upsert(batchOf(100, sizes), "sizes").hasDictionariesOf(base);
+  expect([["a1"], ["b1"], hundred("b")].map(isKept)).toEqual([true, !isOrdered, false]);
 });

@@ -8,6 +8,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { checkRows } from "../arrow/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
+import { haveSameIndexTypes } from "../arrow/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
@@ -36,7 +37,7 @@ import type { Replaced } from "../table/conform.ts";
 import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
 import type { Bound, IndexQuery, IndexRange } from "../table/index-range.ts";
 import { type KeyColumns, keyNameAt } from "../table/key-column.ts";
-import type { RowTable, TableChunk } from "../table/row-table.ts";
+import type { RowTable, TableChanges, TableChunk } from "../table/row-table.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
@@ -74,6 +75,7 @@ export class Rows implements RowTable {
   #byteLength: number | undefined = undefined;
   /** Whether changes go to a copy, so that they leave the table to its owner. */
   #isBorrowed = false;
+  #lastChanges: TableChanges | undefined = undefined;
 
   private constructor(revision: Revision, keyColumn: string, lineage = ++lastLineage) {
     this.keyColumn = keyColumn;
@@ -630,6 +632,7 @@ export class Rows implements RowTable {
     const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage);
     yield* next.verifying(name);
     continueHistory(base, next, next.places, { changed: [] });
+    next.#lastChanges = { changed: [], addedFrom: base.places, deletedKeys: [] };
     return next;
   }
 
@@ -680,6 +683,28 @@ export class Rows implements RowTable {
     if (rowIds.length === 0) return undefined;
     const missing = offsets.slice(0, rowIds.at(-1)! - first).filter((offset) => !rows.has(first + offset));
     return { number, rows: this.rowsAt(rowIds), missing };
+  }
+
+  /** @deprecated Read the key from `rowsAt`. */
+  keyAt(rowId: number): KeyValue | null | undefined {
+    return this.has(rowId) ? keysIn(this.rowsAt([rowId]), this.keyColumn, "")[0] : undefined;
+  }
+
+  /** @deprecated `upsert` and `append` make this check. */
+  checkSchema(schema: Schema, name: string): void {
+    assertRowsFit(this.schema, schema, name);
+  }
+
+  /** @deprecated Compare the dictionaries of `toBatch`. */
+  hasDictionariesOf(base: Rows): boolean {
+    if (!this.#revision.table.rows.hasDictionaries) return true;
+    if (this.#revision.ordered !== base.#revision.ordered) return false;
+    return haveSameIndexTypes(this.toBatch().schema, base.toBatch().schema);
+  }
+
+  /** @deprecated Use a watch. Undefined unless `upsert` or `append` has made this version. */
+  get lastChanges(): TableChanges | undefined {
+    return this.#lastChanges;
   }
 
   /**
@@ -766,6 +791,9 @@ export class Rows implements RowTable {
     const next = new Rows(revision, this.keyColumn, changed.length === 0 ? this.#lineage : undefined);
     next.#byteLength = bytes;
     continueHistory(this, next, next.places, { changed });
+    // Shards keep many versions from `changeAll`, which should not grow for a deprecated member.
+    if (!isLogged && rows.every(({ cells }) => cells !== undefined))
+      next.#lastChanges = { changed, addedFrom: this.places, deletedKeys: [] };
     return next;
   }
 
