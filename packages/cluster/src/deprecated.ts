@@ -1,4 +1,9 @@
 /** The names that releases have exported from `@khonsu/cluster`, and that new code should not use. */
+export {
+  /** @deprecated Use `restore`, which groups the values itself. */
+  groupForRestore,
+} from "./backup/backup-values.ts";
+export { shiftsOf } from "./directory/deprecated.ts";
 export type {
   /** @deprecated Use `CallNode`. */
   CallNode as AskNode,
@@ -6,10 +11,6 @@ export type {
 export {
   /** @deprecated Use `COOLDOWN_MS_DEFAULT`. */
   COOLDOWN_MS_DEFAULT as REST_MS_DEFAULT,
-  /** @deprecated Use `MigrationRecord`. */
-  type MigrationRecord as ShiftRecord,
-  /** @deprecated Use `migrationsOf`. */
-  migrationsOf as shiftsOf,
 } from "./directory/index.ts";
 export type {
   /** @deprecated Use `DirectoryRequest`. */
@@ -137,8 +138,6 @@ export {
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type GrowthReport,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
-  groupForRestore,
-  /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type HomeResponse,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   HybridClock,
@@ -150,8 +149,6 @@ export {
   KeyMap,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type KeyMapOptions,
-  /** @deprecated Moved to `@khonsu/cluster/internal`. */
-  type KeyMigration,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type KeyTable,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
@@ -397,9 +394,13 @@ export type {
   /** @deprecated Use `PlannedAction`. */
   PlannedAction as Outlook,
 } from "./migration/growth/index.ts";
+export type {
+  Shift,
+  /** @deprecated Use `KeyMove`. */
+  Shift as KeyMigration,
+  ShiftRecord,
+} from "./ports/deprecated.ts";
 export {
-  /** @deprecated Use `KeyMigration`. */
-  type KeyMigration as Shift,
   /** @deprecated Use `ServedResponse`. */
   type ServedResponse as Answer,
   /** @deprecated Use `ShardEpoch`. */

@@ -269,6 +269,8 @@ export type {
   StartMode,
   Transport,
 } from "./ports/index.ts";
+// In this entry point, `KeyMigration` has the released names of fields.
+export type { KeyMigration as KeyMove } from "./ports/key-layout.ts";
 export {
   DEFAULT_RETENTION,
   DEFAULT_TIMEOUTS,

@@ -2,7 +2,6 @@
 export type { ValueHead, ValueOptions } from "./backup/backup-values.ts";
 export {
   type BackupValue,
-  groupForRestore,
   openStoppedNode,
   piecesOf,
   readValues,

@@ -11,7 +11,7 @@ export {
   backupFrames,
   tablesToBackUp,
 } from "./backup-frames.ts";
-export { type BackupValue, groupForRestore, readValues, type SmallValue } from "./backup-values.ts";
+export { type BackupValue, readValues, type SmallValue } from "./backup-values.ts";
 export { piecesOf } from "./pieces.ts";
 export { type BackupEntry, readBackup, verifyBackup } from "./read-backup.ts";
 export { type RestoreOptions, restore } from "./restore.ts";

@@ -12,6 +12,7 @@ import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { encodeDirectoryCommand } from "./codec.ts";
 import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
+import { withShifts } from "./deprecated.ts";
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
@@ -22,7 +23,10 @@ export type CallNode = (node: number, request: DirectoryRequest) => Promise<Dire
 export interface DirectoryOptions {
   readonly self: number;
   readonly runtime: Runtime;
-  readonly call: CallNode;
+  /** Required, unless `ask` is given. */
+  readonly call?: CallNode;
+  /** @deprecated Use `call`. */
+  readonly ask?: CallNode;
   /** The interval for polling other nodes for directory changes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;
   /** How long the node tries to make a change, in milliseconds. Default 10,000. */
@@ -35,6 +39,7 @@ const TOLD_FACTOR = 5;
 /** @internal */
 export class Directory {
   readonly #options: DirectoryOptions;
+  readonly #call: CallNode;
   readonly #timer: BackgroundTimer;
   readonly #listeners = new Set<(state: DirectoryState) => void>();
   #state: DirectoryState | undefined = undefined;
@@ -42,6 +47,7 @@ export class Directory {
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
+    this.#call = options.call ?? options.ask!;
     this.#timer = new BackgroundTimer(options.runtime);
     this.#schedulePoll();
   }
@@ -72,7 +78,7 @@ export class Directory {
     const before = this.#state;
     if (before !== undefined && before.clusterId !== state.clusterId) return;
     if (before !== undefined && state.version <= before.version) return;
-    this.#state = state;
+    this.#state = withShifts(state);
     for (const listener of this.#listeners) listener(state);
   }
 
@@ -122,7 +128,7 @@ export class Directory {
     for (const node of this.keepers()) {
       if (node === this.#options.self) continue;
       try {
-        const response = await this.#options.call(node, { kind: "change", command });
+        const response = await this.#call(node, { kind: "change", command });
         if (response.kind === "outcome") return response.outcome;
         last = response.kind === "refused" ? new Error(response.refusal.message) : undefined;
       } catch (error) {
@@ -164,7 +170,7 @@ export class Directory {
 
   /** Polls one node for changes. Half of the requests go to nodes that host the directory. */
   async #poll(): Promise<void> {
-    const { runtime, self, call } = this.#options;
+    const { runtime, self } = this.#options;
     const state = this.#state;
     if (state === undefined) return;
     const all = [...state.members.values()]
@@ -174,7 +180,7 @@ export class Directory {
     const node = candidates[Math.floor(runtime.random() * candidates.length)];
     if (node === undefined) return;
     try {
-      const response = await call(node, { kind: "fetch", after: state.version });
+      const response = await this.#call(node, { kind: "fetch", after: state.version });
       if (response.kind === "state") this.learn(response.state);
     } catch {
       // The next round polls another node.

@@ -6,6 +6,7 @@
  * A single counter assigns the incarnations of members and replicas. A replica with a lower incarnation than
  * its member was on a disk that has since been wiped. It is lost and does not count.
  */
+import type { ShiftRecord } from "../ports/deprecated.ts";
 import type { KeyMigration, RemovedShard } from "../ports/key-layout.ts";
 
 /** The group of the directory's own log. The groups of shards have lower numbers. @internal */
@@ -101,6 +102,8 @@ export interface DirectoryState {
   readonly groups: ReadonlyMap<number, GroupRecord>;
   /** Undefined before the first key migration. */
   readonly migrations?: MigrationRecord | undefined;
+  /** @deprecated Use `migrations`. */
+  readonly shifts?: ShiftRecord | undefined;
   /** Undefined until an operator sets it. */
   readonly growth?: GrowthPolicy | undefined;
 }

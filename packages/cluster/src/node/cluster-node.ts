@@ -91,6 +91,7 @@ export class ClusterNode {
   /** @deprecated Use `advisoryLocks`. */
   readonly turnBoard: AdvisoryLockTable = this.advisoryLocks;
   readonly #options: ClusterNodeOptions;
+  readonly #featureVersion: number;
   readonly #retention: Retention;
   readonly #memory: MemoryBudget | undefined;
   readonly #hosted = new Map<number, Hosted>();
@@ -102,6 +103,7 @@ export class ClusterNode {
   private constructor(options: ClusterNodeOptions) {
     const { placement, transport, runtime, self, wallClock, tickMs } = options;
     this.#options = options;
+    this.#featureVersion = options.featureVersion ?? options.rules ?? LATEST_VERSION;
     this.#memory = options.hasMemoryFor && new MemoryBudget(options.hasMemoryFor);
     this.#retention = { ...DEFAULT_RETENTION, ...options.retention };
     this.clock = new HybridClock(wallClock, NODE_MAX_AHEAD_MS, () => runtime.now());
@@ -167,7 +169,8 @@ export class ClusterNode {
 
   /** Serves a request from another node, or from a client through that node, to a shard on this node. */
   serve(shard: number, request: ShardRequest): Promise<ShardResponse> {
-    const { placement, rules, featureVersion = rules ?? LATEST_VERSION } = this.#options;
+    const { placement } = this.#options;
+    const featureVersion = this.#featureVersion;
     const isUnknown =
       request.kind === "featureVersion" &&
       (featureVersion < ROWS_VERSION ||
@@ -257,7 +260,7 @@ export class ClusterNode {
 
   /** TX-38: the highest feature version that all nodes with replicas confirm. */
   async #commonVersion(shard: number): Promise<number> {
-    const { placement, rules, featureVersion = rules ?? LATEST_VERSION, self, transport } = this.#options;
+    const { placement, self, transport } = this.#options;
     // A node that has just started may not know the other nodes yet.
     if (placement.replicasOf(shard).length === 0) return MERGE_VERSION;
     const nodes = new Set<number>();
@@ -268,7 +271,7 @@ export class ClusterNode {
       const response = await transport.ask(node, shard, { kind: "featureVersion", isOfNode: true });
       return response.kind === "featureVersion" ? response.version : MERGE_VERSION;
     });
-    return Math.min(featureVersion, ...(await Promise.all(versions)));
+    return Math.min(this.#featureVersion, ...(await Promise.all(versions)));
   }
 
   /** Keys of a shard have moved. */

@@ -140,6 +140,11 @@ export class Router implements ShardAccess {
     return this.callParticipant(shard, request);
   }
 
+  /** @deprecated Use `callHome`. */
+  askHome(id: TransactionId, request: CommitRequest): Promise<ShardStatus> {
+    return this.callHome(id, request);
+  }
+
   callHome(id: TransactionId, request: CommitRequest): Promise<ShardStatus> {
     return this.callParticipant(id.home, request);
   }

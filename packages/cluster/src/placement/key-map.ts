@@ -6,6 +6,7 @@
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
+import { fromShift, type Shift, toShift } from "../ports/deprecated.ts";
 import { epochIn, type KeyMigration, type Span } from "../ports/key-layout.ts";
 import type { KeyPlacement } from "../ports/placement.ts";
 import { SpanTable } from "./span-table.ts";
@@ -20,6 +21,8 @@ export interface KeyMapOptions {
   readonly delimiter?: string | undefined;
   /** The key migrations since bootstrap. Default: none. */
   readonly migrations?: readonly KeyMigration[] | undefined;
+  /** @deprecated Use `migrations`. */
+  readonly shifts?: readonly Shift[] | undefined;
 }
 
 const EVERYTHING: readonly Span[] = [{ from: 0, to: TOKEN_COUNT }];
@@ -36,7 +39,8 @@ export class KeyMap implements KeyPlacement {
   readonly #scratch = new Uint8Array(256);
 
   /** @throws RangeError if `shardCount` or `delimiter` is out of range */
-  constructor({ shardCount, delimiter, migrations = [] }: KeyMapOptions) {
+  constructor(options: KeyMapOptions) {
+    const { shardCount, delimiter, migrations = options.shifts?.map(fromShift) ?? [] } = options;
     if (delimiter !== undefined && !(delimiter.length === 1 && delimiter <= "\x7f")) {
       throw new RangeError(
         `The delimiter must be one character of U+0000 to U+007F: it is ${JSON.stringify(delimiter)}`,
@@ -80,6 +84,16 @@ export class KeyMap implements KeyPlacement {
 
   epochOf(shard: number): number {
     return epochIn(this.migrations, shard);
+  }
+
+  /** @deprecated Use `epochOf`. */
+  editionOf(shard: number): number {
+    return this.epochOf(shard);
+  }
+
+  /** @deprecated Use `migrations`. */
+  get shifts(): readonly Shift[] {
+    return this.migrations.map(toShift);
   }
 
   spansOf(shard: number): readonly Span[] {

@@ -495,6 +495,16 @@ export class ShardReplica {
     await this.#propose({ kind: "floors", gcFloor, idFloor });
   }
 
+  /** @deprecated Use `raiseThresholds`. */
+  raiseFloors(gcFloor: CommitTimestamp, idFloor: CommitTimestamp): Promise<void> {
+    return this.raiseThresholds(gcFloor, idFloor);
+  }
+
+  /** @deprecated Use `advisoryLocks`. */
+  get turns(): AdvisoryLocks {
+    return this.advisoryLocks;
+  }
+
   async #changes({
     after,
     range,

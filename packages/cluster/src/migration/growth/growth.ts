@@ -56,6 +56,8 @@ export interface GrowthReport {
   readonly usage: NodeUsage;
   /** By shard, for those that this node leads and that are outside the limits. */
   readonly plannedActions: ReadonlyMap<number, PlannedAction>;
+  /** @deprecated Use `plannedActions`. */
+  readonly outlooks: ReadonlyMap<number, PlannedAction>;
 }
 
 /** A trigger that can be acted on. */
@@ -105,6 +107,7 @@ export class Growth {
       bytesMax: bytesMax ?? SHARD_BYTES_DEFAULT,
       usage: this.#meter.usage(),
       plannedActions,
+      outlooks: plannedActions,
     };
   }
 
