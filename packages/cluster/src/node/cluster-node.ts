@@ -345,8 +345,7 @@ export class ClusterNode {
       const seed = Math.floor(this.#options.runtime.random() * 2 ** 32);
       hosted.recovery = new ShardRecovery(machine, seed, LOOK_TICKS);
     }
-    const isPreparing = (shard: number) => this.replicaOf(shard)?.log.isPreparing === true;
-    for (const { id, participants } of hosted.recovery.due(isPreparing))
+    for (const { id, participants } of hosted.recovery.due((shard) => this.replicaOf(shard)?.log))
       void this.coordinators.recover(id, participants);
   }
 }

@@ -3,13 +3,19 @@
  * its participants builds an index (TB-13), and recovery would abort it.
  */
 import { DEFAULT_PACE, Recovery, type Rescue } from "@khonsu/2pc";
+import type { ShardLog } from "../replica/shard-log.ts";
 import type { Prepared, ShardStateMachine } from "../shard/state-machine.ts";
+
+/** A steady stream of expensive entries must not keep a transaction in doubt (TP-11). */
+const AWAITED_PREPARATIONS_MAX = 8;
 
 export class ShardRecovery {
   readonly machine: ShardStateMachine;
   readonly #watch: Recovery;
   /** Those that were waiting for a participant when they were last due. They get one more delay. */
   readonly #postponed = new WeakSet<Prepared>();
+  /** The sum of the `preparations` of its participants when a transaction was first postponed. */
+  readonly #preparationsBefore = new WeakMap<Prepared, number>();
 
   /** @param ticksPerLook the ticks between two calls of `due` */
   constructor(machine: ShardStateMachine, seed: number, ticksPerLook: number) {
@@ -22,13 +28,19 @@ export class ShardRecovery {
     return this.#watch.isIdle;
   }
 
-  /** @param isPreparing whether the later entries of a shard are waiting for an expensive one */
-  due(isPreparing: (shard: number) => boolean): Rescue[] {
+  /** @param logOf undefined for a shard that has no replica on this node */
+  due(logOf: (shard: number) => ShardLog | undefined): Rescue[] {
     return this.#watch.tick().filter(({ id, participants }) => {
+      const logs = participants.flatMap((shard) => logOf(shard) ?? []);
+      const isWaiting = logs.some(({ isPreparing }) => isPreparing);
       const prepared = this.machine.preparedAs(id);
-      if (!participants.some(isPreparing)) return prepared === undefined || !this.#postponed.delete(prepared);
-      if (prepared !== undefined) this.#postponed.add(prepared);
-      return false;
+      if (prepared === undefined) return !isWaiting;
+      if (!isWaiting) return !this.#postponed.delete(prepared);
+      const preparations = logs.reduce((sum, log) => sum + log.preparations, 0);
+      const before = this.#preparationsBefore.get(prepared) ?? preparations;
+      this.#preparationsBefore.set(prepared, before);
+      this.#postponed.add(prepared);
+      return preparations - before > AWAITED_PREPARATIONS_MAX;
     });
   }
 }

@@ -40,6 +40,7 @@ export class ShardLog implements LogApplication {
   #nextBytes: Uint8Array | undefined = undefined;
   #next: Command | undefined = undefined;
   #isPreparing = false;
+  #preparations = 0;
   #epoch = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
   #lastPiece: number | undefined = undefined;
@@ -102,6 +103,7 @@ export class ShardLog implements LogApplication {
     const steps = this.#machine.preparing(this.#next);
     if (steps === undefined) return undefined;
     this.#isPreparing = true;
+    this.#preparations++;
     const runtime = this.#runtime;
     const built = "request" in this.#next ? this.builds!.offerTo(this.#next.request.writes) : undefined;
     const sliced = () => inSlices(runtime, steps);
@@ -113,6 +115,11 @@ export class ShardLog implements LogApplication {
   /** Whether later entries are waiting for an expensive one. */
   get isPreparing(): boolean {
     return this.#isPreparing;
+  }
+
+  /** The number of expensive entries so far. */
+  get preparations(): number {
+    return this.#preparations;
   }
 
   apply(_index: number, command: Uint8Array): Applied {
