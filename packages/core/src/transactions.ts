@@ -13,6 +13,7 @@ export {
   type RowWrite,
   rowOf,
 } from "./deprecated.ts";
+export { WriteSet } from "./isolation/write-set.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";
 export { TransactionHandle } from "./store/transaction-handle.ts";

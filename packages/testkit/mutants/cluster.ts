@@ -123,7 +123,7 @@ const CLIENTS: readonly Mutant[] = [
     description: "A shard that was only read is not a participant of a write transaction.",
     file: cluster("session/shard-transactions.ts"),
     search: "for (const shard of isSerializable ? tx.reads.shards() : [])",
-    replace: "for (const shard of isSerializable && tx.writes.size === 0 ? tx.reads.shards() : [])",
+    replace: "for (const shard of isSerializable && tx.writes.entries.length === 0 ? tx.reads.shards() : [])",
     profile: "skew",
   },
   {

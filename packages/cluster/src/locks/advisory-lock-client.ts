@@ -110,7 +110,7 @@ export class AdvisoryLockClient {
 
 /** The keys and rows that the commit of an attempt depends on. */
 export function footprintOf({ isolation, reads, writes }: ClusterState): Footprint {
-  const written = [...writes.values()].flatMap(({ key, intent }) =>
+  const written = writes.entries.flatMap(({ key, intent }) =>
     intent.kind === "rows" ? intent.rows.rows.map((row) => nameOf(key, row.key)) : [key],
   );
   if (isolation !== "serializable") return { written, read: [] };

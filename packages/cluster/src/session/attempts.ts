@@ -119,7 +119,7 @@ export class ClusterAttempts
 
   /** Whether other transactions of this client hold or await an advisory lock on the keys to commit. */
   #isBlocking(state: ClusterState): boolean {
-    return state.writes.size > 0 && this.#host.advisoryLocks.meets(footprintOf(state));
+    return state.writes.entries.length > 0 && this.#host.advisoryLocks.meets(footprintOf(state));
   }
 
   async #commitWithLock(

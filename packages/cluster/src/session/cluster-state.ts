@@ -9,7 +9,7 @@ import type { Baselines } from "@khonsu/core/engine";
 import { andThen } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { doRowsFit, ownKeyOf, RowList } from "@khonsu/core/tables";
-import { type ConflictPolicy, type ScopedHost, ScopedState } from "@khonsu/core/transactions";
+import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
@@ -43,9 +43,9 @@ import {
   frozen,
   type Intent,
   replacesRows,
-  WriteBuffer,
+  type WriteIntent,
   withSettledKey,
-} from "./write-buffer.ts";
+} from "./write-intent.ts";
 
 /**
  * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction
@@ -104,7 +104,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly isReadOnly: boolean;
   readonly policy: ConflictPolicy;
   readonly reads: ReadLog;
-  readonly writes = new WriteBuffer();
+  readonly writes = new WriteSet<WriteIntent>();
   snapshot: CommitTimestamp | undefined = undefined;
   /** The largest timestamp that the transaction has seen. */
   observed: CommitTimestamp;

@@ -27,7 +27,7 @@ import { findRow } from "./tables/find-row.ts";
 import { certainOwnHead, ownHead } from "./tables/own-tables.ts";
 import { SHARD_TABLES } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
-import { isByRow, lastRowsOf } from "./write-buffer.ts";
+import { isByRow, lastRowsOf } from "./write-intent.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
 

@@ -54,7 +54,7 @@ import { ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tabl
 import { shardBatches } from "./tables/shard-batches.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
-import type { Intent } from "./write-buffer.ts";
+import type { Intent } from "./write-intent.ts";
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;

@@ -22,7 +22,7 @@ import { describeMismatch } from "./schema-mismatch.ts";
 import { shardTransactions } from "./shard-transactions.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
 import { type UploadHost, uploadLost } from "./uploads/uploader.ts";
-import { applyIntent } from "./write-buffer.ts";
+import { applyIntent } from "./write-intent.ts";
 
 /** The maximum delay before a transaction is repartitioned because its keys are moving, in milliseconds. */
 const MOVING_MS = 10;
@@ -132,7 +132,7 @@ export async function commitWrites(
       return result.value;
     }
     if (result.kind === "aborted") attempt.pending = undefined;
-    if (tx.writes.size === 0 && (result.kind === "inDoubt" || result.kind === "expired")) {
+    if (tx.writes.entries.length === 0 && (result.kind === "inDoubt" || result.kind === "expired")) {
       attempt.pending = undefined;
       throw unconfirmed(id);
     }
@@ -216,7 +216,7 @@ function homeOf(
   const indexing = shardOfLargestRedefined(tx, requests);
   if (indexing !== undefined) return indexing;
   let [home, most] = [Math.min(...requests.keys()), -1];
-  for (const { key } of tx.writes.values()) {
+  for (const { key } of tx.writes.entries) {
     const wanted = session.advisoryLocks.wanted(key);
     if (wanted <= most) continue;
     for (const [shard, { writes }] of requests) {

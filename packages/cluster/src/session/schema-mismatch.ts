@@ -4,7 +4,7 @@ import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
-import { type Intent, stepsOf } from "./write-buffer.ts";
+import { type Intent, stepsOf } from "./write-intent.ts";
 
 /**
  * The message that an embedded store would give. Undefined if the table cannot be read, or has changed since.

@@ -166,7 +166,7 @@ export class SessionHost implements ClusterHost, CommitHost {
 
   async #certify(state: ClusterState, attempt: CommitAttempt): Promise<CommitTimestamp> {
     try {
-      if (state.writes.size === 0 && !state.isCertified) {
+      if (state.writes.entries.length === 0 && !state.isCertified) {
         await commitReadOnly(state);
         return state.snapshot ?? state.observed;
       }
@@ -174,7 +174,7 @@ export class SessionHost implements ClusterHost, CommitHost {
       if (ignored.length > 0) state.ignoredKeys = [...state.ignoredKeys, ...ignored];
       this.clock.merge(timestamp);
       state.observe(timestamp);
-      for (const { key } of state.writes.values()) {
+      for (const { key } of state.writes.entries) {
         this.seen.note(this.shards.placement.shardOf(key), timestamp);
       }
       return timestamp;

@@ -25,7 +25,7 @@ import {
   upsertedRows,
   type WriteIntent,
   withSettledKey,
-} from "./write-buffer.ts";
+} from "./write-intent.ts";
 
 /**
  * The part of a transaction that each participant certifies: the writes, and under serializable also the
@@ -43,7 +43,7 @@ export async function shardTransactions(
   const isSerializable = tx.isolation === "serializable";
   const byShard = new Map<number, WriteIntent[]>();
   for (const shard of isSerializable ? tx.reads.shards() : []) byShard.set(shard, []);
-  for (const intent of tx.writes.values()) {
+  for (const intent of tx.writes.entries) {
     const shard = placement.shardOf(intent.key);
     const intents = byShard.get(shard);
     if (intents === undefined) byShard.set(shard, [intent]);

@@ -106,9 +106,9 @@ export class WriteEntry<V, P> implements Outcome<V> {
 
 const SEARCHED_MAX = 8;
 
-export class WriteSet<V, P> {
+export class WriteSet<E extends { readonly key: string }> {
   /** In the order of the first write of each key. */
-  declare entries: readonly WriteEntry<V, P>[];
+  declare entries: readonly E[];
   declare private indexByKey: Map<string, number> | undefined;
   /** Functions that undo the writes since the first open savepoint. */
   declare private undo: (() => void)[] | undefined;
@@ -125,13 +125,13 @@ export class WriteSet<V, P> {
     this.savepoints = 0;
   }
 
-  get(key: string): WriteEntry<V, P> | undefined {
+  get(key: string): E | undefined {
     if (this.entries === NONE) return undefined;
     const index = this.indexOf(key);
     return index < 0 ? undefined : this.entries[index];
   }
 
-  set(entry: WriteEntry<V, P>): void {
+  set(entry: E): void {
     const index = this.indexOf(entry.key);
     if (index < 0) {
       this.add(entry);
@@ -139,15 +139,23 @@ export class WriteSet<V, P> {
     }
     this.revision++;
     if (this.savepoints > 0) this.restoreLater(index);
-    (this.entries as WriteEntry<V, P>[])[index] = entry;
+    (this.entries as E[])[index] = entry;
   }
 
   /** Like `set`, for a key without an entry. */
-  add(entry: WriteEntry<V, P>): void {
+  add(entry: E): void {
     this.revision++;
     if (this.savepoints > 0) this.restoreLater(-1);
     this.entries = appended(this.entries, entry);
     if (this.indexByKey !== undefined || this.entries.length > SEARCHED_MAX) this.indexLast();
+  }
+
+  /** Removes an entry that a resolution has dropped at the commit. No rollback may follow. */
+  drop(key: string): void {
+    this.revision++;
+    this.entries = this.entries.filter((entry) => entry.key !== key);
+    this.indexByKey = undefined;
+    if (this.entries.length > SEARCHED_MAX) this.indexLast();
   }
 
   /** Opens a savepoint, and returns its mark for `rollbackTo`. `release` closes the savepoint. */
@@ -182,7 +190,7 @@ export class WriteSet<V, P> {
   private restoreLater(index: number): void {
     const old = this.entries[index];
     this.onRollback(() => {
-      const entries = this.entries as WriteEntry<V, P>[];
+      const entries = this.entries as E[];
       if (old === undefined) {
         const { key } = entries.pop()!;
         this.indexByKey?.delete(key);

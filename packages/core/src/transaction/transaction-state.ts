@@ -49,7 +49,7 @@ export class RowReadTimes {
 export class TransactionState extends ScopedState<TransactionHost> {
   declare readonly active: ActiveTransaction<Value>;
   declare readonly policy: ConflictPolicy;
-  declare readonly writes: WriteSet<Value, ConflictPolicy>;
+  declare readonly writes: WriteSet<Entry>;
   /** False as long as it has only changed rows of tables in place. */
   declare hasWholeWrites: boolean;
   declare hiddenRuns: WeakMap<RowIndex, HiddenRuns> | undefined;
@@ -65,7 +65,7 @@ export class TransactionState extends ScopedState<TransactionHost> {
     super(host, isManaged);
     this.active = active;
     this.policy = policy;
-    this.writes = new WriteSet<Value, ConflictPolicy>();
+    this.writes = new WriteSet<Entry>();
     this.hasWholeWrites = false;
     this.hiddenRuns = undefined;
     this.rowReadTimes = undefined;

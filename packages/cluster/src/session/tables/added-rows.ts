@@ -12,7 +12,7 @@ import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { appendRows } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
-import { defaultKeyStep, lastRowsOf, mayChangeRows, stepsOf, withRows } from "../write-buffer.ts";
+import { defaultKeyStep, lastRowsOf, mayChangeRows, stepsOf, withRows } from "../write-intent.ts";
 import { seenOwnHead } from "./own-tables.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";

@@ -7,7 +7,7 @@ import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import type { FoundRow } from "../row-reads.ts";
-import { isByRow, lastRowsOf, stepsOf } from "../write-buffer.ts";
+import { isByRow, lastRowsOf, stepsOf } from "../write-intent.ts";
 import { ownValue } from "./own-tables.ts";
 
 /**

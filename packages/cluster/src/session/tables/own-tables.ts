@@ -27,7 +27,7 @@ import {
   onlyUpsert,
   stepsOf,
   withDefinitionChange,
-} from "../write-buffer.ts";
+} from "../write-intent.ts";
 
 const emptyTables = new WeakMap<TableMetadata, StoredValue>();
 

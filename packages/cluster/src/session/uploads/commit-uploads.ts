@@ -61,7 +61,7 @@ export class CommitUploads {
   async afterRefusal(refusal: ClusterError): Promise<void> {
     if (this.#isTooLarge) throw refusal;
     this.#isTooLarge = true;
-    for (const { key } of this.#tx.writes.values()) {
+    for (const { key } of this.#tx.writes.entries) {
       if (await takesUploads(this.#host, key)) continue;
       const message = `${refusal.message}. Larger transactions are possible once all nodes of the cluster run a release with uploads`;
       throw new ClusterError(refusal.code as ClusterErrorCode, message, { cause: refusal });
@@ -91,7 +91,7 @@ export class CommitUploads {
   /** Called when the shards have consumed the uploads, or have lost one of them. */
   end(): void {
     for (const { uploader } of this.#own) uploader.end();
-    for (const { uploaded } of this.#tx.writes.values()) uploaded?.uploader.end();
+    for (const { uploaded } of this.#tx.writes.entries) uploaded?.uploader.end();
   }
 
   /** Drops the uploads that this commit has created. Never rejects. */

@@ -1,10 +1,10 @@
 /**
- * The writes of a transaction before its commit: one intent for each key. An intent is replaced and never
- * mutated, except that changes of single rows are added to its last `ClientRows`.
+ * What a transaction will write to one key, before the committed value is known. An intent is replaced and
+ * never mutated, except that changes of single rows are added to its last `ClientRows`.
  */
 
 import type { BatchInput, ConflictResolution } from "@khonsu/core";
-import type { PendingRow, Savepoints } from "@khonsu/core/engine";
+import type { PendingRow } from "@khonsu/core/engine";
 import {
   applyTableChange,
   batchOfProjected,
@@ -16,7 +16,7 @@ import {
   mergeRows,
   type TableChange,
 } from "@khonsu/core/tables";
-import type { ConflictPolicy, UndoableWrites } from "@khonsu/core/transactions";
+import type { ConflictPolicy } from "@khonsu/core/transactions";
 import {
   appendRows,
   encodeBatches,
@@ -328,57 +328,4 @@ export function mergeBy({ keyColumn, isKeyColumnRequired }: ConflictPolicy): Mer
 
 function encode(value: StoredValue): Uint8Array {
   return encodeBatches([toBatch(value)]);
-}
-
-export class WriteBuffer implements Savepoints, UndoableWrites {
-  readonly #intents = new Map<string, WriteIntent>();
-  /** How to undo the writes since the oldest open savepoint. */
-  #undos: (() => void)[] = [];
-  /** The number of open savepoints. */
-  savepoints = 0;
-
-  get size(): number {
-    return this.#intents.size;
-  }
-
-  get(key: string): WriteIntent | undefined {
-    return this.#intents.get(key);
-  }
-
-  set(intent: WriteIntent): void {
-    const { key } = intent;
-    if (this.savepoints > 0) {
-      const former = this.#intents.get(key);
-      this.onRollback(() =>
-        former === undefined ? this.#intents.delete(key) : this.#intents.set(key, former),
-      );
-    }
-    this.#intents.set(key, intent);
-  }
-
-  onRollback(undo: () => void): void {
-    this.#undos.push(undo);
-  }
-
-  /** Drops a write. A savepoint does not restore it. */
-  drop(key: string): void {
-    this.#intents.delete(key);
-  }
-
-  values(): Iterable<WriteIntent> {
-    return this.#intents.values();
-  }
-
-  savepoint(): number {
-    this.savepoints++;
-    return this.#undos.length;
-  }
-
-  rollbackTo(mark: number): void {
-    while (this.#undos.length > mark) this.#undos.pop()!();
-  }
-
-  release(): void {
-    if (--this.savepoints === 0) this.#undos = [];
-  }
 }
