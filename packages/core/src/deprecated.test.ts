@@ -101,7 +101,9 @@ test("Rows has the changes of the last upsert or append", () => {
   const rows = Rows.over(items, 0);
   const added = { changed: [], addedFrom: 3, deletedKeys: [] };
   expect(rows.lastChanges).toBeUndefined();
-  expect(rows.upsert(batchOf([2, 4]), "items").lastChanges).toEqual({ ...added, changed: [1] });
+  const next = rows.upsert(batchOf([2, 4]), "items");
+  expect(next.lastChanges).toEqual({ ...added, changed: [1] });
+  expect([rows, next].map((base) => next.changesSince(base))).toEqual([next.lastChanges, undefined]);
   for (const length of [1, 10_000]) {
     const ids = Array.from({ length }, (_, i) => 4 + i);
     expect(rows.append(batchOf(ids), "items").lastChanges).toEqual(added);

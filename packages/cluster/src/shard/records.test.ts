@@ -172,7 +172,7 @@ test("TX-53: the undo log ends at the GC threshold", () => {
   });
   log.apply({ kind: "floors", gcFloor: (log.machine.clock - 1) as CommitTimestamp, idFloor: 0 });
   log.machine.versions.purge(Number.POSITIVE_INFINITY);
-  const areLogged = values.map((value) => log.value.changesSince(value) !== undefined);
+  const areLogged = values.map((value) => log.value.writesSince(value) !== undefined);
   expect(areLogged).toEqual([false, false, true, true, true]);
   expect(Item.rows(decodeBatches(values[0]!.find([1], "id", ""))[0]!)).toEqual([{ id: 1, count: 0 }]);
 });

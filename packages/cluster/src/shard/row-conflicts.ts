@@ -66,7 +66,7 @@ function changedBetween(
   older: Version<ShardValue> | undefined,
   newer: Version<ShardValue>,
 ): (row: KeyValue) => boolean {
-  const isLogged = newer.value!.changesSince(older?.value);
+  const isLogged = newer.value!.writesSince(older?.value);
   if (isLogged !== undefined) return isLogged;
   const changed: ReadonlySet<KeyValue>[] = [];
   for (let at: typeof older = newer; at !== older; at = at!.older) changed.push(at!.value!.changedKeys()!);

@@ -478,9 +478,9 @@ export class ShardValue {
    * @internal
    * @param older all versions after it up to this one are `isByRow`
    */
-  changesSince(older: ShardValue | undefined): ((row: KeyValue) => boolean) | undefined {
+  writesSince(older: ShardValue | undefined): ((row: KeyValue) => boolean) | undefined {
     const earlier = older === undefined ? undefined : older.#table();
-    return earlier && this.#table()?.changesSince(earlier);
+    return earlier && this.#table()?.writesSince(earlier);
   }
 
   /** The keys of the rows in `changes`. */

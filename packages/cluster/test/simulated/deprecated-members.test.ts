@@ -3,6 +3,7 @@ import { Directory, KeyMap, type KeyMigration, ShardMapPlacement, shiftsOf, Turn
 import type { CommitTimestamp } from "@khonsu/core";
 import { expect, test, vi } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { ShardDriver } from "../shard-driver.ts";
 
 test("a key map takes and returns shifts", () => {
   const shifts: KeyMigration[] = [{ number: 1, giver: 0, taker: 1, spans: [{ from: 0, to: 2 ** 32 }] }];
@@ -58,4 +59,14 @@ test("a directory polls through ask, and turns are limited by placesMax", async 
     const turns = new Turns(runtime, { placesMax: 0 });
     expect(await turns.take({ token: 1, since: 0 as CommitTimestamp, written: ["a"], read: [] })).toBe(false);
   });
+});
+
+test("a state machine has its rules, its shifting, its floor and its last birth", () => {
+  const shard = new ShardDriver(0);
+  shard.commit({ puts: { a: "1" } });
+  const { machine } = shard;
+  machine.versions.raiseFloor(machine.clock);
+  expect(machine.versions.floor).toBe(machine.clock);
+  expect([machine.rules, machine.shifting]).toEqual([machine.featureVersion, machine.migration]);
+  expect(machine.lastCommittedBirth()).toBe(machine.lastCommittedStart());
 });

@@ -151,7 +151,7 @@ export class Revision {
   }
 
   /** Tests whether a row was written since an earlier revision. Undefined as for `recordsSince`. */
-  changesSince(earlier: Revision): ((key: KeyValue) => boolean) | undefined {
+  writesSince(earlier: Revision): ((key: KeyValue) => boolean) | undefined {
     if (!this.#follows(earlier)) return undefined;
     const { log } = this.table;
     return (key) => (log.firstAfter(key, earlier.#stamp)?.stamp.timestamp ?? this.#stamp + 1) <= this.#stamp;

@@ -54,6 +54,14 @@ const tablesOfBatch = new WeakMap<RecordBatch, Rows>();
 /** The same table under the other name of its key. */
 const renamed = new WeakMap<Rows, Rows>();
 
+/** For `lastChanges`. The weak set keeps the earlier version out of memory. */
+const origins = new WeakMap<Rows, { readonly isBase: WeakSet<Rows>; readonly changes: TableChanges }>();
+
+function noteOrigin(rows: Rows, base: Rows, changed: number[]): void {
+  const changes = { changed, addedFrom: base.places, deletedKeys: [] };
+  origins.set(rows, { isBase: new WeakSet([base]), changes });
+}
+
 let lastLineage = 0;
 
 const readsOfBuffer = new WeakMap<RowBuffer, { readonly revision: Revision; readonly runs: RunsByIndex }>();
@@ -75,7 +83,6 @@ export class Rows implements RowTable {
   #byteLength: number | undefined = undefined;
   /** Whether changes go to a copy, so that they leave the table to its owner. */
   #isBorrowed = false;
-  #lastChanges: TableChanges | undefined = undefined;
 
   private constructor(revision: Revision, keyColumn: string, lineage = ++lastLineage) {
     this.keyColumn = keyColumn;
@@ -401,8 +408,8 @@ export class Rows implements RowTable {
    *
    * @internal
    */
-  changesSince(earlier: Rows): ((key: KeyValue) => boolean) | undefined {
-    return this.#revision.changesSince(earlier.#revision);
+  writesSince(earlier: Rows): ((key: KeyValue) => boolean) | undefined {
+    return this.#revision.writesSince(earlier.#revision);
   }
 
   /**
@@ -632,7 +639,7 @@ export class Rows implements RowTable {
     const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage);
     yield* next.verifying(name);
     continueHistory(base, next, next.places, { changed: [] });
-    next.#lastChanges = { changed: [], addedFrom: base.places, deletedKeys: [] };
+    if (base === this) noteOrigin(next, this, []);
     return next;
   }
 
@@ -704,7 +711,13 @@ export class Rows implements RowTable {
 
   /** @deprecated Use a watch. Undefined unless `upsert` or `append` has made this version. */
   get lastChanges(): TableChanges | undefined {
-    return this.#lastChanges;
+    return origins.get(this)?.changes;
+  }
+
+  /** @deprecated Use a watch. `lastChanges`, if they were made to `base`. */
+  changesSince(base: Rows): TableChanges | undefined {
+    const origin = origins.get(this);
+    return origin?.isBase.has(base) ? origin.changes : undefined;
   }
 
   /**
@@ -792,8 +805,7 @@ export class Rows implements RowTable {
     next.#byteLength = bytes;
     continueHistory(this, next, next.places, { changed });
     // Shards keep many versions from `changeAll`, which should not grow for a deprecated member.
-    if (!isLogged && rows.every(({ cells }) => cells !== undefined))
-      next.#lastChanges = { changed, addedFrom: this.places, deletedKeys: [] };
+    if (!isLogged && rows.every(({ cells }) => cells !== undefined)) noteOrigin(next, this, changed);
     return next;
   }
 
