@@ -132,3 +132,22 @@ test.each([4000, 40])("of %i rows, those deleted after a whole read are freed", 
   await vi.waitFor(() => expect(bufferBytes() - before).toBeLessThan(1e6), 3000);
   expect(await db.transact((tx) => [...tx.table("messages", Message).rows()])).toEqual([0, count].map(rowOf));
 });
+
+test.each(["before", "after"])(
+  "updates of wide rows keep no old cells, if declared %s the load",
+  async (when) => {
+    const Page = rowType({ id: new Int32(), body: new Utf8() }, { key: "id" });
+    const rowOf = (id: number, round: number) => ({ id, body: `${round} ${id}`.padEnd(8000) });
+    const ids = Array.from({ length: 250 }, (_, id) => id);
+    await using db = await Khonsu.open({ watchHistoryCommits: 0 });
+    const before = bufferBytes();
+    if (when === "before") await db.transact((tx) => tx.defineTable("pages", Page));
+    await db.transact((tx) => tx.append("pages", Page.toBatch(ids.map((id) => rowOf(id, 0)))));
+    await db.transact((tx) => tx.defineTable("pages", Page));
+    for (const round of [1, 2, 3, 4])
+      for (const id of ids) await db.transact((tx) => tx.table("pages", Page).update(id, rowOf(id, round)));
+    // The rows have 2 MB, and the updates have written 8 MB.
+    await vi.waitFor(() => expect(bufferBytes() - before).toBeLessThan(6e6), 3000);
+    expect(await db.transact((tx) => tx.table("pages", Page).get(7))).toEqual(rowOf(7, 4));
+  },
+);
