@@ -32,6 +32,7 @@ const WRITTEN = Array.from({ length: 313 }, (_, id) =>
 test.each([
   [1, false],
   [2, true],
+  [3, true],
 ])("a store of version %i opens without data loss, and accepts row changes", async (version, sync) => {
   const location = await unpacked(`version ${version}`, root);
   const open = async (isSynced = sync) =>
