@@ -1,4 +1,6 @@
 /** What the operator is told by a rescue, and by a node that is replaying its log. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { ClusterError } from "@khonsu/cluster";
 import { ReplicatedLog } from "@khonsu/paxos";
 import { tableFromArrays } from "apache-arrow";
@@ -42,7 +44,7 @@ test("a copy whose common snapshot is purged starts again as a rescue, and names
   );
 });
 
-test("a node that is replaying is not ready and serves no stale read, until it has finished", async () => {
+test("a node that is replaying is not ready and serves no stale read or backup, until it has finished", async () => {
   const options = { ...LONG_TIMEOUTS, placement: { shards: 1 }, log: { level: "silent" } } as const;
   const cluster = await LocalCluster.open(1, options);
   try {
@@ -62,9 +64,15 @@ test("a node that is replaying is not ready and serves no stale read, until it h
     await vi.waitFor(() => expect(node.status().problems.join()).toContain("still being replayed"), 30_000);
     const get = () => quickKhonsu({}, "get", "b", "--consistency", "available", "--address", node.address);
     expect(await get()).toMatchObject({ status: 1, stderr: expect.stringContaining("being replayed") });
+    const file = join(cluster.configs[0]!.data, "rescued.khonsu");
+    const backup = () =>
+      quickKhonsu({}, "backup", file, "--consistency", "available", "--address", node.address);
+    expect(await backup()).toMatchObject({ status: 1, stderr: expect.stringContaining("replay") });
+    expect(existsSync(file)).toBe(false);
     resolve();
     await node.ready();
     expect(await get()).toMatchObject({ status: 0, stdout: "n\n1\n" });
+    expect(await backup()).toMatchObject({ status: 0, stderr: expect.stringContaining("2 keys") });
   } finally {
     await cluster.close();
   }

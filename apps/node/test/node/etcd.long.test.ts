@@ -5,7 +5,8 @@
 
 import { join } from "node:path";
 import { EtcdClient } from "@khonsu/consensus-etcd";
-import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { rowType } from "@khonsu/core";
+import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test/etcd/etcd-processes.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
@@ -62,6 +63,38 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
     const again = await cluster.start(1);
     await again.ready();
     expect(await again.transact(async (tx) => valueIn(await tx.read("meanwhile")))).toBe(8);
+  });
+
+  test("changed rows and an added index are there after all nodes have restarted", async () => {
+    const columns = { id: new Int32(), code: new Utf8(), stock: new Int32() };
+    const byCode = { on: ["code"], unique: true } as const;
+    const Part = rowType(columns, { key: "id", indexes: { byCode } });
+    const Stocked = rowType(columns, { key: "id", indexes: { byCode, byStock: { on: ["stock"] } } });
+    const part = (id: number, stock = 10 * id) => ({ id, code: `p${id}`, stock });
+    await cluster.node(1).transact(async (tx) => {
+      await tx.defineTable("parts", Part);
+      for (const id of [1, 2, 3, 4]) await tx.table("parts", Part).insert(part(id));
+    });
+    await cluster.node(2).transact(async (tx) => {
+      await tx.table("parts", Part).update(1, { code: "new", stock: 35 });
+      await tx.table("parts", Part).delete(2);
+    });
+    await cluster.node(3).transact((tx) => tx.defineTable("parts", Stocked));
+    await cluster.node(1).transact((tx) => tx.table("parts", Stocked).update(4, { stock: 0 }));
+
+    const ids = [1, 2, 3];
+    await Promise.all(ids.map((id) => cluster.stop(id)));
+    await Promise.all(ids.map(async (id) => (await cluster.start(id)).ready()));
+    const renamed = { ...part(1, 35), code: "new" };
+    for (const id of ids)
+      await cluster.node(id).transact(async (tx) => {
+        const parts = tx.table("parts", Stocked);
+        expect((await parts.by("byStock").page()).rows).toEqual([part(4, 0), part(3), renamed]);
+        expect((await parts.by("byCode").page()).rows).toEqual([renamed, part(3), part(4, 0)]);
+      });
+    await expect(
+      cluster.node(2).transact((tx) => tx.table("parts", Stocked).upsert({ ...part(5), code: "new" })),
+    ).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
   });
 
   test("a node does not continue with the other consensus, in either direction", async () => {
