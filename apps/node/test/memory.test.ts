@@ -1,36 +1,9 @@
 /** A node with a small heap rejects data before it aborts, and still serves reads and deletions. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { isLong } from "@khonsu/properties/how-many";
-import { connectCluster } from "@khonsu/transport-connect";
 import { tableFromArrays, tableFromIPC } from "apache-arrow";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { toBase64 } from "../src/base64.ts";
-import { freePorts } from "../src/launcher/free-ports.ts";
-import { TemporaryDirectory } from "../src/temporary-directory.ts";
-import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
-
-async function serveWithHeap(mebibytes: number) {
-  const directory = new TemporaryDirectory("khonsu-memory-");
-  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const file = join(directory.path, "node.json");
-  const bootstrap = [{ node: 1, address }];
-  writeFileSync(file, JSON.stringify({ node: 1, cluster: "small", data: "data", bootstrap }));
-  const child = spawn(process.execPath, [testPath("../bin/khonsu.mjs"), "serve", "--config", file], {
-    env: { ...khonsuEnvironment(), NODE_OPTIONS: `--max-old-space-size=${mebibytes}` },
-    stdio: ["ignore", "pipe", "ignore"],
-  });
-  const ended = once(child, "exit");
-  onTestFinished(async () => {
-    child.kill("SIGKILL");
-    await ended;
-    directory[Symbol.dispose]();
-  });
-  await once(child.stdout, "data");
-  return { address, client: await connectCluster({ addresses: [address], timeouts: { isFinal: true } }) };
-}
+import { serveWithHeap } from "./small-heap.ts";
 
 test("a node with a heap of 96 MiB returns a value of 4 MiB as JSON", async () => {
   const { address, client } = await serveWithHeap(96);

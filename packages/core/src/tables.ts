@@ -8,7 +8,14 @@ export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export type { TableDifference } from "./engine/table-difference.ts";
-export { type BatchAccess, BatchTable, batchTableOf, keyIndexOf, writeRows } from "./row-api/batch-table.ts";
+export {
+  type BatchAccess,
+  BatchTable,
+  batchTableOf,
+  checkHeap,
+  keyIndexOf,
+  writeRows,
+} from "./row-api/batch-table.ts";
 export type { TableAccess, TableSource } from "./row-api/table-access.ts";
 export { describeTable, headOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {

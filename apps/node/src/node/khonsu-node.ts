@@ -221,6 +221,7 @@ export class KhonsuNode implements RunningNode {
       clock: node.clock,
       runtime: systemRuntime,
       advisoryLocks: node.advisoryLocks,
+      hasMemoryFor: (estimate) => this.#room.hasMemoryFor(estimate),
     });
   }
 

@@ -15,6 +15,7 @@ import { ClusterError } from "../errors.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
+import { heapOfRows } from "../replica/memory-estimate.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import type { Moved } from "../shard/shard-migration.ts";
 import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
@@ -76,6 +77,8 @@ export interface ClusterHost extends ScopedHost {
   commit(state: ClusterState): Promise<CommitTimestamp>;
   /** Called when the transaction has been rolled back. */
   rolledBack(state: ClusterState): void;
+  /** @throws ClusterError `KHONSU_STORAGE_FULL` if the session is in a node whose heap lacks that room */
+  checkHeap(heapBytes: number): void;
 }
 
 export interface ClusterStateOptions {
@@ -417,7 +420,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
     if (local === undefined) {
       const takesRecords = reportedVersion(shards, shard) >= RECORDS_VERSION || undefined;
-      return this.fetchRows({ ...read, takesRecords }).then(withCells);
+      return this.fetchRows({ ...read, takesRecords }).then((found) => withCells(found, this.host));
     }
     this.#noteRead();
     this.reads.requests++;
@@ -568,8 +571,13 @@ export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
   return { shard, version, value: value?.borrow() };
 }
 
-function withCells({ count, definition, found, key, keyColumn, version }: FoundRows): FoundCells {
+function withCells(
+  { count, definition, found, key, keyColumn, version }: FoundRows,
+  host: ClusterHost,
+): FoundCells {
   const list = found && new RowList(found);
+  if (list !== undefined && list.rows === undefined)
+    host.checkHeap(heapOfRows(list.batch.numRows, list.batch.numCols, found!.length));
   return {
     key,
     version,

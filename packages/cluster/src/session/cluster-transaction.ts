@@ -412,6 +412,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return new BatchTable(this, key, shardBatches(state, this.#scope, key));
   }
 
+  /** @internal */
+  checkHeap(bytes: number): void {
+    this.#state.host.checkHeap(bytes);
+  }
+
   #changeDefinition(key: string, changeOf: () => TableChange): Promise<void> {
     const state = this.#state;
     return state.startWrite(this.#scope, () => {

@@ -10,6 +10,7 @@ import { ClusterError } from "../errors.ts";
 import { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
 import type { ReadTime } from "../ports/messages.ts";
 import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
+import { ESTIMATED_BYTES_MIN, type MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
 import { type CommitAttempt, type CommitHost, commitReadOnly, commitWrites } from "./commit.ts";
@@ -35,6 +36,8 @@ export interface ClusterSessionOptions {
   readonly turnBoard?: AdvisoryLockTable;
   /** Lets live queries report an outage before their requests time out. */
   readonly connection?: ConnectionState;
+  /** Set inside a node, which a transaction must not run out of memory (TX-54). @internal */
+  readonly hasMemoryFor?: (estimate: MemoryEstimate) => boolean;
 }
 
 export interface ClusterTransactionOptions extends TransactionOptions {
@@ -86,6 +89,7 @@ export class SessionHost implements ClusterHost, CommitHost {
   observed = BEFORE_ANY;
   readonly seen = new SeenTimes();
   readonly #name: string;
+  readonly #hasMemoryFor: ClusterSessionOptions["hasMemoryFor"];
   #transactions = 0;
 
   constructor(options: ClusterSessionOptions) {
@@ -97,6 +101,16 @@ export class SessionHost implements ClusterHost, CommitHost {
     this.runtime = runtime;
     this.advisoryLocks = advisoryLocks ?? new AdvisoryLockTable();
     this.#name = this.randomId().toString(36);
+    this.#hasMemoryFor = options.hasMemoryFor;
+  }
+
+  checkHeap(heapBytes: number): void {
+    if (heapBytes < ESTIMATED_BYTES_MIN || this.#hasMemoryFor?.({ heapBytes, bufferBytes: 0 }) !== false)
+      return;
+    throw new ClusterError(
+      "KHONSU_STORAGE_FULL",
+      "Cannot read or change that many rows: it needs more memory than the node has free. Nothing was changed. Use fewer rows in a transaction, or give the nodes more memory",
+    );
   }
 
   /** Below 2^53. */

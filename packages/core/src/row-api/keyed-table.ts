@@ -24,7 +24,7 @@ import type {
   RowChanges,
   RowTableContext,
 } from "../transaction/table-api.ts";
-import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
+import { DELETION_BYTES, type TableAccess, type TableSource, type UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 
 /** An index of a table in an embedded store. */
@@ -329,10 +329,9 @@ export class KeyedTable<
   #deleteRange(index: string, range: RangeOptions): number {
     this.#state.checkWritable(this.#scope);
     const open = this.#ranges();
-    const rows = rowsIn(open, this.#type, index, range).map((found) => ({
-      key: keyOf(open.table, found),
-      found,
-    }));
+    const selected = rowsIn(open, this.#type, index, range);
+    open.checkHeap?.(selected.length * DELETION_BYTES);
+    const rows = selected.map((found) => ({ key: keyOf(open.table, found), found }));
     const keyed = rows.filter(({ key }) => key !== null);
     for (const { key, found } of keyed) this.#delete(key!, this.#opened() === open ? found : undefined);
     return keyed.length;

@@ -36,7 +36,12 @@ export interface TableAccess {
   /** The id that `PendingRow.seenRowId` may have for a row that was found. */
   rowIdOf(found: Found | undefined): number;
   write(row: PendingRow, policy: ConflictPolicy): void;
+  /** Inside a node, throws `KHONSU_STORAGE_FULL` if its heap lacks that room. */
+  checkHeap?(bytes: number): void;
 }
+
+/** The heap that a deleted row takes until its transaction is sent to a shard, rounded up. */
+export const DELETION_BYTES = 400;
 
 /** @internal */
 export interface UsableState {

@@ -4,18 +4,23 @@ import { batchOfColumns } from "@khonsu/core/tables";
 import { concatWidening, narrowed } from "@khonsu/core/values";
 import { type RecordBatch, Schema } from "apache-arrow";
 
+/** A slice takes more than a kilobyte of heap, so scattered rows are combined after this many. */
+const SLICES_MAX = 1024;
+
 /** The rows at these positions, in this order. */
 export function takeRows(batches: readonly RecordBatch[], positions: readonly number[]): RecordBatch {
   const isAll = batches.length === 1 && batches[0]!.numRows === positions.length;
   if (isAll && positions.every((position, i) => position === i)) return batches[0]!;
+  const combined: RecordBatch[] = [];
   const parts: RecordBatch[] = [];
   for (let i = 0; i < positions.length; ) {
+    if (parts.length >= SLICES_MAX) combined.push(concatBatches(parts.splice(0)));
     let end = i + 1;
     while (end < positions.length && positions[end] === positions[end - 1]! + 1) end++;
     parts.push(...slices(batches, positions[i]!, positions[end - 1]! + 1));
     i = end;
   }
-  return parts.length === 0 ? batches[0]!.slice(0, 0) : concatBatches(parts);
+  return parts.length === 0 ? batches[0]!.slice(0, 0) : concatBatches([...combined, ...parts]);
 }
 
 function* slices(batches: readonly RecordBatch[], from: number, to: number): Generator<RecordBatch> {
@@ -45,7 +50,8 @@ export function changedRows(
   positions: readonly number[],
   changed: RecordBatch,
 ): ChangedRows {
-  const last = new Map(positions.map((position, i) => [position, i]));
+  const last = new Map<number, number>();
+  for (const [i, position] of positions.entries()) last.set(position, i);
   const order = [...last.keys()].sort((a, b) => a - b);
   const values = takeRows(
     [changed],
@@ -55,9 +61,11 @@ export function changedRows(
 }
 
 export function replaceRows(current: RecordBatch, { positions, rows }: ChangedRows): RecordBatch {
+  const combined: RecordBatch[] = [];
   const parts: RecordBatch[] = [];
   let done = 0;
   for (let i = 0; i < positions.length; ) {
+    if (parts.length >= SLICES_MAX) combined.push(concatWidening(parts.splice(0)));
     const start = positions[i]!;
     let end = i + 1;
     while (positions[end] === start + end - i) end++;
@@ -67,7 +75,7 @@ export function replaceRows(current: RecordBatch, { positions, rows }: ChangedRo
     i = end;
   }
   if (done < current.numRows) parts.push(current.slice(done, current.numRows));
-  return parts.length === 0 ? current : narrowed(concatWidening(parts));
+  return parts.length === 0 ? current : narrowed(concatWidening([...combined, ...parts]));
 }
 
 export function removeRows(current: RecordBatch, positions: readonly number[]): RecordBatch {

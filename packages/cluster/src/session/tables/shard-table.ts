@@ -20,11 +20,15 @@ import {
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
+import { heapOfRows } from "../../replica/memory-estimate.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
 import { certainOwnHead, ownHead, prepareDefinition, writeToContinue } from "./own-tables.ts";
 import type { TableOperation } from "./table-operation.ts";
+
+/** The heap that this many rows take is not worth a count of their range. */
+const UNCOUNTED_ROWS_MAX = 4096;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
   open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
@@ -113,7 +117,17 @@ export class ShardTable implements TableAccess {
   select(index: number, query: IndexQuery): readonly CellRow[] {
     const buffer = this.buffer?.fitting(this.table);
     const found = this.#selectAtShard(index, query, buffer);
-    return found ?? this.#wholeTable().selectCells(query, this.#name, buffer);
+    if (found !== undefined) return found;
+    const whole = this.#wholeTable();
+    if (Math.min(query.limit, whole.numRows) > UNCOUNTED_ROWS_MAX) {
+      const rows = Math.min(query.limit, whole.count(query, this.#name, buffer));
+      this.checkHeap(heapOfRows(rows, whole.schema.fields.length, (whole.byteLength * rows) / whole.numRows));
+    }
+    return whole.selectCells(query, this.#name, buffer);
+  }
+
+  checkHeap(bytes: number): void {
+    this.#state.host.checkHeap(bytes);
   }
 
   count(index: number, range: IndexRange): number {
