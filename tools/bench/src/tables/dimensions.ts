@@ -1,5 +1,6 @@
 /** The ways in which the suite `scaling` makes a store larger, each with the operation that could suffer. */
-import { Khonsu, type RowOf } from "@khonsu/core";
+import { Khonsu, type RowOf, rowType } from "@khonsu/core";
+import { Dictionary, Float64, Int8, Int32, Utf8 } from "apache-arrow";
 import { pickRows } from "../workload.ts";
 import { khonsuOrders } from "./khonsu-orders.ts";
 import { INITIAL_TOTAL, layoutOf, type OrderType } from "./layouts.ts";
@@ -101,8 +102,63 @@ async function manyTables(db: Khonsu, count: number): Promise<Scenario> {
   };
 }
 
+const REJECTED = new Error("The line is rejected");
+
+/** Two imports at once, into a table with a unique index. Every fifth insert is rolled back. */
+async function imports(db: Khonsu, size: number): Promise<Scenario> {
+  await db.transact((tx) => tx.defineTable(TABLE, LAYOUT.type));
+  const begin = () => [db.begin(), db.begin({ isolation: "read-committed" })];
+  let [open, id, kept] = [begin(), 0, 0];
+  const commit = async () => {
+    for (const tx of open) await tx.commit();
+    const deleted = await db.transact((tx) => tx.table(TABLE, LAYOUT.type).deleteRange({}));
+    if (deleted !== kept) throw new Error(`${deleted} rows were imported instead of ${kept}`);
+    [open, id, kept] = [begin(), 0, 0];
+  };
+  const insert = () => {
+    try {
+      open[id % 2]!.nested((block) => {
+        block.table(TABLE, LAYOUT.type).insert(LAYOUT.rowOf(id, id) as RowOf<OrderType>);
+        if (id % 5 === 0) throw REJECTED;
+      });
+      kept++;
+    } catch (error) {
+      if (error !== REJECTED) throw error;
+    }
+    return ++id === 2 * size ? commit() : undefined;
+  };
+  return { run: repeating(1, () => id, insert), check: commit };
+}
+
+const Sale = rowType(
+  { id: new Int32(), country: new Dictionary(new Utf8(), new Int8()), total: new Float64() },
+  { key: "id" },
+);
+
+/** The indices of the dictionary are nearly used up, as they often are in a table from pandas. */
+async function narrowDictionary(db: Khonsu, rows: number): Promise<Scenario> {
+  const sales = Array.from({ length: rows }, (_, id) => ({ id, country: `country ${id % 124}`, total: 0 }));
+  await db.transact((tx) => tx.write(TABLE, Sale.toBatch(sales)));
+  let sum = 0;
+  const sell = (id: number) =>
+    db.transact((tx) => {
+      const table = tx.table(TABLE, Sale);
+      table.update(id, { total: table.get(id)!.total + 1 });
+      sum++;
+    });
+  return {
+    run: repeating(1, pickRows(rows), sell),
+    check: async () => {
+      const stored = Sale.rows((await db.transact((tx) => tx.read(TABLE)))!);
+      if (stored.reduce((all, { total }) => all + total, 0) !== sum) throw new Error("A sale is lost");
+    },
+  };
+}
+
 export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
   rows: { size: 50_000, unit: "rows", addsData: true, open: (db, rows) => transfers(db, rows, 1) },
+  "rows with a dictionary": { size: 50_000, unit: "rows", addsData: true, open: narrowDictionary },
+  "size of two transactions": { size: 500, unit: "inserts each", open: imports },
   history: { size: 100_000, unit: "rows inserted and deleted", open: queue },
   "age of a reader, for a writer": { size: 100_000, unit: "commits", open: oldReader("writer") },
   "age of a reader, for itself": { size: 50_000, unit: "commits", open: oldReader("reader") },
