@@ -5,9 +5,16 @@
  * a test without a property is not repeated. A test that fails prints how to rerun it.
  */
 import { randomInt } from "node:crypto";
+import { flushCompileCache, setSourceMapsSupport } from "node:module";
 import fc from "fast-check";
 import { beforeEach } from "vitest";
 import { derivedSeed, seedFrom } from "./seed.ts";
+
+// Vitest has Node read the source map of every dependency. The positions in our own sources need none.
+setSourceMapsSupport(false);
+
+// The other workers then need not strip the types of the modules that this one has loaded so far.
+flushCompileCache();
 
 const base = seedFrom(process.env.KHONSU_SEED, () => randomInt(2 ** 31 - 1));
 // Tests that have their own generators read the seed from the environment.

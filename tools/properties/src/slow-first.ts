@@ -1,18 +1,28 @@
 /**
- * The order of the test files: those that start processes, browsers or whole nodes, or simulate a cluster for
- * a long time, come first. Without recorded times vitest orders files by size, but these files are short and
- * take long. At the end of a run, one of them would keep a single core busy while the others idle.
+ * The order of the test files: those that start processes, browsers or whole nodes, run a compliance suite,
+ * or simulate a cluster for a long time, come first. Without recorded times vitest orders files by size, but
+ * these files are short and take long. At the end of a run, one of them would keep a single core busy while
+ * the others idle.
+ *
+ * Files with an environment of their own come last. Each replaces a worker, whose successor would have to
+ * load and compile all modules again.
  */
 import { readFileSync } from "node:fs";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 const TAKES_LONG =
-  /"(node:child_process|puppeteer-core|.*\/(run-khonsu|kill-run|load-run|local-cluster|process-cluster|etcd-processes|child|trial|churn|target|explorer)\.ts)"/;
+  /"(node:child_process|puppeteer-core|.*\/(run-khonsu|kill-run|load-run|local-cluster|process-cluster|etcd-processes|child|trial|churn|target|explorer|test-subject)\.ts|.*\/(storage|transaction)-suite(\.ts)?)"/;
+
+const OWN_ENVIRONMENT = /^\/\/ @vitest-environment /m;
 
 export class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
-    const slow = new Set(sorted.filter(({ moduleId }) => TAKES_LONG.test(readFileSync(moduleId, "utf8"))));
-    return [...slow, ...sorted.filter((file) => !slow.has(file))];
+    const ranks = new Map(files.map((file) => [file, rankOf(readFileSync(file.moduleId, "utf8"))]));
+    return (await super.sort(files)).toSorted((a, b) => ranks.get(a)! - ranks.get(b)!);
   }
+}
+
+function rankOf(source: string): number {
+  if (OWN_ENVIRONMENT.test(source)) return 2;
+  return TAKES_LONG.test(source) ? 0 : 1;
 }

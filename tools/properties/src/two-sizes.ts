@@ -1,6 +1,9 @@
 import { readFileSync } from "node:fs";
 
-/** Whether a test file imports how-many.ts, so that `pnpm test:long` runs it again in its large size. */
+/**
+ * Whether `pnpm test:long` runs a test file again: in its large size if it imports how-many.ts, and with a
+ * process for each command if it imports quick-khonsu.ts.
+ */
 export function hasTwoSizes(path: string): boolean {
-  return /from ".*\/how-many(\.ts)?"/.test(readFileSync(path, "utf8"));
+  return /from ".*\/(how-many|quick-khonsu)(\.ts)?"/.test(readFileSync(path, "utf8"));
 }
