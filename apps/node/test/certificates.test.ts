@@ -14,7 +14,7 @@ import { freePorts } from "../src/launcher/free-ports.ts";
 import { startNode } from "../src/node/start-node.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
-import { runKhonsu } from "./run-khonsu.ts";
+import { quickKhonsu } from "./quick-khonsu.ts";
 
 const directory = new TemporaryDirectory("khonsu-certificates-");
 const folder = join(directory.path, "made");
@@ -23,7 +23,7 @@ let printed: string;
 
 beforeAll(async () => {
   const nodes = ["--node", "1=10.0.0.1,db-1.example", "--node", "2=[fd00::2]:50053"];
-  const made = await runKhonsu("certificates", folder, ...nodes, "--client", "loader");
+  const made = await quickKhonsu({}, "certificates", folder, ...nodes, "--client", "loader");
   expect(made).toMatchObject({ status: 0, stderr: "" });
   printed = made.stdout;
 });
@@ -85,11 +85,13 @@ test("private keys are readable only by their owner, and certificates have their
 
 test("nothing is replaced without --renew, and renewing keeps the CAs and the hosts", async () => {
   const before = Object.fromEntries(readdirSync(folder).map((name) => [name, textOf(name)]));
-  const again = await runKhonsu("certificates", folder, "--node", "3=10.0.0.3", "--client", "loader");
+  const again = await quickKhonsu({}, "certificates", folder, "--node", "3=10.0.0.3", "--client", "loader");
   expect(again.status).toBe(1);
   expect(again.stderr).toContain("client-loader in");
   expect(Object.fromEntries(readdirSync(folder).map((name) => [name, textOf(name)]))).toEqual(before);
-  expect(await runKhonsu("certificates", folder, "--renew", "--days", "30")).toMatchObject({ status: 0 });
+  expect(await quickKhonsu({}, "certificates", folder, "--renew", "--days", "30")).toMatchObject({
+    status: 0,
+  });
   for (const [name, text] of Object.entries(before))
     expect([name, textOf(name) === text]).toEqual([name, name.includes("authority")]);
   const renewed = new X509Certificate(textOf("node-1.pem"));
@@ -102,13 +104,16 @@ test("a configuration's nodes get certificates, and mistakes are reported before
   const bootstrap = [{ node: 7, address: "db-7.example:50058" }];
   writeFileSync(config, JSON.stringify({ node: 7, cluster: "c", data: "d", bootstrap }));
   const other = join(directory.path, "other");
-  expect(await runKhonsu("certificates", other, "--config", config)).toMatchObject({ status: 0 });
+  expect(await quickKhonsu({}, "certificates", other, "--config", config)).toMatchObject({ status: 0 });
   expect(readdirSync(other)).toContain("node-7.pem");
   const empty = join(directory.path, "empty");
   mkdirSync(empty);
   const twice = ["--client", "a", "--client", "a"];
-  expect(await runKhonsu("certificates", empty, ...twice)).toMatchObject({ status: 1, stdout: "" });
-  expect(await runKhonsu("certificates", empty, "--node", "1")).toMatchObject({ status: 2, stdout: "" });
+  expect(await quickKhonsu({}, "certificates", empty, ...twice)).toMatchObject({ status: 1, stdout: "" });
+  expect(await quickKhonsu({}, "certificates", empty, "--node", "1")).toMatchObject({
+    status: 2,
+    stdout: "",
+  });
   expect(readdirSync(empty)).toEqual([]);
   for (const text of ["1", "0=a", "1=a b", "1=", "x=a", "1=-a"]) expect(nodeOf(text)).toBeUndefined();
   for (const text of ["../x", "", "a/b", ".a"]) expect(clientOf(text)).toBeUndefined();

@@ -15,12 +15,18 @@ export interface Order {
   readonly input: string;
 }
 
+export interface Report {
+  readonly outcome: Outcome;
+  /** Whether this process ends, and so takes no further order. */
+  readonly isLast: boolean;
+}
+
 const MAIN = pathToFileURL(await builtProgram("apps/node", "src/main.ts")).href;
 const channel = process.channel!;
 const endHost = process.exit.bind(process);
 let runs = 0;
-/** Reports the result of the current command, then waits for the next one. */
-let tell = (_status: number, _then = (): void => {}): void => {};
+/** Reports the result of the current command, then waits for the next one or ends. */
+let tell = (_status: number, _isLast = false): void => {};
 
 function run({ args, env, input }: Order): void {
   const [stdout, stderr] = [new Output(), new Output()];
@@ -30,11 +36,11 @@ function run({ args, env, input }: Order): void {
   process.argv = [process.execPath, "khonsu", ...args];
   process.env = { ...env };
   process.exitCode = undefined;
-  tell = (status, then = () => {}) => {
+  tell = (status, isLast = false) => {
     tell = () => {};
     channel.ref();
     const outcome: Outcome = { status, stdout: stdout.text, stderr: stderr.text };
-    process.send!(outcome, then);
+    process.send!({ outcome, isLast } satisfies Report, () => isLast && endHost());
   };
   // After this only the command keeps the process alive.
   channel.unref();
@@ -65,6 +71,6 @@ process.on("disconnect", () => endHost());
 process.exit = (code) => {
   // This process ends together with the resources that the command left open. The next command gets a new
   // one.
-  tell(Number(code ?? process.exitCode ?? 0), () => endHost());
+  tell(Number(code ?? process.exitCode ?? 0), true);
   throw new Error("The command has ended");
 };

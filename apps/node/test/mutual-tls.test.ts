@@ -6,7 +6,7 @@ import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpe
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
-import { runKhonsuWith } from "./run-khonsu.ts";
+import { quickKhonsu } from "./quick-khonsu.ts";
 
 const directory = new TemporaryDirectory("khonsu-mutual-");
 const place = (name: string) => join(directory.path, name);
@@ -38,7 +38,7 @@ afterAll(async () => {
 });
 
 const khonsu = (...args: string[]) =>
-  runKhonsuWith({ env: { KHONSU_ADDRESS: cluster.node(1).address }, input: "n\n1\n" }, ...args);
+  quickKhonsu({ env: { KHONSU_ADDRESS: cluster.node(1).address }, input: "n\n1\n" }, ...args);
 const CA = ["--ca", place("nodes.pem")];
 const shown = (name: string) => ["--certificate", place(`${name}.pem`), "--key", place(`${name}-key.pem`)];
 const COMMANDS = [

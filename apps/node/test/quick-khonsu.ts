@@ -5,7 +5,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { isLong } from "@khonsu/properties/how-many";
-import type { Order } from "./khonsu-host.ts";
+import type { Order, Report } from "./khonsu-host.ts";
 import { khonsuEnvironment, type Outcome, runKhonsuWith, type Surroundings } from "./run-khonsu.ts";
 
 interface Host {
@@ -35,7 +35,8 @@ async function ask({ env, input = "" }: Surroundings, args: readonly string[]): 
   const answered = once(host.process, "message", { signal: waiting.signal });
   host.process.send(order);
   try {
-    const [outcome] = await Promise.race([answered, host.ended]);
+    const [{ outcome, isLast }] = (await Promise.race([answered, host.ended])) as [Report];
+    if (isLast) host = undefined;
     return outcome;
   } finally {
     answered.catch(() => {});
@@ -49,7 +50,7 @@ function startHost(): Host {
   child.unref();
   child.channel?.unref();
   const ended = once(child, "exit").then(() => {
-    host = undefined;
+    if (host?.process === child) host = undefined;
     throw new Error("The process that runs the commands has ended");
   });
   ended.catch(() => {});

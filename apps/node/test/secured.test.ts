@@ -1,10 +1,12 @@
 /** The command line against a node that requires TLS and tokens. Interrupted commands end properly. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { howMany } from "@khonsu/properties/how-many";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
@@ -59,10 +61,10 @@ test.each([
   ],
   [
     "another authority",
-    ["--ca", place("other.pem"), "--token", TOKEN, "--timeout", "3"],
+    ["--ca", place("other.pem"), "--token", TOKEN, "--timeout", String(howMany(1, 3))],
     "KHONSU_UNAVAILABLE",
   ],
-  ["no TLS", ["--token", TOKEN, "--timeout", "3"], "KHONSU_UNAVAILABLE"],
+  ["no TLS", ["--token", TOKEN, "--timeout", String(howMany(1, 3))], "KHONSU_UNAVAILABLE"],
   ["no such file", ["--ca", place("none.pem")], "KHONSU_FILE_FAILED"],
 ])("%s is refused", async (_, flags, code) => {
   const { status, stdout, stderr } = await khonsu("get", "a", ...flags);

@@ -4,6 +4,7 @@
  * faults stop. All transactions must end within a limited number of ticks (TP-11), each at all participants
  * or at none (TP-1), and the clients must have received the true outcomes (TP-8, TP-12).
  */
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type FaultRates, Town } from "./town.ts";
@@ -31,7 +32,7 @@ test("every transaction terminates atomically despite lost messages and crashes"
       expect(town.unfinished()).toEqual([]);
       expect(town.problems()).toEqual([]);
     }),
-    { numRuns: 60 },
+    { numRuns: howMany(20, 60) },
   );
 });
 

@@ -9,7 +9,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { checkHistory } from "./model/history.ts";
 
-const HISTORIES = howMany(1500, 30_000);
+const HISTORIES = howMany(400, 30_000);
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
 
 test(`${HISTORIES} histories from seed ${FIRST_SEED} satisfy their isolation levels`, () => {

@@ -7,7 +7,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { runSmallBank } from "./smallbank/workload.ts";
 
-const WORKLOAD = { rounds: howMany(1000, 3000), concurrency: 4, customers: 2 };
+const WORKLOAD = { rounds: howMany(400, 3000), concurrency: 4, customers: 2 };
 const SEEDS = [1, 2, 3].slice(0, howMany(1, 3));
 
 test.each(SEEDS)("under repeatable read, some rounds are not serializable (seed %i)", async (seed) => {

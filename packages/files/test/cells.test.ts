@@ -86,7 +86,7 @@ test("a cell is a number only if it has a usual number format and its digits rou
           else expect(exactly(found[i]!)).toEqual(exactly(cell));
         }
     }),
-    { numRuns: howMany(100, 1000) },
+    { numRuns: howMany(30, 1000) },
   );
 });
 
@@ -104,7 +104,7 @@ test("arbitrary text becomes a value of the inferred type or stays unchanged", a
           expect(value.slice(0, 10).split("-").map(Number).sort()).toEqual(parts);
       }
     }),
-    { numRuns: howMany(200, 2000) },
+    { numRuns: howMany(60, 2000) },
   );
 });
 
@@ -115,7 +115,7 @@ test("the fast and slow paths infer the same types for a cell", () => {
       const quick = quickTypes(bytes, 2, bytes.length - 2);
       if (quick !== 0) expect(quick).toBe(typesOf(cell));
     }),
-    { numRuns: howMany(1000, 10_000) },
+    { numRuns: howMany(400, 10_000) },
   );
 });
 
@@ -149,7 +149,7 @@ test("the fast and slow paths convert a cell to the same value, or both reject i
         expect([...bytes].join()).toBe(slow);
       }
     }),
-    { numRuns: howMany(1000, 10_000) },
+    { numRuns: howMany(400, 10_000) },
   );
 });
 

@@ -1,7 +1,9 @@
 /** Rows of every type are written to Parquet and read again. Files of other programs lose nothing. */
+
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { howMany } from "@khonsu/properties/how-many";
 import {
   Dictionary,
   Field,
@@ -71,7 +73,7 @@ test("rows → Parquet → rows, of the same types", { timeout: 60_000 }, async 
       expect(schemaText(batches[0]!.schema)).toBe(schemaText(schema));
       expect(columnsIn(batches, schema)).toEqual(columns);
     }),
-    { numRuns: 50 },
+    { numRuns: howMany(15, 50) },
   );
 });
 

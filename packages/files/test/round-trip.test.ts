@@ -61,7 +61,7 @@ test("rows → Arrow → rows", () => {
     fc.property(cases, ({ schema, columns }) => {
       expect(columnsIn([batchOf(schema, columns)], schema)).toEqual(columns);
     }),
-    { numRuns: howMany(50, 500) },
+    { numRuns: howMany(25, 500) },
   );
 });
 
@@ -75,7 +75,7 @@ test("rows → Arrow → IPC → rows, sliced too", () => {
       const sliced = table.batches.map((batch) => batch.slice(from));
       expect(columnsIn(sliced, schema)).toEqual(columns.map((column) => column.slice(from)));
     }),
-    { numRuns: howMany(50, 300) },
+    { numRuns: howMany(25, 300) },
   );
 });
 
@@ -87,7 +87,7 @@ test("rows → CSV → rows", async () => {
       const read = await all(readCsv(bytes(...text), "test.csv", { schema, rowsPerBatch }));
       expect(columnsIn(read, schema)).toEqual(columns);
     }),
-    { numRuns: howMany(50, 300) },
+    { numRuns: howMany(25, 300) },
   );
 });
 
@@ -103,6 +103,6 @@ test("rows → JSON lines → rows", async () => {
       const read = await all(readJson(bytes(...lines), "test.jsonl", { schema }));
       expect(columnsIn(read, schema)).toEqual(columns);
     }),
-    { numRuns: howMany(50, 300) },
+    { numRuns: howMany(25, 300) },
   );
 });

@@ -51,7 +51,7 @@ test("HR-3, HR-6: replicas are separated and quotas are met, initially and after
         }
       },
     ),
-    { numRuns: howMany(50, 300) },
+    { numRuns: howMany(20, 300) },
   );
 });
 

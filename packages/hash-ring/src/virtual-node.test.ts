@@ -20,9 +20,9 @@ test("a node with the smallest weight still has a virtual node", () => {
 test("tokens are in ascending order, and the lower id comes first when two nodes share a token", () => {
   // Among 180,000 virtual nodes about four tokens collide, and the collisions are deterministic.
   const { tokens, owners } = placeVirtualNodes(membersOf([{ id: 1 }, { id: 2 }, { id: 3 }]), 60_000);
+  expect(tokens.findIndex((token, point) => point > 0 && token < tokens[point - 1]!)).toBe(-1);
   let shared = 0;
   for (let point = 1; point < tokens.length; point += 1) {
-    expect(tokens[point]! >= tokens[point - 1]!).toBe(true);
     if (tokens[point] !== tokens[point - 1]) continue;
     shared += 1;
     expect(owners[point]! >= owners[point - 1]!).toBe(true);

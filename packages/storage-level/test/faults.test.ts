@@ -2,8 +2,10 @@
  * Injects a failure into one storage write, for each write of a workload and for each part of it that may
  * have reached the disk. Every acknowledged commit must survive, and no commit may be partially applied.
  */
+
 import assert from "node:assert/strict";
 import { isKhonsuError, Khonsu, MemoryStorage, type Storage } from "@khonsu/core";
+import { someOf } from "@khonsu/properties/how-many";
 import { Prng } from "@khonsu/testkit/simulator";
 import { FaultyStorage, type StorageFault } from "@khonsu/testkit/storage-suite";
 import { describe, expect, test } from "vitest";
@@ -81,7 +83,7 @@ describe.each([
     const { groups } = await run(await medium()());
     expect(groups.length).toBeGreaterThan(STEPS);
     expect(Math.max(...groups)).toBeGreaterThan(1);
-    for (const [index, size] of groups.entries()) {
+    for (const [index, size] of someOf([...groups.entries()], 3)) {
       for (let landing = 0; landing <= size; landing++)
         await failsAndRecovers(medium(), { write: index + 1, landing });
     }

@@ -77,7 +77,7 @@ export const rowApiMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "testkit", args: "src/transaction-suite" },
-    { root: "cluster", args: "simulated/client-rows" },
+    { root: "cluster", args: "simulated/client-rows", isLong: true },
   ),
   mutants,
 };

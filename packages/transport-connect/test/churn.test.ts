@@ -2,6 +2,7 @@
  * Starts and stops nodes and makes them known to each other, in random order. No node may throw, and each
  * request must complete once. At the end, every pair of nodes must have exactly one link.
  */
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytes, introduce, startNode, stopAll, type TestNode, text, until, up } from "./helpers/nodes.ts";
@@ -96,6 +97,6 @@ test("all pairs end up linked after any sequence of events", async () => {
         expect(new Set(await Promise.all(churn.asked.slice(-16)))).toEqual(new Set(["answered"]));
       })
       .afterEach(stopAll),
-    { numRuns: 12 },
+    { numRuns: howMany(4, 12) },
   );
 });

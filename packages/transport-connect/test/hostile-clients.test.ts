@@ -162,7 +162,7 @@ describe("arbitrary bytes", () => {
         else expect(["invalid_argument", "failed_precondition", "data_loss"]).toContain(code);
       },
     );
-    await fc.assert(property, { numRuns: howMany(50, 300) });
+    await fc.assert(property, { numRuns: howMany(20, 300) });
     await assertWhole();
   });
 
@@ -189,7 +189,7 @@ describe("arbitrary bytes", () => {
           expect(reply.value.code).toMatch(/^KHONSU_(REQUEST_MALFORMED|CLOCK_SKEW|UNAVAILABLE)$/);
       }
     });
-    await fc.assert(property, { numRuns: howMany(20, 100) });
+    await fc.assert(property, { numRuns: howMany(8, 100) });
     await assertWhole();
   });
 
@@ -226,7 +226,7 @@ describe("arbitrary bytes", () => {
         });
       },
     );
-    await fc.assert(property, { numRuns: howMany(50, 200) });
+    await fc.assert(property, { numRuns: howMany(20, 200) });
     session.close();
     await other.transact((tx) => tx.write("other", one(1)));
     await other.close();

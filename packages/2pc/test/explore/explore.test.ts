@@ -3,7 +3,7 @@
  * protocol.
  */
 
-import { someOf } from "@khonsu/properties/how-many";
+import { isLong, someOf } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { SMALL } from "./configurations.ts";
 import { explore } from "./explorer.ts";
@@ -30,7 +30,8 @@ test("the exploration reaches committed, aborted, expired and in-doubt states", 
     steps: world.steps.bind(world),
     check: (state: typeof world.initial) => {
       for (const report of world.reportsOf(state)) reports.add(report);
-      return undefined;
+      // A message ends the search.
+      return !isLong && reports.size === 4 ? "all are reached" : undefined;
     },
   };
   explore(model, STATES_MAX);

@@ -1,4 +1,5 @@
 /** Applies random commands to the directory, and checks its invariants after each one (PL-3, PL-5, PL-7). */
+import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -35,6 +36,8 @@ function refusalOf(state: DirectoryState | undefined, command: DirectoryCommand)
 }
 
 describe("for any sequence of directory commands", () => {
+  const numRuns = howMany(30, 100);
+
   test("PL-3: each change increments the version, and the state round-trips through its encoding", () => {
     fc.assert(
       fc.property(start, intentions, (from, list) => {
@@ -49,6 +52,7 @@ describe("for any sequence of directory commands", () => {
           expect(encodeState(again.state!)).toEqual(encodeState(state));
         }
       }),
+      { numRuns },
     );
   });
 
@@ -63,6 +67,7 @@ describe("for any sequence of directory commands", () => {
           }
         }
       }),
+      { numRuns },
     );
   });
 
@@ -87,6 +92,7 @@ describe("for any sequence of directory commands", () => {
           }
         }
       }),
+      { numRuns },
     );
   });
 
@@ -102,6 +108,7 @@ describe("for any sequence of directory commands", () => {
           });
         }
       }),
+      { numRuns },
     );
   });
 
@@ -115,6 +122,7 @@ describe("for any sequence of directory commands", () => {
           }
         }
       }),
+      { numRuns },
     );
   });
 });

@@ -59,7 +59,7 @@ async function total(session: ClusterSession): Promise<readonly [number, number]
 }
 
 describe("keys move between shards while transactions, scans and watches continue", () => {
-  const seeds = Array.from({ length: howMany(4, 200) }, (_, index) => index + 1);
+  const seeds = Array.from({ length: howMany(2, 200) }, (_, index) => index + 1);
   test.each(seeds)("seed %i", async (seed) => {
     const world = new World(seed);
     const failures: unknown[] = [];

@@ -37,6 +37,7 @@ describe("a key map", () => {
       fc.property(ofAnyLength, (each) => {
         expect(map.shardOf(each)).toBe(bytes.shardOf(new TextEncoder().encode(each)));
       }),
+      { numRuns: howMany(30, 100) },
     );
   });
 

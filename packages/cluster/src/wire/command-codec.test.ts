@@ -20,7 +20,7 @@ test("every command round-trips with the same bytes", () => {
       expect(after).toEqual(before);
       expect(encodeCommand(after)).toEqual(bytes);
     }),
-    { numRuns: howMany(200, 2000) },
+    { numRuns: howMany(70, 2000) },
   );
 });
 
@@ -43,7 +43,7 @@ test("corrupt and random bytes give a coded error or a well-formed command", () 
         codes.add((error as { code: unknown }).code);
       }
     }),
-    { numRuns: howMany(500, 5000) },
+    { numRuns: howMany(150, 5000) },
   );
   expect(codes.size).toBe(2);
 });

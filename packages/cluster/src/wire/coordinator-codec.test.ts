@@ -19,14 +19,14 @@ test("every request round-trips with the same bytes", () => {
     expect(after).toEqual(before);
     expect(encodeCoordinatorRequest(after)).toEqual(bytes);
   });
-  fc.assert(property, { numRuns: howMany(100, 1000) });
+  fc.assert(property, { numRuns: howMany(30, 1000) });
 });
 
 test("every result round-trips", () => {
   const property = fc.property(commitResult, (before) => {
     expect(decodeCommitResult(encodeCommitResult(before))).toEqual(before);
   });
-  fc.assert(property, { numRuns: howMany(100, 1000) });
+  fc.assert(property, { numRuns: howMany(30, 1000) });
 });
 
 test("the order in which participants are given does not affect the bytes", () => {
@@ -35,7 +35,7 @@ test("the order in which participants are given does not affect the bytes", () =
     const reversed = { ...each, requests: new Map([...each.requests].reverse()) };
     expect(encodeCoordinatorRequest(reversed)).toEqual(encodeCoordinatorRequest(each));
   });
-  fc.assert(property);
+  fc.assert(property, { numRuns: howMany(30, 100) });
 });
 
 test("corrupt and random bytes give the one malformed error or a well-formed message", () => {

@@ -55,7 +55,8 @@ test("a nested message is correct however much room was reserved for its length"
       expect(reader.field()).toBe(2);
       const items: number[] = [];
       reader.uints(items);
-      expect(items).toEqual(new Array(length).fill(2));
+      expect(items.join("")).toBe("2".repeat(length));
+      expect(items).toHaveLength(length);
       expect(reader.field()).toBe(3);
       expect(reader.uint()).toBe(3);
       expect(reader.field()).toBe(0);

@@ -83,7 +83,7 @@ test("IS-14, TB-9: random operations have the results and effects that they have
   inCluster({}, async (cluster) => {
     await using db = await Khonsu.open();
     const sessions = [cluster.node(1).session(), outsideSession(cluster)];
-    for (let seed = 0; seed < howMany(100, 800); seed++) {
+    for (let seed = 0; seed < howMany(30, 800); seed++) {
       const session = sessions[(seed >> 1) % 2]!;
       const prng = new Prng(seed);
       const name = `t${seed}`;

@@ -41,7 +41,7 @@ describe.each(TYPE_CASES)("concat of $name", ({ make }) => {
   }
 
   test("keeps every row of whole, sliced and empty batches in order", () => {
-    for (let seed = 0; seed < 20; seed++) {
+    for (let seed = 0; seed < howMany(5, 20); seed++) {
       const random = new Random(seed);
       const sources = inputs(random, make(), [random.below(20), 0, random.below(70), 3]);
       const result = concatBatches(sources);
@@ -71,6 +71,6 @@ test("concat keeps every row of random nested schemas and random slices", () => 
         types.map((_, i) => sources.flatMap((source) => columnsOf(source)[i]!)),
       );
     }),
-    { numRuns: howMany(50, 300) },
+    { numRuns: howMany(20, 300) },
   );
 });

@@ -27,7 +27,7 @@ function randomBatch(random: Random, type = randomType(random, 3), count = 1 + r
 
 describe.each(TYPE_CASES)("foreign $name", ({ make }) => {
   test("is decoded from a stream and from a file with its rows unchanged", () => {
-    for (let seed = 0; seed < 8; seed++) {
+    for (let seed = 0; seed < howMany(2, 8); seed++) {
       const batch = randomBatch(new Random(seed), make());
       for (const writer of [RecordBatchStreamWriter, RecordBatchFileWriter]) {
         const bytes = writer.writeAll([batch, batch]).toUint8Array(true);

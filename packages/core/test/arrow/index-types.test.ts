@@ -160,7 +160,7 @@ test("an ordered dictionary keeps each value in the order of arrival, and none o
 });
 
 test("generated tables have the same rows, types and sizes regardless of reads, discards and encoding", () => {
-  for (let seed = 0; seed < howMany(6, 100); seed++) {
+  for (let seed = 0; seed < howMany(3, 100); seed++) {
     const random = new Random(seed);
     const generator = new TableGenerator(
       seed,

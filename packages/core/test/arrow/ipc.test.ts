@@ -46,7 +46,7 @@ describe.each(TYPE_CASES)("IPC of $name", ({ make }) => {
   });
 
   test("round-trips every row of whole, sliced, empty and concatenated batches", () => {
-    for (let seed = 0; seed < 15; seed++) {
+    for (let seed = 0; seed < howMany(3, 15); seed++) {
       const random = new Random(seed);
       const batches = randomBatches(make, [random.below(20), 0, random.below(40), 5], random);
       for (const values of [batches, [concatBatches(batches)], [batches[1]!]]) {

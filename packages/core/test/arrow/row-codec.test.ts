@@ -2,6 +2,7 @@
  * Tests the conversion between plain objects and batches. apache-arrow's vectors read the batches that the
  * codec makes, and make those that it reads.
  */
+import { howMany } from "@khonsu/properties/how-many";
 import {
   Binary,
   type Data,
@@ -86,7 +87,7 @@ test.each(flatCases)("$name is read as a vector reads it, whole and sliced", ({ 
       const batch = batchOfColumns([column, column]);
       expect(new RowCodec(batch.schema).rows(batch)).toEqual(byVectors(batch));
     }),
-    { numRuns: 50 },
+    { numRuns: howMany(12, 50) },
   );
 });
 
@@ -125,7 +126,7 @@ test.each(flatCases)("$name reads the same before and after its columns are made
       expect(byVectors(batch)).toEqual(before);
       expect(codec.rows(batch)).toEqual(before);
     }),
-    { numRuns: 50 },
+    { numRuns: howMany(12, 50) },
   );
 });
 

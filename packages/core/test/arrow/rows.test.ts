@@ -114,7 +114,7 @@ test("any sequence of changes leaves each version equal to a Map model", () => {
         for (let i = 0; i < ids.length; i += 7) expect(without(table, ids[i]!).numRows).toBe(rows.length - 1);
       }
     }),
-    { numRuns: howMany(5, 300) },
+    { numRuns: howMany(2, 300) },
   );
 });
 

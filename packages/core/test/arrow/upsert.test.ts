@@ -89,7 +89,7 @@ const OTHER_CASES = TYPE_CASES.filter(({ make }) => !isKeyType(make()));
 
 describe.each(KEY_CASES)("upsert by a key column of $name", ({ make }) => {
   test("updates rows in place and adds the others at the end", () => {
-    for (let seed = 0; seed < 15; seed++) {
+    for (let seed = 0; seed < howMany(4, 15); seed++) {
       const random = new Random(seed);
       const types = [make(), randomType(random, 1)];
       const base = keyedBatch(types, random.below(25), random);
@@ -151,7 +151,7 @@ test("any tree of appends and upserts leaves every version equal to the oracle",
         expect(toBatch(value)).toBe(toBatch(value));
       }
     }),
-    { numRuns: howMany(20, 200) },
+    { numRuns: howMany(10, 200) },
   );
 });
 

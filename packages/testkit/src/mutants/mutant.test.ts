@@ -72,7 +72,7 @@ describe("mutants", () => {
     }
   });
 
-  test.each(someOf(twoPhaseMutants.mutants, 5))("the exploration of 2pc catches $name", async (mutant) => {
+  test.each(someOf(twoPhaseMutants.mutants, 10))("the exploration of 2pc catches $name", async (mutant) => {
     using copy = new WorkspaceCopy(repository, twoPhaseMutants.packages);
     const trial = trialFor(twoPhaseMutants.trial, mutant);
     const { by, caught } = await copy.withMutant(mutant, () => runTrial(copy.root, trial, "test"));

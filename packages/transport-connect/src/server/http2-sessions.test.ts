@@ -32,11 +32,13 @@ test("a session that has ended is not kept in memory", async () => {
   sessions.close();
   server.close();
   await once(server, "close");
-  for (let i = 0; i < 5; i++) {
-    collectGarbage();
+  let kept = seen;
+  for (let i = 0; i < 5 && kept.length > 1; i++) {
+    // `deref` keeps its target until the end of the turn.
     await new Promise((resolve) => setImmediate(resolve));
+    collectGarbage();
+    kept = seen.filter((session) => session.deref() !== undefined);
   }
-  const kept = seen.filter((session) => session.deref() !== undefined);
   // Node itself may hold the last one for a while.
   expect(kept.length).toBeLessThanOrEqual(1);
   expect(seen).toHaveLength(20);
