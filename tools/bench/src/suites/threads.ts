@@ -67,8 +67,9 @@ export async function measureThreads({
   for (const { load, writeShare, steps } of loads) {
     const name = `${load}, ${hasText ? "with a text column" : "numbers only"}`;
     const counts = groups.map((): Counted[][] => []);
-    // Round 0 warms up.
-    for (let round = 0; round <= rounds; round++) {
+    // Two busy threads leave the compiler no core, so their first load takes seconds to warm up.
+    const warmRounds = load === LOADS.writes ? rounds : 1;
+    for (let round = 1 - warmRounds; round <= rounds; round++) {
       for (const [i, group] of groups.entries()) {
         const counted = await group.count({ milliseconds, writeShare, steps });
         if (round > 0) counts[i]!.push(counted);
@@ -122,7 +123,7 @@ export async function memoryInThreads(mebibytes: number): Promise<Detail> {
 }
 
 export async function threads({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
-  const plan = { rows: 100_000, rounds: quick ? 3 : 5, milliseconds: quick ? 300 : 500 };
+  const plan = { rows: 100_000, rounds: quick ? 3 : 7, milliseconds: quick ? 300 : 500 };
   const numbers = await measureThreads({ ...plan, hasText: false });
   const text = await measureThreads({ ...plan, hasText: true });
   const alone = twoRowsCases([1_000, 100_000, 1_000_000], quick ? 0.2 : 1);
