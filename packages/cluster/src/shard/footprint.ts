@@ -1,7 +1,7 @@
 /**
  * The keys and rows that a transaction uses in a shard, in the form used by the locks of prepared
- * transactions. The rows of a table have conflict keys based on the column by which the table was last
- * changed (RW-9). A row accessed by any other column stands for its whole table.
+ * transactions. The rows of a table are named after the column by which the table was last changed
+ * (RW-9). A row accessed by any other column stands for its whole table.
  */
 
 import { isKhonsuError } from "@khonsu/core";
@@ -88,7 +88,7 @@ export function estimatedFootprint(transaction: ShardTransaction, versions: Vers
   return footprintOf({ ...transaction, writes }, versions);
 }
 
-/** The conflict keys of the rows and of their unique values. Undefined: the whole table is locked. */
+/** The names of the rows and of their unique values. Undefined: the whole table is locked. */
 function namesWritten(versions: Versions, key: string, operation: RowsOperation): string[] | undefined {
   const { keyColumn, steps } = operation;
   if (!hasNames(versions, key, keyColumn)) return undefined;

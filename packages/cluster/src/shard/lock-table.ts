@@ -36,7 +36,7 @@ export interface Obstacle {
 
 /** @internal */
 export class LockTable {
-  /** Indexed by key, and by a row's conflict key, which never equals a key. */
+  /** Indexed by key, and by a row's name, which never equals a key. */
   readonly #locks = new Map<string, KeyLocks>();
   readonly #ranges = new TransactionMap<RangeLocks>();
   readonly #footprints = new TransactionMap<Footprint>();

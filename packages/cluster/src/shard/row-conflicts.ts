@@ -37,9 +37,9 @@ export interface DroppedRows {
 const never = (): boolean => false;
 
 /**
- * Whether a row was changed after `since`, by its key; null stands for a new row without a key. Rows have
- * conflict keys only for the column by which the table was last changed. For any other column, every change
- * of the table counts.
+ * Whether a row was changed after `since`, by its key; null stands for a new row without a key. Rows are told
+ * apart only by the column by which the table was last changed. For any other column, every change of the
+ * table counts.
  *
  * @param since not below the GC threshold
  */

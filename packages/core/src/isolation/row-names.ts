@@ -1,7 +1,6 @@
 /**
- * Row names: the conflict keys of a table's rows in a shard. A name is certified like an ordinary key that is
- * always absent: only the timestamps of its writes matter. An embedded store needs none, because its tables
- * find their own conflicts.
+ * Row names: what a prepared transaction locks in a shard, and what a client queues for after a conflict.
+ * Committed changes need none, because a table finds its conflicts in its undo log.
  *
  * Names contain a lone surrogate, which no key does. In key order, a table's names directly follow its key.
  */

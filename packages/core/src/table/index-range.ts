@@ -1,4 +1,4 @@
-/** Ranges of an index, and their forms as conflict keys, cursors and messages. */
+/** Ranges of an index, and their forms as lock names, cursors and messages. */
 import { bytesKey } from "../arrow/key-value.ts";
 import { KhonsuError } from "../errors.ts";
 import { comparePrefixes, orderedText, type SortValue } from "./sort-value.ts";

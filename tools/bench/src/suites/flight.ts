@@ -95,6 +95,7 @@ async function python(...args: readonly string[]): Promise<Program> {
 class Program implements AsyncDisposable {
   readonly #child: ChildProcessByStdio<Writable, Readable, null>;
   readonly #lines: AsyncIterator<string>;
+  readonly #ended: Promise<unknown>;
   /** Its first line. */
   greeting = "";
 
@@ -103,6 +104,7 @@ class Program implements AsyncDisposable {
     // A program that does not start is detected by its missing first line.
     this.#child.on("error", () => {});
     this.#child.stdin.on("error", () => {});
+    this.#ended = new Promise((resolve) => this.#child.on("close", resolve));
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
   }
 
@@ -117,8 +119,10 @@ class Program implements AsyncDisposable {
     return this.#line();
   }
 
+  /** Until it has exited, its CPU time would count as that of other processes. */
   async close(): Promise<void> {
     this.#child.stdin.end();
+    await this.#ended;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

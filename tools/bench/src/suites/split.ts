@@ -58,19 +58,19 @@ async function measure(shape: Shape, { quick, progress }: SuiteOptions): Promise
     const again = await restartSeconds(cluster);
     const details: Detail[] = [
       { figure: "MB in the shard", value: megabytes },
-      { figure: "seconds to divide it", value: Number(seconds.toFixed(1)) },
+      { figure: "seconds to split it", value: Number(seconds.toFixed(1)) },
       {
         figure: "longest synced write of one byte by another process meanwhile, ms",
         value: Math.round(diskMs),
       },
       { figure: "seconds until all nodes serve after a restart", value: Number(restart.toFixed(1)) },
       {
-        figure: "the same right after the division, when both logs hold the moved half",
+        figure: "the same right after the split, when both logs hold the moved half",
         value: Number(again.toFixed(1)),
       },
     ];
     return {
-      rows: [...rowsOf(shape, "without a division", calm), ...rowsOf(shape, "during the division", pauses)],
+      rows: [...rowsOf(shape, "without a split", calm), ...rowsOf(shape, "during the split", pauses)],
       details,
       notes: [
         `The values have about ${shape.valueBytes.toLocaleString("en-US")} bytes each. These repeat, so that LevelDB compresses them well.`,
@@ -140,7 +140,7 @@ export async function splitShard({ addresses }: TestCluster): Promise<void> {
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ kind: "split", shard: 0 }),
   });
-  if (!response.ok) throw new Error(`The shard is not divided: ${await response.text()}`);
+  if (!response.ok) throw new Error(`The shard is not split: ${await response.text()}`);
   for (;;) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     const status = await fetch(`http://${addresses[0]}/status.json`, { signal: AbortSignal.timeout(5000) });
