@@ -30,9 +30,11 @@ const source: FlightSource = {
   read: async (ticket) =>
     Buffer.from(ticket).toString() === "trips" ? rows : { schema: large[0]!.schema, batches: large },
 };
-const flight = createFlightServer({ source, sql: new SqlDatabase(db) });
+const sql = new SqlDatabase(db);
+const flight = createFlightServer({ source, sql });
 const server = createServer((request, response) => {
   if (!flight.handle(request, response)) response.writeHead(404).end();
 });
 server.listen(0, "127.0.0.1", () => console.log((server.address() as AddressInfo).port));
-process.stdin.resume().on("end", () => process.exit());
+// The CPU time of the engine counts as that of this process only once it has exited.
+process.stdin.resume().on("end", () => void sql.close().finally(() => process.exit()));
