@@ -89,6 +89,22 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await other.log.propose(command("another group continues"));
   });
 
+  test("a read from before the first checkpoint does not stop a replica that knows of it", async () => {
+    const { etcd, logs, open } = nodeOf(1, { limits: { checkpointCommands: 5 } });
+    const { log } = await open({ kind: "found", voters: voters.slice(0, 1) });
+    const replica = logs.get(0)!;
+    const txn = etcd.txn.bind(etcd);
+    etcd.txn = async (request) => {
+      etcd.txn = txn;
+      const response = await txn(request);
+      while (replica.report().checkpoint === 0) await log.propose(command("one more"));
+      return response;
+    };
+    await replica.refresh();
+    expect(replica.report().stoppedBecause).toBeUndefined();
+    await log.propose(command("it continues"));
+  });
+
   test("a replica catches up with reads whose ranges are limited to a few entries", async () => {
     const { log } = await nodeOf(1).open();
     for (let i = 0; i < 40; i++) await log.propose(command(`entry ${i}`));

@@ -216,11 +216,15 @@ export class EtcdLog implements Consensus {
   /** Reads everything that an interrupted watch may have missed. */
   async refresh(): Promise<void> {
     const { etcd, group, keys } = this.#options;
+    const hadCheckpoint = this.#checkpoints.entry > 0;
     const response = await etcd.txn({
       success: RECORDS.map((record) => rangeOf({ key: keys.record(group, record) })),
     });
     for (const [index, record] of RECORDS.entries()) {
-      this.#onRecord(record, readBy(response, index)[0], response.header?.revision ?? 0n);
+      const [found] = readBy(response, index);
+      // The first checkpoint may have been written and learned while the response was on its way.
+      if (record === "checkpoint" && found === undefined && !hadCheckpoint) continue;
+      this.#onRecord(record, found, response.header?.revision ?? 0n);
     }
     await this.#replay.catchUp();
   }
