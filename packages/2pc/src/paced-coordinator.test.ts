@@ -37,7 +37,7 @@ test("resends to participants that have not responded, with delays that double u
   const pace = { retryTicks: 4, retryTicksMax: 16 };
   const paced = new PacedCoordinator<string, number, string>(three, { seed: 1, ...pace });
   expect(summary(paced.begin("transaction"))).toEqual(["1 prepare", "2 prepare"]);
-  paced.answered(2, { kind: "prepared", value: 3 });
+  paced.receive(2, { kind: "prepared", value: 3 });
   const retries = ticks(paced, 99);
   expect(new Set([...retries.values()].flat())).toEqual(new Set(["1 prepare"]));
   const at = [0, ...retries.keys()];
@@ -65,13 +65,13 @@ test("late votes abort; a late decision is reported in doubt once, and the outco
   expect(ticks(paced, 10).get(10)).toEqual(["0 decide"]);
   const doubts = [...ticks(paced, 60).values()].flat().filter((what) => what === "inDoubt");
   expect(doubts).toEqual(["inDoubt"]);
-  expect(summary(paced.answered(0, { kind: "committed", value: 3 }))).toEqual(["committed", "1 decide"]);
+  expect(summary(paced.receive(0, { kind: "committed", value: 3 }))).toEqual(["committed", "1 decide"]);
 });
 
 test("completion is left to recovery after its timeout", () => {
   const paced = coordinator({ completeTimeoutTicks: 10, retryTicks: 64 });
   paced.begin("recovery");
-  paced.answered(0, { kind: "committed", value: 3 });
+  paced.receive(0, { kind: "committed", value: 3 });
   expect(paced.state.phase).toBe("completing");
   ticks(paced, 10);
   expect(paced.state.phase).toBe("done");
@@ -88,7 +88,7 @@ test.each(["transaction", "recovery"] as const)("a %s terminates when no partici
 test("a sole participant commits immediately", () => {
   const alone = new PacedCoordinator<string, number, string>({ ...task, participants: [0] }, { seed: 1 });
   expect(summary(alone.begin("transaction"))).toEqual(["0 commit"]);
-  expect(summary(alone.answered(0, { kind: "committed", value: 1 }))).toEqual(["committed"]);
+  expect(summary(alone.receive(0, { kind: "committed", value: 1 }))).toEqual(["committed"]);
   expect(alone.state.phase).toBe("done");
 });
 
@@ -98,7 +98,7 @@ test("cancelling aborts a transaction only until a decision is proposed", () => 
   expect(summary(early.cancel())).toEqual(["0 decide"]);
   const late = coordinator();
   late.begin("transaction");
-  late.answered(1, { kind: "prepared", value: 4 });
+  late.receive(1, { kind: "prepared", value: 4 });
   expect(late.state).toMatchObject({ phase: "deciding", proposal: { kind: "vote", votes: 4 } });
   expect(late.cancel()).toEqual([]);
 });
@@ -106,24 +106,24 @@ test("cancelling aborts a transaction only until a decision is proposed", () => 
 test("home votes last, after all other participants, and its refusal aborts the transaction", () => {
   const paced = new PacedCoordinator<string, number, string>(three, { seed: 1 });
   expect(summary(paced.begin("transaction"))).toEqual(["1 prepare", "2 prepare"]);
-  expect(paced.answered(0, { kind: "prepared", value: 9 })).toEqual([]);
-  expect(paced.answered(1, { kind: "prepared", value: 3 })).toEqual([]);
-  expect(paced.answered(2, { kind: "prepared", value: 4 })).toMatchObject([
+  expect(paced.receive(0, { kind: "prepared", value: 9 })).toEqual([]);
+  expect(paced.receive(1, { kind: "prepared", value: 3 })).toEqual([]);
+  expect(paced.receive(2, { kind: "prepared", value: 4 })).toMatchObject([
     { to: 0, request: { kind: "commit", participants: [0, 1, 2], request: "a", votes: 4 } },
   ]);
-  const refused = paced.answered(0, { kind: "refused", reason: "limit" });
+  const refused = paced.receive(0, { kind: "refused", reason: "limit" });
   expect(refused).toMatchObject([
     { to: 0, request: { kind: "decide", outcome: { kind: "aborted", reason: { participant: 0 } } } },
   ]);
-  expect(paced.answered(0, { kind: "refused", reason: "limit" })).toEqual([]);
+  expect(paced.receive(0, { kind: "refused", reason: "limit" })).toEqual([]);
 });
 
 test("a refusal by home after an in-doubt report is not reported in doubt again", () => {
   const paced = coordinator({ decideTimeoutTicks: 20, retryTicks: 64 });
   paced.begin("transaction");
-  paced.answered(1, { kind: "prepared", value: 4 });
+  paced.receive(1, { kind: "prepared", value: 4 });
   const reports = [...ticks(paced, 20).values()].flat();
-  paced.answered(0, { kind: "refused", reason: "limit" });
+  paced.receive(0, { kind: "refused", reason: "limit" });
   reports.push(...[...ticks(paced, 500).values()].flat());
   expect(reports.filter((report) => report === "inDoubt")).toHaveLength(1);
 });
@@ -131,8 +131,8 @@ test("a refusal by home after an in-doubt report is not reported in doubt again"
 test("TP-1: a participant whose outcome contradicts home stops the coordinator", () => {
   const paced = coordinator();
   paced.begin("recovery");
-  paced.answered(0, { kind: "committed", value: 3 });
-  expect(() => paced.answered(1, { kind: "aborted", reason: { kind: "timeout" } })).toThrow("TP-1");
+  paced.receive(0, { kind: "committed", value: 3 });
+  expect(() => paced.receive(1, { kind: "aborted", reason: { kind: "timeout" } })).toThrow("TP-1");
 });
 
 test.each([

@@ -74,8 +74,13 @@ export class PacedCoordinator<P, V, R> {
    * Delivers a participant's response. Responses to other coordinators of the same transaction are also
    * accepted.
    */
-  answered(from: ParticipantId, status: Status<V, R>): readonly CoordinatorEffect<P, V, R>[] {
+  receive(from: ParticipantId, status: Status<V, R>): readonly CoordinatorEffect<P, V, R>[] {
     return this.#step({ kind: "answered", from, status });
+  }
+
+  /** @deprecated Use `receive`. */
+  answered(from: ParticipantId, status: Status<V, R>): readonly CoordinatorEffect<P, V, R>[] {
+    return this.receive(from, status);
   }
 
   /** Called when the client cancels. */

@@ -51,10 +51,10 @@ export class TransactionMap<T> {
 
   /** Removes all ids with a start timestamp up to `threshold`. */
   deleteUpTo(threshold: Timestamp): void {
-    for (const [birth, first] of this.#slots) {
-      if (birth > threshold) continue;
+    for (const [start, first] of this.#slots) {
+      if (start > threshold) continue;
       for (let slot: Slot<T> | undefined = first; slot !== undefined; slot = slot.next) this.#size--;
-      this.#slots.delete(birth);
+      this.#slots.delete(start);
     }
   }
 

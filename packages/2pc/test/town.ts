@@ -170,7 +170,7 @@ export class Town {
     this.#send(() => {
       // A response to a coordinator that has since crashed is dropped.
       if (this.#coordinators.includes(coordinator))
-        this.#follow(coordinator, coordinator.answered(to, status));
+        this.#follow(coordinator, coordinator.receive(to, status));
     });
   }
 

@@ -1,9 +1,10 @@
 /** The names that releases have exported from `@khonsu/cluster`, and that new code should not use. */
+import { type Field, required } from "./wire/codec.ts";
+
 export {
   /** @deprecated Use `restore`, which groups the values itself. */
   groupForRestore,
 } from "./backup/backup-values.ts";
-export { shiftsOf } from "./directory/deprecated.ts";
 export type {
   /** @deprecated Use `CallNode`. */
   CallNode as AskNode,
@@ -12,6 +13,7 @@ export {
   /** @deprecated Use `COOLDOWN_MS_DEFAULT`. */
   COOLDOWN_MS_DEFAULT as REST_MS_DEFAULT,
 } from "./directory/index.ts";
+export { shiftsOf } from "./directory/migration-changes.ts";
 export type {
   /** @deprecated Use `DirectoryRequest`. */
   DirectoryRequest as DirectoryQuestion,
@@ -149,6 +151,8 @@ export {
   KeyMap,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type KeyMapOptions,
+  /** @deprecated Use `KeyOperation` of `@khonsu/cluster/internal`. */
+  type KeyOperation as Operation,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type KeyTable,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
@@ -201,8 +205,6 @@ export {
   type Obstacle,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type OpenedReplica,
-  /** @deprecated Moved to `@khonsu/cluster/internal`. */
-  type Operation,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
   type Origin,
   /** @deprecated Moved to `@khonsu/cluster/internal`. */
@@ -394,12 +396,6 @@ export type {
   /** @deprecated Use `PlannedAction`. */
   PlannedAction as Outlook,
 } from "./migration/growth/index.ts";
-export type {
-  Shift,
-  /** @deprecated Use `KeyMove`. */
-  Shift as KeyMigration,
-  ShiftRecord,
-} from "./ports/deprecated.ts";
 export {
   /** @deprecated Use `ServedResponse`. */
   type ServedResponse as Answer,
@@ -410,6 +406,12 @@ export {
   /** @deprecated Use `WATCH_TIMEOUT_MS`. */
   WATCH_TIMEOUT_MS as WATCH_PATIENCE_MS,
 } from "./ports/index.ts";
+export type {
+  Shift,
+  /** @deprecated Use `KeyMove`. */
+  Shift as KeyMigration,
+  ShiftRecord,
+} from "./ports/key-layout.ts";
 export {
   /** @deprecated Use `DEFAULT_TIMEOUTS`. */
   DEFAULT_TIMEOUTS as DEFAULT_PATIENCE,
@@ -460,3 +462,25 @@ export {
   /** @deprecated Use `encodeShardResponse`. */
   encodeShardResponse as encodeShardAnswer,
 } from "./wire/request-codec.ts";
+
+/** @deprecated Use `WireWriter.presentDouble` and `WireReader.double`. */
+export function double(number: number): Field<number> {
+  return {
+    numbers: [number],
+    absent: 0,
+    write: (writer, value) => {
+      if (value !== 0) writer.presentDouble(number, value);
+    },
+    read: (reader) => reader.double(),
+  };
+}
+
+/** @deprecated Use `WireWriter.presentDouble` and `WireReader.double`. */
+export function presentDouble(number: number): Field<number> {
+  return { ...required(double(number)), write: (writer, value) => writer.presentDouble(number, value) };
+}
+
+/** @deprecated Set `isOmitted` in the field. */
+export function omitted<T>(field: Field<T | undefined>): Field<T | undefined> {
+  return { ...field, isOmitted: true };
+}

@@ -2,7 +2,7 @@
 import { rowType } from "@khonsu/core";
 import { encodeBatches } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
-import type { NamedResolution, Operation } from "../src/internal.ts";
+import type { KeyOperation, NamedResolution } from "../src/internal.ts";
 import type { TableLog } from "./table-log.ts";
 
 const Login = rowType({ email: new Utf8(), id: new Int32() }, { key: "email" });
@@ -23,7 +23,7 @@ export function byRow(
   rows: Logins,
   onConflict: NamedResolution = "fail",
   keyColumn = "email",
-): Extract<Operation, { kind: "rows" }> {
+): Extract<KeyOperation, { kind: "rows" }> {
   const put = encodeBatches([logins(rows)]);
   const step = { put, deleted: undefined, onConflict, baseline: "snapshot", isReadBack: false } as const;
   return { kind: "rows", keyColumn, steps: [step] };

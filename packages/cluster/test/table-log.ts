@@ -19,7 +19,7 @@ import {
   decodeCommand,
   encodeCheckpoint,
   encodeCommand,
-  type Operation,
+  type KeyOperation,
   ShardStateMachine,
   type ShardTransaction,
   type ShardValue,
@@ -49,23 +49,23 @@ export function pictures(ids: readonly number[], bytes: number): RecordBatch {
   return new Table({ id: vectorFromArray([...ids], new Int32()), picture }).batches[0]!;
 }
 
-export function put(rows: RecordBatch): Operation {
+export function put(rows: RecordBatch): KeyOperation {
   return { kind: "put", value: encodeBatches([rows]) };
 }
 
 /** An append, or with a key column an upsert that writes the table as a whole. */
-export function merge(rows: RecordBatch, keyColumn?: string): Operation {
+export function merge(rows: RecordBatch, keyColumn?: string): KeyOperation {
   return { kind: "merge", steps: [{ rows: encodeBatches([rows]), keyColumn }] };
 }
 
-export function change(rows: RecordBatch | undefined, deleted?: readonly number[]): Operation {
+export function change(rows: RecordBatch | undefined, deleted?: readonly number[]): KeyOperation {
   const keys = deleted && new Table({ id: vectorFromArray([...deleted], new Int32()) }).batches;
   const parts = { put: rows && encodeBatches([rows]), deleted: keys && encodeBatches(keys) };
   const step = { ...parts, onConflict: "fail", baseline: undefined, isReadBack: false } as const;
   return { kind: "rows", keyColumn: "id", steps: [step] };
 }
 
-export function writeOf(operation: Operation, key = KEY): ShardTransaction["writes"][number] {
+export function writeOf(operation: KeyOperation, key = KEY): ShardTransaction["writes"][number] {
   return {
     key,
     operation,
@@ -114,7 +114,7 @@ export class TableLog {
   }
 
   /** @param more replaces parts of the request */
-  commit(operation: Operation, more: Partial<ShardTransaction> = {}): string | undefined {
+  commit(operation: KeyOperation, more: Partial<ShardTransaction> = {}): string | undefined {
     const id = { birth: ++this.#startTimes, random: 0, home: 0 };
     return this.apply({
       kind: "commit",
@@ -126,7 +126,7 @@ export class TableLog {
   }
 
   prepare(
-    operation: Operation,
+    operation: KeyOperation,
     more: Partial<ShardTransaction> = {},
   ): { readonly id: TransactionId; readonly verdict: string | undefined } {
     const id = { birth: ++this.#startTimes, random: 0, home: 1 };
@@ -147,7 +147,7 @@ export class TableLog {
     return this.apply({ kind: "decide", id, outcome: { kind: "committed", value } });
   }
 
-  #request(operation: Operation, more: Partial<ShardTransaction>): ShardTransaction {
+  #request(operation: KeyOperation, more: Partial<ShardTransaction>): ShardTransaction {
     const never = 0 as CommitTimestamp;
     const times = { snapshot: this.machine.clock, proposed: never, observed: never };
     const writes = [writeOf(operation)];

@@ -2,6 +2,7 @@
 import { Dictionary, Float64, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { optional, rowType } from "./index.ts";
+import { MemoryVersionStore } from "./isolation/version-store.ts";
 import {
   ChangedRow,
   checkKeyUnchanged,
@@ -120,4 +121,9 @@ test.each([true, false])("Rows tells whether its dictionaries have changed; orde
   const base = Rows.over(batchOf(0, hundred("a")), 0);
   const isKept = (sizes: string[]) => base.upsert(batchOf(100, sizes), "sizes").hasDictionariesOf(base);
   expect([["a1"], ["b1"], hundred("b")].map(isKept)).toEqual([true, !isOrdered, false]);
+});
+
+test("a version store has no names of rows", () => {
+  const store = new MemoryVersionStore();
+  expect([store.obtain("a").isName, store.names, store.size]).toEqual([false, 0, 1]);
 });

@@ -2,6 +2,7 @@
  * Names that releases have exported from `@khonsu/core/values` and `@khonsu/core/transactions`, and that new
  * code should not use. No store uses the write buffer below: it is a view of the functions on stored values.
  */
+
 import type { RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 import { concatWidening } from "./arrow/concat.ts";
@@ -13,6 +14,7 @@ import { isSameKeyName, keyNameAfter } from "./row-codec/composite-key.ts";
 import { columnsOf } from "./row-codec/plain-columns.ts";
 import type { RowType } from "./row-codec/row-type.ts";
 import type { StoredRow } from "./row-codec/stored-rows.ts";
+import type { ChangedRowIds } from "./table/row-table.ts";
 import type { ConflictPolicy } from "./transaction/conflict-policy.ts";
 import { deleteRows, findRows } from "./values/rows-by-key.ts";
 import { appendRows, type StoredValue } from "./values/stored-value.ts";
@@ -271,3 +273,6 @@ function batchOfRow(schema: Schema, { source, row }: ChangedRow): RecordBatch {
   if (row >= 0) return (source as RecordBatch).slice(row, row + 1);
   return batchOfColumns(schema, columnsOf(schema, [source as StoredRow]));
 }
+
+/** @deprecated Use `ChangedRowIds`. */
+export type ChangedPlaces = ChangedRowIds;

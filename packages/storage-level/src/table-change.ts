@@ -1,7 +1,7 @@
 /** Decides which changes of a table go to its log, and for which the chunks are written at once. */
 import type { RowsMutation } from "@khonsu/core";
 import { type RowChange, type TableMutation, TableView } from "@khonsu/core/engine";
-import type { ChangedPlaces, RowTable } from "@khonsu/core/values";
+import type { ChangedRowIds, RowTable } from "@khonsu/core/values";
 import type { LogEntry } from "./log-record.ts";
 
 /** The changes of a group of commits in one table. */
@@ -38,14 +38,14 @@ export function planWrite(mutations: readonly RowsMutation[], chunkRows: number)
   return { entries, chunks };
 }
 
-function isDense(rowIds: ChangedPlaces, table: RowTable, chunkRows: number): boolean {
+function isDense(rowIds: ChangedRowIds, table: RowTable, chunkRows: number): boolean {
   const count = rowIds.changed.length + table.places - rowIds.addedFrom;
   if (count < DENSE_CHANGES_MIN) return false;
   return count * DENSE_SHARE >= chunksOf(rowIds, table, chunkRows).size * chunkRows;
 }
 
 function chunksOf(
-  { changed, addedFrom }: ChangedPlaces,
+  { changed, addedFrom }: ChangedRowIds,
   { places: end }: RowTable,
   size: number,
 ): Set<number> {
@@ -57,7 +57,7 @@ function chunksOf(
 }
 
 /** The changes of a commit that has no record, as whole rows. Undefined if they cannot be logged. */
-function changesIn(table: RowTable, { changed, addedFrom }: ChangedPlaces): RowChange[] | undefined {
+function changesIn(table: RowTable, { changed, addedFrom }: ChangedRowIds): RowChange[] | undefined {
   if (!(table instanceof TableView)) return undefined;
   const rows = table.rows();
   const changes = changed.map((rowId): RowChange => {

@@ -1,5 +1,6 @@
 /** Names that releases have exported, and that new code should not use. */
 import type { CommitRecord } from "@khonsu/core";
+import type { OperationStatus } from "./history/operation.ts";
 import { randomGroups } from "./storage-suite/random-commits.ts";
 import { Random } from "./values/random.ts";
 
@@ -19,3 +20,6 @@ export function groups(max: Parameters<typeof randomGroups>[1]): Arbitrary<Commi
   const fc: typeof import("fast-check") = require("fast-check");
   return fc.integer().map((seed) => randomGroups(new Random(seed), max));
 }
+
+/** @deprecated Use `OperationStatus`. */
+export type Outcome = OperationStatus;

@@ -2,11 +2,11 @@
 // docs/internals/spec/anomalies.md.
 import { describe, expect, it } from "vitest";
 import { type AnomalyKind, checkTransactions, type Model } from "../src/checkers/index.ts";
-import type { MicroOp, Operation, Outcome } from "../src/history/operation.ts";
+import type { MicroOp, Operation, OperationStatus } from "../src/history/operation.ts";
 
 interface Row {
   readonly ops: MicroOp[];
-  readonly outcome?: Outcome;
+  readonly outcome?: OperationStatus;
   readonly process?: number;
   /** The times of invocation and completion. Without them all rows are concurrent. */
   readonly at?: readonly [number, number];

@@ -6,7 +6,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { checkTransactions } from "../src/checkers/index.ts";
 import type { Model } from "../src/checkers/transactions/models.ts";
-import type { Key, MicroOp, Operation, Outcome, Value } from "../src/history/operation.ts";
+import type { Key, MicroOp, Operation, OperationStatus, Value } from "../src/history/operation.ts";
 import {
   hasSerialOrder,
   hasSnapshotInterleaving,
@@ -188,12 +188,15 @@ interface Planned {
   readonly process: number;
   readonly invoke: number;
   readonly length: number;
-  readonly outcome: Outcome;
+  readonly outcome: OperationStatus;
   readonly staleness: number;
   readonly steps: readonly { readonly key: Key; readonly isRead: boolean }[];
 }
 
-const planned = (outcomes: readonly Outcome[], staleness: readonly number[]): fc.Arbitrary<Planned[]> =>
+const planned = (
+  outcomes: readonly OperationStatus[],
+  staleness: readonly number[],
+): fc.Arbitrary<Planned[]> =>
   fc.array(
     fc.record({
       process: fc.nat(2),
@@ -226,7 +229,7 @@ describe("lists, at random", () => {
   const verdicts = (
     model: Model,
     oracle: (history: readonly Operation[]) => boolean,
-    outcomes: readonly Outcome[],
+    outcomes: readonly OperationStatus[],
     staleness: readonly number[],
   ) => {
     const seen = { possible: 0, impossible: 0 };
@@ -241,7 +244,7 @@ describe("lists, at random", () => {
     );
     expect(Math.min(seen.possible, seen.impossible)).toBeGreaterThan(RUNS / 20);
   };
-  const mixed: readonly Outcome[] = ["ok", "ok", "ok", "unknown", "fail"];
+  const mixed: readonly OperationStatus[] = ["ok", "ok", "ok", "unknown", "fail"];
 
   it("agrees on serializability", () => {
     verdicts("serializable", (history) => hasSerialOrder(history, noOrder), mixed, [0, 0, 1, 2, 3]);

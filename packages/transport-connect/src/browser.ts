@@ -3,7 +3,6 @@
  */
 export { ClusterClient } from "./clients/cluster-client.ts";
 export { type BrowserOptions, connectCluster } from "./clients/connect-browser.ts";
-export type { RemotePatience, RemoteTimeouts } from "./clients/deprecated.ts";
 export type { TransactionOutcome } from "./clients/outcome.ts";
-export type { ClientTimeouts } from "./clients/remote-cluster.ts";
+export type { ClientTimeouts, RemotePatience, RemoteTimeouts } from "./clients/remote-cluster.ts";
 export { TransportError, type TransportErrorCode } from "./errors.ts";

@@ -10,7 +10,7 @@ export {
   DEFAULT_REMOTE_TIMEOUTS,
   type RemotePatience,
   type RemoteTimeouts,
-} from "./clients/deprecated.ts";
+} from "./clients/remote-cluster.ts";
 export {
   /** @deprecated Moved to `@khonsu/transport-connect/internal`. */
   type Authenticator,

@@ -16,10 +16,10 @@ function keptLines(): string[] {
 test("declared names are reported with their replacement", () => {
   const source = "class LeaderBoard { #under_way = 0; run({ id: birth }, patienceMs) {} }";
   expect(retiredNames(source)).toEqual([
-    { name: "LeaderBoard", term: "leader hints" },
-    { name: "#under_way", term: "in flight" },
-    { name: "birth", term: "start timestamp" },
-    { name: "patienceMs", term: "timeout" },
+    { name: "LeaderBoard", term: "leader hints", isMember: false },
+    { name: "#under_way", term: "in flight", isMember: true },
+    { name: "birth", term: "start timestamp", isMember: false },
+    { name: "patienceMs", term: "timeout", isMember: false },
   ]);
 });
 
@@ -34,16 +34,41 @@ test("uses, deprecated names and parts of other words are not reported", () => {
   expect(retiredNames(source)).toEqual([]);
 });
 
-test("no file of the product declares a retired name, or has one", () => {
-  const patterns = ["*/src/*.ts", ":!*.test.ts", ":!*/gen/*", ":!*/deprecated.ts"];
-  const files = execFileSync("git", ["ls-files", ...patterns], { cwd: ROOT, encoding: "utf8" }).trim();
-  const kept = keptLines().map((line) => line.split(/ +/));
-  const found = files.split("\n").flatMap((file) => {
-    const allowed = kept.flatMap(([folder, ...names]) => (file.startsWith(folder!) ? names : []));
-    const own = { name: basename(file), term: termFor(basename(file)) };
-    return [own, ...retiredNames(readFileSync(join(ROOT, file), "utf8"))]
-      .filter(({ name, term }) => term !== undefined && !allowed.includes(name))
-      .map(({ name, term }) => `${file}: ${name}: write "${term}"`);
+const PRODUCT = ["*/src/*.ts", ":!*.test.ts", ":!*/gen/*", ":!*/deprecated.ts"];
+
+function git(...args: readonly string[]): string[] {
+  return execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim().split("\n");
+}
+
+test("no file of the product declares a retired name or has one, and every exception is needed", () => {
+  const kept = keptLines().flatMap((line) => {
+    const [path, ...names] = line.split(/ +/);
+    return names.map((name) => ({ path: path!, name }));
   });
-  expect([...new Set(found)]).toEqual([]);
+  const unused = new Set(kept);
+  const found = new Set<string>();
+  for (const file of git("ls-files", ...PRODUCT)) {
+    const own = { name: basename(file), term: termFor(basename(file)), isMember: false };
+    for (const { name, term, isMember } of [own, ...retiredNames(readFileSync(join(ROOT, file), "utf8"))]) {
+      const exception = kept.find((each) => isMember && each.name === name && file.startsWith(each.path));
+      if (exception !== undefined) unused.delete(exception);
+      else if (term !== undefined) found.add(`${file}: ${name}: write "${term}"`);
+    }
+  }
+  expect([...found]).toEqual([]);
+  expect([...unused]).toEqual([]);
+});
+
+test("`Operation` and `Outcome` each name one exported type", () => {
+  const declaration = "^export (type|interface|class) (Operation|Outcome)\\b";
+  expect(git("grep", "-oE", declaration, "--", ...PRODUCT)).toEqual([
+    "packages/2pc/src/status.ts:export type Outcome",
+    "packages/testkit/src/history/operation.ts:export interface Operation",
+  ]);
+});
+
+test("a package has one `deprecated.ts`, at the top of its source", () => {
+  expect(git("ls-files", "*/deprecated.ts").filter((file) => !file.endsWith("/src/deprecated.ts"))).toEqual(
+    [],
+  );
 });

@@ -57,6 +57,8 @@ export interface RetiredName {
   readonly name: string;
   /** What to write instead of the retired word. */
   readonly term: string;
+  /** Whether it names a field or method. Only those are part of a stored format or an interface. */
+  readonly isMember: boolean;
 }
 
 /** The term for the first retired word in an identifier or a file name. */
@@ -68,13 +70,16 @@ export function termFor(name: string): string | undefined {
   return ANY.test(words) ? PATTERNS.find(([pattern]) => pattern.test(words))?.[1] : undefined;
 }
 
-/** The retired names that a source file declares, apart from those marked as deprecated. */
+/** The retired names that a source file declares, apart from those in a deprecated declaration. */
 export function retiredNames(source: string): RetiredName[] {
   const found: RetiredName[] = [];
   const visit = (node: ts.Node): void => {
     const name = declaredName(node);
+    if ((name !== undefined || ts.isVariableStatement(node)) && isDeprecated(node, source)) return;
     const term = name === undefined ? undefined : termFor(name);
-    if (term !== undefined && !isDeprecated(node, source)) found.push({ name: name!, term });
+    if (term !== undefined) {
+      found.push({ name: name!, term, isMember: ts.isClassElement(node) || ts.isTypeElement(node) });
+    }
     ts.forEachChild(node, visit);
   };
   visit(ts.createSourceFile("source.ts", source, ts.ScriptTarget.Latest));

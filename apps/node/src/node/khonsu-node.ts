@@ -403,7 +403,7 @@ export class KhonsuNode implements RunningNode {
       case DIGEST_CHANNEL:
         return this.#comparison!.serve(body);
       case DIRECTORY_CHANNEL:
-        return member.memberAsked(from, body);
+        return member.serveMember(from, body);
       default:
         throw new RangeError(`There is no channel ${JSON.stringify(channel)}`);
     }

@@ -134,7 +134,7 @@ export class ScenarioWorld {
       this.#trace.push(`${to} <- ${from}  ${describe(message.status)}`);
       this.#follow(
         String(to),
-        this.#coordinators.get(String(to))?.answered(Number(from), message.status) ?? [],
+        this.#coordinators.get(String(to))?.receive(Number(from), message.status) ?? [],
       );
       return;
     }

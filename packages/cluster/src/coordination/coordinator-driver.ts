@@ -104,7 +104,7 @@ export class CoordinatorDriver implements CommitCoordinator {
             const { request, to } = effect;
             // If there is no response, the coordinator resends the request at a later tick.
             this.#participants.call(to, request, isAgain, (status) =>
-              carryOut(coordinator.answered(to, status), false),
+              carryOut(coordinator.receive(to, status), false),
             );
           }
         }

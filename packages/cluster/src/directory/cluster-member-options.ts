@@ -31,7 +31,7 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   /** Used by bootstrap members, and must be the same on each. */
   readonly layout?: ClusterLayout | undefined;
   readonly store: RecordStore;
-  /** Sends bytes to `memberAsked` of another node and resolves with its response. */
+  /** Sends bytes to `serveMember` of another node and resolves with its response. */
   readonly askNode: (node: number, request: Uint8Array) => Promise<Uint8Array>;
   /**
    * Receives the addresses of all members whenever they change. Addresses from the configuration stay valid.

@@ -199,8 +199,13 @@ export class ClusterMember {
    *
    * @throws ClusterError `KHONSU_DIRECTORY_MALFORMED`
    */
-  async memberAsked(from: number, request: Uint8Array): Promise<Uint8Array> {
+  async serveMember(from: number, request: Uint8Array): Promise<Uint8Array> {
     return encodeResponse(await this.#serve(from, decodeRequest(request)));
+  }
+
+  /** @deprecated Use `serveMember`. */
+  memberAsked(from: number, request: Uint8Array): Promise<Uint8Array> {
+    return this.serveMember(from, request);
   }
 
   /** The log of a group that has a replica on this node. */

@@ -6,7 +6,7 @@
 
 import { LOCK_SHARD } from "../locks/advisory-lock-client.ts";
 import { KeyMap } from "../placement/key-map.ts";
-import type { KeyMigration, Span } from "../ports/key-layout.ts";
+import { type KeyMigration, type ShiftRecord, type Span, toShift } from "../ports/key-layout.ts";
 import { type Change, Refused } from "./change.ts";
 import { SHARDS_MAX } from "./layout.ts";
 import {
@@ -133,17 +133,17 @@ export function endMigration(state: DirectoryState, number: number, isDone: bool
 }
 
 /**
- * SH-15: a shard that has had keys again since `epoch` may have commits above `idFloor`, so it is not
- * removed.
+ * SH-15: a shard that has had keys again since `epoch` may have commits above `threshold`, so it is
+ * not removed.
  */
-export function removeShard(state: DirectoryState, shard: number, epoch: number, idFloor: number): Change {
+export function removeShard(state: DirectoryState, shard: number, epoch: number, threshold: number): Change {
   const migrations = migrationsOf(state);
   if (migrations.removed.some((each) => each.shard === shard)) return state;
   if (!spareShards(state).includes(shard) || keysOf(state).epochOf(shard) !== epoch) {
     return new Refused("KHONSU_SHIFT_REFUSED", `Shard ${shard} cannot be removed: it is in use`);
   }
   const groups = new Map([...state.groups].filter(([group]) => group !== shard));
-  const removed = [...migrations.removed, { shard, idFloor }].sort((a, b) => a.shard - b.shard);
+  const removed = [...migrations.removed, { shard, idFloor: threshold }].sort((a, b) => a.shard - b.shard);
   return { ...state, groups, migrations: { ...migrations, removed } };
 }
 
@@ -172,4 +172,18 @@ function withShard(state: DirectoryState, group: number, nodes: readonly number[
 
 function misfit(why: string): Refused {
   return new Refused("KHONSU_SHIFT_REFUSED", `Cannot migrate the keys: ${why}`);
+}
+
+/** @deprecated Use `migrationsOf`. */
+export function shiftsOf(state: Pick<DirectoryState, "migrations" | "shifts">): ShiftRecord {
+  if (state.migrations === undefined && state.shifts !== undefined) return state.shifts;
+  const { done, inFlight, ...others } = migrationsOf(state);
+  return { ...others, done: done.map(toShift), underWay: inFlight && toShift(inFlight) };
+}
+
+/** @deprecated Adds `shifts`. It is not enumerable, so that the next state does not copy it. */
+export function withShifts(state: DirectoryState): DirectoryState {
+  const { migrations } = state;
+  if (migrations === undefined || "shifts" in state) return state;
+  return Object.defineProperty(state, "shifts", { get: () => shiftsOf({ migrations }) });
 }

@@ -94,7 +94,7 @@ function* toParts(
     return;
   }
   const base = hasBase && older?.overwrittenAt === timestamp ? older.value : undefined;
-  const added = base === undefined ? undefined : value.chunksBehind(base);
+  const added = base === undefined ? undefined : value.chunksAfter(base);
   let chunksBefore = added === undefined ? 0 : base!.chunkCount;
   let [chunks, count, bytes] = [[] as Uint8Array[], chunksBefore, 0];
   for (const chunk of added ?? value.eachChunk()) {

@@ -6,8 +6,14 @@
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
-import { fromShift, type Shift, toShift } from "../ports/deprecated.ts";
-import { epochIn, type KeyMigration, type Span } from "../ports/key-layout.ts";
+import {
+  epochIn,
+  fromShift,
+  type KeyMigration,
+  type Shift,
+  type Span,
+  toShift,
+} from "../ports/key-layout.ts";
 import type { KeyPlacement } from "../ports/placement.ts";
 import { SpanTable } from "./span-table.ts";
 

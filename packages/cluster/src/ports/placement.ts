@@ -1,7 +1,6 @@
 /** The interface that determines which shard a key belongs to, and which nodes have replicas of a shard. */
 import type { KeyRange } from "@khonsu/core/isolation";
-import type { Shift } from "./deprecated.ts";
-import type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.ts";
+import type { KeyLayout, KeyMigration, RemovedShard, Shift, Span } from "./key-layout.ts";
 
 /** Maps keys to shards as of one moment. */
 export interface KeyTable {

@@ -3,13 +3,13 @@ import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { change, cities, merge, TableLog, writeOf } from "../../test/table-log.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
-import { LATEST_VERSION, type Operation } from "../shard/transaction.ts";
+import { type KeyOperation, LATEST_VERSION } from "../shard/transaction.ts";
 import type { Certification } from "./certifications.ts";
 import { Claims } from "./claims.ts";
 
 const ROW = change(cities([1]));
 
-const attempt = (operation: Operation, written: string, ...read: readonly string[]) =>
+const attempt = (operation: KeyOperation, written: string, ...read: readonly string[]) =>
   ({
     kind: "commit",
     id: { birth: 1, random: 0, home: 0 },

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { change, cities, merge, TableLog, writeOf } from "../../test/table-log.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { LATEST_VERSION, type Operation } from "../shard/transaction.ts";
+import { type KeyOperation, LATEST_VERSION } from "../shard/transaction.ts";
 import { HybridClock } from "../time/hybrid-clock.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
@@ -52,7 +52,7 @@ test("read committed ends although a writer of the table is always prepared", as
 test("a rival that may have locks in another shard gives way, and one without locks waits", async () => {
   const { replica, runtime } = setUp();
   const results: unknown[] = [];
-  const submit = (birth: number, participants: number[], operation: Operation) => {
+  const submit = (birth: number, participants: number[], operation: KeyOperation) => {
     const times = { snapshot: NONE, proposed: NONE, observed: NONE };
     const writes = [writeOf(operation)];
     const request = {

@@ -491,8 +491,8 @@ export class ShardReplica {
   }
 
   /** Raises the shard's GC and id expiry thresholds. They never decrease. */
-  async raiseThresholds(gcFloor: CommitTimestamp, idFloor: CommitTimestamp): Promise<void> {
-    await this.#propose({ kind: "floors", gcFloor, idFloor });
+  async raiseThresholds(gcThreshold: CommitTimestamp, idThreshold: CommitTimestamp): Promise<void> {
+    await this.#propose({ kind: "floors", gcFloor: gcThreshold, idFloor: idThreshold });
   }
 
   /** @deprecated Use `raiseThresholds`. */

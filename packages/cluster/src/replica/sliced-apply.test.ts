@@ -22,7 +22,7 @@ import {
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { stateHash } from "../shard/state-hash.ts";
-import { LATEST_VERSION, type Operation } from "../shard/transaction.ts";
+import { type KeyOperation, LATEST_VERSION } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
 
@@ -45,7 +45,7 @@ function seats(from: number, count: number, seatOf = (id: number): number => id)
   return tableFromArrays({ id, seat: id.map(seatOf) }).batches[0]!;
 }
 
-const DEFINE: Operation = {
+const DEFINE: KeyOperation = {
   kind: "merge",
   steps: [
     {
@@ -76,7 +76,7 @@ class Replicas {
   }
 
   /** @returns the verdict, and whether the replica paused several times and left no indexing to `apply` */
-  async commit(operation: Operation): Promise<[string | undefined, boolean]> {
+  async commit(operation: KeyOperation): Promise<[string | undefined, boolean]> {
     this.direct.commit(operation);
     const { machine, entries } = this.direct;
     for (const entry of entries.slice(this.#applied, -1)) this.sliced.apply(++this.#applied, entry);
@@ -250,7 +250,7 @@ test("TB-15: rows whose text has changed during a build get new entries", async 
     }).batches[0]!;
   const common = { kind: "define", schema: new Schema([]), key: ["id"] } as const;
   const step = encodeTableChange({ ...common, indexes: [{ name: "bySeat", on: ["seat"], unique: false }] });
-  const define: Operation = { kind: "merge", steps: [{ ...step, keyColumn: undefined }] };
+  const define: KeyOperation = { kind: "merge", steps: [{ ...step, keyColumn: undefined }] };
   for (const each of [put(named(range(0, 9), "b")), change(named([1, 5], "a")), define]) direct.commit(each);
   for (const [i, entry] of direct.entries.entries()) {
     await sliced.prepare(entry);

@@ -113,9 +113,9 @@ export function advanceThresholds(
   const highest = Math.max(leased, clock.ago(snapshotMaxMs, now));
   const mayMiss = ledMs < Math.min(LEASE_MS, snapshotMs / 2);
   const wanted = mayMiss ? machine.versions.gcThreshold : Math.min(clock.ago(snapshotMs, now), highest);
-  const gcFloor = wanted as CommitTimestamp;
-  const idFloor = clock.ago(outcomeMs, now);
-  if (gcFloor <= machine.versions.gcThreshold && idFloor <= machine.idFloor) return;
+  const gcThreshold = wanted as CommitTimestamp;
+  const idThreshold = clock.ago(outcomeMs, now);
+  if (gcThreshold <= machine.versions.gcThreshold && idThreshold <= machine.idFloor) return;
   // If this fails, the next round advances the thresholds.
-  replica.raiseThresholds(gcFloor, idFloor).catch(() => {});
+  replica.raiseThresholds(gcThreshold, idThreshold).catch(() => {});
 }

@@ -493,7 +493,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * @throws KhonsuError `KHONSU_HOOK_FAILED`: the transaction has committed
    */
   async commit(): Promise<CommitTimestamp> {
-    this.#state.checkByHand(this.#scope, "commit");
+    this.#state.checkManualEnd(this.#scope, "commit");
     const finishing = this.#state.finishOperations();
     if (finishing !== undefined) {
       await finishing.catch((error) => {

@@ -2,7 +2,7 @@
 import type { PendingRow } from "@khonsu/core/engine";
 import { batchOfProjected, type ClientRows, RowList } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
-import type { Baseline, Operation, RowsStep } from "../shard/transaction.ts";
+import type { Baseline, KeyOperation, RowsStep } from "../shard/transaction.ts";
 
 /**
  * @param baseline the baseline of rows that have none of their own
@@ -16,7 +16,7 @@ export function toRowsOperation(
   isReadBack: boolean,
   supportsTables = false,
   takesRecords = false,
-): Operation {
+): KeyOperation {
   const groups = new Map<string, PendingRow[]>();
   let group: PendingRow[] | undefined;
   for (const change of rows.rows) {

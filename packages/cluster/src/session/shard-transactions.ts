@@ -4,7 +4,7 @@ import type { StoredValue } from "@khonsu/core/values";
 import {
   type Baseline,
   byCodeUnits,
-  type Operation,
+  type KeyOperation,
   OWN_KEY_VERSION,
   RECORDS_VERSION,
   type ShardTransaction,
@@ -201,7 +201,7 @@ function isResolvable({ intent, ownsDefinition, policy }: WriteIntent): boolean 
   return !hasInserts(intent) && !(mayDrop && ownsDefinition === true);
 }
 
-function writeOf({ key, policy, expected }: WriteIntent, operation: Operation, baseline: Baseline): Write {
+function writeOf({ key, policy, expected }: WriteIntent, operation: KeyOperation, baseline: Baseline): Write {
   const onConflict = namedResolution(policy.onConflict);
   return {
     key,

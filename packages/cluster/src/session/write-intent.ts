@@ -26,7 +26,13 @@ import {
   toRecordBatch,
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import type { MergeBy, NamedResolution, Operation, RowsStep, VersionIdentity } from "../shard/transaction.ts";
+import type {
+  KeyOperation,
+  MergeBy,
+  NamedResolution,
+  RowsStep,
+  VersionIdentity,
+} from "../shard/transaction.ts";
 import type { Basis } from "./read-log.ts";
 import type { SentRows } from "./uploads/upload.ts";
 
@@ -238,7 +244,7 @@ export function replacesRows(intent: Intent): boolean {
  * The intent as the shard receives it. Undefined if it deletes individual rows in a way that only the client
  * can apply, on the whole value.
  */
-export function toOperation(intent: Intent, key: string, supportsTables = false): Operation | undefined {
+export function toOperation(intent: Intent, key: string, supportsTables = false): KeyOperation | undefined {
   switch (intent.kind) {
     case "put":
       return { kind: "put", value: encode(putValueOf(intent, key)) };
@@ -279,7 +285,7 @@ export function mayChangeRows(
 }
 
 /** The rows of an upsert for which `isOfRows` is true. */
-export function upsertedRows(intent: Intent, how: Omit<RowsStep, "put" | "deleted">): Operation {
+export function upsertedRows(intent: Intent, how: Omit<RowsStep, "put" | "deleted">): KeyOperation {
   const { isDefaultKey, keyColumn, rows } = onlyUpsert(intent);
   const steps = [{ put: encode(rows), deleted: undefined, ...how }];
   return { kind: "rows", keyColumn: keyColumn!, steps, isDefaultKey };
@@ -290,7 +296,7 @@ export function onlyUpsert(intent: Intent): MergeRows {
   return stepsOf(intent)[0] as MergeRows;
 }
 
-type MergeRowsSent = Extract<Operation, { kind: "merge" }>["steps"][number];
+type MergeRowsSent = Extract<KeyOperation, { kind: "merge" }>["steps"][number];
 
 function toMerge(step: MergeStep, supportsTables: boolean): MergeRowsSent | MergeRowsSent[] | undefined {
   if ("change" in step) return { ...encodeTableChange(step.change), keyColumn: undefined };

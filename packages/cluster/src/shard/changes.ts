@@ -121,7 +121,7 @@ function appendedRows(
 ): readonly RowsChange[] | undefined {
   const keyColumn = before?.keyColumn;
   if (before === undefined || keyColumn === undefined) return undefined;
-  const added = value?.chunksBehind(before);
+  const added = value?.chunksAfter(before);
   if (added === undefined || added.some((chunk) => readTableChunk(chunk) !== undefined)) return undefined;
   return added.map((put) => ({ keyColumn, put, deleted: undefined }));
 }

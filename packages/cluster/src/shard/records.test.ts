@@ -15,8 +15,8 @@ import { readAt, readCellsAt } from "./read.ts";
 import { stateHash } from "./state-hash.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 import {
+  type KeyOperation,
   NULLABILITY_VERSION,
-  type Operation,
   RECORDS_VERSION,
   ROWS_VERSION,
   requiredVersion,
@@ -26,7 +26,7 @@ const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };
 const Item = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
 const items = (ids: readonly number[], count: number) => Item.toBatch(ids.map((id) => ({ id, count })));
 
-function record(ids: readonly number[], count: number, deleted: readonly number[] = []): Operation {
+function record(ids: readonly number[], count: number, deleted: readonly number[] = []): KeyOperation {
   const step = { onConflict: "fail", baseline: "snapshot", isReadBack: false } as const;
   const steps = [
     { ...step, put: encodeList(items(ids, count)), deleted: undefined },

@@ -3,14 +3,18 @@ import { expect, test } from "vitest";
 import { byRow, type Logins, logins, loginsIn } from "../../test/logins.ts";
 import { cities, merge, put, restored, TableLog } from "../../test/table-log.ts";
 import { stateHash } from "./state-hash.ts";
-import { APPENDED_KEYS_VERSION, type Operation, TABLES_VERSION } from "./transaction.ts";
+import { APPENDED_KEYS_VERSION, type KeyOperation, TABLES_VERSION } from "./transaction.ts";
 
 const MINE = byRow({ b: 9, c: 9 }, "ignore");
 const keyed = byRow({ a: 0 });
 const appended = merge(logins({ b: 1 }));
 
 /** The rows after `MINE`, which is concurrent with `others`. A restored replica has to agree. */
-function rowsAfter(first: Operation | undefined, others: readonly Operation[], version: number): Logins {
+function rowsAfter(
+  first: KeyOperation | undefined,
+  others: readonly KeyOperation[],
+  version: number,
+): Logins {
   const [log, other] = [false, true].map((isRestored) => {
     const each = new TableLog(version, { supportsTables: true });
     if (first !== undefined) each.commit(first);
@@ -29,7 +33,7 @@ function rowsAfter(first: Operation | undefined, others: readonly Operation[], v
   return loginsIn(log!);
 }
 
-test.each<[string, Operation | undefined, Operation[], Logins]>([
+test.each<[string, KeyOperation | undefined, KeyOperation[], Logins]>([
   ["an append", keyed, [appended], { a: 0, b: 1, c: 9 }],
   ["an append to a table without a key", put(logins({ a: 0 })), [appended], { a: 0, b: 1, c: 9 }],
   ["an append that creates the table", undefined, [appended], { b: 1, c: 9 }],
@@ -53,7 +57,7 @@ test("large upserts drop only the rows with their keys, even if they compact the
   expect({ b, c }).toEqual({ b: 7, c: 9 });
 });
 
-test.each<[string, Operation[]]>([
+test.each<[string, KeyOperation[]]>([
   ["a replacement", [put(logins({ a: 0 })), appended]],
   ["a deletion", [{ kind: "delete" }, appended]],
   ["an ensure", [{ kind: "ensure" }, appended]],
@@ -62,7 +66,7 @@ test.each<[string, Operation[]]>([
   expect(rowsAfter(keyed, others, APPENDED_KEYS_VERSION)).not.toHaveProperty("c");
 });
 
-test.each<Operation>([put(cities([1])), { kind: "put", value: new Uint8Array(40) }])(
+test.each<KeyOperation>([put(cities([1])), { kind: "put", value: new Uint8Array(40) }])(
   "a new value without the key column drops all rows: %#",
   (operation) => {
     const log = new TableLog(APPENDED_KEYS_VERSION);

@@ -16,7 +16,7 @@ import { readTableChunk } from "./table-chunks.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
 import {
   APPENDED_KEYS_VERSION,
-  type Operation,
+  type KeyOperation,
   type RowsRead,
   type RowsStep,
   type ShardTransaction,
@@ -24,7 +24,7 @@ import {
 } from "./transaction.ts";
 import type { Versions } from "./versions.ts";
 
-export type RowsOperation = Extract<Operation, { kind: "rows" }>;
+export type RowsOperation = Extract<KeyOperation, { kind: "rows" }>;
 
 /** Rows of a step that a resolved conflict drops. */
 export interface DroppedRows {
@@ -146,7 +146,7 @@ function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): 
   const chunks =
     older?.value === undefined
       ? value?.chunks()
-      : value && (value.chunksBehind(older.value) ?? chunksAfterCompaction(value.chunks(), older.value.hash));
+      : value && (value.chunksAfter(older.value) ?? chunksAfterCompaction(value.chunks(), older.value.hash));
   if (chunks === undefined || chunks.length === 0) return undefined;
   const changes: RowsChange[] = [];
   for (const bytes of chunks) {

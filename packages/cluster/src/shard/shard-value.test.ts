@@ -76,11 +76,11 @@ test("an append shares the existing chunks and adds only the new rows", () => {
   const two = ShardValue.merge(one, added, BY_ID, "k");
   for (const part of ["buffer", "byteOffset", "length"] as const)
     expect(two.chunks()[0]![part]).toBe(one.chunks()[0]![part]);
-  expect(two.chunksBehind(one)).toEqual([added]);
-  expect(one.chunksBehind(two)).toBeUndefined();
+  expect(two.chunksAfter(one)).toEqual([added]);
+  expect(one.chunksAfter(two)).toBeUndefined();
   expect(contents(two).map((row) => (row as { id: number }).id)).toEqual([1, 2]);
   const updated = ShardValue.merge(two, rows([1], "b"), BY_ID, "k");
-  expect(updated.chunksBehind(two)).toBeUndefined();
+  expect(updated.chunksAfter(two)).toBeUndefined();
   expect(contents(updated)).toEqual([
     { id: 1, note: "b1" },
     { id: 2, note: "a2" },

@@ -448,11 +448,16 @@ export class ShardValue {
   }
 
   /** The chunks that follow those of `older`, if appends or changes produced this value from it. */
-  chunksBehind(older: ShardValue): readonly Uint8Array[] | undefined {
+  chunksAfter(older: ShardValue): readonly Uint8Array[] | undefined {
     return this.#chunks.since(older.#chunks);
   }
 
-  /** The size of `chunksBehind`. @internal */
+  /** @deprecated Use `chunksAfter`. */
+  chunksBehind(older: ShardValue): readonly Uint8Array[] | undefined {
+    return this.chunksAfter(older);
+  }
+
+  /** The size of `chunksAfter`. @internal */
   bytesAfter(older: ShardValue): number | undefined {
     return this.#chunks.bytesSince(older.#chunks);
   }
@@ -541,7 +546,7 @@ export class ShardValue {
 
   /** @param base is decoded, or undefined */
   *#decodingOnto(base: ShardValue | undefined, onRows?: OnRows): Steps<StoredValue> {
-    const chunks = base === undefined ? this.chunks() : this.chunksBehind(base)!;
+    const chunks = base === undefined ? this.chunks() : this.chunksAfter(base)!;
     try {
       return yield* withChunks(base === undefined ? undefined : base.#decoded, chunks, onRows);
     } catch (error) {

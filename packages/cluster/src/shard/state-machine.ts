@@ -219,7 +219,7 @@ export class ShardStateMachine {
    * recorded.
    */
   get idFloor(): number {
-    return this.#table.floor;
+    return this.#table.threshold;
   }
 
   /** How many transactions are recorded by id. */
@@ -260,11 +260,11 @@ export class ShardStateMachine {
    * No transaction with a later start timestamp has committed here. Computing it scans all recorded outcomes.
    */
   lastCommittedStart(): number {
-    let birth = Math.max(0, this.#table.floor);
+    let start = Math.max(0, this.#table.threshold);
     for (const { id, state } of this.#table.snapshot().entries) {
-      if (state === "committed") birth = Math.max(birth, id.birth);
+      if (state === "committed") start = Math.max(start, id.birth);
     }
-    return birth;
+    return start;
   }
 
   /** The prepared transaction that holds a lock which `transaction` needs. @internal */
@@ -373,13 +373,12 @@ export class ShardStateMachine {
     const migration = state === SETTLED ? undefined : state;
     const table = this.#table.snapshot();
     const featureVersion = this.#featureVersion === MERGE_VERSION ? undefined : this.#featureVersion;
-    const gcFloor = versions.gcThreshold;
     const fragments = this.#fragments.parts.length === 0 ? undefined : this.#fragments.parts;
     const pieces = this.uploads.pieces();
     return {
       shard,
       clock,
-      gcFloor,
+      gcFloor: versions.gcThreshold,
       table,
       resolved,
       featureVersion,

@@ -65,7 +65,7 @@ export interface RowsStep extends Omit<RowsChange, "keyColumn" | "origin"> {
   readonly isNew?: boolean | undefined;
 }
 
-export type Operation =
+export type KeyOperation =
   /** `further` is never encoded: a shard sets it to the uploaded parts that follow `value` (UP-7). */
   | { readonly kind: "put"; readonly value: Uint8Array; readonly further?: readonly Uint8Array[] }
   | { readonly kind: "delete" }
@@ -102,7 +102,7 @@ export type Baseline = VersionIdentity | "snapshot" | undefined;
 
 export interface Write {
   readonly key: string;
-  readonly operation: Operation;
+  readonly operation: KeyOperation;
   readonly onConflict: NamedResolution;
   readonly baseline: Baseline;
   /** For a put that `append` resolves. Undefined: all rows are added. */

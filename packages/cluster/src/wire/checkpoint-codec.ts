@@ -78,14 +78,13 @@ function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undef
     entries,
   } = checkpoint;
   const writer = new WireWriter(2 * PIECE_BYTES);
-  const idFloor = table.floor < 0 ? undefined : table.floor;
   writeRecord(writer, {
     kind: "header",
     format: featureVersion ?? MERGE_VERSION,
     shard,
     clock,
     gcFloor,
-    idFloor,
+    idFloor: table.floor < 0 ? undefined : table.floor,
     migration,
     fragments,
   });
@@ -152,7 +151,7 @@ function writeVersion(
     return [];
   }
   const base = older?.key === key ? older.value : undefined;
-  const added = base === undefined ? undefined : value.chunksBehind(base);
+  const added = base === undefined ? undefined : value.chunksAfter(base);
   if (added === undefined && value.hasHeldRows) return announceEach(writer, entry, value.eachChunk());
   return announce(writer, entry, added ?? value.chunks(), added !== undefined);
 }

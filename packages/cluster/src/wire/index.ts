@@ -5,6 +5,7 @@
  * The cluster's own codecs are generated from `proto/khonsu` into `gen/`, and call the functions in `hooks/`.
  */
 
+export { double, omitted, presentDouble } from "../deprecated.ts";
 export { ByteQueue } from "./byte-queue.ts";
 export {
   append,
@@ -43,7 +44,6 @@ export {
   writeNested,
   writeWithRows,
 } from "./codec.ts";
-export { double, omitted, presentDouble } from "./deprecated.ts";
 export { type OnMalformed, WireReader } from "./wire-reader.ts";
 export {
   FIXED32,

@@ -6,7 +6,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import { positionsOf } from "../table/key-column.ts";
-import type { ChangedPlaces, RowTable, TableChunk } from "../table/row-table.ts";
+import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
 import { type CellRow, type Cells, sizeOfCell, withMissingCells } from "./cells/cell.ts";
 import type { HistorySegment, OldRow, TableCommit } from "./history-segment.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
@@ -122,7 +122,7 @@ export class TableView implements RowTable {
   }
 
   /** The rows that the commit has changed; undefined if the whole table is new. */
-  changes(): ChangedPlaces | undefined {
+  changes(): ChangedRowIds | undefined {
     const { oldRows, addedFrom } = this.#commit;
     return addedFrom < 0 ? undefined : { changed: oldRows.map(({ rowId }) => rowId), addedFrom };
   }

@@ -7,7 +7,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { RowReads, RowTracker, RowWrites } from "../isolation/row-tracker.ts";
-import type { Outcome } from "../isolation/write-set.ts";
+import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
 import { conformColumn } from "../table/conform.ts";
 import { checkCapacity } from "./capacity.ts";
@@ -97,7 +97,7 @@ export function canChangeInPlace(table: Table, keyColumn: string, rows: number):
 }
 
 /** Makes the rows of a buffer the outcome of a write. @throws as `resolveChanges` */
-export function writeInPlace(outcome: Outcome<Value>, table: Table, buffer: RowBuffer): void {
+export function writeInPlace(outcome: WriteResult<Value>, table: Table, buffer: RowBuffer): void {
   const record = resolveChanges(buffer, table);
   outcome.result = table;
   if (record.changes.length > 0) outcome.rows = record;

@@ -56,6 +56,11 @@ export class MemoryVersionStore<V> implements VersionStore<V> {
     return this.#size;
   }
 
+  /** @deprecated Always 0, because rows have no chains. */
+  get names(): number {
+    return 0;
+  }
+
   find(key: string): Version<V> | undefined {
     const newest = this.#newest.get(key);
     if (newest === undefined || (newest.value === undefined && newest.chain.isForgotten)) return undefined;

@@ -10,7 +10,7 @@ import type { CommitTimestamp } from "./timestamp.ts";
 import type { Version } from "./version-chain.ts";
 
 /** The outcome of a write. Validation sets `base`, and the operation the rest. */
-export interface Outcome<V> {
+export interface WriteResult<V> {
   /** The newest committed value. */
   readonly base: V | undefined;
   result: V | undefined;
@@ -32,17 +32,17 @@ export interface RowCheck<V> {
 }
 
 /** A change to a key's value. */
-export type Operation<V> =
+export type WriteOperation<V> =
   | { readonly kind: "put"; readonly value: V }
   | { readonly kind: "delete" }
   /** Computes the value from the value committed at that moment, so it applies on top of any other write. */
-  | { readonly kind: "merge"; applyTo(outcome: Outcome<V>): void }
+  | { readonly kind: "merge"; applyTo(outcome: WriteResult<V>): void }
   /** Protects the key: it conflicts as a write does, and changes nothing. */
   | { readonly kind: "ensure" }
   /** Like "merge", but each row conflicts separately, and not the key (RW-3, RW-4). */
   | {
       readonly kind: "rows";
-      applyTo(outcome: Outcome<V>): void;
+      applyTo(outcome: WriteResult<V>): void;
       /** "replaced" if a row wins over another commit. @throws CommitConflict */
       resolveConflicts(check: RowCheck<V>): "none" | "replaced" | "all ignored";
     };
@@ -52,9 +52,9 @@ export type Expectation =
   | { readonly kind: "version"; readonly timestamp: CommitTimestamp }
   | { readonly kind: "absent" };
 
-export class WriteEntry<V, P> implements Outcome<V> {
+export class WriteEntry<V, P> implements WriteResult<V> {
   declare readonly key: string;
-  declare readonly operation: Operation<V>;
+  declare readonly operation: WriteOperation<V>;
   declare readonly expected: Expectation | undefined;
   /** How a write-write conflict on this key is resolved. Only the `Resolver` interprets it. */
   declare readonly policy: P;
@@ -74,7 +74,7 @@ export class WriteEntry<V, P> implements Outcome<V> {
   declare replaced: Version<V> | undefined;
   declare rows: RowWrites | undefined;
   /** Set by validation: the operation that a resolution has put in the place of `operation`. */
-  declare resolution: Operation<V> | undefined;
+  declare resolution: WriteOperation<V> | undefined;
   /** Set by validation: whether `result` was computed from `base`. */
   declare isDerived: boolean;
   /**
@@ -85,7 +85,7 @@ export class WriteEntry<V, P> implements Outcome<V> {
   /** Set by validation: whether a resolution has dropped the write. */
   declare isIgnored: boolean;
 
-  constructor(key: string, operation: Operation<V>, expected: Expectation | undefined, policy: P) {
+  constructor(key: string, operation: WriteOperation<V>, expected: Expectation | undefined, policy: P) {
     this.key = key;
     this.operation = operation;
     this.expected = expected;

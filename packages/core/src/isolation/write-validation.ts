@@ -13,14 +13,14 @@ import type { RangeTracker } from "./range-tracker.ts";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
 import type { Version, VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
-import type { Expectation, Operation, WriteEntry } from "./write-set.ts";
+import type { Expectation, WriteEntry, WriteOperation } from "./write-set.ts";
 
 /** The baseline of a write that replaces whatever is committed. */
 export const ANY_COMMIT = TIMESTAMP_MAX;
 
 /** What to do with a write that conflicts. */
 export type Resolution<V> =
-  | { readonly kind: "write"; readonly operation: Operation<V> }
+  | { readonly kind: "write"; readonly operation: WriteOperation<V> }
   | { readonly kind: "drop" }
   | { readonly kind: "abort" };
 
@@ -193,7 +193,7 @@ function isStillNewest<V, P>({ replaced, base }: WriteEntry<V, P>): boolean {
 function resolveRows<V, P>(
   { snapshotAt, level }: ActiveTransaction<V>,
   entry: WriteEntry<V, P>,
-  operation: Extract<Operation<V>, { kind: "rows" }>,
+  operation: Extract<WriteOperation<V>, { kind: "rows" }>,
   replacedAt: number,
 ): boolean {
   const { base, isReadBack } = entry;
@@ -211,7 +211,7 @@ function resolveRows<V, P>(
 }
 
 /** Computes the outcome of an entry from its `base`. */
-export function applyOperation<V, P>(entry: WriteEntry<V, P>, operation: Operation<V>): void {
+export function applyOperation<V, P>(entry: WriteEntry<V, P>, operation: WriteOperation<V>): void {
   entry.rows = entry.result = undefined;
   entry.isDropped = entry.isDerived = false;
   if (operation.kind === "rows" || operation.kind === "merge") {

@@ -33,10 +33,10 @@ class ReadCommittedState extends TransactionState {
   }
 
   /** A rollback must also work while the replica cannot replay. */
-  override checkByHand(scope: number, what: string): void {
+  override checkManualEnd(scope: number, what: string): void {
     this.#isEnding = true;
     try {
-      super.checkByHand(scope, what);
+      super.checkManualEnd(scope, what);
     } finally {
       this.#isEnding = false;
     }

@@ -7,7 +7,7 @@
 import type { RecordBatch } from "apache-arrow";
 import type { KhonsuError } from "../errors.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { ChangedPlaces, RowTable } from "../table/row-table.ts";
+import type { ChangedRowIds, RowTable } from "../table/row-table.ts";
 
 /** One change of one key. All batches of a key have the same schema; a `put` may replace the schema. */
 export type Mutation =
@@ -39,7 +39,7 @@ export interface RowsMutation {
    * The changes since the key's last mutation. Undefined if the whole table is new, in which case its rows
    * may have new ids.
    */
-  readonly changes: ChangedPlaces | undefined;
+  readonly changes: ChangedRowIds | undefined;
   /** The table after the commit. The storage may keep it. */
   readonly table: RowTable;
 }

@@ -279,7 +279,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   rollback(): void {
     const { status, host } = this.state;
     if (status === "open") {
-      if (host.stopped === undefined) this.state.checkByHand(this.scope, "roll back");
+      if (host.stopped === undefined) this.state.checkManualEnd(this.scope, "roll back");
       this.state.rollback(undefined);
     } else if (status === "committing" && isResolverRunning()) {
       this.state.checkUsable(this.scope);

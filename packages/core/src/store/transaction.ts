@@ -434,7 +434,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    */
   commit(): Promise<CommitTimestamp> {
     try {
-      this.#state.checkByHand(this.#scope, "commit");
+      this.#state.checkManualEnd(this.#scope, "commit");
       return Promise.resolve(this.#state.host.commit(this.#state));
     } catch (error) {
       return Promise.reject(error);

@@ -3,7 +3,7 @@
  * such a reader first sees a version, and each later version adds the ids of the rows that it changes. It
  * holds no rows and no earlier version, so it keeps none of them in memory.
  */
-import type { ChangedPlaces } from "./row-table.ts";
+import type { ChangedRowIds } from "./row-table.ts";
 
 /** A history restarts after this many changed rows and versions. Readers then read the whole table. */
 const WEIGHT_MAX = 16_384;
@@ -44,7 +44,7 @@ export function continueHistory(
   base: object,
   next: object,
   nextRowId: number,
-  changes: Pick<ChangedPlaces, "changed"> | undefined,
+  changes: Pick<ChangedRowIds, "changed"> | undefined,
 ): void {
   const before = steps.get(base);
   if (before === undefined || next === base) return;

@@ -34,7 +34,7 @@ export interface RowTable {
 }
 
 /** Where a table differs from an earlier one. */
-export interface ChangedPlaces {
+export interface ChangedRowIds {
   /** The ids of the rows that were replaced or deleted, each once, in any order. */
   readonly changed: readonly number[];
   /** All rows with this id or a higher one were added. */
@@ -42,7 +42,7 @@ export interface ChangedPlaces {
 }
 
 /** The changes from the previous version of a table. */
-export interface TableChanges extends ChangedPlaces {
+export interface TableChanges extends ChangedRowIds {
   /** The keys of the deleted rows, as plain values. */
   readonly deletedKeys: readonly unknown[];
 }

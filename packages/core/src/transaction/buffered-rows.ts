@@ -10,7 +10,7 @@ import { canChangeInPlace, rowsWithChanges, writeInPlace } from "../engine/table
 import { type Contents, contentsOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";
-import type { Outcome, RowCheck } from "../isolation/write-set.ts";
+import type { RowCheck, WriteResult } from "../isolation/write-set.ts";
 
 export class BufferedRows extends RowBuffer {
   /** The last result of `contentsOver`. */
@@ -54,7 +54,7 @@ export class BufferedRows extends RowBuffer {
     return this.hasIgnored && rows.every(({ isIgnored }) => isIgnored) ? "all ignored" : "none";
   }
 
-  applyTo(outcome: Outcome<Value>): void {
+  applyTo(outcome: WriteResult<Value>): void {
     const { base } = outcome;
     if (
       (base === this.table || base instanceof Table) &&

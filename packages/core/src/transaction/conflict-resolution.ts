@@ -14,7 +14,7 @@ import { cellsOf } from "../engine/table-reader.ts";
 import { batchOfValue, definitionOf, isTableBy, NEWEST, type Value } from "../engine/value.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { Operation } from "../isolation/write-set.ts";
+import type { WriteOperation } from "../isolation/write-set.ts";
 import type { Resolution } from "../isolation/write-validation.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { resolveRow } from "./buffered-rows.ts";
@@ -114,7 +114,7 @@ function resolutionBy(
   return write({ kind: "put", value: response });
 }
 
-function write(operation: Operation<Value>): Resolution<Value> {
+function write(operation: WriteOperation<Value>): Resolution<Value> {
   return { kind: "write", operation };
 }
 

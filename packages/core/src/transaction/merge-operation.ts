@@ -11,7 +11,7 @@ import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
 import { NEWEST, type PlainValue, type Value } from "../engine/value.ts";
-import type { Outcome } from "../isolation/write-set.ts";
+import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { isOwnStep } from "../table/conform.ts";
 import type { TableChange } from "../table/table-change.ts";
@@ -148,7 +148,7 @@ export class MergeOperation {
     return this.#lastDefinition === undefined ? base : this.#lastDefinition.resultOver(base, snapshot);
   }
 
-  applyTo(outcome: Outcome<Value>): void {
+  applyTo(outcome: WriteResult<Value>): void {
     const { base } = outcome;
     const buffer = base instanceof Table ? this.asRowsOf(base, NEWEST) : undefined;
     if (buffer !== undefined) {

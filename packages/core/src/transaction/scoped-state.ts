@@ -116,7 +116,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   }
 
   /** @throws KhonsuError unless the caller may commit or roll back with the handle of `scope`. */
-  checkByHand(scope: number, what: string): void {
+  checkManualEnd(scope: number, what: string): void {
     this.checkUsable(scope);
     if (scope !== 0) {
       throw new KhonsuError("KHONSU_TRANSACTION_BUSY", `Cannot ${what} from within a nested transaction`);
@@ -125,6 +125,11 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
       const why = "transact commits when its body returns, and rolls back when it throws";
       throw new KhonsuError("KHONSU_TRANSACTION_BUSY", `Cannot ${what} manually: ${why}`);
     }
+  }
+
+  /** @deprecated Use `checkManualEnd`. */
+  checkByHand(scope: number, what: string): void {
+    this.checkManualEnd(scope, what);
   }
 
   /** @internal */

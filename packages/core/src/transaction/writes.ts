@@ -4,7 +4,7 @@ import { replaceRows } from "../engine/draft.ts";
 import type { Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import { type Expectation, type Operation, WriteEntry } from "../isolation/write-set.ts";
+import { type Expectation, WriteEntry, type WriteOperation } from "../isolation/write-set.ts";
 import { ANY_COMMIT, versionMismatch } from "../isolation/write-validation.ts";
 import { BufferedRows } from "./buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
@@ -87,7 +87,7 @@ export function startRowWrites(
 export function continueWrite(
   state: TransactionState,
   key: string,
-  operation: Operation<Value>,
+  operation: WriteOperation<Value>,
   policy: ConflictPolicy,
   replacesRows: boolean,
 ): Entry {

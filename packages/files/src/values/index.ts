@@ -8,10 +8,11 @@ export { batchOf, batchOfRows, inferRows, type PlainRow } from "./build-batch.ts
 export {
   buildColumn,
   CellError,
+  /** @deprecated Use `CellError`. */
+  CellError as RowError,
 } from "./build-column.ts";
 export type { CellFormat, DateOrder } from "./cell-format.ts";
 export { checkingText, withCheckedText } from "./checked-text.ts";
-export { RowError } from "./deprecated.ts";
 export { editDistance } from "./edit-distance.ts";
 export { type FitOptions, fitBatch, fitRows } from "./fit-batch.ts";
 export { commonMetadata, withoutRowNumbers } from "./metadata.ts";

@@ -1,7 +1,7 @@
 // Tests each small checker with a history that has the fault, and with a similar one that does not (AN-21 to
 // AN-26).
 import { describe, expect, it } from "vitest";
-import type { History, MicroOp, Outcome } from "../history/operation.ts";
+import type { History, MicroOp, OperationStatus } from "../history/operation.ts";
 import { checkBankTotal } from "./invariants/bank.ts";
 import { checkLongFork } from "./invariants/long-fork.ts";
 import { checkAtomicView } from "./sessions/atomic-view.ts";
@@ -9,7 +9,7 @@ import { checkMonotonicWrites, checkWritesFollowReads } from "./sessions/others-
 import { checkMonotonicReads, checkReadYourWrites } from "./sessions/own-reads.ts";
 import type { CheckResult } from "./violation.ts";
 
-type Row = readonly [process: number, ops: MicroOp[], outcome?: Outcome];
+type Row = readonly [process: number, ops: MicroOp[], outcome?: OperationStatus];
 
 /** One transaction after the other. */
 function historyOf(rows: readonly Row[]): History {

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { HistoryError } from "./history-error.ts";
 import { detectFormat, type Format, readHistory, writeHistory } from "./history-file.ts";
-import type { MicroOp, Operation, Outcome } from "./operation.ts";
+import type { MicroOp, Operation, OperationStatus } from "./operation.ts";
 
 const read = (text: string, format?: Format): Promise<Operation[]> =>
   readHistory([text], { source: "h", ...(format === undefined ? {} : { format }) });
@@ -200,7 +200,7 @@ describe("format detection", () => {
 /** Histories in which every process does one thing at a time, and every event has its own time. */
 const histories = (
   micros: fc.Arbitrary<MicroOp[]>,
-  outcomes: readonly Outcome[],
+  outcomes: readonly OperationStatus[],
 ): fc.Arbitrary<Operation[]> =>
   fc
     .array(
@@ -256,7 +256,7 @@ describe("a history written and read again", () => {
       fc.tuple(fc.constant("cas" as const), fc.string(), fc.integer(), fc.integer()),
     )
     .map((op) => [op]);
-  const all: readonly Outcome[] = ["ok", "ok", "fail", "unknown"];
+  const all: readonly OperationStatus[] = ["ok", "ok", "fail", "unknown"];
 
   it.each(["edn", "json"] as const)("is unchanged in %s", async (format) => {
     for (const micros of [txn, register]) {

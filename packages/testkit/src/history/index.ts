@@ -1,4 +1,5 @@
 // The history format: its types, and functions to read, write and convert it.
+export type { Outcome } from "../deprecated.ts";
 export { describeMicroOp, describeOperation } from "./describe.ts";
 export { HistoryError } from "./history-error.ts";
 export {
@@ -11,5 +12,14 @@ export {
   writeHistory,
 } from "./history-file.ts";
 export { HISTORY_VERSION, readJsonLines, writeJsonLines } from "./jsonl.ts";
-export type { History, Key, MicroOp, Observed, Operation, Outcome, ScanRange, Value } from "./operation.ts";
+export type {
+  History,
+  Key,
+  MicroOp,
+  Observed,
+  Operation,
+  OperationStatus,
+  ScanRange,
+  Value,
+} from "./operation.ts";
 export { parseOperation } from "./parse-operation.ts";

@@ -7,7 +7,7 @@
 //   write, cas, add, remove or transfer. The value of the latter is [key value] if the invocation has that
 //   form (jepsen.independent). Otherwise the only key is "x".
 import { HistoryError } from "./history-error.ts";
-import type { Key, MicroOp, Operation, Outcome, Value } from "./operation.ts";
+import type { Key, MicroOp, Operation, OperationStatus, Value } from "./operation.ts";
 import { assertMicroOp, show } from "./parse-operation.ts";
 
 export interface JepsenEvent {
@@ -18,7 +18,7 @@ export interface JepsenEvent {
   readonly time?: unknown;
 }
 
-const OUTCOMES: Readonly<Record<string, Outcome>> = { ok: "ok", fail: "fail", info: "unknown" };
+const OUTCOMES: Readonly<Record<string, OperationStatus>> = { ok: "ok", fail: "fail", info: "unknown" };
 const ONLY_KEY = "x";
 
 interface Invocation {
@@ -88,7 +88,7 @@ export class JepsenPairing {
     invocation: Invocation,
     event: JepsenEvent,
     complete: number,
-    outcome: Outcome,
+    outcome: OperationStatus,
   ): void {
     const { event: begun, position: invoke } = invocation;
     const value = outcome === "ok" ? event.value : begun.value;
@@ -99,14 +99,14 @@ export class JepsenPairing {
   }
 }
 
-function microOps(f: unknown, invoked: unknown, value: unknown, outcome: Outcome): MicroOp[] {
+function microOps(f: unknown, invoked: unknown, value: unknown, outcome: OperationStatus): MicroOp[] {
   const ops = f === "txn" ? transaction(value, outcome) : single(f, invoked, value, outcome);
   for (const op of ops) assertMicroOp(op, outcome);
   return ops as MicroOp[];
 }
 
 /** In Jepsen a read that did not complete has the result null. Here the result is left out. */
-function transaction(value: unknown, outcome: Outcome): unknown[] {
+function transaction(value: unknown, outcome: OperationStatus): unknown[] {
   if (!Array.isArray(value))
     throw new HistoryError(`the value of a txn is a list of micro-operations, not ${show(value)}`);
   return value.map((op: unknown) => {
@@ -115,7 +115,7 @@ function transaction(value: unknown, outcome: Outcome): unknown[] {
   });
 }
 
-function single(f: unknown, invoked: unknown, value: unknown, outcome: Outcome): unknown[] {
+function single(f: unknown, invoked: unknown, value: unknown, outcome: OperationStatus): unknown[] {
   const isKeyed = isIndependent(f, invoked);
   const key = (isKeyed ? (invoked as unknown[])[0] : ONLY_KEY) as Key;
   const argument = isKeyed ? (Array.isArray(value) ? value[1] : undefined) : value;

@@ -13,7 +13,7 @@ export type Value = string | number | boolean | null;
  * `ok`: it took effect. `fail`: it certainly did not. `unknown`: it may have taken effect, or may still do
  * so.
  */
-export type Outcome = "ok" | "fail" | "unknown";
+export type OperationStatus = "ok" | "fail" | "unknown";
 
 /**
  * The keys that a scan covered: all string keys that begin with `prefix`, or all string keys in `[from, to)`
@@ -59,7 +59,7 @@ export interface Operation {
    * unknown.
    */
   readonly complete?: number;
-  readonly outcome: Outcome;
+  readonly outcome: OperationStatus;
   /** The steps that it executed. Reads of operations that are not `ok` count as unknown. */
   readonly ops: readonly MicroOp[];
 }

@@ -1,8 +1,8 @@
 // Converts a parsed JSON value to an operation, or reports what is wrong with it (HF-2 to HF-7).
 import { HistoryError } from "./history-error.ts";
-import type { MicroOp, Operation, Outcome } from "./operation.ts";
+import type { MicroOp, Operation, OperationStatus } from "./operation.ts";
 
-const OUTCOMES: ReadonlySet<unknown> = new Set<Outcome>(["ok", "fail", "unknown"]);
+const OUTCOMES: ReadonlySet<unknown> = new Set<OperationStatus>(["ok", "fail", "unknown"]);
 
 /**
  * Checks the form of one operation. @throws {HistoryError} without a location, because only the caller knows
@@ -25,12 +25,12 @@ export function parseOperation(value: unknown): Operation {
     throw new HistoryError(`"complete" is a time not before "invoke" (${invoke}), not ${show(complete)}`);
   }
   if (!Array.isArray(ops)) throw new HistoryError(`"ops" is a list of micro-operations, not ${show(ops)}`);
-  for (const op of ops) assertMicroOp(op, outcome as Outcome);
+  for (const op of ops) assertMicroOp(op, outcome as OperationStatus);
   return value as unknown as Operation;
 }
 
 /** Checks the form of one micro-operation, for an operation with the given outcome. @throws {HistoryError} */
-export function assertMicroOp(op: unknown, outcome: Outcome): asserts op is MicroOp {
+export function assertMicroOp(op: unknown, outcome: OperationStatus): asserts op is MicroOp {
   if (!Array.isArray(op)) throw new HistoryError(`a micro-operation is a list, not ${show(op)}`);
   const name: unknown = op[0];
   if (name === "scan") return assertScan(op, outcome);
@@ -42,7 +42,7 @@ export function assertMicroOp(op: unknown, outcome: Outcome): asserts op is Micr
   if (problem !== undefined) throw new HistoryError(`${problem} in ${show(op)}`);
 }
 
-function microOpProblem(name: unknown, op: readonly unknown[], outcome: Outcome): string | undefined {
+function microOpProblem(name: unknown, op: readonly unknown[], outcome: OperationStatus): string | undefined {
   switch (name) {
     case "r":
       if (outcome === "ok" && op[2] === undefined) return "the read result is missing";
@@ -68,7 +68,7 @@ function microOpProblem(name: unknown, op: readonly unknown[], outcome: Outcome)
   }
 }
 
-function assertScan(op: readonly unknown[], outcome: Outcome): void {
+function assertScan(op: readonly unknown[], outcome: OperationStatus): void {
   const [, range, rows] = op;
   if (!isRecord(range) || Object.values(range).some((bound) => typeof bound !== "string")) {
     throw new HistoryError(`the range of a scan is {}, {"prefix"} or {"from","to"}, not ${show(range)}`);

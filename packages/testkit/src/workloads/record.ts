@@ -1,5 +1,5 @@
 // Runs a workload against a store with several concurrent clients, and records the history.
-import type { MicroOp, Operation, Outcome } from "../history/operation.ts";
+import type { MicroOp, Operation, OperationStatus } from "../history/operation.ts";
 import type { AbstractTransaction, Workload } from "./workload.ts";
 
 /** The interface of a store under test: one function that executes a transaction. */
@@ -15,7 +15,7 @@ export interface TransactionRunner {
 }
 
 export interface TransactionReport {
-  readonly outcome: Outcome;
+  readonly outcome: OperationStatus;
   readonly ops: readonly MicroOp[];
 }
 

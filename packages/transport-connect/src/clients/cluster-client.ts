@@ -17,11 +17,16 @@ import { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { OpenLink } from "./client-link.ts";
 import { Connections } from "./connections.ts";
-import { fromPatience, type RemoteTimeouts } from "./deprecated.ts";
 import { NodeClock } from "./node-clock.ts";
 import { outcomeOf, parseOutcomeId, type TransactionOutcome } from "./outcome.ts";
 import { probesOf } from "./protocol.ts";
-import { type ClientTimeouts, RemoteCluster, resolveTimeouts } from "./remote-cluster.ts";
+import {
+  type ClientTimeouts,
+  fromPatience,
+  RemoteCluster,
+  type RemoteTimeouts,
+  resolveTimeouts,
+} from "./remote-cluster.ts";
 import type { LeaderHints } from "./session-codec.ts";
 
 /** The options of clients in Node and in browsers. */

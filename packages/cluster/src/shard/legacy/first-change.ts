@@ -30,8 +30,7 @@ function keysChangedFrom(
   older: ShardValue | undefined,
   value: ShardValue,
 ): ReadonlySet<KeyValue> | undefined {
-  const chunks =
-    (older === undefined ? value.chunks() : value.chunksBehind(older))?.map(readTableChunk) ?? [];
+  const chunks = (older === undefined ? value.chunks() : value.chunksAfter(older))?.map(readTableChunk) ?? [];
   const changes = chunks.flatMap((chunk) => (chunk?.kind === "change" ? chunk : []));
   return changes.length > 0 && changes.length === chunks.length
     ? new Set(changes.flatMap(keysOfChange))

@@ -24,9 +24,9 @@ import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../state-hash.ts";
 import { ShardStateMachine } from "../state-machine.ts";
 import {
+  type KeyOperation,
   LATEST_VERSION,
   NULLABILITY_VERSION,
-  type Operation,
   requiredVersion,
   type ShardTransaction,
   TABLES_VERSION,
@@ -37,7 +37,7 @@ const CITY = new Dictionary(new Utf8(), new Int8(), 0);
 const BY_SEAT = { name: "bySeat", on: ["seat"], unique: true };
 const BY_CITY = { name: "byCity", on: ["city"], unique: false };
 
-function redefine(table: TableChange): Operation {
+function redefine(table: TableChange): KeyOperation {
   return { kind: "merge", steps: [{ ...encodeTableChange(table), keyColumn: undefined }] };
 }
 
@@ -133,7 +133,7 @@ class RandomWrites {
     return new Table({ id: vectorFromArray(ids, new Int32()), ...Object.fromEntries(some) }).batches[0]!;
   }
 
-  operation(): Operation {
+  operation(): KeyOperation {
     const kind = this.below(60);
     if (kind === 0) return put(this.rows());
     if (kind === 1) return { kind: "ensure" };
@@ -154,7 +154,7 @@ class RandomWrites {
       return { kind: "merge", steps: kind < 10 ? [step(), step()] : [step()] };
     }
     if (kind < 28) return change(undefined, [...this.rows().getChild("id")!]);
-    const operation = change(this.rows()) as Extract<Operation, { kind: "rows" }>;
+    const operation = change(this.rows()) as Extract<KeyOperation, { kind: "rows" }>;
     const resolution = { onConflict: kind < 36 ? "ignore" : "replace", baseline: "snapshot" } as const;
     return { ...operation, steps: [{ ...operation.steps[0]!, ...resolution }] };
   }

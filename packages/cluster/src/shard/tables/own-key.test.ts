@@ -7,20 +7,20 @@ import { byRow, type Logins, logins, loginsIn } from "../../../test/logins.ts";
 import { put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { stateHash } from "../state-hash.ts";
 import {
-  type Operation,
+  type KeyOperation,
   OWN_KEY_VERSION,
   requiredVersion,
   type ShardTransaction,
   TABLES_VERSION,
 } from "../transaction.ts";
 
-const byDefault = (rows: Logins): Operation => ({ ...byRow(rows, "fail", "id"), isDefaultKey: true });
-const mergedByDefault = (rows: Logins): Operation => ({
+const byDefault = (rows: Logins): KeyOperation => ({ ...byRow(rows, "fail", "id"), isDefaultKey: true });
+const mergedByDefault = (rows: Logins): KeyOperation => ({
   kind: "merge",
   steps: [{ rows: encodeBatches([logins(rows)]), keyColumn: "id", isDefaultKey: true }],
 });
 
-function logAfter(first: Operation, version = OWN_KEY_VERSION): TableLog {
+function logAfter(first: KeyOperation, version = OWN_KEY_VERSION): TableLog {
   const log = new TableLog(version, { supportsTables: true });
   log.commit(first);
   return log;

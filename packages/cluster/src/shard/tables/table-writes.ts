@@ -36,9 +36,9 @@ import { changedRows, decodeRows, listOf, type Origin, type RowsChange } from ".
 import { ShardValue } from "../shard-value.ts";
 import {
   type ChangeMode,
+  type KeyOperation,
   type MergeBy,
   type MergeStep,
-  type Operation,
   type RowsStep,
   TABLES_VERSION,
   type Write,
@@ -57,7 +57,7 @@ export interface WriteMode extends ChangeMode {
 export function* replaced(
   base: ShardValue | undefined,
   { key, definition }: Write,
-  { value, further = [] }: Extract<Operation, { kind: "put" }>,
+  { value, further = [] }: Extract<KeyOperation, { kind: "put" }>,
 ): Steps<ShardValue> {
   let given = ShardValue.of(value);
   for (const bytes of further) {

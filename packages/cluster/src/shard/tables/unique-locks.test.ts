@@ -4,7 +4,7 @@ import { encodeBatches } from "@khonsu/core/values";
 import { Field, Int32, makeData, RecordBatch, Schema, Struct, vectorFromArray } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
-import { LATEST_VERSION, type Operation, type ShardTransaction } from "../transaction.ts";
+import { type KeyOperation, LATEST_VERSION, type ShardTransaction } from "../transaction.ts";
 
 /** Rows of integers, in columns that are not nullable. */
 function rows(columns: Record<string, number[]>): RecordBatch {
@@ -14,7 +14,7 @@ function rows(columns: Record<string, number[]>): RecordBatch {
   return new RecordBatch(new Schema(fields), data);
 }
 
-function define(schema: Schema): Operation {
+function define(schema: Schema): KeyOperation {
   const indexes = [{ name: "bySeat", on: ["seat"], unique: true }];
   const step = encodeTableChange({ kind: "define", schema, key: ["id"], indexes });
   return { kind: "merge", steps: [{ ...step, keyColumn: undefined }] };
@@ -61,7 +61,7 @@ describe("next to a prepared transaction", () => {
     ["are damaged", Uint8Array.of(1, 2, 3)],
   ])("a duplicate is refused if the rows of a later write %s", (_, put) => {
     const log = tickets();
-    const elsewhere = (operation: Operation) => writeOf(operation, "tickets");
+    const elsewhere = (operation: KeyOperation) => writeOf(operation, "tickets");
     log.commit(change(TICKETS), { writes: [elsewhere(change(TICKETS))] });
     expect(log.prepare(change(rows({ id: [3], seat: [30], price: [5] }))).verdict).toBe("prepared");
     const duplicate = change(rows({ id: [4], seat: [10], price: [5] }));

@@ -1,5 +1,5 @@
 /** The payloads of a transaction: the encoded rows in its writes, which an upload can carry for it. */
-import type { Operation, ShardTransaction, Write } from "../transaction.ts";
+import type { KeyOperation, ShardTransaction, Write } from "../transaction.ts";
 
 /** Visits the payloads in a fixed order, and returns the writes with the results in their place. */
 export function mapPayloads(
@@ -13,7 +13,7 @@ export function mapPayloads(
   }));
 }
 
-function mapOperation(operation: Operation, replace: (payload: Uint8Array) => Uint8Array): Operation {
+function mapOperation(operation: KeyOperation, replace: (payload: Uint8Array) => Uint8Array): KeyOperation {
   switch (operation.kind) {
     case "put":
       return { kind: "put", value: replace(operation.value) };

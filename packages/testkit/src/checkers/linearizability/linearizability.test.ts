@@ -1,7 +1,7 @@
 // Tests with small histories. Each either has a fault, or is a similar history without it (AN-30 in
 // docs/internals/spec/anomalies.md).
 import { describe, expect, it } from "vitest";
-import type { MicroOp, Operation, Outcome } from "../../history/operation.ts";
+import type { MicroOp, Operation, OperationStatus } from "../../history/operation.ts";
 import { checkLinearizable } from "./linearizability.ts";
 
 const op = (
@@ -9,7 +9,7 @@ const op = (
   invoke: number,
   complete: number,
   micro: MicroOp,
-  outcome: Outcome = "ok",
+  outcome: OperationStatus = "ok",
 ): Operation => ({ process, invoke, complete, outcome, ops: [micro] });
 
 const histories: { name: string; valid: boolean; history: Operation[] }[] = [

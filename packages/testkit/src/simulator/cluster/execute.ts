@@ -3,7 +3,7 @@
 
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { type IsolationLevel, isKhonsuError } from "@khonsu/core";
-import type { MicroOp, Outcome } from "../../history/index.ts";
+import type { MicroOp, OperationStatus } from "../../history/index.ts";
 import { KEY_PREFIX } from "../../workloads/index.ts";
 import { executeStep, PLAIN_VALUES, type StepValues } from "../core/execute.ts";
 import { executeRowStep } from "./row-steps.ts";
@@ -12,7 +12,7 @@ import { type ClusterStep, isReading, type Manner } from "./workload.ts";
 export const UNKNOWN_OUTCOMES: readonly string[] = ["KHONSU_IN_DOUBT", "KHONSU_OUTCOME_EXPIRED"];
 
 export interface ExecutedOnCluster {
-  readonly outcome: Outcome;
+  readonly outcome: OperationStatus;
   readonly ops: readonly MicroOp[];
   /** The timestamps of the snapshot and of the commit; undefined if there was none or it is unknown. */
   readonly snapshot?: number | undefined;

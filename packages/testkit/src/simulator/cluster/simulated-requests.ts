@@ -34,7 +34,7 @@ export class SimulatedRequests {
     this.#send = send;
   }
 
-  ask(
+  call(
     from: number,
     process: NodeProcess,
     node: number,

@@ -288,10 +288,10 @@ export class TestCluster {
       transport: {
         ask: (to, shard, request) =>
           this.#requests
-            .ask(id, process, to, { channel: "shard", shard }, encodeShardRequest(request))
+            .call(id, process, to, { channel: "shard", shard }, encodeShardRequest(request))
             .then(decodeShardResponse),
       },
-      askNode: (to, request) => this.#requests.ask(id, process, to, { channel: "directory" }, request),
+      askNode: (to, request) => this.#requests.call(id, process, to, { channel: "directory" }, request),
       runtime: process,
       pieceBytes: this.#messageBytes / 4,
       uploads: { pieceBytesMax: this.#messageBytes - 1024, ...this.#options.uploads },
@@ -561,7 +561,7 @@ async function respond(
   from: number,
   { to, bytes }: Extract<RequestPacket, { kind: "request" }>,
 ): Promise<Uint8Array> {
-  if (to.channel === "directory") return member.memberAsked(from, bytes);
+  if (to.channel === "directory") return member.serveMember(from, bytes);
   return encodeShardResponse(await member.node.serve(to.shard, decodeShardRequest(bytes)));
 }
 

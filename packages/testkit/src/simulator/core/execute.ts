@@ -3,11 +3,11 @@
 
 import { type IsolationLevel, isKhonsuError, type Khonsu, type TransactionContext } from "@khonsu/core";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
-import type { MicroOp, Observed, Outcome } from "../../history/index.ts";
+import type { MicroOp, Observed, OperationStatus } from "../../history/index.ts";
 import type { AbstractTransaction } from "../../workloads/index.ts";
 
 export interface Executed {
-  readonly outcome: Outcome;
+  readonly outcome: OperationStatus;
   readonly ops: readonly MicroOp[];
 }
 

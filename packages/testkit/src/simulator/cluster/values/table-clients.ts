@@ -6,7 +6,7 @@
 
 import { type ClusterNode, ClusterSession } from "@khonsu/cluster";
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
-import type { Outcome } from "../../../history/index.ts";
+import type { OperationStatus } from "../../../history/index.ts";
 import { COLUMN_KINDS, type GeneratedRow, TableGenerator } from "../../../values/index.ts";
 import { ensure, SimulationFailure } from "../../failure.ts";
 import { Prng } from "../../prng.ts";
@@ -83,7 +83,7 @@ export class TableClients {
   readonly #generators: readonly TableGenerator[];
   /** By table and id, the writes of a row in the order of its client. */
   readonly #writes = TABLES.map(
-    () => new Map<number, { readonly stamp: number; readonly outcome: Outcome }[]>(),
+    () => new Map<number, { readonly stamp: number; readonly outcome: OperationStatus }[]>(),
   );
   readonly #seen = new Set<number>();
   readonly #failed = new Set<number>();
@@ -173,7 +173,7 @@ export class TableClients {
     }
   }
 
-  async #transact(session: ClusterSession, operation: TableOperation): Promise<Outcome> {
+  async #transact(session: ClusterSession, operation: TableOperation): Promise<OperationStatus> {
     const { action, stamp, tables } = operation;
     const { appended, upserted } = rowsOf(operation);
     const body = async (tx: TransactionContext): Promise<void> => {
