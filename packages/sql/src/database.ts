@@ -44,7 +44,7 @@ export class SqlDatabase implements AsyncDisposable {
     );
   }
 
-  /** Stops the engine. The store stays open. */
+  /** Stops the engine, and waits until its process has exited. The store stays open. */
   close(): Promise<void> {
     return this.#host.close();
   }

@@ -1,4 +1,6 @@
-/** The engine's version, and the memory that it shares with the process of the store (SQ-9). */
+/** The engine's version, its end, and the memory that it shares with the process of the store (SQ-9). */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { Khonsu } from "@khonsu/core";
 import { afterEach, expect, test, vi } from "vitest";
 import { errorOf } from "../src/engine/engine.ts";
@@ -64,3 +66,20 @@ test("in a container the engine gets its share, yields to stored data, and grows
   vi.advanceTimersByTime(6000);
   expect(await limit()).toBe("512.0 MiB");
 }, 60_000);
+
+test("close waits until the engine has exited, even if nothing else keeps the program alive", async () => {
+  const program = `
+    import { subscribe } from "node:diagnostics_channel";
+    import { Khonsu } from "@khonsu/core";
+    import { SqlDatabase } from "@khonsu/sql";
+    let engine;
+    subscribe("child_process", (message) => (engine = message.process));
+    const database = new SqlDatabase(await Khonsu.open(), { threads: 1 });
+    await database.openSession().execute("select 1");
+    await database.close();
+    await database.close();
+    console.log(engine.signalCode);`;
+  const args = ["--input-type=module", "--eval", program];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname });
+  expect(stdout).toBe("SIGKILL\n");
+});

@@ -52,7 +52,7 @@ export class EngineHost {
 
   async close(): Promise<void> {
     const running = await this.#running?.catch(() => undefined);
-    running?.engine.close();
+    await running?.engine.close();
   }
 
   async #start(): Promise<Running> {
@@ -76,7 +76,8 @@ function keepWithinBudget(engine: Engine, memoryBytes: number, wanted: number | 
     sent = bytesMax;
     idleChecks = idleAt !== undefined && idleAt === engine.idleAt ? idleChecks + 1 : 0;
     idleAt = engine.idleAt;
-    if (idleChecks >= IDLE_CHECKS && engineBytes(memory, wanted) >= memoryBytes * GROWTH_MIN) engine.close();
+    if (idleChecks >= IDLE_CHECKS && engineBytes(memory, wanted) >= memoryBytes * GROWTH_MIN)
+      void engine.close();
   };
   const timer = setInterval(check, CHECK_MS).unref();
   check();

@@ -35,6 +35,7 @@ export class Engine {
   readonly #waiting = new Map<number, Waiting>();
   /** The results that have more rows. */
   readonly #results = new Set<number>();
+  readonly #exited: Promise<unknown>;
   #count = 0;
   #ended: Error | undefined;
 
@@ -51,6 +52,8 @@ export class Engine {
     this.#child.once("exit", (code, signal) =>
       this.#end(new Error(`it ended with ${signal ?? `status ${code}`}`)),
     );
+    // A process that could not be started has an error, and no exit.
+    this.#exited = new Promise((resolve) => this.#child.once("exit", resolve).once("error", resolve));
     this.#unref();
   }
 
@@ -61,7 +64,7 @@ export class Engine {
       await engine.call("open", { settings: { memoryBytes, threads }, catalog: engine.catalog });
       return engine;
     } catch (error) {
-      engine.close();
+      await engine.close();
       throw error;
     }
   }
@@ -94,9 +97,12 @@ export class Engine {
     this.#send({ residentBytesMax });
   }
 
-  close(): void {
+  /** Fails all requests at once, and resolves when the process has exited. */
+  async close(): Promise<void> {
     this.#child.kill("SIGKILL");
     this.#end(new Error("it was closed"));
+    this.#ref();
+    await this.#exited;
   }
 
   async #cancellable<T>(id: number, response: Promise<T>, signal: AbortSignal): Promise<T> {
@@ -123,6 +129,8 @@ export class Engine {
   }
 
   #receive(message: FromEngine): void {
+    // A late response must not release the reference that `close` holds.
+    if (this.hasEnded) return;
     if ("full" in message) {
       const why = "The statements that run need more memory than they may use";
       this.#end(new SqlError("KHONSU_SQL_TOO_LARGE", why));
@@ -145,7 +153,7 @@ export class Engine {
     this.#waiting.clear();
   }
 
-  /** Keeps this process alive while a request is in flight. */
+  /** Keeps this process alive while it waits for a response, or for the engine to exit. */
   #ref(): void {
     this.#child.ref();
     this.#child.channel?.ref();

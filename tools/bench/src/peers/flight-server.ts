@@ -36,6 +36,5 @@ const server = createServer((request, response) => {
   if (!flight.handle(request, response)) response.writeHead(404).end();
 });
 server.listen(0, "127.0.0.1", () => console.log((server.address() as AddressInfo).port));
-// The CPU time of the engine counts as that of this process only once it has exited, which `close` does not
-// wait for.
-process.stdin.resume().on("end", () => void sql.close().finally(() => setTimeout(process.exit, 1000)));
+// The CPU time of the engine counts as that of this process only once it has exited.
+process.stdin.resume().on("end", () => void sql.close().finally(() => process.exit()));
