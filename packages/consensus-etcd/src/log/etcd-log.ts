@@ -216,15 +216,14 @@ export class EtcdLog implements Consensus {
   /** Reads everything that an interrupted watch may have missed. */
   async refresh(): Promise<void> {
     const { etcd, group, keys } = this.#options;
-    const hadCheckpoint = this.#checkpoints.entry > 0;
+    // Taken before the read, since the first checkpoint may be learned while the response is on its way.
+    const checkpoint = this.#checkpoints.entry;
     const response = await etcd.txn({
       success: RECORDS.map((record) => rangeOf({ key: keys.record(group, record) })),
     });
     for (const [index, record] of RECORDS.entries()) {
       const [found] = readBy(response, index);
-      // The first checkpoint may have been written and learned while the response was on its way.
-      if (record === "checkpoint" && found === undefined && !hadCheckpoint) continue;
-      this.#onRecord(record, found, response.header?.revision ?? 0n);
+      this.#onRecord(record, found, response.header?.revision ?? 0n, checkpoint);
     }
     await this.#replay.catchUp();
   }
@@ -248,12 +247,18 @@ export class EtcdLog implements Consensus {
     return this.#leadership.isLeader ? "leader" : this.#membership.role;
   }
 
-  #onRecord(kind: GroupRecord, record: KeyValue | undefined, revision: bigint): void {
+  /** @param checkpoint the last entry of a checkpoint that existed before `revision`, or 0 */
+  #onRecord(
+    kind: GroupRecord,
+    record: KeyValue | undefined,
+    revision: bigint,
+    checkpoint = this.#checkpoints.entry,
+  ): void {
     this.#fence.guard(() => {
       if (kind === "leader") this.#leadership.learn(record, revision);
       else if (record !== undefined) this.#learnRecord(kind, record);
       // A new group has no checkpoint, but every group has a membership record.
-      else if (kind === "members" || this.#checkpoints.entry > 0) {
+      else if (kind === "members" || checkpoint > 0) {
         const message = `The ${kind} record of the group is gone from etcd, at revision ${revision}`;
         throw new EtcdError("KHONSU_LOG_DIVERGED", message);
       }
