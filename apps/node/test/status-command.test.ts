@@ -3,11 +3,19 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { reportFrom } from "../src/client/status/fetch-report.ts";
 import type { StatusResponse } from "../src/client/status/fetch-status.ts";
 import { statusText } from "../src/client/status/status-text.ts";
+import { freePorts } from "../src/launcher/free-ports.ts";
 import type { NodeStatus } from "../src/node/node-status.ts";
+import type { ClusterReport } from "../src/report/cluster-report.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { sampleReport, sampleStatuses } from "./page/sample-report.ts";
 import { runKhonsu, runKhonsuUnread } from "./run-khonsu.ts";
+
+/** A node serves the same report for a while, so a command that starts quickly may see an earlier state. */
+async function untilReported(address: string, isExpected: (report: ClusterReport) => boolean): Promise<void> {
+  const report = async () => (await (await fetch(`http://${address}/cluster.json`)).json()) as ClusterReport;
+  await expect.poll(report, { timeout: 20_000 }).toSatisfy(isExpected);
+}
 
 describe("of a running cluster", () => {
   let cluster: LocalCluster;
@@ -24,6 +32,7 @@ describe("of a running cluster", () => {
 
   test("reports nodes, shards, leaders and lag, with status 0 while all are ready and 1 otherwise", async () => {
     const address = cluster.node(2).address;
+    await untilReported(address, ({ verdict }) => verdict.level === "well");
     const all = await runKhonsu("status", "--address", `http://${address}/`);
     expect(all.stderr).toBe("");
     expect(all.stdout).toMatch(/^test-[\d-]+ {2}3 of 3 nodes ready, 4 shards, all well\n/);
@@ -32,8 +41,10 @@ describe("of a running cluster", () => {
     expect(all.stdout.match(/│ +[0-3] │ +[123] │ [123 ]+│.*well/g)).toHaveLength(4);
     expect(all.status).toBe(0);
 
+    const stopped = cluster.node(3).address;
     await cluster.stop(3);
-    const some = await runKhonsu("status", "--address", `127.0.0.1:1,${address}`, "--json");
+    await untilReported(address, ({ verdict }) => verdict.headline.startsWith("Node 3 is missing: "));
+    const some = await runKhonsu("status", "--address", `${stopped},${address}`, "--json");
     const responses: StatusResponse[] = JSON.parse(some.stdout);
     expect(responses.map(({ status, problem }) => status?.node ?? problem)).toEqual([
       2,
@@ -42,24 +53,25 @@ describe("of a running cluster", () => {
     ]);
     expect(some.status).toBe(1);
 
-    const text = await runKhonsu("status", "--address", `127.0.0.1:1,${address}`);
+    const text = await runKhonsu("status", "--address", `${stopped},${address}`);
     expect(text.stdout).toContain("\nNode 3 is missing: ");
     expect(text.status).toBe(1);
   });
 });
 
 test("if no node responds, all addresses are listed", async () => {
+  const [first, second] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const { status, stdout, stderr } = await runKhonsu(
     "status",
     "--address",
-    "127.0.0.1:1",
+    first!,
     "--address",
-    "127.0.0.1:2",
+    second!,
     "--timeout",
     "0.5",
   );
   expect(stderr).toMatch(
-    /^khonsu: KHONSU_UNAVAILABLE: No node answers: 127\.0\.0\.1:1: .*; 127\.0\.0\.1:2: /,
+    new RegExp(`^khonsu: KHONSU_UNAVAILABLE: No node answers: ${first}: .*; ${second}: `),
   );
   expect([status, stdout]).toEqual([1, ""]);
 });
