@@ -24,17 +24,20 @@ export function decodeState(bytes: Uint8Array): DirectoryState {
 
 /**
  * The numbers in a command come from operators, and the writer does not check them. An entry that cannot be
- * decoded would stop every replica of the directory, so the command is decoded once before it is proposed.
- *
- * @throws ClusterError `KHONSU_DIRECTORY_MALFORMED`, or RangeError, if a value does not fit its field
+ * decoded would stop every replica of the directory, so the command is decoded once before it is sent.
  */
-export function encodeDirectoryCommand(value: DirectoryCommand): Uint8Array {
-  const bytes = encode(Command, value);
-  const decoded = new Map(Object.entries(decodeDirectoryCommand(bytes)));
+function checkDecoded(value: DirectoryCommand, decoded: DirectoryCommand): void {
+  const fields = new Map(Object.entries(decoded));
   for (const [name, given] of Object.entries(value)) {
-    if (typeof given === "number" && !Object.is(decoded.get(name), given))
+    if (typeof given === "number" && !Object.is(fields.get(name), given))
       throw new RangeError(`Cannot encode the command ${value.kind}: ${name} is ${given}`);
   }
+}
+
+/** @throws ClusterError `KHONSU_DIRECTORY_MALFORMED`, or RangeError, if a value does not fit its field */
+export function encodeDirectoryCommand(value: DirectoryCommand): Uint8Array {
+  const bytes = encode(Command, value);
+  checkDecoded(value, decodeDirectoryCommand(bytes));
   return bytes;
 }
 
@@ -43,8 +46,9 @@ export function decodeDirectoryCommand(bytes: Uint8Array): DirectoryCommand {
 }
 
 export function encodeRequest(value: DirectoryRequest): Uint8Array {
-  if (value.kind === "change") encodeDirectoryCommand(value.command);
-  return encode(Request, value);
+  const bytes = encode(Request, value);
+  if (value.kind === "change") checkDecoded(value.command, (decodeRequest(bytes) as typeof value).command);
+  return bytes;
 }
 
 export function decodeRequest(bytes: Uint8Array): DirectoryRequest {

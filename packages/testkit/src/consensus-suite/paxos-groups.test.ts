@@ -5,9 +5,9 @@ import type { Consensus, LogApplication } from "@khonsu/cluster";
 import { type Configuration, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
 import { MemoryDisk } from "@khonsu/paxos/testing";
 import { describe, test } from "vitest";
-import { type ConsensusGroup, consensusSuite } from "../../consensus-suite/index.ts";
-import { Prng } from "../prng.ts";
-import { VirtualRuntime } from "./virtual-runtime.ts";
+import { VirtualRuntime } from "../simulator/cluster/virtual-runtime.ts";
+import { Prng } from "../simulator/prng.ts";
+import { type ConsensusGroup, consensusSuite } from "./index.ts";
 
 class PaxosGroup implements ConsensusGroup {
   readonly replicas: readonly number[];
