@@ -163,7 +163,7 @@ const mutants: readonly Mutant[] = [
     profile: "test/keyed-table.test.ts",
     description: "A commit leaves no undo records although a snapshot is open.",
     file: source("isolation/transaction-manager.ts"),
-    search: "this.snapshots.oldest === undefined ? undefined : this.rows",
+    search: "keepsUndo && this.snapshots.oldest !== undefined ? this.rows : undefined",
     replace: "undefined",
   },
   {

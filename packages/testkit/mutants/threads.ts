@@ -127,6 +127,48 @@ const mutants: readonly Mutant[] = [
     search: "rows.nextRowId = nextRowId;",
     replace: "",
   },
+  {
+    name: "th-13-bytes-of-changed-row",
+    description: "A loser keeps its bytes, which omit cells that the winner has changed.",
+    file: core("engine/table-write.ts"),
+    search: "if (key !== null && table.log.newestAfter(key, snapshot) !== undefined) return false;",
+    replace: "void key;",
+  },
+  {
+    name: "th-13-bytes-after-fence",
+    description: "A loser appends the fence that has replaced its bytes.",
+    file: threads("replica/replica.ts"),
+    search: " || !log.hasStagedCommit",
+    replace: "",
+  },
+  {
+    name: "th-15-other-snapshots-ignored",
+    description: "Replay leaves no undo records although another transaction is open.",
+    file: core("replication/replica-host.ts"),
+    search: "!isAlone || mayConflict",
+    replace: "committing === undefined || mayConflict",
+  },
+  {
+    name: "th-15-writes-ignored",
+    description: "Replay leaves no undo record of a row that the committing transaction writes.",
+    file: core("replication/effects.ts"),
+    search: " || buffer?.find(key) !== undefined",
+    replace: "",
+  },
+  {
+    name: "th-15-ranges-ignored",
+    description: "Replay leaves no undo records although the committing transaction has read a range.",
+    file: core("replication/effects.ts"),
+    search: " || reads.ranges.length > 0",
+    replace: "",
+  },
+  {
+    name: "th-15-long-reads-ignored",
+    description: "Reads beyond the limit of comparisons count as unaffected.",
+    file: core("replication/effects.ts"),
+    search: "COMPARED_READS_MAX) return true;",
+    replace: "COMPARED_READS_MAX) return false;",
+  },
 ];
 
 export const threadsMutants: MutantSuite = {
@@ -146,7 +188,7 @@ export const threadsMutants: MutantSuite = {
   // The quick files come first.
   trial: vitestTrial(
     5,
-    { root: "threads", args: "races limits replicas row-ids" },
+    { root: "threads", args: "races lost-swaps limits replicas row-ids" },
     { root: "threads", args: "histories threads.test transaction-suite memory" },
   ),
   mutants,

@@ -42,7 +42,8 @@ export interface ChangeRecord {
 const FORMAT = 1;
 const Kind = { insert: 0, update: 1, delete: 2, deleteAbsent: 3 } as const;
 
-export function encodeChanges(writer: ByteWriter, changes: readonly RowChange[]): void {
+/** @param rows those that the changes will be applied to. An update then omits the cells that stay. */
+export function encodeChanges(writer: ByteWriter, changes: readonly RowChange[], rows?: RowStore): void {
   writer.byte(FORMAT);
   writer.varint(changes.length);
   for (let i = 0; i < changes.length; i++) {
@@ -56,16 +57,17 @@ export function encodeChanges(writer: ByteWriter, changes: readonly RowChange[])
     } else {
       writer.byte(Kind.insert);
     }
-    if (cells !== undefined) encodeCells(writer, cells);
+    if (cells !== undefined) encodeCells(writer, cells, rowId < 0 ? undefined : rows, rowId);
   }
 }
 
 /** Each cell follows its position plus one. Zero ends the row. */
-export function encodeCells(writer: ByteWriter, cells: Cells): void {
+export function encodeCells(writer: ByteWriter, cells: Cells, rows?: RowStore, rowId = -1): void {
   for (let position = 0; position < cells.length; position++) {
-    if (cells[position] === undefined) continue;
+    const cell = cells[position];
+    if (cell === undefined || (rows !== undefined && Object.is(cell, rows.cell(rowId, position)))) continue;
     writer.varint(position + 1);
-    writer.cell(cells[position]!);
+    writer.cell(cell);
   }
   writer.byte(0);
 }

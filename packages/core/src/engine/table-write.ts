@@ -16,7 +16,7 @@ import type { ChangeRecord, NewOrder, RowChange } from "./change-record.ts";
 import type { HistorySegment } from "./history-segment.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { PendingRow, type RowBuffer } from "./row-buffer.ts";
-import { ROW_IDS_MAX, type RowStore } from "./rows/row-store.ts";
+import { PREFETCHED_ROWS_MAX, ROW_IDS_MAX, type RowStore } from "./rows/row-store.ts";
 import type { Table } from "./table.ts";
 import type { TableReads } from "./table-reads.ts";
 import type { Value } from "./value.ts";
@@ -62,12 +62,27 @@ export class TableWrite implements ChangeRecord, RowWrites {
       const { cells, rowId } = changes[i]!;
       if (cells !== undefined || rowId >= 0) hasEffect = true;
       if (cells !== undefined) size += table.rows.sizeOf(cells);
+      // No transaction has read these rows here, so their cache misses would follow each other in `apply`.
+      if (rowId >= 0 && i < PREFETCHED_ROWS_MAX) table.rows.prefetch(rowId);
     }
     return new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
   }
 
   apply(timestamp: number, earliestOut: number, tracker: RowTracker | undefined): void {
     this.segment = this.table.apply(this, timestamp, earliestOut, tracker);
+  }
+
+  /** Whether resolving a buffer again has given the same record, for rows that are as in the snapshot. */
+  repeats(earlier: TableWrite, snapshot: number): boolean {
+    const { table, changes, keyColumn } = this;
+    if (table !== earlier.table || changes !== earlier.changes) return false;
+    if (keyColumn !== earlier.keyColumn || keyColumn !== table.keyColumn) return false;
+    if (this.ordered !== undefined || earlier.ordered !== undefined) return false;
+    for (let i = 0; i < changes.length; i++) {
+      const key = changes[i]!.key as KeyValue | null;
+      if (key !== null && table.log.newestAfter(key, snapshot) !== undefined) return false;
+    }
+    return true;
   }
 
   overwrites(rowReads: RowReads): boolean {

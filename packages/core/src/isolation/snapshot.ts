@@ -93,6 +93,12 @@ export class Snapshots<V> {
     if (isListed) this.#remove(snapshot);
   }
 
+  /** Whether an open snapshot has one reader, and no other is open. */
+  isAlone(snapshot: Snapshot<V>): boolean {
+    if (snapshot.readers > 1 || this.oldest !== snapshot) return false;
+    return snapshot === this.#unlisted || (snapshot.newer === undefined && this.#unlisted.readers === 0);
+  }
+
   /** Whether no open snapshot sees `version`, which is the newest of its key. */
   isUnseen(version: Version<V>): boolean {
     const newest = this.#unlisted.readers > 0 ? this.#unlisted : this.#newest;

@@ -157,7 +157,7 @@ export class TransactionManager<V, P> {
     this.#finish(transaction);
     transactions.lastCommit = timestamp;
     if (isSerializable && transactions.count > 0) this.#leaveStamps(transaction, timestamp);
-    this.#installAll(writes, timestamp, earliestOut);
+    this.#installAll(writes, timestamp, earliestOut, true);
     return timestamp;
   }
 
@@ -197,16 +197,27 @@ export class TransactionManager<V, P> {
    * The second half: installs writes that some replica has certified.
    *
    * @param timestamp undefined if the writes only protect keys
+   * @param keepsUndo false if no open transaction can need the old rows (TH-15)
    */
-  install(writes: readonly WriteEntry<V, P>[], timestamp: CommitTimestamp | undefined): void {
+  install(
+    writes: readonly WriteEntry<V, P>[],
+    timestamp: CommitTimestamp | undefined,
+    keepsUndo = true,
+  ): void {
     if (timestamp !== undefined) this.transactions.lastCommit = timestamp;
-    this.#installAll(writes, timestamp ?? ((this.lastCommit + 0.5) as CommitTimestamp), 0);
+    this.#installAll(writes, timestamp ?? ((this.lastCommit + 0.5) as CommitTimestamp), 0, keepsUndo);
   }
 
-  #installAll(writes: readonly WriteEntry<V, P>[], timestamp: CommitTimestamp, earliestOut: number): void {
+  #installAll(
+    writes: readonly WriteEntry<V, P>[],
+    timestamp: CommitTimestamp,
+    earliestOut: number,
+    keepsUndo: boolean,
+  ): void {
+    const tracker = keepsUndo && this.snapshots.oldest !== undefined ? this.rows : undefined;
     for (let i = 0; i < writes.length; i++) {
       const entry = writes[i]!;
-      if (entry.rows !== undefined) this.#installRows(entry.replaced!, entry.rows, timestamp, earliestOut);
+      if (entry.rows !== undefined) installRows(entry.replaced!, entry.rows, timestamp, earliestOut, tracker);
       else if (entry.isDropped) this.#recordEnsure(entry, timestamp);
       else this.#install(entry, { timestamp, earliestOut });
     }
@@ -242,13 +253,6 @@ export class TransactionManager<V, P> {
     const { danger, earliestOut } = dangerAsWriter(transaction, writes, this.ranges, this.rows);
     if (danger !== undefined) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", danger);
     return earliestOut;
-  }
-
-  #installRows(version: Version<V>, rows: RowWrites, timestamp: CommitTimestamp, earliestOut: number): void {
-    rows.apply(timestamp, earliestOut, this.snapshots.oldest === undefined ? undefined : this.rows);
-    version.rowCommits ??= { changedAt: version.timestamp, writtenAt: timestamp };
-    version.rowCommits.writtenAt = timestamp;
-    if (rows.hasEffect) version.rowCommits.changedAt = timestamp;
   }
 
   #install(entry: WriteEntry<V, P>, mark: CommitMark): void {
@@ -332,6 +336,19 @@ export class TransactionManager<V, P> {
       if (--chain.pins === 0 && chain.newest.value === undefined) this.snapshots.retire(chain);
     }
   }
+}
+
+function installRows<V>(
+  version: Version<V>,
+  rows: RowWrites,
+  timestamp: CommitTimestamp,
+  earliestOut: number,
+  tracker: RowTracker | undefined,
+): void {
+  rows.apply(timestamp, earliestOut, tracker);
+  version.rowCommits ??= { changedAt: version.timestamp, writtenAt: timestamp };
+  version.rowCommits.writtenAt = timestamp;
+  if (rows.hasEffect) version.rowCommits.changedAt = timestamp;
 }
 
 function hasRows<V, P>({ rows }: WriteEntry<V, P>): boolean {

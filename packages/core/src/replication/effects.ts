@@ -2,6 +2,9 @@
  * The effects of a commit: its writes after validation, in a form that every replica applies without a
  * conflict policy. An effect is a write entry whose operation alone determines its result.
  */
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
+import type { Table } from "../engine/table.ts";
+import type { TableReads } from "../engine/table-reads.ts";
 import type { TableWrite } from "../engine/table-write.ts";
 import type { Value } from "../engine/value.ts";
 import type { Version } from "../isolation/version-chain.ts";
@@ -11,7 +14,10 @@ import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import { DEFAULT_POLICY } from "../transaction/options.ts";
-import type { Manager } from "../transaction/transaction-state.ts";
+import type { Manager, TransactionState } from "../transaction/transaction-state.ts";
+
+/** Beyond this many reads, an undo record costs less than comparing its row with them. */
+const COMPARED_READS_MAX = 64;
 
 /** The operation of an effect that has its outcome already. */
 const EVALUATED: Entry["operation"] = { kind: "merge", applyTo: () => {} };
@@ -47,6 +53,57 @@ export function effectsOf(entries: readonly Entry[]): readonly Entry[] {
     const { base, result, replaced, isDerived, isDropped } = entry;
     return [Object.assign(effectOf(entry.key, operation), { base, result, replaced, isDerived, isDropped })];
   });
+}
+
+/** The change record of each effect that has one. Certifying again replaces them in the entries. */
+export type Records = readonly (TableWrite | undefined)[];
+
+export function recordsOf(effects: readonly Entry[]): Records {
+  return effects.map(({ rows }) => rows as TableWrite | undefined);
+}
+
+/** Whether certifying again has given nothing but the earlier records, so that their bytes still hold. */
+export function repeatRecords(
+  effects: readonly Entry[],
+  earlier: Records,
+  { active }: TransactionState,
+): boolean {
+  for (let i = 0; i < effects.length; i++) {
+    const [record, before] = [effects[i]!.rows as TableWrite | undefined, earlier[i]];
+    if (record === undefined || before === undefined || !record.repeats(before, active.snapshotAt))
+      return false;
+  }
+  return effects.length === earlier.length;
+}
+
+/** False only if the effects change rows that a transaction has neither read nor written (TH-15). */
+export function mayConflict(state: TransactionState, effects: readonly Entry[]): boolean {
+  if (state.hasWholeWrites) return true;
+  for (let i = 0; i < effects.length; i++) {
+    const record = effects[i]!.rows as TableWrite | undefined;
+    if (record === undefined) return true;
+    const { table, changes } = record;
+    const buffer = state.entry(effects[i]!.key)?.operation as BufferedRows | undefined;
+    const reads = state.active.rowReads as TableReads | undefined;
+    for (let j = 0; j < changes.length; j++) {
+      const { rowId, cells, key: absentKey } = changes[j]!;
+      const key = rowId >= 0 ? table.primary.keyAt(rowId) : (absentKey ?? table.primary.layout.keyOf(cells!));
+      if (key === null || buffer?.find(key) !== undefined || mayHaveRead(reads, table, key)) return true;
+    }
+  }
+  return false;
+}
+
+function mayHaveRead(first: TableReads | undefined, table: Table, key: KeyValue): boolean {
+  let compared = 0;
+  for (let reads = first; reads !== undefined; reads = reads.next as TableReads | undefined) {
+    compared += reads.size;
+    if (compared > COMPARED_READS_MAX) return true;
+    if (reads.table !== table) continue;
+    if (reads.hasAllRows || reads.hasCount || reads.ranges.length > 0) return true;
+    for (let i = reads.keyCount - 1; i >= 0; i--) if (isSameKey(reads.keyAt(i), key)) return true;
+  }
+  return false;
 }
 
 function changesInPlace({ rows }: Entry): boolean {

@@ -14,7 +14,7 @@ import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
 import type { TransactionOptions } from "../transaction/options.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
-import { evaluate } from "./effects.ts";
+import { evaluate, mayConflict } from "./effects.ts";
 
 /** The newest version of a key. */
 export interface KeyVersion {
@@ -89,11 +89,13 @@ export abstract class ReplicaHost extends StoreHost {
   /**
    * Installs the evaluated effects of the next entry of the log.
    *
+   * @param committing a transaction that reads no more, and is about to be certified
    * @returns the commit timestamp; undefined for an entry with only `ensure` operations
    */
-  protected replay(effects: readonly Entry[]): CommitTimestamp | undefined {
+  protected replay(effects: readonly Entry[], committing?: TransactionState): CommitTimestamp | undefined {
     const timestamp = hasWrite(effects) ? next(this.manager.lastCommit) : undefined;
-    this.#install(effects, timestamp);
+    const isAlone = committing !== undefined && this.manager.snapshots.isAlone(committing.active.snapshot);
+    this.#install(effects, timestamp, !isAlone || mayConflict(committing, effects));
     if (timestamp !== undefined) this.publication.committed(timestamp, effects);
     return timestamp;
   }
@@ -122,10 +124,10 @@ export abstract class ReplicaHost extends StoreHost {
     this.publication.skipTo(lastCommit, new KhonsuError("KHONSU_WATCH_OVERFLOW", message));
   }
 
-  #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined): void {
+  #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined, keepsUndo = true): void {
     for (let i = 0; !this.hasDefinitions && i < effects.length; i++)
       if (definitionOf(effects[i]!.result) !== undefined) this.hasDefinitions = true;
-    this.manager.install(effects, timestamp);
+    this.manager.install(effects, timestamp, keepsUndo);
   }
 }
 

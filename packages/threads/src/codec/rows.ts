@@ -24,7 +24,7 @@ export function writeRecord(writer: Writer, { table, keyColumn, ordered, changes
   writer.byte((hasNewKeyName ? Flag.keyColumn : 0) | (ordered === undefined ? 0 : Flag.ordered));
   if (hasNewKeyName) writer.text(keyColumn);
   if (ordered !== undefined) writeBatches(writer, ordered.batches);
-  encodeChanges(writer, changes);
+  encodeChanges(writer, changes, table.rows);
 }
 
 /** @param table in the state that the writer's table had */

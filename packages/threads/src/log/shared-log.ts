@@ -32,6 +32,8 @@ export type Next = Reader | "end" | "missing" | "final";
 export class SharedLog {
   readonly membership: Membership;
   readonly memory: SharedMemory;
+  /** Whether the commit that was staged last is still there, for another `claim`. */
+  hasStagedCommit = false;
   readonly #mailbox: Mailbox;
   readonly #ring: Ring;
   readonly #reader: Reader;
@@ -82,6 +84,7 @@ export class SharedLog {
 
   /** The writer for the body of a commit. */
   compose(): Writer {
+    this.hasStagedCommit = false;
     this.#writer.reset(this.memory.layout.maxCommitBytes);
     this.#writer.byte(Kind.commit);
     return this.#writer;
@@ -105,6 +108,7 @@ export class SharedLog {
       writer.bytes[0] = Kind.attached;
     }
     this.#stage(writer);
+    this.hasStagedCommit = true;
   }
 
   /** Tries to append the staged entry directly after the last one that was read. */

@@ -8,7 +8,10 @@ import {
   type Entry,
   effectsOf,
   type LoadedStore,
+  type Records,
   ReplicaHost,
+  recordsOf,
+  repeatRecords,
   type TransactionState,
 } from "@khonsu/core/replication";
 import type { Reader } from "../codec/bytes.ts";
@@ -72,7 +75,12 @@ export class ThreadReplica extends ReplicaHost {
   }
 
   override catchUp(): void {
-    if (!this.#replayLog() && this.stopped === undefined) throw replicaLagging();
+    this.#catchUpFor(undefined);
+  }
+
+  /** @param committing as for `replay` */
+  #catchUpFor(committing: TransactionState | undefined): void {
+    if (!this.#replayLog(committing) && this.stopped === undefined) throw replicaLagging();
   }
 
   override whenReady(error: unknown): Promise<void> | undefined {
@@ -133,8 +141,9 @@ export class ThreadReplica extends ReplicaHost {
 
   #certifyAndAppend(state: TransactionState): CommitTimestamp | undefined {
     const log = this.#log;
+    let lost: Records | undefined;
     for (;;) {
-      this.catchUp();
+      this.#catchUpFor(state);
       if (this.stopped !== undefined) throw this.stopped;
       if (state.active.sequence <= this.#reloadedAfter) throw replicaLagging();
       this.#isBusy = true;
@@ -144,9 +153,12 @@ export class ThreadReplica extends ReplicaHost {
         this.manager.rollback(state.active);
         return undefined;
       }
-      writeCommit(log.compose(), effects);
-      log.stage();
+      if (lost === undefined || !log.hasStagedCommit || !repeatRecords(effects, lost, state)) {
+        writeCommit(log.compose(), effects);
+        log.stage();
+      }
       if (log.claim()) return this.#install(state, effects);
+      lost = recordsOf(effects);
       this.#isBusy = false;
       this.#priority.noteLoss();
     }
@@ -165,17 +177,17 @@ export class ThreadReplica extends ReplicaHost {
     }
   }
 
-  #replayCommit(reader: Reader): CommitTimestamp | undefined {
-    return this.replay(readCommit(reader, this.manager));
+  #replayCommit(reader: Reader, committing?: TransactionState): CommitTimestamp | undefined {
+    return this.replay(readCommit(reader, this.manager), committing);
   }
 
   /** Replays the log to its end, and serves other members. Returns false while it lacks a checkpoint. */
-  #replayLog(): boolean {
+  #replayLog(committing?: TransactionState): boolean {
     if (this.#reloading === undefined && this.#log.isQuiet()) return true;
     if (this.#isBusy || this.stopped !== undefined) return true;
     const { memory, membership } = this.#log;
     const isCalled = memory.needsAttention;
-    if (this.#replayEntries() && isCalled && !this.#hasEnded()) {
+    if (this.#replayEntries(committing) && isCalled && !this.#hasEnded()) {
       this.#admit(membership.takeRequests());
       // Taking the requests may have cleared a call that announced the end.
       if (this.#hasEnded()) memory.callAttention();
@@ -185,7 +197,7 @@ export class ThreadReplica extends ReplicaHost {
   }
 
   /** Returns whether it has replayed all entries that existed at the time of the call. */
-  #replayEntries(): boolean {
+  #replayEntries(committing?: TransactionState): boolean {
     const log = this.#log;
     this.#isBusy = true;
     try {
@@ -196,7 +208,7 @@ export class ThreadReplica extends ReplicaHost {
         if (count === CHASED_ENTRIES_MAX) end = log.findEnd();
         const next = log.next();
         if (next === "end") break;
-        if (typeof next !== "string") this.#replayCommit(next);
+        if (typeof next !== "string") this.#replayCommit(next, committing);
         else if (next === "final") return this.#end(storeClosed("The store is closed"));
         else if (!this.#reload()) return this.#requestCheckpoint();
       }

@@ -1,0 +1,159 @@
+/** A commit that loses its swap keeps its bytes, and replays without undo records, only if that is safe. */
+import { type Khonsu, rowType, type Transaction, type TransactionOptions } from "@khonsu/core";
+import { Float64, Int32, Utf8 } from "apache-arrow";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { SharedKhonsu } from "../src/index.ts";
+import { SharedLog } from "../src/log/shared-log.ts";
+import { Control, Field, SharedMemory } from "../src/log/shared-memory.ts";
+import { commitNow } from "./data.ts";
+import { beforeFirstSwap, beforeSwaps } from "./interception.ts";
+
+type Body = (tx: Transaction) => unknown;
+
+const Item = rowType(
+  { id: new Int32(), price: new Float64(), name: new Utf8() },
+  { key: "id", indexes: { byPrice: { on: ["price"] } } },
+);
+const items = (tx: Transaction) => tx.table("items", Item);
+const itemsOf = (db: Khonsu) => db.transact((tx) => [...items(tx).rows()]);
+const first = (id: number) => ({ id, price: id, name: "first" });
+const reprice = (id: number) => (tx: Transaction) => items(tx).update(id, { price: 50 });
+
+function reset(db: Khonsu): Promise<unknown> {
+  return db.transact((tx) => {
+    tx.delete("items");
+    tx.defineTable("items", Item);
+    for (let id = 0; id < 4; id++) items(tx).insert(first(id));
+  });
+}
+
+let one: SharedKhonsu;
+let other: SharedKhonsu;
+
+beforeEach(async () => {
+  one = await SharedKhonsu.open({ maxThreads: 3 });
+  other = await SharedKhonsu.join(one.handle);
+  await reset(one);
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await Promise.all([other.close(), one.close()]);
+});
+
+const READS: Record<string, Body> = {
+  nothing: () => {},
+  "a row": (tx) => items(tx).get(1),
+  "the last of many rows": (tx) =>
+    [...Array.from({ length: 80 }, (_, i) => 20 + i), 1].map((id) => items(tx).get(id)),
+  "an absent row": (tx) => items(tx).get(9),
+  "a range": (tx) =>
+    items(tx)
+      .by("byPrice")
+      .page({ from: [40] }),
+  "the count": (tx) => items(tx).count(),
+  "all rows": (tx) => tx.read("items"),
+};
+const WRITES: Record<string, Body> = {
+  "one changed cell": (tx) => items(tx).upsert({ ...first(0), name: "loser" }),
+  "an update": (tx) => items(tx).update(0, { name: "loser" }),
+  "an insert": (tx) => items(tx).upsert({ id: 8, price: 8, name: "loser" }),
+  "a deletion": (tx) => items(tx).delete(0),
+  "two rows": (tx) => [0, 3].map((id) => items(tx).upsert({ ...first(id), name: "loser" })),
+  "a batch": (tx) => tx.upsert("items", Item.toBatch([{ ...first(0), name: "loser" }]), { keyColumn: "id" }),
+};
+const WINNERS: Record<string, Body> = {
+  "row 0": reprice(0),
+  "row 1": reprice(1),
+  "row 2": reprice(2),
+  "insert 8": (tx) => items(tx).insert(first(8)),
+  "insert 9": (tx) => items(tx).insert(first(9)),
+  "delete 0": (tx) => items(tx).delete(0),
+  "delete 8": (tx) => items(tx).delete(8),
+  "the table": (tx) => tx.write("items", Item.toBatch([3, 0].map(first))),
+  "a protection": (tx) => tx.ensure("items"),
+};
+
+test.each<TransactionOptions>([
+  {},
+  { onConflict: "replace" },
+  { isolation: "repeatable-read", onConflict: "replace" },
+  { isolation: "repeatable-read", onConflict: "ignore" },
+  { isolation: "read-committed" },
+])("losing the swap has the same result as seeing the winner before, with %j", async (options) => {
+  const run = async (body: Body, winner: Body, losesSwap: boolean) => {
+    await reset(one);
+    const tx = one.begin(options);
+    body(tx);
+    const win = () => void commitNow(other, winner);
+    using _ = losesSwap ? beforeFirstSwap(win) : undefined;
+    if (!losesSwap) {
+      win();
+      one.stats();
+    }
+    const code = await tx.commit().then(
+      () => "committed",
+      (error) => error.code,
+    );
+    return { code, here: await itemsOf(one), there: await itemsOf(other) };
+  };
+  const codes = new Set();
+  for (const [readName, read] of Object.entries(READS)) {
+    for (const [writeName, write] of Object.entries(WRITES)) {
+      for (const [winnerName, winner] of Object.entries(WINNERS)) {
+        const body: Body = (tx) => [read(tx), write(tx)];
+        const { code, here } = await run(body, winner, false);
+        const name = `${readName}, ${writeName}, ${winnerName}`;
+        expect(await run(body, winner, true), name).toEqual({ code, here, there: here });
+        codes.add(code);
+      }
+    }
+  }
+  expect(codes).toContain("committed");
+});
+
+test("a commit is encoded once, and the winner leaves no undo record, if their rows differ", async () => {
+  const compose = vi.spyOn(SharedLog.prototype, "compose");
+  const undoRecords: number[] = [];
+  using _ = beforeSwaps(() => {
+    if (undoRecords.push(one.stats().trackedRows) === 1) void commitNow(other, reprice(2));
+  });
+  await commitNow(one, reprice(0));
+  expect(undoRecords).toEqual([0, 0]);
+  // One for each member.
+  expect(compose).toHaveBeenCalledTimes(2);
+});
+
+test.each(["older", "the same", "newer"])("a reader whose snapshot is %s keeps its rows", async (age) => {
+  const tick = () => other.transact(reprice(3));
+  let reader = age === "newer" ? undefined : one.begin();
+  if (age === "older") await tick();
+  const tx = one.begin();
+  reprice(0)(tx);
+  if (age === "newer") await tick();
+  reader ??= one.begin();
+  using _ = beforeFirstSwap(() => void commitNow(other, reprice(2)));
+  await tx.commit();
+  expect(items(reader).get(2)).toEqual(first(2));
+  reader.rollback();
+});
+
+test("a commit is encoded again after its member has appended a fence", async () => {
+  await using _late = await SharedKhonsu.join(one.handle);
+  const { control, records } = new SharedMemory(one.handle.layout, one.handle.buffer);
+  using _ = beforeFirstSwap(() => {
+    void commitNow(other, reprice(2));
+    records[2]![Field.wantsCheckpoint] = 1;
+    control[Control.attention] = 1;
+  });
+  await commitNow(one, reprice(0));
+  expect((await itemsOf(other)).map(({ price }) => price)).toEqual([50, 1, 50, 3]);
+});
+
+test("an entry has only the cells that change, and the sign of zero is a change", async () => {
+  const name = "x".repeat(500);
+  await one.transact((tx) => items(tx).upsert({ id: 0, price: 0, name }));
+  const compose = vi.spyOn(SharedLog.prototype, "compose");
+  await one.transact((tx) => items(tx).upsert({ id: 0, price: -0, name }));
+  expect(compose.mock.results[0]!.value.length).toBeLessThan(40);
+  expect((await itemsOf(other))[0]).toEqual({ id: 0, price: -0, name });
+});
