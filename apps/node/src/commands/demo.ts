@@ -79,7 +79,7 @@ async function demo(flags: DemoFlags): Promise<void> {
 
 function workersOf({ embedded, threads, workers }: DemoFlags): number {
   if (!threads) return workers ?? (embedded ? EMBEDDED_WORKERS : CLUSTER_WORKERS);
-  if (workers === undefined) return Math.max(2, Math.min(THREADS_DEFAULT_MAX, availableParallelism() - 1));
+  if (workers === undefined) return Math.max(2, Math.min(THREADS_DEFAULT_MAX, availableParallelism()));
   if (workers >= 2 && workers <= THREADS_MAX) return workers;
   throw new CommandError(`With --threads, --workers must be from 2 to ${THREADS_MAX}`, {
     code: "KHONSU_INVALID_OPTION",

@@ -157,7 +157,7 @@ function threads({ options, commitsPerSecond, analyses, terminated }: Report<Thr
       ["1 thread", rate(oneThread), ""],
       [`${options.workers} threads`, rate(allThreads), `${(allThreads / oneThread).toFixed(2)} × one thread`],
     ]),
-    section("Meanwhile the main thread sums the delays of all flights by departure", [
+    section("Ten times a second, one of them sums the delays of all flights by departure", [
       ["Analyses", `${number(analyses.count)} snapshots, ${number(analyses.wrong)} inconsistent`],
       ["Most delay", `at ${slotKey(analyses.last.worstSlot).slice(-5)}, from a column that is ${memory}`],
     ]),

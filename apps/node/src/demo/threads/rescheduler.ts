@@ -2,14 +2,13 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { type SharedHandle, SharedKhonsu } from "@khonsu/threads";
 import { Random } from "../random.ts";
-import { CANDIDATES, exchangeDepartures } from "./timetable.ts";
+import { reschedule } from "./timetable.ts";
 
 export interface ReschedulerData {
   readonly handle: SharedHandle;
   readonly thread: number;
   readonly flights: number;
   readonly seed: number;
-  /** The acknowledged commits of each thread. Shared memory keeps the count of a terminated one. */
   readonly acknowledged: Int32Array;
   /** The threads run while its only element is 1. */
   readonly running: Int32Array;
@@ -20,13 +19,7 @@ const db = await SharedKhonsu.join(handle);
 const random = new Random(seed).split(thread);
 
 parentPort!.on("message", async () => {
-  do {
-    const gate = random.integer(0, flights - 1);
-    const first = random.integer(0, flights - CANDIDATES);
-    if (gate >= first && gate < first + CANDIDATES) continue;
-    await db.transact((tx) => exchangeDepartures(tx, thread, gate, first));
-    Atomics.add(acknowledged, thread, 1);
-  } while (Atomics.load(running, 0) === 1);
+  await reschedule(db, { thread, flights, random, acknowledged }, () => Atomics.load(running, 0) === 1);
   parentPort!.postMessage("stopped");
 });
 parentPort!.postMessage("joined");

@@ -1,4 +1,4 @@
-/** Starts, runs and terminates the worker threads of the demo. */
+/** Starts, runs and terminates the worker threads of the demo. The main thread is thread 0. */
 import { once } from "node:events";
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
@@ -25,7 +25,7 @@ export class Reschedulers implements AsyncDisposable {
   async growTo(threads: number): Promise<void> {
     const { acknowledged } = this;
     const joining: Promise<unknown>[] = [];
-    for (let thread = this.#workers.length; thread < threads; thread++) {
+    for (let thread = this.#workers.length + 1; thread < threads; thread++) {
       const workerData: ReschedulerData = { ...this.#data, thread, acknowledged, running: this.#running };
       const worker = new Worker(PROGRAM, { workerData });
       this.#workers.push(worker);
@@ -47,7 +47,7 @@ export class Reschedulers implements AsyncDisposable {
   /** Terminates the last thread, at any point in its work, and returns its number. */
   async terminateLast(): Promise<number> {
     await this.#workers.pop()!.terminate();
-    return this.#workers.length;
+    return this.#workers.length + 1;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

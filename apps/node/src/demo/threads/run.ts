@@ -1,15 +1,16 @@
 /**
  * The demo on worker threads. One thread reschedules flights, then several do, and its fault is a thread that
- * is terminated. All flights are one table here, over which the main thread computes in the meantime.
+ * is terminated. All flights are one table here, which the main thread also analyses in between.
  */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as sleep, setImmediate as yieldToEvents } from "node:timers/promises";
 import { SharedKhonsu } from "@khonsu/threads";
 import { type Check, check } from "../check.ts";
 import { Flight, flightBatch } from "../flights.ts";
 import { readFlights } from "../load.ts";
 import type { DemoOptions } from "../options.ts";
+import { Random } from "../random.ts";
 import { Reschedulers } from "./reschedulers.ts";
-import { type Analysis, analyse, COUNTERS, Counter, TIMETABLE } from "./timetable.ts";
+import { type Analysis, analyse, COUNTERS, Counter, reschedule, TIMETABLE } from "./timetable.ts";
 
 export interface ThreadsResults {
   readonly kind: "threads";
@@ -27,21 +28,32 @@ export interface ThreadsResults {
 
 const ANALYSIS_PAUSE_MS = 100;
 /** The shares of the run time. Each rate is measured after a warm-up. */
-const SHARE = { warmUp: 0.15, measurement: 0.3, afterTermination: 0.1 };
+const SHARE = { warmUp: 0.15, measurement: 0.225, afterTermination: 0.1 };
 
 export async function run({ workers, seconds, rows, seed, progress }: DemoOptions): Promise<ThreadsResults> {
-  await using db = await SharedKhonsu.open({ maxThreads: workers + 1 });
+  await using db = await SharedKhonsu.open({ maxThreads: workers });
   progress.begin("Loading flights");
   await load(db, rows, workers);
   const { departures } = await db.transact(analyse);
   await using threads = new Reschedulers(workers, { handle: db.handle, flights: rows, seed });
   let [count, wrong] = [0, 0];
+  const own = {
+    thread: 0,
+    flights: rows,
+    random: new Random(seed).split(0),
+    acknowledged: threads.acknowledged,
+  };
+  const work = async (milliseconds: number) => {
+    const end = performance.now() + milliseconds;
+    await reschedule(db, own, () => performance.now() < end);
+    await yieldToEvents();
+  };
 
-  /** Analyses for a share of the run time and until a commit. Returns the commits per second. */
-  const observe = async (share: number) => {
+  /** Runs for a share of the run time and until a commit. Returns the commits per second. */
+  const observe = async (share: number, between: (milliseconds: number) => Promise<void> = work) => {
     const [from, before] = [performance.now(), threads.commits];
     do {
-      await sleep(ANALYSIS_PAUSE_MS);
+      await between(ANALYSIS_PAUSE_MS);
       const seen = await db.transact(analyse, { readOnly: true });
       count++;
       if (seen.departures !== departures || !seen.isWhole) wrong++;
@@ -51,12 +63,13 @@ export async function run({ workers, seconds, rows, seed, progress }: DemoOption
   const measure = () => observe(SHARE.warmUp).then(() => observe(SHARE.measurement));
 
   progress.begin("Rescheduling in one thread");
-  await threads.growTo(1);
-  const oneThread = await threads.runDuring(measure);
+  const oneThread = await measure();
   progress.begin(`Rescheduling in ${workers} threads, then terminating one`);
   await threads.growTo(workers);
   const { allThreads, victim, commitsBefore } = await threads.runDuring(async () => {
-    while (threads.acknowledged.includes(0)) await observe(0);
+    // The main thread pauses, which leaves a core for compiling the code of the new threads.
+    await observe(SHARE.warmUp, sleep);
+    while (threads.acknowledged.includes(0)) await observe(0, sleep);
     const result = { allThreads: await measure(), victim: await threads.terminateLast() };
     const commitsBefore = threads.commits;
     await observe(SHARE.afterTermination);

@@ -1,7 +1,8 @@
 /** All flights as one table. Rescheduling exchanges departure times, so the other columns stay shared. */
-import { rowType, type Transaction } from "@khonsu/core";
+import { type Khonsu, rowType, type Transaction } from "@khonsu/core";
 import { Int32, type RecordBatch } from "apache-arrow";
 import { Flight, flightColumns, movesTo, SLOT_COUNT, slotOf } from "../flights.ts";
+import type { Random } from "../random.ts";
 
 export const TIMETABLE = "flights";
 export const COUNTERS = "counters";
@@ -9,13 +10,29 @@ export const COUNTERS = "counters";
 export const Counter = rowType({ thread: new Int32(), moves: new Int32() }, { key: "thread" });
 export const CANDIDATES = 24;
 
+/** The transactions of one thread. */
+export interface ThreadWork {
+  readonly thread: number;
+  readonly flights: number;
+  readonly random: Random;
+  /** The acknowledged commits of each thread. Shared memory keeps the count of a terminated one. */
+  readonly acknowledged: Int32Array;
+}
+
+/** Reschedules random flights, one transaction at a time, for as long as `isRunning` returns true. */
+export async function reschedule(db: Khonsu, work: ThreadWork, isRunning: () => boolean): Promise<void> {
+  const { thread, flights, random, acknowledged } = work;
+  do {
+    const gate = random.integer(0, flights - 1);
+    const first = random.integer(0, flights - CANDIDATES);
+    if (gate >= first && gate < first + CANDIDATES) continue;
+    await db.transact((tx) => exchangeDepartures(tx, thread, gate, first));
+    Atomics.add(acknowledged, thread, 1);
+  } while (isRunning());
+}
+
 /** Swaps the departure of a flight with that of the candidate with the most similar distance. */
-export function exchangeDepartures(
-  tx: Transaction,
-  thread: number,
-  gate: number,
-  firstCandidate: number,
-): void {
+function exchangeDepartures(tx: Transaction, thread: number, gate: number, firstCandidate: number): void {
   const flights = tx.table(TIMETABLE, Flight);
   const flight = flights.get(gate)!;
   let best = flights.get(firstCandidate)!;
