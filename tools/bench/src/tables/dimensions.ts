@@ -87,11 +87,12 @@ function oldReader(measured: "writer" | "reader"): Dimension["open"] {
   };
 }
 
-async function manyTables(db: Khonsu, count: number): Promise<Scenario> {
+/** @param used how many of the tables get transactions */
+async function manyTables(db: Khonsu, count: number, used: number): Promise<Scenario> {
   const tables: Loaded[] = [];
   for (let i = 0; i < count; i++) tables.push(await load(db, ROWS_OF_SMALL_TABLE, `${TABLE}/${i}`));
   return {
-    run: repeating(1, pickRows(count), (index) => {
+    run: repeating(1, pickRows(used), (index) => {
       const { orders, model } = tables[index]!;
       const from = model.pick();
       return orders.transferAwaiting(from, model.transferFrom(from));
@@ -168,7 +169,14 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
     // Conflicts must stay rare, or retries would be measured.
     open: (db, writers, scale) => transfers(db, 5 * ROWS * scale, writers),
   },
-  tables: { size: 100, unit: "tables", addsData: true, open: manyTables },
+  // With all tables in use, the data outgrows the CPU cache. The second dimension leaves that effect out.
+  tables: { size: 100, unit: "tables", addsData: true, open: (db, count) => manyTables(db, count, count) },
+  "tables, of which 100 are used": {
+    size: 100,
+    unit: "tables",
+    addsData: true,
+    open: (db, count, scale) => manyTables(db, count, Math.min(count, Math.ceil(100 * scale))),
+  },
 };
 
 export interface ScalingSpec {
