@@ -2,7 +2,7 @@
  * Checks that one installation from the git URL gives the command and the libraries, with npm and with pnpm.
  */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { newProject } from "./new-project.ts";
 import { ROOT } from "./pack-all.ts";
@@ -33,7 +33,7 @@ export async function gitUrl(folder: string): Promise<void> {
   await seconds("pnpm installed the git URL, and it ran", async () => {
     await newProject(pnpm);
     const allowed = [`--allow-build=khonsu@${URL}`, "--allow-build=classic-level"];
-    await run(pnpm, "npx", "-y", "pnpm@12", "add", ...allowed, `khonsu@${URL}`);
+    await run(pnpm, "npx", "-y", "pnpm@12", "add", ...allowed, `khonsu@${URL}`, "apache-arrow@21");
     await useCommand(pnpm);
     await run(
       pnpm,
@@ -42,5 +42,16 @@ export async function gitUrl(folder: string): Promise<void> {
       "--eval",
       'await (await import("khonsu/core")).Khonsu.open()',
     );
+  });
+}
+
+/** npm passes `--global` on to the build of a git URL, which then lacks its tools. So it is packed first. */
+export async function globalCommand(folder: string): Promise<void> {
+  const workspace = { folder, node: dirname(process.execPath) };
+  await seconds("npm installed the command globally, and it ran", async () => {
+    mkdirSync(folder);
+    await run(workspace, "npm", "pack", URL);
+    await run(workspace, "npm", "install", "--global", "--prefix", folder, `./${readdirSync(folder)[0]}`);
+    assert.match(await run(workspace, join(folder, "bin/khonsu"), "--version"), /^\d+\.\d+\.\d+\n$/);
   });
 }

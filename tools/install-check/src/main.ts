@@ -8,12 +8,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gitUrl } from "./git-url.ts";
+import { gitUrl, globalCommand } from "./git-url.ts";
 import { npm } from "./npm.ts";
 import type { Packed } from "./pack-all.ts";
 import { packAll } from "./pack-all.ts";
 import { pnpm } from "./pnpm.ts";
 import { seconds } from "./seconds.ts";
+import { somePackages } from "./some-packages.ts";
 import { yarn } from "./yarn.ts";
 
 /** The parts of the check, in the order in which they run. */
@@ -21,10 +22,17 @@ const PARTS: Readonly<Record<string, (folder: string, packed: Packed) => Promise
   npm,
   pnpm,
   yarn,
+  some: somePackages,
   git: gitUrl,
+  global: globalCommand,
 };
 
 const chosen = process.argv.slice(2);
+if (chosen.length === 0) {
+  // It builds everything a fourth time.
+  console.log("SKIPPED: the global installation, which `install-check global` tries");
+  chosen.push(...Object.keys(PARTS).filter((name) => name !== "global"));
+}
 const unknown = chosen.find((name) => !(name in PARTS));
 if (unknown !== undefined) throw new Error(`There is no part "${unknown}": ${Object.keys(PARTS).join(", ")}`);
 
@@ -34,7 +42,7 @@ process.once("exit", () => rmSync(scratch, { recursive: true, force: true }));
 try {
   const packed = await seconds("packed every package", () => packAll(join(scratch, "packed")));
   for (const [name, part] of Object.entries(PARTS)) {
-    if (chosen.length === 0 || chosen.includes(name)) await part(join(scratch, name), packed);
+    if (chosen.includes(name)) await part(join(scratch, name), packed);
   }
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);

@@ -40,7 +40,7 @@ function listCommand(): Command {
 function splitCommand(): Command {
   const command = new Command("split")
     .description("Moves half of a shard's keys to a shard without keys, or to a new one.")
-    .argument("<shard>", "number of the node", shardNumber)
+    .argument("<shard>", "number of the shard", shardNumber)
     .option("--into <parts>", "number of equal parts", wholeNumber(2, 256), 2)
     .action(split);
   return withAccess(waiting(command));
@@ -49,7 +49,7 @@ function splitCommand(): Command {
 function mergeCommand(): Command {
   const command = new Command("merge")
     .description("Moves all keys of a shard to another one. --all does this with every shard.")
-    .argument("[shard]", "number of the node", shardNumber)
+    .argument("[shard]", "number of the shard", shardNumber)
     .option("--into <shard>", "the shard that gets the keys", shardNumber, 0)
     .option("--all", "merge all other shards into one")
     .action(merge);
