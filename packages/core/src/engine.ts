@@ -4,7 +4,7 @@
  * in any release.
  */
 
-export { rowsOfBatch } from "./engine/batch-rows.ts";
+export { ROW_WRITES_MAX, rowsOfBatch } from "./engine/batch-rows.ts";
 export { bindingOf, bindTable } from "./engine/cell-binding.ts";
 export {
   byteString,
@@ -37,6 +37,7 @@ export {
 export { RowStore } from "./engine/rows/row-store.ts";
 export { Table } from "./engine/table.ts";
 export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
-export { TableWrite } from "./engine/table-write.ts";
+export { convertRows, TableWrite } from "./engine/table-write.ts";
 export type { PlainValue, Value } from "./engine/value.ts";
 export type { TableMutation } from "./storage/mutation.ts";
+export { type AddedRows, isAddition, MergeOperation } from "./transaction/merge-operation.ts";

@@ -12,10 +12,10 @@ export {
   type BatchAccess,
   BatchTable,
   batchTableOf,
-  checkHeap,
   keyIndexOf,
   writeRows,
 } from "./row-api/batch-table.ts";
+export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";
 export type { TableAccess, TableSource } from "./row-api/table-access.ts";
 export { describeTable, headOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {

@@ -19,6 +19,7 @@ export { live } from "./live/live-query.ts";
 export { TransactionHandle } from "./store/transaction-handle.ts";
 export { AbortScope } from "./transaction/abort-scope.ts";
 export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
+
 export {
   checkExpectation,
   checkIsolation,

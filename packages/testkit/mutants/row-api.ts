@@ -46,8 +46,8 @@ const mutants: readonly Mutant[] = [
     name: "is-14-read-sees-later-rows",
     description: "In a cluster, a read of a whole table sees rows that were written while it waited.",
     file: session("cluster-state.ts"),
-    search: "const intent = frozen(given);",
-    replace: "const intent = given ?? frozen;",
+    search: "? frozen(given, key) : given;",
+    replace: "? (given ?? frozen) : given;",
   },
   {
     name: "is-14-arguments-shared",

@@ -10,6 +10,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
+import { onlyRowsOf } from "../session/write-intent.ts";
 import {
   ADVISORY_LOCK_KEYS_MAX,
   type AdvisoryLockRequest,
@@ -110,9 +111,12 @@ export class AdvisoryLockClient {
 
 /** The keys and rows that the commit of an attempt depends on. */
 export function footprintOf({ isolation, reads, writes }: ClusterState): Footprint {
-  const written = writes.entries.flatMap(({ key, intent }) =>
-    intent.kind === "rows" ? intent.rows.rows.map((row) => nameOf(key, row.key)) : [key],
-  );
+  const written: string[] = [];
+  for (const { key, intent } of writes.entries) {
+    const buffer = onlyRowsOf(intent);
+    if (buffer === undefined) written.push(key);
+    else for (const row of buffer.rows) written.push(nameOf(key, row.key));
+  }
   if (isolation !== "serializable") return { written, read: [] };
   const read = [...reads.keys()].filter((key) => writes.get(key) === undefined);
   const own = new Set(written);

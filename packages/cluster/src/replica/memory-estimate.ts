@@ -35,11 +35,6 @@ const ENTRY_BYTES = 40;
 /** Less is never refused, so that a full node can still delete rows. */
 export const ESTIMATED_BYTES_MIN = 2 ** 22;
 
-/** The heap that rows take in a session, as cells and then as objects. @param bytes their size in a batch */
-export function heapOfRows(rows: number, columns: number, bytes: number): number {
-  return 2 * (rows * (1 + columns) * CELL_BYTES) + bytes;
-}
-
 /** The memory that the entries of all shards of a node need between their proposal and their application. */
 export class MemoryBudget {
   readonly #hasMemoryFor: (estimate: MemoryEstimate) => boolean;

@@ -8,14 +8,14 @@ import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Run
 import type { Baselines } from "@khonsu/core/engine";
 import { andThen } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { doRowsFit, ownKeyOf, RowList } from "@khonsu/core/tables";
+import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tables";
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import { heapOfRows } from "../replica/memory-estimate.ts";
+
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import type { Moved } from "../shard/shard-migration.ts";
 import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
@@ -44,8 +44,8 @@ import {
   frozen,
   type Intent,
   replacesRows,
+  replacesValue,
   type WriteIntent,
-  withSettledKey,
 } from "./write-intent.ts";
 
 /**
@@ -68,7 +68,7 @@ export class KeysMoved extends Error {
 const READ_AHEAD_MAX = 64;
 
 /** The services that a transaction needs from its session. */
-export interface ClusterHost extends ScopedHost {
+export interface ClusterHost extends ScopedHost, HeapGuard {
   readonly shards: ShardAccess;
   readonly clock: HybridClock;
   readonly runtime: Runtime;
@@ -77,8 +77,6 @@ export interface ClusterHost extends ScopedHost {
   commit(state: ClusterState): Promise<CommitTimestamp>;
   /** Called when the transaction has been rolled back. */
   rolledBack(state: ClusterState): void;
-  /** @throws ClusterError `KHONSU_STORAGE_FULL` if the session is in a node whose heap lacks that room */
-  checkHeap(heapBytes: number): void;
 }
 
 export interface ClusterStateOptions {
@@ -173,16 +171,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** The value of `key` after the transaction's own write. */
-  async applied(given: Intent, key: string): Promise<StoredValue | undefined> {
-    const intent = frozen(given);
+  async applied(given: Intent | undefined, key: string): Promise<StoredValue | undefined> {
     this.refuseUploaded(key);
-    if (intent.kind === "put" || intent.kind === "delete") return applyIntent(intent, undefined, key);
+    if (replacesValue(given)) return applyIntent(given, undefined);
+    const intent = given?.kind === "merge" ? frozen(given, key) : given;
     const { value } = await this.committed(key);
-    // The definition decides how the rows are merged.
-    const mayBeDeclared = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
-    if (!mayBeDeclared) return applyIntent(intent, value, key);
-    const table = await this.tables.declared(key, value);
-    return applyIntent(withSettledKey(intent, ownKeyOf(this.tables.known(key))), table, key);
+    // The key and the definition decide how the rows are merged.
+    const mayHaveKey = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
+    return applyIntent(intent, mayHaveKey ? await this.tables.withHead(key, value) : value);
   }
 
   /** The committed value of `key` as of the snapshot. */

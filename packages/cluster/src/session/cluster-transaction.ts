@@ -266,7 +266,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     state.operations.write(() => {
       const isMerged = options.mode === "append" || options.mode === "upsert";
       const former = state.writes.get(key)?.intent;
-      const isRedefined = former?.kind === "merge" && former.steps.every((step) => "change" in step);
+      const isRedefined = former?.kind === "merge" && former.isDefinitionOnly;
       // The client would have to combine its own rows with the uploaded ones.
       if (isMerged && former !== undefined && !isRedefined) {
         const message = `Cannot add uploaded rows to ${JSON.stringify(key)}: the transaction has written it`;
@@ -410,11 +410,6 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     state.checkUsable(this.#scope);
     checkKey(key);
     return new BatchTable(this, key, shardBatches(state, this.#scope, key));
-  }
-
-  /** @internal */
-  checkHeap(bytes: number): void {
-    this.#state.host.checkHeap(bytes);
   }
 
   #changeDefinition(key: string, changeOf: () => TableChange): Promise<void> {

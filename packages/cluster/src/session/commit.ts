@@ -265,7 +265,7 @@ async function resolveByFunction(tx: ClusterState, refusal: Refusal): Promise<bo
   if (write === undefined || typeof write.policy.onConflict !== "function") return false;
   if (tx.isolation === "serializable" && (write.isReadBack || tx.reads.get(key) !== undefined)) return false;
   const committed = await tx.readNewest(key);
-  const mine = applyIntent(write.intent, undefined, key);
+  const mine = applyIntent(write.intent, undefined);
   const conflict: WriteConflict = {
     key,
     committed: committed.value === undefined ? undefined : toBatch(committed.value),

@@ -4,6 +4,7 @@ import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
+import { runsOf } from "./operations.ts";
 import { type Intent, stepsOf } from "./write-intent.ts";
 
 /**
@@ -18,11 +19,9 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
       : stepsOf(intent).flatMap((step) => {
           if ("change" in step) return [];
           if (!(step instanceof ClientRows)) return { rows: toBatch(step.rows), isPartial: false };
-          const puts = step.rows.filter(({ cells }) => cells !== undefined);
-          return Array.from(Map.groupBy(puts, (row) => step.columnsNameOf(row)).values(), (rows) => ({
-            rows: batchOfProjected(step.project(rows)),
-            isPartial: true,
-          }));
+          return runsOf(step)
+            .filter(([row]) => row!.cells !== undefined)
+            .map((run) => ({ rows: batchOfProjected(step.project(run)), isPartial: true }));
         });
   try {
     const schema = (await committedSchema(tx, key, intent)) ?? written[0]?.rows.schema;

@@ -1,3 +1,5 @@
+import type { MaybePromise } from "@khonsu/core";
+import { andThen } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition, ownKeyOf } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
@@ -6,25 +8,22 @@ import {
   byCodeUnits,
   type KeyOperation,
   OWN_KEY_VERSION,
-  RECORDS_VERSION,
   type ShardTransaction,
   TABLES_VERSION,
   type Write,
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion } from "./feature-versions.ts";
-import { toRowsOperation } from "./row-steps.ts";
+import { namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
 import {
+  applyIntent,
   defaultKeyStep,
-  hasInserts,
-  isOfRows,
-  mergeBy,
-  namedResolution,
-  putValueOf,
-  toOperation,
-  upsertedRows,
+  intentOf,
+  mergeOf,
+  onlyRowsOf,
+  rowStepOf,
+  stepsOf,
   type WriteIntent,
-  withSettledKey,
 } from "./write-intent.ts";
 
 /**
@@ -71,8 +70,9 @@ export async function shardTransactions(
   const requests = new Map<number, ShardTransaction>();
   for (const [shard, intents] of byShard) {
     const writes = writesByShard.get(shard)!;
+    const rows = tx.reads.rowsOf(shard);
     // Other transactions keep the encoding that every release reads.
-    const isPlain = !namesViolations && tx.reads.rowsOf(shard) === undefined && writes.every(isOfWholeValue);
+    const isPlain = !namesViolations && rows === undefined && writes.every(isOfWholeValue);
     requests.set(shard, {
       isolation: tx.isolation,
       snapshot,
@@ -80,18 +80,22 @@ export async function shardTransactions(
       observed: tx.observed,
       reads: isSerializable ? tx.reads.readsOf(shard) : [],
       ranges: isSerializable ? tx.reads.rangesOf(shard) : [],
-      rows: isSerializable ? tx.reads.rowsOf(shard) : undefined,
+      rows: isSerializable ? rows : undefined,
       writes,
-      readBack: intents
-        .filter(({ isReadBack }) => isReadBack)
-        .map(({ key }) => key)
-        .sort(),
+      readBack: intents.some(isReadBack)
+        ? intents
+            .filter(isReadBack)
+            .map(({ key }) => key)
+            .sort()
+        : [],
       epoch: keys?.epochOf(shard),
       supportsTables: reportedVersion(shards, shard) >= TABLES_VERSION && !isPlain ? true : undefined,
     });
   }
   return requests;
 }
+
+const isReadBack = (write: WriteIntent): boolean => write.isReadBack;
 
 function isOfWholeValue({ definition, onConflict, operation: { kind } }: Write): boolean {
   return (
@@ -103,79 +107,88 @@ function isOfWholeValue({ definition, onConflict, operation: { kind } }: Write):
 }
 
 /** Most writes need no request to a shard, and then no promise. An error is a rejection in either case. */
-function toWrite(tx: ClusterState, write: WriteIntent, shard: number): Write | Promise<Write> {
-  const { intent, expected, key } = write;
-  if (intent.kind === "rows" || intent.kind === "merge") return toWriteOfRows(tx, write, shard);
+function toWrite(tx: ClusterState, write: WriteIntent, shard: number): MaybePromise<Write> {
+  const { intent, key } = write;
   try {
-    if (intent.kind === "put" && write.ownsDefinition === true)
-      return toPutWithDefinition(tx, write, putValueOf(intent, key), shard);
-    const operation = toOperation(intent, key)!;
-    const baseline = expected ?? baselineOf(tx, write, shard);
-    return baseline instanceof Promise
-      ? baseline.then((found) => writeOf(write, operation, found))
-      : writeOf(write, operation, baseline);
+    if (intent.kind === "ensure") return withBaseline(tx, write, intent, shard);
+    if (intent.kind !== "merge") return toWholeWrite(tx, write, applyIntent(intent, undefined), shard);
+    const isKnown = reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION;
+    if (isKnown) return toMergeWrite(tx, write, shard, true);
+    return tx
+      .takesRows(key)
+      .then(async (takesRows) => toMergeWrite(tx, await withClientKey(tx, write, shard), shard, takesRows));
   } catch (error) {
     return Promise.reject(error);
   }
 }
 
-/** A put after the transaction has deleted the key or changed its definition. */
-async function toPutWithDefinition(
+function toWholeWrite(
   tx: ClusterState,
   write: WriteIntent,
-  value: StoredValue,
+  value: StoredValue | undefined,
   shard: number,
-): Promise<Write> {
+): MaybePromise<Write> {
+  if (value === undefined || write.ownsDefinition !== true)
+    return withBaseline(tx, write, toPut(value), shard);
+  // The transaction has deleted the key or changed its definition before.
   const own = definitionOf(value);
-  const isKept = own !== undefined || (await tx.tables.keepsDefinitions(write.key));
-  const put = writeOf(
-    write,
-    toOperation({ kind: "put", value }, write.key)!,
-    write.expected ?? (await baselineOf(tx, write, shard)),
+  return andThen(own !== undefined || tx.tables.keepsDefinitions(write.key), (isKept) =>
+    andThen(withBaseline(tx, write, toPut(value), shard), (put) =>
+      isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put,
+    ),
   );
-  return isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put;
 }
 
-async function toWriteOfRows(tx: ClusterState, made: WriteIntent, shard: number): Promise<Write> {
-  const takesRows = await tx.takesRows(made.key);
-  const isSupported =
-    defaultKeyStep(made.intent) === undefined || reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION;
-  const given = isSupported ? made : await withClientKey(tx, made);
-  const isByRow = takesRows && isOfRows(given);
-  const write =
-    isByRow || isResolvable(given)
-      ? given
-      : { ...given, policy: { ...given.policy, onConflict: "fail" as const } };
-  const { intent, isReadBack, key, policy, expected } = write;
-  if (isByRow) {
+function toMergeWrite(
+  tx: ClusterState,
+  given: WriteIntent,
+  shard: number,
+  takesRows: boolean,
+): MaybePromise<Write> {
+  const { intent, key, basis } = given;
+  const step = takesRows ? rowStepOf(given) : undefined;
+  if (step !== undefined) {
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
-    const hasOwnBaselines = intent.kind === "rows" && typeof write.basis === "number";
-    const baseline = hasOwnBaselines ? undefined : await baselineOf(tx, write, shard);
-    const takesRecords = reportedVersion(tx.host.shards, shard) >= RECORDS_VERSION;
-    const operation =
-      intent.kind === "rows"
-        ? toRowsOperation(intent.rows, baseline, isReadBack, tx.supportsTables(key), takesRecords)
-        : upsertedRows(intent, { onConflict: namedResolution(policy.onConflict), baseline, isReadBack });
-    return writeOf(write, operation, undefined);
+    const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
+    return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
+      const version = reportedVersion(tx.host.shards, shard);
+      return writeOf(given, toRowsOperation(given, step, baseline, version), undefined);
+    });
   }
-  const operation = toOperation(intent, key, tx.supportsTables(key));
-  if (operation !== undefined)
-    return writeOf(write, operation, expected ?? (await baselineOf(tx, write, shard)));
+  const write = isResolvable(given)
+    ? given
+    : { ...given, policy: { ...given.policy, onConflict: "fail" as const } };
+  const operation = toMerge(stepsOf(intent), tx.supportsTables(key));
+  if (operation !== undefined) return withBaseline(tx, write, operation, shard);
   // This reads the key, on which the baseline then depends.
-  const value = await tx.applied(intent, key);
-  const based = write.basis === "unread" ? { ...write, basis: undefined } : write;
-  if (value !== undefined && write.ownsDefinition === true)
-    return toPutWithDefinition(tx, based, value, shard);
-  const whole = toOperation(value === undefined ? { kind: "delete" } : { kind: "put", value }, key)!;
-  return writeOf(write, whole, expected ?? (await baselineOf(tx, based, shard)));
+  const based = basis === "unread" ? { ...write, basis: undefined } : write;
+  return tx.applied(intent, key).then((value) => toWholeWrite(tx, based, value, shard));
+}
+
+function withBaseline(
+  tx: ClusterState,
+  write: WriteIntent,
+  operation: KeyOperation,
+  shard: number,
+): MaybePromise<Write> {
+  return andThen(write.expected ?? baselineOf(tx, write, shard), (baseline) =>
+    writeOf(write, operation, baseline),
+  );
 }
 
 /** TX-44: the client chooses the key of an upsert unless the shard has reported that it can. */
-async function withClientKey(tx: ClusterState, write: WriteIntent): Promise<WriteIntent> {
+async function withClientKey(tx: ClusterState, write: WriteIntent, shard: number): Promise<WriteIntent> {
   const { intent, key } = write;
+  const step = defaultKeyStep(intent);
+  if (step === undefined || reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION) return write;
+  const keyColumn = (await peekOwnKey(tx, key)) ?? step.keyColumn;
+  return { ...write, intent: intentOf(key, stepsOf(intent).with(0, { rows: step.rows, keyColumn })) };
+}
+
+async function peekOwnKey(tx: ClusterState, key: string): Promise<string | undefined> {
   // Asking for the version again would delay commits while a node is down for its upgrade.
   if (tx.supportsTables(key)) await tx.tables.peek(key);
-  return { ...write, intent: withSettledKey(intent, ownKeyOf(tx.tables.seen(key))) };
+  return ownKeyOf(tx.tables.seen(key));
 }
 
 /** TX-44: a put that names no key column is merged by the table's own key, if `append` resolves it. */
@@ -191,24 +204,23 @@ async function withOwnMergeKey(
   await tx.takesRows(key);
   if (reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION)
     return { ...write, mergeBy: { ...by, isDefaultKey: true } };
-  if (tx.supportsTables(key)) await tx.tables.peek(key);
-  return { ...write, mergeBy: { ...by, keyColumn: ownKeyOf(tx.tables.seen(key)) ?? by.keyColumn } };
+  return { ...write, mergeBy: { ...by, keyColumn: (await peekOwnKey(tx, key)) ?? by.keyColumn } };
 }
 
 /** One resolution applies to a write of the whole key. It must not drop an `insert` or a definition. */
 function isResolvable({ intent, ownsDefinition, policy }: WriteIntent): boolean {
   const mayDrop = policy.onConflict === "ignore" || typeof policy.onConflict === "function";
-  return !hasInserts(intent) && !(mayDrop && ownsDefinition === true);
+  return mergeOf(intent)?.hasInserts !== true && !(mayDrop && ownsDefinition === true);
 }
 
 function writeOf({ key, policy, expected }: WriteIntent, operation: KeyOperation, baseline: Baseline): Write {
-  const onConflict = namedResolution(policy.onConflict);
+  const { onConflict, keyColumn, isKeyColumnRequired } = policy;
   return {
     key,
     operation,
-    onConflict,
+    onConflict: namedResolution(onConflict),
     baseline,
-    mergeBy: mergeBy(policy),
+    mergeBy: keyColumn === undefined ? undefined : { keyColumn, isRequired: isKeyColumnRequired },
     isConditional: expected !== undefined,
   };
 }
@@ -226,7 +238,8 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
   if (typeof basis === "number") return basis;
   if (tx.snapshot !== undefined) return "snapshot";
   if (basis === "not found") return identityOfAbsence(tx, key);
-  if (intent.kind === "merge" || tx.isolation === "read-committed") return undefined;
+  const isMerged = intent.kind === "merge" && intent.onlyRows === undefined;
+  if (isMerged || tx.isolation === "read-committed") return undefined;
   const isIndifferent = policy.onConflict === "fail" || policy.onConflict === "replace";
   return isIndifferent ? undefined : tx.newestIdentity(key);
 }

@@ -239,10 +239,16 @@ export function convertRows(rows: readonly PendingRow[], from: Table, to: Table)
   const converted = doRowsFit(to.schema, from.schema) ? all : convertCells(all, from, to);
   return rows.map((row, i) =>
     Object.assign(new PendingRow(row.key, undefined, -1, "fail"), row, {
-      cells: converted[i],
+      cells: row.isNew ? converted[i] && withNulls(converted[i], to) : converted[i],
       seenRowId: -1,
     }),
   );
+}
+
+function withNulls(cells: Cells, { name, schema }: Table): Cells {
+  const missing = schema.fields.find(({ nullable }, i) => !nullable && cells[i] === undefined);
+  if (missing !== undefined) throw columnMismatch(name, missing, undefined);
+  return cells.map((cell) => cell ?? null);
 }
 
 function convertCells(rows: readonly (Cells | undefined)[], from: Table, to: Table): (Cells | undefined)[] {

@@ -129,6 +129,7 @@ function addStep(
   const declared = state.host.hasDefinitions ? definingValue(state, key) : undefined;
   const isDeclared = definitionOf(declared) !== undefined;
   const isDefaultKey = keyColumn !== undefined && !policy.isKeyColumnRequired;
+  if (keyColumn !== undefined) checkUniqueKeys(batch, keyColumn, key, isDeclared);
   const steps = MergeOperation.adding(key, previous, { rows: batch, keyColumn, isDefaultKey }, isDeclared);
   // All rows are the transaction's own, so nothing needs to wait for the commit.
   if (start !== undefined) steps.resultOver(start, state.snapshot);

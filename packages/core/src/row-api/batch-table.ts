@@ -21,7 +21,8 @@ import type { TransactionContext } from "../transaction/transaction-context.ts";
 import { findRows } from "../values/rows-by-key.ts";
 import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
-import { DELETION_BYTES, type TableAccess } from "./table-access.ts";
+import { HEAP_BYTES } from "./heap-use.ts";
+import type { TableAccess } from "./table-access.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
 /**
@@ -29,7 +30,7 @@ import type { TableMetadata } from "./table-metadata.ts";
  * writes.
  * @internal
  */
-export interface BatchAccess {
+export interface BatchAccess extends Pick<TableAccess, "heap"> {
   readonly defaultKey: string | undefined;
   /** Whether the table is in this thread, so a lookup needs no request. */
   readonly isLocal: boolean;
@@ -80,9 +81,6 @@ export function writeRows(
 /** Above this many values, one full table read is cheaper than a lookup per value. */
 const LOOKUPS_MAX = 1000;
 
-/** The heap that a key takes in the lists and sets which compare the keys of batches, rounded up. */
-const KEY_BYTES = 100;
-
 /** The primary key as an index. @internal */
 export function keyIndexOf(keyColumn: string): IndexDefinition {
   return { name: "", on: columnsOfKey(keyColumn), unique: true };
@@ -91,11 +89,6 @@ export function keyIndexOf(keyColumn: string): IndexDefinition {
 /** Undefined for a transaction that is not one of this project's stores. @internal */
 export function batchTableOf(tx: TransactionContext, key: string): BatchTable | undefined {
   return (tx as { batchTable?(key: string): BatchTable }).batchTable?.(key);
-}
-
-/** Inside a node, throws `KHONSU_STORAGE_FULL` if its heap lacks that room. @internal */
-export function checkHeap(tx: object, bytes: number): void {
-  (tx as Pick<TableAccess, "checkHeap">).checkHeap?.(bytes);
 }
 
 /** @internal */
@@ -112,6 +105,10 @@ export class BatchTable {
     this.#tx = tx;
     this.#name = name;
     this.#access = access;
+  }
+
+  get heap(): TableAccess["heap"] {
+    return this.#access.heap;
   }
 
   /** The store's `keyColumn`. */
@@ -147,7 +144,7 @@ export class BatchTable {
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */
   matching(head: TableMetadata, index: IndexDefinition, given: RecordBatch): Promise<RecordBatch> {
     const values = toRecordBatch(given);
-    checkHeap(this.#tx, values.numRows * KEY_BYTES);
+    this.heap?.checkHeap(values.numRows * HEAP_BYTES.comparedKey);
     const keys = keysIn(values, keyNameOf(index.on), this.#name);
     const wanted = new Map<KeyValue, number>();
     for (const [row, key] of keys.entries()) if (key !== null) wanted.set(key, row);
@@ -192,7 +189,7 @@ export class BatchTable {
     const name = this.#name;
     // The caller may have another copy of apache-arrow.
     const [old, rows] = [toRecordBatch(before), toRecordBatch(after)];
-    checkHeap(this.#tx, (old.numRows + rows.numRows) * KEY_BYTES);
+    this.heap?.checkHeap((old.numRows + rows.numRows) * HEAP_BYTES.comparedKey);
     const keys = keysIn(rows, keyColumn, name);
     if (keys.includes(null)) throw constraintViolated(name, PRIMARY_KEY, undefined);
     const unique = head.definition?.indexes.filter((index) => index.unique) ?? [];
@@ -201,7 +198,7 @@ export class BatchTable {
     const kept = new Set(old.numRows === 0 ? [] : keys);
     const replaced = new Set(keysIn(old, keyColumn, name));
     const deleted = [...replaced].filter((key) => !kept.has(key)) as KeyValue[];
-    checkHeap(this.#tx, deleted.length * DELETION_BYTES);
+    this.heap?.checkHeap(deleted.length * HEAP_BYTES.deletion);
     const isLarge = rows.numRows > ROW_WRITES_MAX;
     const puts = isLarge || rows.numRows === 0 ? emptyBatchOf(rows.schema) : rows;
     const isInsert = (key: KeyValue | null) => !replaced.has(key);

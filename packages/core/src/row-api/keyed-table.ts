@@ -24,7 +24,8 @@ import type {
   RowChanges,
   RowTableContext,
 } from "../transaction/table-api.ts";
-import { DELETION_BYTES, type TableAccess, type TableSource, type UsableState } from "./table-access.ts";
+import { HEAP_BYTES } from "./heap-use.ts";
+import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 
 /** An index of a table in an embedded store. */
@@ -330,7 +331,7 @@ export class KeyedTable<
     this.#state.checkWritable(this.#scope);
     const open = this.#ranges();
     const selected = rowsIn(open, this.#type, index, range);
-    open.checkHeap?.(selected.length * DELETION_BYTES);
+    open.heap?.checkHeap(selected.length * HEAP_BYTES.deletion);
     const rows = selected.map((found) => ({ key: keyOf(open.table, found), found }));
     const keyed = rows.filter(({ key }) => key !== null);
     for (const { key, found } of keyed) this.#delete(key!, this.#opened() === open ? found : undefined);

@@ -7,6 +7,7 @@ import type { Found } from "../engine/table-reader.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import type { Define } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { HeapGuard } from "./heap-use.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
 /**
@@ -36,12 +37,9 @@ export interface TableAccess {
   /** The id that `PendingRow.seenRowId` may have for a row that was found. */
   rowIdOf(found: Found | undefined): number;
   write(row: PendingRow, policy: ConflictPolicy): void;
-  /** Inside a node, throws `KHONSU_STORAGE_FULL` if its heap lacks that room. */
-  checkHeap?(bytes: number): void;
+  /** Undefined in an embedded store. */
+  readonly heap?: HeapGuard;
 }
-
-/** The heap that a deleted row takes until its transaction is sent to a shard, rounded up. */
-export const DELETION_BYTES = 400;
 
 /** @internal */
 export interface UsableState {

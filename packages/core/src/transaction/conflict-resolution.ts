@@ -8,6 +8,7 @@
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
+import { checkUniqueKeys } from "../engine/batch-rows.ts";
 import { replaceRows } from "../engine/draft.ts";
 import { Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";
@@ -43,7 +44,8 @@ export function resolveConflict(
   if (decision === "write" || operation.kind !== "put") return write(operation);
   const rows = batchOfValue(operation.value, NEWEST);
   const keyColumn = keyColumnFor(policy, committed, rows);
-  return write(MergeOperation.adding(key, undefined, { rows, keyColumn }, false));
+  if (keyColumn !== undefined) checkUniqueKeys(rows, keyColumn, key, false);
+  return write(new MergeOperation(key, { rows, keyColumn }));
 }
 
 /** Gives values that were written whole the definition that their key has at the commit (TB-2). */

@@ -1,7 +1,7 @@
 /**
  * Writes of a whole key that apply to its value at commit time, so that the transaction need not read it:
  * appends, large upserts, changes of the definition, and changes of rows that follow one of these. They form
- * a list of steps, which savepoints share.
+ * a list of steps, which savepoints share. The client of a cluster keeps its writes in the same list.
  */
 
 import type { RecordBatch } from "apache-arrow";
@@ -10,15 +10,17 @@ import { bufferOf, Draft } from "../engine/draft.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
-import { NEWEST, type PlainValue, type Value } from "../engine/value.ts";
+import { NEWEST, type Value } from "../engine/value.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { isOwnStep } from "../table/conform.ts";
 import type { TableChange } from "../table/table-change.ts";
-import { appendRows, toBatch } from "../values/stored-value.ts";
+import { Rows } from "../values/rows.ts";
+import { appendRows, type StoredValue, toBatch } from "../values/stored-value.ts";
 
 export interface AddedRows {
-  readonly rows: PlainValue;
+  /** Only upserts that were combined are a table. */
+  readonly rows: StoredValue;
   /** Undefined for an append. Otherwise no two of the rows have the same key. */
   readonly keyColumn: string | undefined;
   /** Whether the caller named no key column, so that the key of the table replaces `keyColumn` (TX-44). */
@@ -26,6 +28,10 @@ export interface AddedRows {
 }
 
 export type MergeStep = AddedRows | RowBuffer | { readonly change: TableChange };
+
+export function isAddition(step: MergeStep | undefined): step is AddedRows {
+  return step !== undefined && !(step instanceof RowBuffer) && "rows" in step;
+}
 
 /** The value after a step, and what it was computed from. */
 interface Result {
@@ -45,6 +51,10 @@ export interface PrebuiltIndexes {
   /** An open snapshot from before the copy. */
   readonly snapshot: number;
 }
+
+/** Each value has one counterpart, so that results stay cached and indexes are built once. */
+const tables = new WeakMap<Rows, Table>();
+const views = new WeakMap<Table, Rows>();
 
 export class MergeOperation {
   readonly kind = "merge";
@@ -76,26 +86,27 @@ export class MergeOperation {
    * cost no more than their rows.
    *
    * @param isDeclared whether the table is declared, so that rows may lack columns
-   * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE` if the rows do not fit the
-   * key column; `KHONSU_SCHEMA_MISMATCH` if they do not fit the earlier ones
+   * @param joinsUpserts whether upserts by one key are combined too, for a caller that lacks the table which
+   *   would turn them into changes of rows
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit the earlier ones
    */
   static adding(
     key: string,
     previous: MergeOperation | undefined,
-    { rows, keyColumn, isDefaultKey = false }: AddedRows & { readonly rows: RecordBatch },
+    added: AddedRows & { readonly rows: RecordBatch },
     isDeclared: boolean,
+    joinsUpserts = false,
   ): MergeOperation {
-    if (keyColumn !== undefined) checkUniqueKeys(rows, keyColumn, key, isDeclared);
+    const { rows, keyColumn, isDefaultKey } = added;
     const last = previous?.step;
-    const areAppends =
-      last !== undefined &&
-      "keyColumn" in last &&
-      !(last instanceof RowBuffer) &&
-      (last.keyColumn ?? keyColumn) === undefined;
-    const earlier =
-      areAppends && !isOwnStep(last.rows.schema, rows.schema, isDeclared) ? last.rows : undefined;
-    const step = { rows: appendRows(earlier, rows, undefined, key) as PlainValue, keyColumn, isDefaultKey };
-    return new MergeOperation(key, step, earlier === undefined ? previous : previous!.previous);
+    const isJoined =
+      isAddition(last) &&
+      (joinsUpserts || keyColumn === undefined) &&
+      (last.isDefaultKey === true ? isDefaultKey : last.keyColumn === keyColumn) &&
+      !isOwnStep(last.rows.schema, rows.schema, isDeclared);
+    if (!isJoined) return new MergeOperation(key, added, previous);
+    const both = { ...last, rows: appendRows(last.rows, rows, keyColumn, key), keyColumn };
+    return new MergeOperation(key, both, previous!.previous);
   }
 
   /** From first to last. */
@@ -137,10 +148,26 @@ export class MergeOperation {
     for (const step of pending.reverse()) {
       if (step instanceof RowBuffer) draft.change(step);
       else if ("change" in step) draft.define(step.change);
-      else draft.add(step.rows, keyColumnOver(step, draft.value));
+      else
+        draft.add(
+          step.rows instanceof Rows ? step.rows.toBatch() : step.rows,
+          keyColumnOver(step, draft.value),
+        );
     }
     this.#result = { base, changedAt, revision: this.#revision, value: draft.value };
     return draft.value;
+  }
+
+  /** Like `resultOver`, for the immutable values of a cluster. */
+  storedResultOver(base: StoredValue | undefined): StoredValue | undefined {
+    if (base instanceof Rows && !tables.has(base))
+      tables.set(base, new Table(this.#key, base.store().copy(), base.keyColumn, base.declaration));
+    const value = base instanceof Rows ? tables.get(base) : base;
+    const result = this.resultOver(value, NEWEST);
+    if (result === value) return base;
+    if (!(result instanceof Table)) return result;
+    if (!views.has(result)) views.set(result, Rows.of(result));
+    return views.get(result);
   }
 
   /** Like `resultOver`, up to the last change of the definition. New indexes are not built. */

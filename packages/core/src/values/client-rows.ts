@@ -3,9 +3,9 @@
  * with the same columns, or with those of a row type while the client has not seen the table.
  */
 import { DataType, Precision, type RecordBatch, Schema, util } from "apache-arrow";
-import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { integerKey, type KeyValue } from "../arrow/key-value.ts";
-import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
+import { doRowsFit } from "../arrow/schema.ts";
 import type { Cell, CellRow } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { type PendingRow, RowBuffer, type Savepoints } from "../engine/row-buffer.ts";
@@ -14,9 +14,7 @@ import { Table } from "../engine/table.ts";
 import { convertRows } from "../engine/table-write.ts";
 import { isSameKeyName, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { type KeyColumns, keyColumnIndex, positionsOf } from "../table/key-column.ts";
-import { type StoredValue, tableToChange } from "./stored-value.ts";
-import { checkKeyColumn } from "./table-writes.ts";
+import { type KeyColumns, positionsOf } from "../table/key-column.ts";
 
 /** Some columns of some rows. @internal */
 export interface ProjectedRows {
@@ -26,19 +24,12 @@ export interface ProjectedRows {
   readonly sources: readonly RecordBatch[];
 }
 
-/** What has been computed from one revision of a buffer. Its frozen copy shares this. */
-interface Derived {
-  readonly revision: number;
-  frozen?: ClientRows;
-  fitting?: ClientRows;
-  applied?: { readonly base: StoredValue | undefined; readonly result: StoredValue | undefined };
-}
-
 /** @internal */
 export class ClientRows extends RowBuffer {
   /** Whether a row may lack cells, which it then takes from the committed row. */
   isPartial = false;
-  #derived: Derived | undefined = undefined;
+  /** The last result of `copyFor`, which has the revision that it was made from. */
+  #copy: ClientRows | undefined = undefined;
 
   override write(row: PendingRow, savepoints: Savepoints): void {
     super.write(row, savepoints);
@@ -53,77 +44,21 @@ export class ClientRows extends RowBuffer {
   /** A copy for a table with other columns. @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` */
   convertedTo(table: Table): ClientRows {
     const copy = new ClientRows(table, this.keyColumn);
-    copy.fill(this.rowsFor(table, this.rows));
+    copy.fill(convertRows(this.rows, this.table, table));
     copy.inserts = this.inserts;
     copy.isPartial = copy.rows.some(({ cells }) => cells?.includes(undefined));
     if (doRowsFit(table.schema, this.schema)) copy.sources = this.sources.slice();
     return copy;
   }
 
-  /** Copies of some of the rows, for another table. @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` */
-  rowsFor(table: Table, rows: readonly PendingRow[]): PendingRow[] {
-    const { fields } = table.schema;
-    const converted = convertRows(rows, this.table, table);
-    for (const row of converted) {
-      if (!row.isNew || row.cells === undefined) continue;
-      const missing = fields.find(({ nullable }, i) => !nullable && row.cells![i] === undefined);
-      if (missing !== undefined) throw columnMismatch(table.name, missing, undefined);
-      row.cells = row.cells.map((cell) => cell ?? null);
-    }
-    return converted;
-  }
-
-  /** A copy that later writes leave unchanged. It is the same object until the next write. */
-  frozen(): ClientRows {
-    const derived = this.#current();
-    if (derived.frozen === undefined) {
-      derived.frozen = this.convertedTo(this.table);
-      derived.frozen.revision = this.revision;
-      derived.frozen.#derived = derived;
-    }
-    return derived.frozen;
-  }
-
-  /**
-   * These rows with the columns of a table, to read them. A copy is kept until the next write.
-   *
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`
-   */
-  fitting(table: Table): ClientRows {
-    if (doRowsFit(table.schema, this.schema)) return this;
-    const derived = this.#current();
-    if (derived.fitting?.table !== table) derived.fitting = this.convertedTo(table);
-    return derived.fitting;
-  }
-
-  #current(): Derived {
-    if (this.#derived?.revision !== this.revision) this.#derived = { revision: this.revision };
-    return this.#derived;
-  }
-
-  /**
-   * The value with these changes. A transaction that reads its writes needs the same one each time.
-   *
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`,
-   * `KHONSU_CONSTRAINT_VIOLATED`
-   */
-  appliedTo(base: StoredValue | undefined, name: string): StoredValue | undefined {
-    const derived = this.#current();
-    if (derived.applied === undefined || derived.applied.base !== base)
-      derived.applied = { base, result: this.#apply(base, name) };
-    return derived.applied.result;
-  }
-
-  #apply(base: StoredValue | undefined, name: string): StoredValue | undefined {
-    if (base === undefined && this.rows.every(({ cells }) => cells === undefined)) return undefined;
-    const { keyColumn } = this;
-    const value = base ?? emptyBatchOf(this.schema);
-    checkKeyColumn(value, keyColumn, name);
-    const table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, name), keyColumn);
-    const { rows, sources } = this.convertedTo(emptyTable(name, table.schema, undefined, keyColumn));
-    const result = table.apply(rows, sources, name);
-    // Nothing has changed, regardless of the value's representation.
-    return result === table ? value : result;
+  /** Like `convertedTo`, to read the rows. It is the same object until the next write. */
+  copyFor(table: Table): ClientRows {
+    const known = this.#copy;
+    if (known?.table === table && known.revision === this.revision && known.keyColumn === this.keyColumn)
+      return known;
+    this.#copy = this.convertedTo(table);
+    this.#copy.revision = this.revision;
+    return this.#copy;
   }
 
   /** Equal for changes that have the same columns. Those of a deletion are the key's. */

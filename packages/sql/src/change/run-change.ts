@@ -3,7 +3,7 @@
  * and reports the changed rows through RETURNING. These become a write of the transaction.
  */
 import { concatBatches } from "@khonsu/core";
-import { checkHeap, plainKeyName } from "@khonsu/core/tables";
+import { batchTableOf, HEAP_BYTES, plainKeyName } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { runDirect } from "../direct/run-direct.ts";
@@ -39,9 +39,6 @@ export interface Changed {
 
 /** Runs the statement on these rows of its target, and returns what `Scratch.text` describes. */
 export type RunOn = (value: TableValue | undefined) => Promise<RecordBatch>;
-
-/** The heap that the position of a changed row takes in the lists and sets that order them. */
-const POSITION_BYTES = 80;
 
 /** A table has changed its columns since the statement was planned. */
 class StalePlan extends Error {}
@@ -198,7 +195,14 @@ async function writeChanged(
   isWhole: boolean,
   rows: RecordBatch,
 ): Promise<void> {
-  checkHeap(snapshot.tx, rows.numRows * POSITION_BYTES);
+  // The keys of a prefix are in one store, so any of them has its heap.
+  const someKey =
+    table.ref.key ??
+    value.batches
+      .find(({ numRows }) => numRows > 0)!
+      .getChildAt(0)!
+      .get(0);
+  batchTableOf(snapshot.tx, someKey)?.heap?.checkHeap(rows.numRows * HEAP_BYTES.orderedPosition);
   const changedAt = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
   const valuesFor = (schema: Schema, skipped: number) => {
     const fields = positionsOf(table.columns, assigned).map((i) => schema.fields[i - skipped]!);

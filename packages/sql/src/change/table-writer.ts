@@ -6,7 +6,7 @@ import { concatBatches, isKhonsuError } from "@khonsu/core";
 import {
   type BatchTable,
   batchTableOf,
-  checkHeap,
+  HEAP_BYTES,
   type IndexDefinition,
   keyIndexOf,
   keyNameOf,
@@ -28,11 +28,6 @@ import { needsKey } from "../text/check-statement.ts";
 import type { WorkSnapshot } from "../work.ts";
 import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
 
-/** The heap that a position takes in a list that grows. */
-const LISTED_BYTES = 20;
-/** The heap that a key takes while the rows of an upsert are mapped by their keys. */
-const MAPPED_BYTES = 250;
-
 export class TableWriter {
   readonly shape: TableShape;
   readonly #snapshot: WorkSnapshot;
@@ -48,7 +43,7 @@ export class TableWriter {
 
   /** The keys of rows, for a table that has a key. */
   keysOf(rows: RecordBatch): readonly (KeyValue | null)[] {
-    checkHeap(this.#snapshot.tx, rows.numRows * MAPPED_BYTES);
+    this.#table?.heap?.checkHeap(rows.numRows * HEAP_BYTES.mappedKey);
     return keysIn(rows, keyNameOf(this.shape.constraints[0]!.on), this.#key);
   }
 
@@ -139,7 +134,7 @@ export class TableWriter {
       (constraints.length > 0 || !movesKeys) &&
       !keysIn(old, keyColumn, this.#key).includes(null);
     if (isByRow) return this.replace(old, changed?.rows ?? old.slice(0, 0), keyColumn);
-    if (changed === undefined) checkHeap(this.#snapshot.tx, total * LISTED_BYTES);
+    if (changed === undefined) this.#table?.heap?.checkHeap(total * HEAP_BYTES.listedPosition);
     const all = concatBatches(batches);
     this.#write(changed === undefined ? removeRows(all, positions) : replaceRows(all, changed));
   }

@@ -1,9 +1,11 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
+import { MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/engine";
 import {
   checkUniqueKeys,
   doRowsFit,
   keyNameAfter,
+  mergeRows,
   ownKeyOf,
   type TableMetadata,
   writeRows,
@@ -12,7 +14,15 @@ import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { appendRows } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
-import { defaultKeyStep, lastRowsOf, mayChangeRows, stepsOf, withRows } from "../write-intent.ts";
+import {
+  applyIntent,
+  defaultKeyStep,
+  lastRowsOf,
+  mergeOf,
+  onlyRowsOf,
+  replacesValue,
+  stepsOf,
+} from "../write-intent.ts";
 import { seenOwnHead } from "./own-tables.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
@@ -68,12 +78,19 @@ export function addRows(
   const keyColumn = isDefaultKey ? (keyAfterWrites(state, key, head) ?? givenKey) : givenKey;
   const former = state.writes.get(key)?.intent;
   const isDeclared = head?.definition !== undefined;
-  if (keyColumn !== undefined && mayChangeRows(former, batch, policy)) {
+  if (replacesValue(former)) {
+    const value = mergeRows(applyIntent(former, undefined), batch, keyColumn, key);
+    state.setWrite(key, { kind: "put", value }, policy);
+    return;
+  }
+  if (keyColumn !== undefined) checkUniqueKeys(batch, keyColumn, key, false);
+  const isFew =
+    batch.numRows > 0 && batch.numRows <= ROW_WRITES_MAX && typeof policy.onConflict !== "function";
+  if (keyColumn !== undefined && isFew && (former?.kind !== "merge" || onlyRowsOf(former) !== undefined)) {
     const rows = lastRowsOf(former, keyColumn);
     const isJoined =
       rows !== undefined && (state.tables.isKnown(key) || doRowsFit(rows.schema, batch.schema));
     if (isJoined || state.hasRowBaselines(key)) {
-      checkUniqueKeys(batch, keyColumn, key, false);
       const { schema } = rows === undefined || state.tables.isKnown(key) ? batch : rows;
       const table = new ShardTable(new TableOperation(state), key, keyColumn, schema);
       const changes = { deleted: [], puts: batch, isPartial: isDeclared, isInsert: () => false };
@@ -81,7 +98,8 @@ export function addRows(
       return;
     }
   }
-  state.setWrite(key, withRows(former, batch, keyColumn, key, isDeclared, isDefaultKey), policy);
+  const added = { rows: batch, keyColumn, isDefaultKey };
+  state.setWrite(key, MergeOperation.adding(key, mergeOf(former), added, isDeclared, true), policy);
 }
 
 /** The key of the table after the transaction's own writes, as far as it is known. */

@@ -1,13 +1,13 @@
 /** Finds one row for a transaction on a cluster, among its own writes and the committed rows. */
 import type { MaybePromise } from "@khonsu/core";
-import { type CellRow, type PendingRow, withMissingCells } from "@khonsu/core/engine";
+import { type CellRow, convertRows, type PendingRow, withMissingCells } from "@khonsu/core/engine";
 import { andThen } from "@khonsu/core/internal";
 import { doRowsFit, emptyTable, tableBy } from "@khonsu/core/tables";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import type { FoundRow } from "../row-reads.ts";
-import { isByRow, lastRowsOf, stepsOf } from "../write-intent.ts";
+import { applyIntent, isByRow, lastRowsOf, mergeOf } from "../write-intent.ts";
 import { ownValue } from "./own-tables.ts";
 
 /**
@@ -42,7 +42,7 @@ export function findRow(
     const table = found === undefined ? buffer!.table : emptyTable(name, found.schema, undefined, keyColumn);
     // A row without a committed one has to have all required columns.
     const row = found?.cells === undefined ? { ...own, isNew: true } : own;
-    const { cells } = buffer!.rowsFor(table, [row])[0]!;
+    const { cells } = convertRows([row], buffer!.table, table)[0]!;
     const complete = cells && withMissingCells(cells, found?.cells ?? []).map((cell) => cell ?? null);
     return { schema: found?.schema ?? table.schema, cells: complete };
   });
@@ -86,9 +86,7 @@ export function valueBelow(
   const hasRows = lastRowsOf(intent, keyColumn) !== undefined;
   if (intent !== undefined && intent.kind !== "ensure") written!.isReadBack = true;
   if (intent?.kind === "delete") return undefined;
-  if (intent?.kind === "put") {
-    const value = ownValue(state, name, intent.value);
-    return hasRows ? value : (intent.rows?.appliedTo(value, name) ?? value);
-  }
-  return state.applied({ kind: "merge", steps: stepsOf(intent).slice(0, hasRows ? -1 : undefined) }, name);
+  if (intent?.kind !== "put") return state.applied(hasRows ? mergeOf(intent)!.previous : intent, name);
+  const value = ownValue(state, name, intent.value);
+  return hasRows ? value : applyIntent({ ...intent, value }, undefined);
 }

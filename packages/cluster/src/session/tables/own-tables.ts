@@ -1,6 +1,6 @@
 /** The writes of a transaction on a cluster that depend on the definition of their table, or change it. */
 import type { MaybePromise } from "@khonsu/core";
-import { rowsOfBatch, type Table } from "@khonsu/core/engine";
+import { MergeOperation, rowsOfBatch, type Table } from "@khonsu/core/engine";
 import { andThen } from "@khonsu/core/internal";
 import {
   applyTableChange,
@@ -21,12 +21,14 @@ import { ClusterError } from "../../errors.ts";
 import { NULLABILITY_VERSION } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import {
+  applyIntent,
   type Intent,
-  isOfRows,
   type MergeStep,
-  onlyUpsert,
+  mergeOf,
+  onlyRowsOf,
+  replacesValue,
+  rowStepOf,
   stepsOf,
-  withDefinitionChange,
 } from "../write-intent.ts";
 
 const emptyTables = new WeakMap<TableMetadata, StoredValue>();
@@ -48,10 +50,6 @@ export function ownHead(state: ClusterState, key: string): MaybePromise<TableMet
   const isReplaced = replacesValue(written?.intent) && written!.ownsDefinition === true;
   const committed = isReplaced ? undefined : state.tables.head(key);
   return andThen(committed, (head) => headAfter(written?.intent, head, key, state));
-}
-
-function replacesValue(intent: Intent | undefined): boolean {
-  return intent?.kind === "put" || intent?.kind === "delete";
 }
 
 /** Like `knownOwnHead`. Null if it depends on a committed table that has not been read. */
@@ -82,11 +80,11 @@ function headAfter(
       state.writes.get(key)!.ownsDefinition !== true && committed?.definition !== undefined;
     if (keepsDefinition) return committed;
     const head = headOf(intent.value)!;
-    const { rows } = intent;
+    const rows = intent.rows?.onlyRows;
     if (rows === undefined || head.definition !== undefined) return head;
     return { ...head, keyColumn: keyNameAfter(head.keyColumn, rows.keyColumn) };
   }
-  return intent?.kind === "rows" && committed !== undefined
+  return onlyRowsOf(intent) !== undefined && committed !== undefined
     ? committed
     : stepsOf(intent).reduce((head, step) => headAfterStep(head, step, key), committed);
 }
@@ -135,13 +133,13 @@ export async function prepareDefinition(
   const sent = await supportedChange(state, key, head, change);
   return () => {
     const former = state.writes.get(key);
-    const own =
-      former?.intent.kind === "put"
-        ? { ...former.intent, value: ownValue(state, key, former.intent.value) }
-        : former?.intent;
+    const own = ownIntent(state, key);
+    const intent: Intent = replacesValue(own)
+      ? { kind: "put", value: applyTableChange(applyIntent(own, undefined), sent, key).verify(key) }
+      : new MergeOperation(key, { change: sent }, mergeOf(own));
     // A change of the definition alone applies to whatever rows are committed by then (TB-13).
     const policy = former?.policy ?? { ...state.policy, onConflict: "replace" };
-    state.setWrite(key, withDefinitionChange(own, sent, key), policy, undefined, true);
+    state.setWrite(key, intent, policy, undefined, true);
   };
 }
 
@@ -185,23 +183,28 @@ export function ownValue(state: ClusterState, key: string, rows: StoredValue): S
 /** Each read of a row needs the value, which is indexed once. */
 const ownValues = new WeakMap<StoredValue, { readonly head: TableMetadata; readonly value: StoredValue }>();
 
+/** The transaction's write, in which a whole value has the definition that the key is known to have. */
+function ownIntent(state: ClusterState, key: string): Intent | undefined {
+  const intent = state.writes.get(key)?.intent;
+  return intent?.kind === "put" ? { ...intent, value: ownValue(state, key, intent.value) } : intent;
+}
+
 /**
  * The transaction's write of a table, to which row changes are added. An upsert with `ignore` becomes row
  * changes too, since both would otherwise write the whole table, and any conflict would drop all their rows.
  */
 export function writeToContinue(state: ClusterState, key: string, { keyColumn }: Table): Intent | undefined {
   const write = state.writes.get(key);
-  if (write?.intent.kind === "put")
-    return { ...write.intent, value: ownValue(state, key, write.intent.value) };
+
   // Under read committed an upsert has one basis for all its rows, which changes of rows cannot keep.
   const isIgnored = write?.policy.onConflict === "ignore" && state.isolation !== "read-committed";
-  if (!isIgnored || write.intent.kind !== "merge" || !isOfRows(write)) return write?.intent;
-  const upsert = onlyUpsert(write.intent);
-  if (upsert.keyColumn !== keyColumn || upsert.rows.numRows === 0) return write.intent;
+  const upsert = isIgnored ? rowStepOf(write) : undefined;
+  if (upsert instanceof ClientRows || upsert?.keyColumn !== keyColumn || upsert.rows.numRows === 0)
+    return ownIntent(state, key);
   const batch = toBatch(upsert.rows);
   const buffer = new ClientRows(emptyTable(key, batch.schema, undefined, keyColumn), keyColumn);
   const { rows, source } = rowsOfBatch(buffer.table, batch, false, "ignore");
   buffer.fill(rows);
   if (source !== undefined) buffer.sources = [source];
-  return { kind: "rows", rows: buffer };
+  return new MergeOperation(key, buffer);
 }

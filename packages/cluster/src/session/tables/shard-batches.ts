@@ -16,6 +16,7 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
   return {
     defaultKey: policy.keyColumn,
     isLocal: false,
+    heap: state.host,
     isWritten: () => state.writes.get(key) !== undefined,
     keepsInferredKeys: () => state.supportsTables(key),
     head: () =>

@@ -10,6 +10,8 @@ import {
   doRowsFit,
   emptyTable,
   encodeQuery,
+  type HeapGuard,
+  heapOfRows,
   type IndexQuery,
   type IndexRange,
   rangeRead,
@@ -20,9 +22,9 @@ import {
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
-import { heapOfRows } from "../../replica/memory-estimate.ts";
+
 import type { ClusterState } from "../cluster-state.ts";
-import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
+import { isByRow, lastRowsOf, onlyRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
 import { certainOwnHead, ownHead, prepareDefinition, writeToContinue } from "./own-tables.ts";
 import type { TableOperation } from "./table-operation.ts";
@@ -48,6 +50,7 @@ export const SHARD_TABLES: TableSource<TableOperation> = {
 
 export class ShardTable implements TableAccess {
   readonly table: Table;
+  readonly heap: HeapGuard;
   /** A shard may have to resolve a conflict, or to create the row again. */
   readonly writesWholeRows = true;
   buffer: ClientRows | undefined;
@@ -70,6 +73,7 @@ export class ShardTable implements TableAccess {
     this.#wasAbsent = head === undefined;
     this.#operation = operation;
     this.#state = state;
+    this.heap = state.host;
     this.#name = name;
     this.#isKnown = head !== null || actual !== undefined;
     this.#written = state.writes.get(name);
@@ -115,25 +119,23 @@ export class ShardTable implements TableAccess {
   }
 
   select(index: number, query: IndexQuery): readonly CellRow[] {
-    const buffer = this.buffer?.fitting(this.table);
+    const buffer = this.#fittingBuffer();
     const found = this.#selectAtShard(index, query, buffer);
     if (found !== undefined) return found;
     const whole = this.#wholeTable();
     if (Math.min(query.limit, whole.numRows) > UNCOUNTED_ROWS_MAX) {
       const rows = Math.min(query.limit, whole.count(query, this.#name, buffer));
-      this.checkHeap(heapOfRows(rows, whole.schema.fields.length, (whole.byteLength * rows) / whole.numRows));
+      this.heap.checkHeap(
+        heapOfRows(rows, whole.schema.fields.length, (whole.byteLength * rows) / whole.numRows),
+      );
     }
     return whole.selectCells(query, this.#name, buffer);
-  }
-
-  checkHeap(bytes: number): void {
-    this.#state.host.checkHeap(bytes);
   }
 
   count(index: number, range: IndexRange): number {
     const [state, name] = [this.#state, this.#name];
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
-    const buffer = this.buffer?.fitting(this.table);
+    const buffer = this.#fittingBuffer();
     const { definition, keyColumn } = this.table;
     if (this.#written === undefined && definition !== undefined) {
       const found = this.#operation.awaited("count", () => state.tables.range(name, keyColumn, query, true));
@@ -218,6 +220,11 @@ export class ShardTable implements TableAccess {
     return found;
   }
 
+  #fittingBuffer(): ClientRows | undefined {
+    const { buffer, table } = this;
+    return buffer === undefined || doRowsFit(table.schema, buffer.schema) ? buffer : buffer.copyFor(table);
+  }
+
   /** The table below the buffer. All of it counts as read. */
   #wholeTable(): Rows {
     const { keyColumn } = this.table;
@@ -233,7 +240,7 @@ export class ShardTable implements TableAccess {
 
 /** Deletions create no table, so the columns of their row type do not count. */
 function isStillAbsent({ tables, writes }: ClusterState, name: string): boolean {
-  const intent = writes.get(name)?.intent;
-  if (intent?.kind !== "rows" || !tables.isKnown(name) || tables.known(name) !== undefined) return false;
-  return intent.rows.rows.findLast(({ cells }) => cells !== undefined) === undefined;
+  const buffer = onlyRowsOf(writes.get(name)?.intent);
+  if (buffer === undefined || !tables.isKnown(name) || tables.known(name) !== undefined) return false;
+  return buffer.rows.findLast(({ cells }) => cells !== undefined) === undefined;
 }

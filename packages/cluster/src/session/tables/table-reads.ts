@@ -12,6 +12,7 @@ import {
   type TableDefinition,
   type TableMetadata,
   type TableVersion,
+  tableBy,
   withDefinition,
 } from "@khonsu/core/tables";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
@@ -132,25 +133,26 @@ export class TableReads {
     return head;
   }
 
-  /** A committed value with its definition, in a shard that may have declared tables. */
-  async declared(key: string, read: StoredValue | undefined): Promise<StoredValue | undefined> {
+  /** A committed value with its key and its definition, in a shard that may have declared tables. */
+  async withHead(key: string, read: StoredValue | undefined): Promise<StoredValue | undefined> {
     let value = read;
     for (let attempt = 1; value !== undefined; attempt++) {
       const head = await this.head(key);
       // Under read committed the rows and the head may come from different versions.
       const isChanged =
         this.#state.isolation === "read-committed" &&
-        head?.definition !== undefined &&
+        head?.keyColumn !== undefined &&
         namesOf(head) !== namesOf(value);
       if (!isChanged || attempt === ATTEMPTS_MAX) break;
       this.#heads.delete(key);
       ({ value } = await this.#state.committed(key));
     }
-    const definition = this.#heads.get(key)?.definition;
-    if (value === undefined || definition === undefined) return value;
+    const { definition, keyColumn } = this.#heads.get(key) ?? {};
+    if (value === undefined || (definition ?? keyColumn) === undefined) return value;
     let table = declaredValues.get(value);
     if (table === undefined) {
-      table = withDefinition(value, definition, key);
+      table =
+        definition === undefined ? tableBy(value, keyColumn!, key) : withDefinition(value, definition, key);
       declaredValues.set(value, table);
     }
     return table;

@@ -1,0 +1,125 @@
+/** Write intents as a shard receives them. */
+
+import type { ConflictResolution } from "@khonsu/core";
+import type { AddedRows, PendingRow } from "@khonsu/core/engine";
+import { batchOfProjected, ClientRows, encodeTableChange, RowList } from "@khonsu/core/tables";
+import { encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
+import {
+  type Baseline,
+  type KeyOperation,
+  type NamedResolution,
+  RECORDS_VERSION,
+  type RowsStep,
+  type MergeStep as SentStep,
+  TABLES_VERSION,
+} from "../shard/transaction.ts";
+import type { MergeStep, WriteIntent } from "./write-intent.ts";
+
+export function toPut(value: StoredValue | undefined): KeyOperation {
+  return value === undefined ? { kind: "delete" } : { kind: "put", value: encode(value) };
+}
+
+/**
+ * A write whose rows conflict separately. Rows that conflict in the same way share one step.
+ *
+ * @param baseline that of rows which have none of their own
+ * @param version the feature version of the shard
+ */
+export function toRowsOperation(
+  { isReadBack, policy }: WriteIntent,
+  step: AddedRows | ClientRows,
+  baseline: Baseline,
+  version: number,
+): KeyOperation {
+  if (!(step instanceof ClientRows)) {
+    const onConflict = namedResolution(policy.onConflict);
+    const steps = [{ put: encode(step.rows), deleted: undefined, onConflict, baseline, isReadBack }];
+    return { kind: "rows", keyColumn: step.keyColumn!, steps, isDefaultKey: step.isDefaultKey || undefined };
+  }
+  const supportsTables = version >= TABLES_VERSION;
+  const steps = groupsOf(step).map((changes): RowsStep => {
+    const first = changes[0]!;
+    // A step either puts rows or deletes them.
+    const isDeletion = first.cells === undefined;
+    const projected = step.project(changes);
+    const record = version >= RECORDS_VERSION ? RowList.encode(projected.schema, projected.rows) : undefined;
+    const bytes = record ?? encode(batchOfProjected(projected));
+    return {
+      put: isDeletion ? undefined : bytes,
+      deleted: isDeletion ? bytes : undefined,
+      onConflict: first.onConflict,
+      baseline: (first.baselines?.row as Baseline) ?? baseline,
+      isReadBack: isReadBack || first.isReadBack,
+      isPartial: supportsTables || undefined,
+      isNew: (supportsTables && !isDeletion && first.isNew) || undefined,
+    };
+  });
+  return { kind: "rows", keyColumn: step.keyColumn, steps };
+}
+
+function groupsOf(buffer: ClientRows): PendingRow[][] {
+  const runs = runsOf(buffer, conflictAlike);
+  // Naming a group costs more than encoding a row, and most buffers have one run.
+  if (runs.length === 1) return runs;
+  const nameOf = (row: PendingRow) =>
+    [
+      row.onConflict,
+      row.baselines?.row,
+      row.isReadBack,
+      row.cells && row.isNew,
+      buffer.columnsNameOf(row),
+    ].join();
+  return Array.from(Map.groupBy(runs, ([row]) => nameOf(row!)).values(), (alike) => alike.flat());
+}
+
+function conflictAlike(a: PendingRow, b: PendingRow): boolean {
+  const isSame = a.onConflict === b.onConflict && a.baselines?.row === b.baselines?.row;
+  return isSame && a.isReadBack === b.isReadBack && (a.cells === undefined || a.isNew === b.isNew);
+}
+
+/** Neighbouring rows that are alike and have the same columns. */
+export function runsOf(buffer: ClientRows, areAlike?: typeof conflictAlike): PendingRow[][] {
+  const runs: PendingRow[][] = [];
+  let run: PendingRow[] | undefined;
+  for (const row of buffer.rows) {
+    if (run !== undefined && buffer.haveSameColumns(run[0]!, row) && areAlike?.(run[0]!, row) !== false)
+      run.push(row);
+    else {
+      run = [row];
+      runs.push(run);
+    }
+  }
+  return runs;
+}
+
+/** Undefined if a step deletes rows, which only the client can apply, on the whole value. */
+export function toMerge(steps: readonly MergeStep[], supportsTables: boolean): KeyOperation | undefined {
+  const deletes = ({ cells, isNew }: PendingRow) => cells === undefined || (isNew && supportsTables);
+  if (steps.some((step) => step instanceof ClientRows && step.rows.some(deletes))) return undefined;
+  const sent = steps.flatMap((step, i): SentStep | SentStep[] => {
+    const { keyColumn } = step;
+    if ("change" in step) return { ...encodeTableChange(step.change), keyColumn };
+    if (!(step instanceof ClientRows))
+      return {
+        rows: encode(step.rows),
+        keyColumn,
+        isDefaultKey: (i === 0 && step.isDefaultKey) || undefined,
+      };
+    const isPartial = supportsTables || undefined;
+    return runsOf(step).map((run) => ({
+      rows: encode(batchOfProjected(step.project(run))),
+      keyColumn,
+      isPartial,
+    }));
+  });
+  return { kind: "merge", steps: sent };
+}
+
+/** The client calls a resolver function itself, so the shard has to report the conflict. */
+export function namedResolution(onConflict: ConflictResolution): NamedResolution {
+  return typeof onConflict === "function" ? "fail" : onConflict;
+}
+
+function encode(value: StoredValue): Uint8Array {
+  return encodeBatches([toBatch(value)]);
+}
