@@ -52,7 +52,8 @@ export {
 export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
 export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
 export type { GroupChange, GroupView } from "./directory/request.ts";
-export type { AdvisoryLockLimits, Footprint } from "./locks/advisory-locks.ts";
+export type { Footprint } from "./locks/advisory-lock-table.ts";
+export type { AdvisoryLockLimits } from "./locks/advisory-locks.ts";
 export {
   ADVISORY_LOCK_KEYS_MAX,
   type AdvisoryLockCounters,

@@ -175,8 +175,8 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-20-below-token",
     description: "A snapshot may be older than the timestamp that its session has seen.",
     file: cluster("session/cluster-state.ts"),
-    search: "Math.max(this.observed, this.#since) as CommitTimestamp",
-    replace: "Math.max(0, this.#since) as CommitTimestamp",
+    search: "Math.max(this.observed, this.#options.since) as CommitTimestamp",
+    replace: "Math.max(0, this.#options.since) as CommitTimestamp",
     profile: "readers",
   },
   {

@@ -17,7 +17,7 @@ import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./codec.ts";
 import type { Admission, DirectoryCommand } from "./command.ts";
-import { type CallNode, Directory } from "./directory.ts";
+import { type CallNode, Directory, type MemberContext } from "./directory.ts";
 import { DirectoryPlacement } from "./directory-placement.ts";
 import { ensureKnown } from "./known-commands.ts";
 import { handOver } from "./membership/hand-over.ts";
@@ -40,6 +40,7 @@ export class ClusterMember {
   /** Which nodes lead the shards that are not on this node. @internal */
   readonly leaders: LeaderSurvey;
   readonly #options: ClusterMemberOptions;
+  readonly #context: MemberContext;
   readonly #keeper: ReplicaKeeper;
   readonly #growth: Growth;
   #self: Admission;
@@ -71,28 +72,14 @@ export class ClusterMember {
       self: self.node,
       placement: new DirectoryPlacement(this.directory),
     });
-    this.leaders = new LeaderSurvey({
-      self: self.node,
-      directory: this.directory,
-      runtime,
-      call: this.#call,
-    });
-    this.#keeper = new ReplicaKeeper({
-      self: self.node,
-      node: this.node,
-      directory: this.directory,
-      record,
-      runtime,
-      openConsensus,
-      dropConsensus,
-      onProblem,
-    });
+    const { directory, node } = this;
+    const context = { self: self.node, directory, runtime, call: this.#call, isClosed: () => this.#isClosed };
+    this.#context = context;
+    this.leaders = new LeaderSurvey(context);
+    this.#keeper = new ReplicaKeeper({ ...context, node, record, openConsensus, dropConsensus, onProblem });
     this.#growth = new Growth({
-      self: self.node,
-      directory: this.directory,
-      node: this.node,
-      runtime,
-      call: this.#call,
+      ...context,
+      node,
       bytesMax: options.shardBytesMax,
       cooldownMs: options.cooldownMs ?? options.restMs,
       cpuTimeMs: options.cpuTimeMs ?? options.processorMs,
@@ -110,7 +97,7 @@ export class ClusterMember {
    */
   async join(address = this.#self.address): Promise<void> {
     this.#self = { ...this.#self, address };
-    const { movesMax, onCluster, retention, roundMs, runtime, seeds } = this.#options;
+    const { movesMax, onCluster, retention, roundMs, seeds } = this.#options;
     this.directory.listen((state) => this.#onState(state));
     const isNew = this.record.current.cluster === undefined;
     // A restarting bootstrap member does not use the bootstrap state, because it may have left the cluster
@@ -120,27 +107,15 @@ export class ClusterMember {
     onCluster?.(clusterId, incarnation);
     if (enrolled !== undefined) this.directory.learn(enrolled);
     await this.#keeper.start();
-    await fetchInitialState({
-      self: this.#self.node,
-      nodes: [...seeds, ...Object.keys(this.record.current.addresses).map(Number)],
-      clusterId,
-      directory: this.directory,
-      runtime,
-      call: this.#call,
-      isClosed: () => this.#isClosed,
-    });
+    const nodes = [...seeds, ...Object.keys(this.record.current.addresses).map(Number)];
+    await fetchInitialState({ ...this.#context, nodes, clusterId });
     if (this.isRetired) {
       const reason = "it has left the cluster: empty its disk to use its number again";
       throw new ClusterError("KHONSU_MEMBER_RETIRED", `Cannot start node ${this.#self.node}: ${reason}`);
     }
     if (this.#isClosed) return;
-    this.#mover = new Mover({ directory: this.directory, runtime, call: this.#call, movesMax, roundMs });
-    const shared = {
-      directory: this.directory,
-      node: this.node,
-      runtime,
-      onProblem: this.#onMigrationProblem,
-    };
+    this.#mover = new Mover({ ...this.#context, movesMax, roundMs });
+    const shared = { ...this.#context, node: this.node, onProblem: this.#onMigrationProblem };
     this.#migrationRunner = new MigrationRunner({
       ...shared,
       roundMs: roundMs ?? 100,
@@ -170,8 +145,7 @@ export class ClusterMember {
   }
 
   async #changeIfKnown(command: DirectoryCommand): Promise<void> {
-    const caller = { runtime: this.#options.runtime, call: this.#call, isClosed: () => this.#isClosed };
-    await ensureKnown(command, this.directory.state!, caller);
+    await ensureKnown(command, this.directory.state!, this.#context);
     await this.directory.change(command);
   }
 
@@ -220,11 +194,9 @@ export class ClusterMember {
   handOver(): Promise<void> {
     this.#isStopping = true;
     return handOver({
-      self: this.#self.node,
-      runtime: this.#options.runtime,
+      ...this.#context,
       groups: () => this.record.current.replicas.map(({ group }) => group),
       consensusOf: (group) => this.consensusOf(group),
-      isClosed: () => this.#isClosed,
     });
   }
 
@@ -258,14 +230,11 @@ export class ClusterMember {
 
   async #serve(from: number, request: Parameters<typeof serveRequest>[1]): Promise<DirectoryResponse> {
     if (this.#isClosed) throw new Error("The node is closed");
-    const { record, directory } = this;
-    const consensusOf = (group: number) => this.consensusOf(group);
     const context = {
+      ...this.#context,
       self: this.#self,
-      record,
-      directory,
-      consensusOf,
-      call: this.#call,
+      record: this.record,
+      consensusOf: (group: number) => this.consensusOf(group),
       usage: () => this.growth.usage,
       isStopping: this.#isStopping,
     };
@@ -273,17 +242,15 @@ export class ClusterMember {
   }
 
   #enrol(): Promise<DirectoryState> {
-    const { founders, bootstrap = founders, seeds, layout = {}, runtime } = this.#options;
+    const { founders, bootstrap = founders, seeds, layout = {} } = this.#options;
     return enrol({
+      ...this.#context,
       self: this.#self,
       founders: bootstrap,
       seeds,
       layout,
-      runtime,
       record: this.record,
-      call: this.#call,
       drawId: () => drawText(this.#options),
-      isClosed: () => this.#isClosed,
     });
   }
 

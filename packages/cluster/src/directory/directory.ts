@@ -19,6 +19,16 @@ import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 /** Calls another node. Rejects if the node cannot be reached or does not respond in time. @internal */
 export type CallNode = (node: number, request: DirectoryRequest) => Promise<DirectoryResponse>;
 
+/** What the parts of a member share. @internal */
+export interface MemberContext {
+  readonly self: number;
+  readonly directory: Directory;
+  readonly runtime: Runtime;
+  /** Calls any node, including this one. */
+  readonly call: CallNode;
+  readonly isClosed: () => boolean;
+}
+
 /** @internal */
 export interface DirectoryOptions {
   readonly self: number;

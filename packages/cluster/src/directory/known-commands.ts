@@ -1,21 +1,12 @@
-/**
- * A node stops at the first entry of the directory's log that it does not know. All members are therefore
- * checked before the first command of a newer kind. Afterwards older versions can no longer take part.
- */
-import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { DirectoryCommand } from "./command.ts";
-import type { CallNode } from "./directory.ts";
+import type { MemberContext } from "./directory.ts";
 import { migrationsOf } from "./migration-changes.ts";
 import type { DirectoryRequest } from "./request.ts";
 import { activeMembers, type DirectoryState } from "./state.ts";
 
-interface NodeCaller {
-  readonly runtime: Runtime;
-  readonly call: CallNode;
-  readonly isClosed: () => boolean;
-}
+type NodeCaller = Pick<MemberContext, "runtime" | "call" | "isClosed">;
 
 /** How long to wait for a node that does not respond, in milliseconds. It may be restarting. */
 const STARTING_MS = 8000;

@@ -8,13 +8,12 @@
  * longer lists it. Its group has removed it by then, or has been dissolved.
  */
 
-import type { Runtime } from "@khonsu/core";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
-import type { Directory } from "./directory.ts";
+import type { MemberContext } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
 import { FIRST_INCARNATION } from "./membership/bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./membership/node-record.ts";
@@ -26,12 +25,9 @@ import {
   replicasIn,
 } from "./state.ts";
 
-export interface ReplicaKeeperOptions {
-  readonly self: number;
+export interface ReplicaKeeperOptions extends Pick<MemberContext, "self" | "directory" | "runtime"> {
   readonly node: ClusterNode;
-  readonly directory: Directory;
   readonly record: NodeRecordKeeper;
-  readonly runtime: Runtime;
   /** Opens the replica of the directory's log. */
   readonly openConsensus: OpenConsensus;
   readonly dropConsensus: ClusterMemberOptions["dropConsensus"];

@@ -11,12 +11,8 @@ import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { onlyRowsOf } from "../session/write-intent.ts";
-import {
-  ADVISORY_LOCK_KEYS_MAX,
-  type AdvisoryLockRequest,
-  DEFAULT_LOCK_LIMITS,
-  type Footprint,
-} from "./advisory-locks.ts";
+import type { Footprint } from "./advisory-lock-table.ts";
+import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, DEFAULT_LOCK_LIMITS } from "./advisory-locks.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
 const RENEW_MS = 200;

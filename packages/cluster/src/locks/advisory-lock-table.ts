@@ -3,7 +3,13 @@
  * without a lock that is about to commit such a key would conflict with the waiting ones, so it requests a
  * lock first.
  */
-import type { Footprint } from "./advisory-locks.ts";
+/** The keys that a transaction touches. */
+export interface Footprint {
+  /** Keys that it writes. */
+  readonly written: readonly string[];
+  /** Keys that it only reads. */
+  readonly read: readonly string[];
+}
 
 /** @internal */
 export class AdvisoryLockTable {

@@ -20,14 +20,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { Deadlines } from "../time/deadlines.ts";
-
-/** The keys that a transaction touches. */
-export interface Footprint {
-  /** Keys that it writes. */
-  readonly written: readonly string[];
-  /** Keys that it only reads. */
-  readonly read: readonly string[];
-}
+import { AdvisoryLockTable, type Footprint } from "./advisory-lock-table.ts";
 
 export interface AdvisoryLockRequest extends Footprint {
   /** A random number that identifies the lock. */
@@ -175,7 +168,7 @@ export class AdvisoryLocks {
   #grant(): void {
     if (this.#waiting.length === 0) return;
     const now = this.#runtime.now();
-    const taken = new Claims();
+    const taken = new AdvisoryLockTable();
     for (const { request } of this.#holding.values()) taken.add(request);
     for (const waiting of [...this.#waiting]) {
       const isFree = !taken.meets(waiting.request);
@@ -200,24 +193,6 @@ export class AdvisoryLocks {
       this.#grant();
     });
     this.#holding.set(request.token, { request, lease });
-  }
-}
-
-/** The keys that are locked. */
-class Claims {
-  readonly #written = new Set<string>();
-  readonly #read = new Set<string>();
-
-  add({ written, read }: Footprint): void {
-    for (const key of written) this.#written.add(key);
-    for (const key of read) this.#read.add(key);
-  }
-
-  meets({ written, read }: Footprint): boolean {
-    return (
-      written.some((key) => this.#written.has(key) || this.#read.has(key)) ||
-      read.some((key) => this.#written.has(key))
-    );
   }
 }
 

@@ -116,10 +116,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   hasConflicted = false;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
-  readonly #certifiesReads: boolean;
+  readonly #options: ClusterStateOptions;
   /** Keys that were prefetched before the body read them. */
   #ahead: Map<string, Promise<SeenKey>> | undefined = undefined;
-  readonly #since: CommitTimestamp;
   /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
   /** The stale snapshot of an "available" transaction, which its first read takes. */
@@ -127,8 +126,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
   cut: StaleSnapshot | undefined = undefined;
   /** The same as `cut`, in a rescue. */
   rescue: RescueSnapshot | undefined = undefined;
-  readonly #isRescue: boolean;
-  readonly #maxAgeMs: number | undefined;
   /** The times of the first and the last read, by the runtime's clock. */
   #firstReadAt: number | undefined = undefined;
   #lastReadAt = 0;
@@ -141,16 +138,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
   constructor(host: ClusterHost, options: ClusterStateOptions) {
     super(host, options.isManaged);
     this.reads = new ReadLog(host.shards.placement);
+    this.#options = options;
     this.id = options.id;
     this.isolation = options.isolation;
     this.consistency = options.consistency;
     this.isReadOnly = options.isReadOnly;
     this.policy = options.policy;
     this.observed = options.observed;
-    this.#certifiesReads = options.certifiesReads;
-    this.#since = options.since;
-    this.#maxAgeMs = options.maxAgeMs;
-    this.#isRescue = options.isRescue === true;
   }
 
   /**
@@ -159,7 +153,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
    */
   get isCertified(): boolean {
     const isStrict = this.isolation === "serializable" && this.consistency === "strict";
-    return isStrict && this.#certifiesReads && this.reads.shards().length > 0;
+    return isStrict && this.#options.certifiesReads && this.reads.shards().length > 0;
   }
 
   /** The value of `key` for this transaction, including its own writes. */
@@ -263,9 +257,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
     this.#lastReadAt = this.host.runtime.now();
-    this.#taking ??= this.#isRescue
+    this.#taking ??= this.#options.isRescue
       ? this.#takeRescue()
-      : takeStaleSnapshot(this.host.shards, this.host.seen, this.#maxAgeMs);
+      : takeStaleSnapshot(this.host.shards, this.host.seen, this.#options.maxAgeMs);
     this.cut = await this.#taking;
     // The client may have learned of a key migration while it took the snapshot.
     if ((part.epoch ?? 0) < (this.cut.keys?.epochOf(part.shard) ?? 0)) throw new KeysMoved();
@@ -287,7 +281,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** A rescue may take long, while the shards that have a majority still collect garbage. */
   async #takeRescue(): Promise<StaleSnapshot> {
     const { runtime, shards } = this.host;
-    this.rescue = await takeRescueSnapshot(shards, this.#maxAgeMs);
+    this.rescue = await takeRescueSnapshot(shards, this.#options.maxAgeMs);
     const only = this.rescue.report.shards.filter((each) => each.hasMajority).map(({ shard }) => shard);
     renewLease({ shards, runtime, only, snapshot: this.rescue.latest, lastReadAt: () => this.#readingAt() });
     return this.rescue;
@@ -353,8 +347,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The basis of a write made at this moment (`WriteIntent.basis`). */
   basisOf(key: string, intent: Intent): Basis | undefined {
     if (this.isolation !== "read-committed" || !replacesRows(intent)) return undefined;
-    const keys = this.followKeys();
-    const basis = this.reads.basisOf((keys ?? this.host.shards.placement).shardOf(key), key);
+    this.followKeys();
+    const basis = this.reads.basisOf(this.host.shards.placement.shardOf(key), key);
     return basis === "unread" ? (this.reads.rows.firstVersion(key) ?? basis) : basis;
   }
 
@@ -446,8 +440,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   #reportedVersion(key: string): number {
-    const { placement } = this.host.shards;
-    return reportedVersion(this.host.shards, (placement.keys ?? placement).shardOf(key));
+    return reportedVersion(this.host.shards, this.host.shards.placement.shardOf(key));
   }
 
   get tables(): TableReads {
@@ -557,7 +550,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #time(): ReadTime {
     if (this.isolation === "read-committed") return { kind: "newest", timestamp: this.observed };
     if (this.snapshot !== undefined) return { kind: "exact", timestamp: this.snapshot };
-    const timestamp = Math.max(this.observed, this.#since) as CommitTimestamp;
+    const timestamp = Math.max(this.observed, this.#options.since) as CommitTimestamp;
     // Every replica can serve a past timestamp without contacting the leader.
     return { kind: this.consistency === "snapshot" ? "exact" : "at-least", timestamp };
   }

@@ -73,11 +73,9 @@ async function validateSome(tx: ClusterState, select: (all: Validation) => Valid
     }),
   );
   for (const response of responses) {
-    if (response.kind !== "outdated") continue;
-    tx.observe(response.clock);
-  }
-  for (const response of responses)
+    if (response.kind === "outdated") tx.observe(response.clock);
     if (response.kind === "moved") host.shards.placement.learn?.(response.layout);
+  }
   if (responses.some(({ kind }) => kind === "moved")) return validateSome(tx, select);
   if (responses.some(({ kind }) => kind === "outdated")) {
     const message = "Cannot commit: something that was read has changed before the last read";

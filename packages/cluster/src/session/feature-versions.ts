@@ -6,7 +6,7 @@ import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
+import { LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
 
 /** How long a client caches that a shard's version is older than the latest, in milliseconds. */
 const EARLIER_MS = 5000;
@@ -56,18 +56,6 @@ export async function versionOfOwner(
 /** The highest version that the shard has reported to this client. */
 export function reportedVersion(shards: ShardAccess, shard: number): number {
   return known.get(shards)?.get(shard)?.reported ?? MERGE_VERSION;
-}
-
-/** Whether the shard accepts row-level changes. An unreachable shard is assumed not to, for now. */
-export async function takesRows(
-  shards: ShardAccess,
-  runtime: Runtime,
-  shard: number,
-  mayCall = true,
-): Promise<boolean> {
-  return (
-    ((await versionOfShard(shards, runtime, shard, { wanted: ROWS_VERSION, mayCall })) ?? 0) >= ROWS_VERSION
-  );
 }
 
 export async function versionOfShard(

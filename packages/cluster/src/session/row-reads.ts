@@ -64,13 +64,11 @@ export class RowReads {
 
   /** The reads of tables for which `isWanted` is true. Undefined: there are none. */
   of(isWanted: (key: string) => boolean): readonly RowsRead[] | undefined {
-    const wanted = this.#tables.filter(({ key }) => isWanted(key));
-    const queries = this.#queries.filter(({ key }) => isWanted(key));
-    if (wanted.length + queries.length === 0) return undefined;
-    return wanted
-      .map(({ key, keyColumn, rows }): RowsRead => ({ key, keyColumn, rows: [...rows.keys()] }))
-      .concat(queries)
-      .sort((a, b) => byCodeUnits(a.key, b.key));
+    const reads: RowsRead[] = [];
+    for (const { key, keyColumn, rows } of this.#tables)
+      if (isWanted(key)) reads.push({ key, keyColumn, rows: [...rows.keys()] });
+    for (const query of this.#queries) if (isWanted(query.key)) reads.push(query);
+    return reads.length > 1 ? reads.sort((a, b) => byCodeUnits(a.key, b.key)) : reads[0] && reads;
   }
 
   #find(key: string, keyColumn: string): SeenRows | undefined {

@@ -12,9 +12,9 @@
  */
 import { Data, DataType, type Dictionary, Field, type Union, Vector } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
-import { isBitSet } from "./bitmap.ts";
-import { asBytes, type BufferArray, build, newArray } from "./build-data.ts";
-import { copyBytes, copyOffsets } from "./copy-buffers.ts";
+import { copyBits, fillBits, isBitSet, newBitmap } from "./bitmap.ts";
+import { asBytes, type BufferArray, type Buffers, build, newArray } from "./build-data.ts";
+import { copyBytes, copyOffsets, copyViews } from "./copy-buffers.ts";
 import {
   type DictionaryPlan,
   type DictionaryPlans,
@@ -23,7 +23,7 @@ import {
   planDictionaries,
   reducesSome,
 } from "./dictionary-plan.ts";
-import { gatherBits, gatherBytes, gatherFixed, gatherValidity, gatherViews } from "./gather-flat.ts";
+
 import { indexTypeFor, withChildFields, withDictionaryTypes } from "./index-types.ts";
 import { childTypes, layoutOf, strideOf } from "./layout.ts";
 import { countRows, pushRange, type RowRange, type SourceRows } from "./ranges.ts";
@@ -62,74 +62,98 @@ function gather(
   ranges: readonly RowRange[],
   plans: DictionaryPlans,
 ): Data {
-  const rows: SourceRows = { sources, ranges, length: countRows(ranges) };
-  switch (layoutOf(type)) {
-    case "null":
-      return new Data(type, 0, rows.length, rows.length);
+  const length = countRows(ranges);
+  const rows: SourceRows = { sources, ranges, length };
+  const layout = layoutOf(type);
+  if (layout === "null") return new Data(type, 0, length, length);
+  // A union has no validity bitmap.
+  const { bitmap, nullCount } = DataType.isUnion(type) ? { nullCount: -1 } : gatherValidity(rows);
+  const column = (buffers: Buffers, parts?: Parameters<typeof build>[4]) =>
+    build(type, length, nullCount, { ...buffers, bitmap }, parts);
+  /** @param rangesOf the rows of each child that the result refers to */
+  const parent = (buffers: Buffers, rangesOf: (child: number) => readonly RowRange[]) => {
+    const sourcesOf = (i: number) => sources.map((source) => source.children[i]!);
+    const children = childTypes(type).map((child, i) => gather(child, sourcesOf(i), rangesOf(i), plans));
+    return column(buffers, { children });
+  };
+  switch (layout) {
     case "bits":
-      return gatherBits(type, rows);
+      return column({ values: gatherBits(rows, (source) => source.values) });
     case "fixed":
-      return gatherFixed(type, rows);
-    case "bytes":
-      return gatherBytes(type, rows);
-    case "view":
-      return gatherViews(type, rows);
-    case "list":
-      return gatherList(type, rows, plans);
-    case "fixed-size-list":
-      return gatherFixedSizeList(type, rows, plans);
+      return column({ values: gatherValues(type, rows, new Data(type, 0, 0).stride) });
+    case "bytes": {
+      const { offsets, children } = copyOffsets(type, rows);
+      const values = new Uint8Array(countRows(children));
+      copyBytes({ sources, ranges: children }, (source) => source.values, 1, values);
+      return column({ values, offsets });
+    }
+    case "view": {
+      const { views, bytes } = copyViews(type, rows, bitmap);
+      return column({ values: views }, { viewed: bytes.length === 0 ? [] : [bytes] });
+    }
+    case "list": {
+      const { offsets, children } = copyOffsets(type, rows);
+      return parent({ offsets }, () => children);
+    }
+    case "fixed-size-list": {
+      const size = strideOf(type, new Data(type, 0, 0));
+      const items: RowRange[] = [];
+      for (const range of ranges) pushRange(items, range.source, range.start * size, range.length * size);
+      return parent({}, () => items);
+    }
     case "struct":
-      return gatherStruct(type, rows, plans);
+      return parent({}, () => ranges);
     case "sparse-union":
-      return gatherSparseUnion(type, rows, plans);
-    case "dense-union":
-      return gatherDenseUnion(type as Union, rows, plans);
-    case "dictionary":
-      return gatherDictionary(type as Dictionary, rows, plans);
+      return parent({ typeIds: gatherTypeIds(rows) }, () => ranges);
+    case "dense-union": {
+      const { offsets, typeIds, members } = gatherDenseUnion(type as Union, rows);
+      return parent({ offsets, typeIds }, (child) => members[child]!);
+    }
+    case "dictionary": {
+      const plan = plans.get((type as Dictionary).id)!;
+      if (plan instanceof UsedValues) return column({ values: provisionalIndices(rows, plan, bitmap) });
+      const values = gatherIndices(type as Dictionary, rows, plan, bitmap);
+      return column({ values }, { dictionary: dictionaryOf(type as Dictionary, plan) });
+    }
   }
 }
 
-/** Gathers all children. `rangesOf` returns the rows of each child that the result refers to. */
-function gatherChildren(
-  type: DataType,
-  { sources }: SourceRows,
-  plans: DictionaryPlans,
-  rangesOf: (child: number) => readonly RowRange[],
-): Data[] {
-  return childTypes(type).map((child, i) => {
-    const children = sources.map((source) => source.children[i]!);
-    return gather(child, children, rangesOf(i), plans);
-  });
+/** There is no bitmap if every row is valid. */
+function gatherValidity(rows: SourceRows): { readonly bitmap?: Uint8Array; readonly nullCount: number } {
+  if (!rows.sources.some((source) => source.nullCount > 0)) return { nullCount: 0 };
+  // In a column that reports nulls but has no bitmap, all rows read as null.
+  const bitmap = gatherBits(rows, (source) =>
+    source.nullCount > 0 ? (source.nullBitmap ?? new Uint8Array(0)) : undefined,
+  );
+  let nullCount = 0;
+  for (let row = 0; row < rows.length; row++) if (!isBitSet(bitmap, row)) nullCount++;
+  return nullCount === 0 ? { nullCount } : { bitmap, nullCount };
 }
 
-function gatherList(type: DataType, rows: SourceRows, plans: DictionaryPlans): Data {
-  const { bitmap, nullCount } = gatherValidity(rows);
-  const { offsets, children: items } = copyOffsets(type, rows);
-  const children = gatherChildren(type, rows, plans, () => items);
-  return build(type, rows.length, nullCount, { bitmap, offsets }, { children });
+/** @param bitsOf undefined for a source whose bits are all set */
+function gatherBits(rows: SourceRows, bitsOf: (source: Data) => Uint8Array | undefined): Uint8Array {
+  const target = newBitmap(rows.length);
+  const bitmaps = rows.sources.map(bitsOf);
+  let at = 0;
+  for (const { source, start, length } of rows.ranges) {
+    const bits = bitmaps[source];
+    if (bits === undefined) fillBits(target, at, length);
+    else copyBits(bits, rows.sources[source]!.offset + start, target, at, length);
+    at += length;
+  }
+  return target;
 }
 
-function gatherFixedSizeList(type: DataType, rows: SourceRows, plans: DictionaryPlans): Data {
-  const { bitmap, nullCount } = gatherValidity(rows);
-  const size = strideOf(type, new Data(type, 0, 0));
-  const items: RowRange[] = [];
-  for (const { source, start, length } of rows.ranges) pushRange(items, source, start * size, length * size);
-  const children = gatherChildren(type, rows, plans, () => items);
-  return build(type, rows.length, nullCount, { bitmap }, { children });
+function gatherValues(type: DataType, rows: SourceRows, stride: number): BufferArray {
+  const values = newArray(type, rows.length * stride);
+  copyBytes(rows, (source) => source.values, stride * values.BYTES_PER_ELEMENT, asBytes(values));
+  return values;
 }
 
-function gatherStruct(type: DataType, rows: SourceRows, plans: DictionaryPlans): Data {
-  const { bitmap, nullCount } = gatherValidity(rows);
-  const children = gatherChildren(type, rows, plans, () => rows.ranges);
-  return build(type, rows.length, nullCount, { bitmap }, { children });
-}
-
-function gatherSparseUnion(type: DataType, rows: SourceRows, plans: DictionaryPlans): Data {
-  const children = gatherChildren(type, rows, plans, () => rows.ranges);
-  return build(type, rows.length, -1, { typeIds: gatherTypeIds(rows) }, { children });
-}
-
-function gatherDenseUnion(type: Union, rows: SourceRows, plans: DictionaryPlans): Data {
+function gatherDenseUnion(
+  type: Union,
+  rows: SourceRows,
+): Required<Pick<Buffers, "offsets" | "typeIds">> & { members: RowRange[][] } {
   const typeIds = gatherTypeIds(rows);
   const offsets = new Int32Array(rows.length);
   const plan: RowRange[][] = type.children.map(() => []);
@@ -148,8 +172,7 @@ function gatherDenseUnion(type: Union, rows: SourceRows, plans: DictionaryPlans)
       used[child]!++;
     }
   }
-  const children = gatherChildren(type, rows, plans, (child) => plan[child]!);
-  return build(type, rows.length, -1, { offsets, typeIds }, { children });
+  return { offsets, typeIds, members: plan };
 }
 
 function gatherTypeIds(rows: SourceRows): Int8Array {
@@ -158,44 +181,27 @@ function gatherTypeIds(rows: SourceRows): Int8Array {
   return typeIds;
 }
 
-function gatherDictionary(type: Dictionary, rows: SourceRows, plans: DictionaryPlans): Data {
-  const { bitmap, nullCount } = gatherValidity(rows);
-  const plan = plans.get(type.id)!;
-  if (plan instanceof UsedValues) {
-    return build(type, rows.length, nullCount, { values: provisionalIndices(rows, plan, bitmap), bitmap });
-  }
-  const indices = newArray(type.indices, rows.length);
-  copyBytes(rows, (source) => source.values, indices.BYTES_PER_ELEMENT, asBytes(indices));
+/** The indices in the new dictionary. That of a null row may be any number, and becomes 0 if they change. */
+function gatherIndices(
+  type: Dictionary,
+  rows: SourceRows,
+  plan: DictionaryPlan,
+  bitmap: Uint8Array | undefined,
+): BufferArray {
+  const indices = gatherValues(type.indices, rows, 1);
+  const isLarge = indices.BYTES_PER_ELEMENT === 8;
   let at = 0;
   for (const { source, length } of rows.ranges) {
     const remap = plan.remaps.get(rows.sources[source]!.dictionary!);
-    if (remap !== undefined) remapIndices(indices, at, length, remap, bitmap);
+    for (let row = at; remap !== undefined && row < at + length; row++) {
+      const index = bitmap === undefined || isBitSet(bitmap, row) ? remap[Number(indices[row])] : 0;
+      if (index === undefined)
+        throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot find index ${indices[row]} in its dictionary`);
+      indices[row] = isLarge ? BigInt(index) : index;
+    }
     at += length;
   }
-  const dictionary = dictionaryOf(type, plan);
-  return build(type, rows.length, nullCount, { values: indices, bitmap }, { dictionary });
-}
-
-/**
- * Replaces the indices of the old dictionary by those of the new one. The index of a null row may be any
- * number, and becomes 0.
- */
-function remapIndices(
-  indices: BufferArray,
-  at: number,
-  count: number,
-  remap: Int32Array,
-  bitmap: Uint8Array | undefined,
-): void {
-  const isLarge = indices instanceof BigInt64Array || indices instanceof BigUint64Array;
-  for (let row = at; row < at + count; row++) {
-    const isValid = bitmap === undefined || isBitSet(bitmap, row);
-    const index = isValid ? remap[Number(indices[row])] : 0;
-    if (index === undefined) {
-      throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot find index ${indices[row]} in its dictionary`);
-    }
-    indices[row] = isLarge ? BigInt(index) : index;
-  }
+  return indices;
 }
 
 /** The dictionary of a plan. It is built on the first call, and shared by all columns with its id. */

@@ -7,6 +7,8 @@
 import { type Data, type DataType, type Dictionary, Precision, Type, util, type Vector } from "apache-arrow";
 import { isBitSet } from "./bitmap.ts";
 import { layoutOf } from "./layout.ts";
+import { memoize } from "./memoize.ts";
+import { bytesAt } from "./read-column.ts";
 import { shortText } from "./short-text.ts";
 
 /**
@@ -58,7 +60,10 @@ function valueReader(data: Data): KeyReader {
       return (row) =>
         bytesKey(data.values, Number(data.valueOffsets[row]), Number(data.valueOffsets[row + 1]));
     case "view":
-      return viewReader(data);
+      return (row) => {
+        const bytes = bytesAt(data, row);
+        return bytesKey(bytes, 0, bytes.length);
+      };
     case "dictionary": {
       const keys = dictionaryKeys(data.dictionary!);
       return (row) => keys[Number(data.values[row])] ?? null;
@@ -81,17 +86,6 @@ function fixedReader({ type, values, stride }: Data): KeyReader {
   const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
   const width = stride * values.BYTES_PER_ELEMENT;
   return (row) => bytesKey(bytes, row * width, (row + 1) * width);
-}
-
-function viewReader({ values, variadicBuffers }: Data): KeyReader {
-  const header = new DataView(values.buffer, values.byteOffset, values.byteLength);
-  return (row) => {
-    const at = row * 16;
-    const size = header.getInt32(at, true);
-    if (size <= 12) return bytesKey(values, at + 4, at + 4 + size);
-    const from = header.getInt32(at + 12, true);
-    return bytesKey(variadicBuffers[header.getInt32(at + 8, true)]!, from, from + size);
-  };
 }
 
 export function integerKey(value: bigint): KeyValue {
@@ -139,17 +133,10 @@ function fromCharCodes(bytes: Uint8Array): string {
   return String.fromCharCode.apply(null, bytes as unknown as number[]);
 }
 
-const keysOfDictionary = new WeakMap<Vector, readonly (KeyValue | null)[]>();
-
 /** The keys of a dictionary's values by index; read once and cached. Invariant: its type is a key type. */
-export function dictionaryKeys(dictionary: Vector): readonly (KeyValue | null)[] {
-  let keys = keysOfDictionary.get(dictionary);
-  if (keys === undefined) {
-    keys = dictionary.data.flatMap((data) => {
-      const read = keyReader(data);
-      return Array.from({ length: data.length }, (_, row) => read(row));
-    });
-    keysOfDictionary.set(dictionary, keys);
-  }
-  return keys;
-}
+export const dictionaryKeys: (dictionary: Vector) => readonly (KeyValue | null)[] = memoize(({ data }) =>
+  data.flatMap((piece) => {
+    const read = keyReader(piece);
+    return Array.from({ length: piece.length }, (_, row) => read(row));
+  }),
+);

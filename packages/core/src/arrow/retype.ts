@@ -29,14 +29,16 @@ const adoptedDictionaries = new WeakMap<Vector, Vector>();
 
 /** Wraps a batch from another copy of apache-arrow as a batch of this copy, over the same buffers. */
 export function adoptBatch(batch: RecordBatch, schema: Schema): RecordBatch {
-  return withSchema(batch, schema, (dictionary, type) => {
-    let adopted = adoptedDictionaries.get(dictionary);
-    if (adopted === undefined) {
-      adopted = new Vector(dictionary.data.map((data) => adoptData(data, type)));
-      adoptedDictionaries.set(dictionary, adopted);
-    }
-    return adopted;
-  });
+  return withSchema(batch, schema, adoptDictionary);
+}
+
+function adoptDictionary(dictionary: Vector, type: DataType): Vector {
+  if (!adoptedDictionaries.has(dictionary))
+    adoptedDictionaries.set(
+      dictionary,
+      new Vector(dictionary.data.map((data) => retype(data, type, adoptDictionary))),
+    );
+  return adoptedDictionaries.get(dictionary)!;
 }
 
 type DictionaryMapping = (dictionary: Vector, type: DataType) => Vector;
@@ -49,14 +51,6 @@ function withSchema(batch: RecordBatch, schema: Schema, mapping: DictionaryMappi
 /** The column under a type that its values fit, over the same buffers. */
 export function retypeData(data: Data, type: DataType): Data {
   return retype(data, type, (dictionary) => dictionary);
-}
-
-function adoptData(data: Data, type: DataType): Data {
-  return retype(
-    data,
-    type,
-    (dictionary, inner) => new Vector(dictionary.data.map((d) => adoptData(d, inner))),
-  );
 }
 
 function retype(data: Data, type: DataType, mapping: DictionaryMapping): Data {

@@ -4,6 +4,7 @@
  */
 import type { Data, Vector } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
+import { memoize } from "./memoize.ts";
 import { pushRange, type RowRange } from "./ranges.ts";
 import { dictionaryIdentities, type Identity } from "./value-identity.ts";
 
@@ -96,15 +97,8 @@ export class UsedValues {
   }
 }
 
-const indicesOfDictionary = new WeakMap<Vector, ReadonlyMap<Identity, number>>();
-
-/** @param dictionary has each value once */
-function indicesOf(dictionary: Vector): ReadonlyMap<Identity, number> {
-  let indices = indicesOfDictionary.get(dictionary);
-  if (indices === undefined) {
-    const identityAt = dictionaryIdentities(dictionary);
-    indices = new Map(Array.from({ length: dictionary.length }, (_, index) => [identityAt(index), index]));
-    indicesOfDictionary.set(dictionary, indices);
-  }
-  return indices;
-}
+/** For a dictionary that has each value once. */
+const indicesOf = memoize((dictionary: Vector): ReadonlyMap<Identity, number> => {
+  const identityAt = dictionaryIdentities(dictionary);
+  return new Map(Array.from({ length: dictionary.length }, (_, index) => [identityAt(index), index]));
+});

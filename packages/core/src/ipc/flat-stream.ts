@@ -17,13 +17,13 @@ import { ROWS_MAX } from "./verify-stream.ts";
 const EMPTY = new Uint8Array(0);
 
 /**
- * The stream of the batches that have rows, followed by `spare` zero bytes.
+ * The stream of the batches that have rows.
  *
  * @returns undefined if apache-arrow has to write one of the batches, or if none has rows
  */
 export function writeFlatStream(
   batches: readonly RecordBatch[],
-  spare: number,
+
   allocate?: (bytes: number) => Uint8Array,
 ): Uint8Array | undefined {
   const schema = batches[0]?.schema;
@@ -40,7 +40,7 @@ export function writeFlatStream(
     bytes += flat.metadata.bytes + part.bytes;
   }
   if (parts.length === 0) return undefined;
-  const stream = allocate?.(bytes + spare) ?? new Uint8Array(bytes + spare);
+  const stream = allocate?.(bytes) ?? new Uint8Array(bytes);
   const view = new DataView(stream.buffer);
   stream.set(flat.message);
   let at = flat.message.length;

@@ -32,20 +32,19 @@ const TRAILER_BYTES = 16;
  * @internal
  */
 export function encodeBatches(batches: readonly RecordBatch[]): Uint8Array {
-  const flat = writeFlatStream(batches, TRAILER_BYTES);
-  return flat === undefined ? seal(writeAnyStream(batches)) : sealInPlace(flat);
+  return sealInPlace(encodeStream(batches, (bytes) => new Uint8Array(bytes + TRAILER_BYTES)));
 }
 
 /**
  * Like `encodeBatches` without the trailer, for `decodeStream`.
  *
- * @param allocate returns a zeroed array that spans its own buffer
+ * @param allocate returns a zeroed array of at least that size, which spans its own buffer
  */
 export function encodeStream(
   batches: readonly RecordBatch[],
   allocate: (bytes: number) => Uint8Array,
 ): Uint8Array {
-  const flat = writeFlatStream(batches, 0, allocate);
+  const flat = writeFlatStream(batches, allocate);
   if (flat !== undefined) return flat;
   const written = writeAnyStream(batches);
   const stream = allocate(written.length);
@@ -112,12 +111,6 @@ export function decodeStream(stream: Uint8Array): RecordBatch[] {
   const batches = readBatchesOf(stream);
   if (batches.length > 0) rememberStream(stream, batches);
   return batches;
-}
-
-function seal(stream: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(stream.length + TRAILER_BYTES);
-  bytes.set(stream);
-  return sealInPlace(bytes);
 }
 
 /** @param bytes the stream, and room for the trailer */

@@ -6,6 +6,7 @@
 import { type Data, type DataType, Type } from "apache-arrow";
 import { joinBytes } from "../arrow/build-column.ts";
 import { bytesAt } from "../arrow/read-column.ts";
+import { shortText } from "../arrow/short-text.ts";
 import type { ValueCodec } from "./value-codec.ts";
 
 const encoder = new TextEncoder();
@@ -27,29 +28,16 @@ export function bytesCodec(type: DataType): ValueCodec {
       )[];
       return joinBytes(type, pieces, isText);
     },
-    read: isText ? (column, row) => textAt(column, row) ?? decoder.decode(bytesAt(column, row)) : bytesAt,
+    read: isText ? textAt : bytesAt,
     // U+FFFD may stand for bytes that are not UTF-8.
     isExact: (value) => typeof value !== "string" || !value.includes("\ufffd"),
   };
 }
 
-/** Up to this length a loop over the bytes is faster than the platform's decoder. */
-const SHORT_TEXT_MAX = 24;
-/** A reusable array for each length, for the character codes of the string being read. */
-const CODES = Array.from({ length: SHORT_TEXT_MAX + 1 }, (_, length) => Array.from({ length }, () => 0));
-
-/** Decodes a short ASCII string; undefined for any other string. */
-function textAt({ values, valueOffsets }: Data, row: number): string | undefined {
-  const from = Number(valueOffsets[row]);
-  const to = Number(valueOffsets[row + 1]);
-  const codes = CODES[to - from];
-  if (codes === undefined) return undefined;
-  for (let i = 0; i < codes.length; i++) {
-    const code = values[from + i];
-    if (code > 0x7f) return undefined;
-    codes[i] = code;
-  }
-  return String.fromCharCode.apply(null, codes);
+function textAt(column: Data, row: number): string {
+  const from = Number(column.valueOffsets[row]);
+  const length = Number(column.valueOffsets[row + 1]) - from;
+  return shortText(column.values, from, length, 128) ?? decoder.decode(bytesAt(column, row));
 }
 
 /** Up to this length a loop over the characters is faster than the platform's encoder. */

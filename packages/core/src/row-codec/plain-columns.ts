@@ -3,20 +3,15 @@
  */
 import { type Data, DataType, type Schema, TimeUnit } from "apache-arrow";
 import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { memoize } from "../arrow/memoize.ts";
+import { utf8 } from "./bytes-codec.ts";
 import { columnCodec } from "./column-codec.ts";
 import type { StoredRow } from "./stored-rows.ts";
 import type { ColumnCodec } from "./value-codec.ts";
 
-const codecsOfSchema = new WeakMap<Schema, readonly ColumnCodec[]>();
-
-export function codecsOf(schema: Schema): readonly ColumnCodec[] {
-  let codecs = codecsOfSchema.get(schema);
-  if (codecs === undefined) {
-    codecs = schema.fields.map((field) => columnCodec(field));
-    codecsOfSchema.set(schema, codecs);
-  }
-  return codecs;
-}
+export const codecsOf: (schema: Schema) => readonly ColumnCodec[] = memoize(({ fields }) =>
+  fields.map((field) => columnCodec(field)),
+);
 
 /** New columns that hold the rows. */
 export function columnsOf(schema: Schema, rows: readonly StoredRow[]): Data[] {
@@ -29,15 +24,11 @@ export function columnsOf(schema: Schema, rows: readonly StoredRow[]): Data[] {
 /** The key of a plain value: the one that `keyReader` reads once the value is stored in its column. */
 export type PlainKeyReader = (value: unknown) => KeyValue | null;
 
-const keyReadersOfSchema = new WeakMap<Schema, PlainKeyReader[]>();
+const keyReadersOf = memoize((_: Schema): PlainKeyReader[] => []);
 
 /** @param column the position of the key column */
 export function plainKeyReader(schema: Schema, column: number): PlainKeyReader {
-  let readers = keyReadersOfSchema.get(schema);
-  if (readers === undefined) {
-    readers = [];
-    keyReadersOfSchema.set(schema, readers);
-  }
+  const readers = keyReadersOf(schema);
   readers[column] ??= makeKeyReader(schema, column);
   return readers[column];
 }
@@ -62,13 +53,11 @@ function quickKeyReader(type: DataType): ((value: unknown) => KeyValue) | undefi
   return undefined;
 }
 
-const encoder = new TextEncoder();
-
 /** An ASCII string is its own key. */
 function textKey(text: string): string {
   for (let i = 0; i < text.length; i++) {
     if (text.charCodeAt(i) > 127) {
-      const bytes = encoder.encode(text);
+      const bytes = utf8(text);
       return bytesKey(bytes, 0, bytes.length);
     }
   }

@@ -4,6 +4,7 @@
  */
 
 import { type Data, DataType, type Schema } from "apache-arrow";
+import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 import { codecsOf } from "./plain-columns.ts";
 import { compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
@@ -108,14 +109,4 @@ function hasArrayValues(type: DataType): boolean {
   return isBytes || DataType.isDecimal(type) || DataType.isInterval(type);
 }
 
-const formats = new WeakMap<Schema, RowFormat>();
-
-/** The format of a schema. It is cached. */
-export function formatOf(schema: Schema): RowFormat {
-  let format = formats.get(schema);
-  if (format === undefined) {
-    format = new RowFormat(schema);
-    formats.set(schema, format);
-  }
-  return format;
-}
+export const formatOf: (schema: Schema) => RowFormat = memoize((schema) => new RowFormat(schema));

@@ -2,6 +2,7 @@
 
 import { DataType, type Field, type RecordBatch, Schema } from "apache-arrow";
 import { isKeyType, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 import { refuseUnknownOptions, warnOfUnknownOptions } from "../unknown-options.ts";
 import { type Columns, type ColumnType, describeColumn, toStored, type ValueOf } from "./column-types.ts";
@@ -139,7 +140,7 @@ export class RowType<
   readonly #hasConversions: boolean;
   readonly #positions: readonly number[];
   readonly #keyReaders: readonly PlainKeyReader[];
-  readonly #bindings = new WeakMap<Schema, RowBinding>();
+  readonly #bindingOf = memoize((schema: Schema) => new RowBinding(this.format, this.columnTypes, schema));
   #lastBinding: RowBinding;
 
   /** @internal */
@@ -236,14 +237,8 @@ export class RowType<
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of the schema cannot be read as this row type
    */
   bind(schema: Schema): RowBinding {
-    if (this.#lastBinding.schema === schema) return this.#lastBinding;
-    let binding = this.#bindings.get(schema);
-    if (binding === undefined) {
-      binding = new RowBinding(this.format, this.columnTypes, schema);
-      this.#bindings.set(schema, binding);
-    }
-    this.#lastBinding = binding;
-    return binding;
+    if (this.#lastBinding.schema !== schema) this.#lastBinding = this.#bindingOf(schema);
+    return this.#lastBinding;
   }
 
   /**

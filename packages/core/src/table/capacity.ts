@@ -19,6 +19,7 @@ import {
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { indexCapacity } from "../arrow/index-types.ts";
 import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
+import { memoize } from "../arrow/memoize.ts";
 
 /** The amount used in each size-limited part of a schema. */
 export type SizeBounds = readonly number[];
@@ -30,15 +31,7 @@ interface LimitedPart {
   readonly dictionaryId: number | undefined;
 }
 
-const partsOfSchema = new WeakMap<Schema, readonly LimitedPart[]>();
-
-function partsOf(schema: Schema): readonly LimitedPart[] {
-  const known = partsOfSchema.get(schema);
-  if (known !== undefined) return known;
-  const parts = schema.fields.flatMap((field) => partsOfType(field.type));
-  partsOfSchema.set(schema, parts);
-  return parts;
-}
+const partsOf = memoize(({ fields }: Schema) => fields.flatMap(({ type }) => partsOfType(type)));
 
 function partsOfType(type: DataType): LimitedPart[] {
   const inner = type.typeId === Type.Dictionary ? [(type as Dictionary).dictionary] : childTypes(type);

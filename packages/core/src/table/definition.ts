@@ -1,4 +1,6 @@
 /** The definition of a declared table. Its columns are those of the table's schema. */
+
+import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 
 export interface IndexDefinition {
@@ -18,19 +20,13 @@ export interface TableDefinition {
 }
 
 const FORMAT = 1;
-const texts = new WeakMap<TableDefinition, string>();
 
 /** The definition as text, for storages, logs and backups. Equal definitions give equal text. @internal */
-export function encodeDefinition(definition: TableDefinition): string {
-  let text = texts.get(definition);
-  if (text === undefined) {
-    const { key, retiredColumns, retiredIndexes } = definition;
-    const indexes = definition.indexes.map(({ name, on, unique }) => ({ name, on, unique }));
-    text = JSON.stringify({ format: FORMAT, key, indexes, retiredColumns, retiredIndexes });
-    texts.set(definition, text);
-  }
-  return text;
-}
+export const encodeDefinition: (definition: TableDefinition) => string = memoize((definition) => {
+  const { key, retiredColumns, retiredIndexes } = definition;
+  const indexes = definition.indexes.map(({ name, on, unique }) => ({ name, on, unique }));
+  return JSON.stringify({ format: FORMAT, key, indexes, retiredColumns, retiredIndexes });
+});
 
 /**
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`; `KHONSU_STORAGE_FORMAT` for a definition from a newer release

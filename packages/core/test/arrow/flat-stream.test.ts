@@ -83,7 +83,7 @@ test.each(flatCases)("$name is written and read by the fast path", ({ make }) =>
   const type = make();
   for (const rows of [1, 2, 7, 8, 9, 64, 100]) {
     const batch = batchOfColumns([buildData(type, randomModels(type, rows, random), random)]);
-    const stream = writeFlatStream([batch], 0);
+    const stream = writeFlatStream([batch]);
     if (stream === undefined) expect.fail("it was left to apache-arrow");
     expect(tableFromIPC(stream).batches.flatMap(tuplesOf)).toEqual(tuplesOf(batch));
     decodeBatches(sealed(stream));
@@ -115,7 +115,7 @@ test.each(wholeBytes)("without nulls, $name encodes to the same bytes as with ap
     const models = Array.from({ length: rows }, () => nonNull(type, random));
     const batch = batchOfColumns([buildData(type, models, random)]);
     const theirs = RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
-    expect(Buffer.compare(writeFlatStream([batch], 0)!, theirs)).toBe(0);
+    expect(Buffer.compare(writeFlatStream([batch])!, theirs)).toBe(0);
   }
 });
 
@@ -123,7 +123,7 @@ test("a slice of text encodes to the same bytes as with apache-arrow", () => {
   const { data } = vectorFromArray(["a", "bc", "", "def", "g"], new Utf8());
   const batch = batchOfColumns([...data]).slice(1, 4);
   const theirs = RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
-  expect(Buffer.compare(writeFlatStream([batch], 0)!, theirs)).toBe(0);
+  expect(Buffer.compare(writeFlatStream([batch])!, theirs)).toBe(0);
 });
 
 test("apache-arrow reads the same rows for any columns, nulls, slices and batch counts", () => {
@@ -188,7 +188,7 @@ describe("modified bytes with a recomputed checksum", () => {
         seeds,
         fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 }),
         (seed, changes) => {
-          const stream = writeFlatStream(batchesOf(new Random(seed), [3, 2]).map(batchForIpc), 0);
+          const stream = writeFlatStream(batchesOf(new Random(seed), [3, 2]).map(batchForIpc));
           if (stream === undefined) return;
           decodeBatches(sealed(stream));
           for (const [at, value] of changes) stream[at % stream.length] = value;
@@ -204,7 +204,7 @@ describe("modified bytes with a recomputed checksum", () => {
   });
 
   test("that are truncated or have trailing bytes are not read by the fast path", () => {
-    const stream = writeFlatStream(batchesOf(new Random(9), [4]).map(batchForIpc), 0)!;
+    const stream = writeFlatStream(batchesOf(new Random(9), [4]).map(batchForIpc))!;
     decodeBatches(sealed(stream));
     expect(readFlatStream(stream)).toBeDefined();
     for (let length = 0; length < stream.length; length++)

@@ -23,7 +23,7 @@ export function schemaFrom(bytes: Uint8Array): Schema {
 
 export function batchBytes(batch: RecordBatch): Uint8Array {
   const isSmall = batch.data.byteLength <= SMALL_BYTES_MAX;
-  const flat = isSmall ? writeFlatStream([batch], 0) : undefined;
+  const flat = isSmall ? writeFlatStream([batch]) : undefined;
   return flat ?? RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
 }
 

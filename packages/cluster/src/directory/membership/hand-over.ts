@@ -1,18 +1,11 @@
-/**
- * Prepares a planned stop: transfers the leadership of every group to another replica, so that no group has
- * to detect a lost leader.
- */
-import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../../ports/consensus.ts";
 import { pause } from "../../time/pause.ts";
+import type { MemberContext } from "../directory.ts";
 
-export interface HandOverOptions {
-  readonly self: number;
-  readonly runtime: Runtime;
+export interface HandOverOptions extends MemberContext {
   /** The groups with a replica on this node. */
   readonly groups: () => readonly number[];
   readonly consensusOf: (group: number) => Consensus | undefined;
-  readonly isClosed: () => boolean;
 }
 
 /** The number of rounds that look for groups to transfer, and the pause between two rounds. */

@@ -1,24 +1,15 @@
-/**
- * A restarted node polls other nodes until one returns the state of the directory. Until then it cannot place
- * keys.
- */
-import type { Runtime } from "@khonsu/core";
 import { jittered, pause } from "../../time/pause.ts";
-import type { CallNode, Directory } from "../directory.ts";
+import type { Directory, MemberContext } from "../directory.ts";
 
 /** The average time between two rounds, in milliseconds. */
 const ROUND_MS = 200;
 
-export interface InitialStateOptions {
-  readonly self: number;
+export interface InitialStateOptions extends Omit<MemberContext, "directory"> {
   /** Nodes that may know the state. Duplicates and this node itself do no harm. */
   readonly nodes: readonly number[];
   /** Responses about another cluster are ignored. */
   readonly clusterId: string;
   readonly directory: Pick<Directory, "learn" | "state">;
-  readonly runtime: Runtime;
-  readonly call: CallNode;
-  readonly isClosed: () => boolean;
 }
 
 /** Resolves once the directory has a state or the node is closed. */

@@ -4,17 +4,13 @@
  * depends on it.
  */
 
-import type { Runtime } from "@khonsu/core";
 import { BackgroundTimer } from "../../time/background-timer.ts";
-import type { CallNode, Directory } from "../directory.ts";
+import type { Directory, MemberContext } from "../directory.ts";
 import { GroupAccess } from "../rebalance/group-access.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "../state.ts";
 
-export interface LeaderSurveyOptions {
-  readonly self: number;
+export interface LeaderSurveyOptions extends Pick<MemberContext, "self" | "runtime" | "call"> {
   readonly directory: Pick<Directory, "state">;
-  readonly runtime: Runtime;
-  readonly call: CallNode;
 }
 
 /** How long the survey continues after it was last used, and the time between two rounds, in milliseconds. */

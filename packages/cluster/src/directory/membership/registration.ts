@@ -1,20 +1,15 @@
-/**
- * How a new node enters a cluster (PL-8). Bootstrap members wait until all of them are running and have empty
- * disks. The one with the lowest number then creates and stores the bootstrap state, and the others fetch it.
- * Any other node asks an existing cluster to admit it, as does a bootstrap member whose disk was wiped.
- */
-import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../../errors.ts";
 import { jittered, pause } from "../../time/pause.ts";
 import type { Admission } from "../command.ts";
-import { type CallNode, toError } from "../directory.ts";
+import type { MemberContext } from "../directory.ts";
+import { toError } from "../directory.ts";
 import type { ClusterLayout } from "../layout.ts";
 import type { DirectoryResponse } from "../request.ts";
 import type { DirectoryState } from "../state.ts";
 import { bootstrapState, FIRST_INCARNATION } from "./bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./node-record.ts";
 
-export interface RegistrationOptions {
+export interface RegistrationOptions extends Omit<MemberContext, "self" | "directory"> {
   readonly self: Admission;
   /**
    * All bootstrap members including this node; the list must be the same on each. Undefined if the node joins
@@ -25,11 +20,8 @@ export interface RegistrationOptions {
   readonly seeds: readonly number[];
   readonly layout: ClusterLayout;
   readonly record: NodeRecordKeeper;
-  readonly runtime: Runtime;
-  readonly call: CallNode;
   /** Generates a unique cluster id. */
   readonly drawId: () => string;
-  readonly isClosed: () => boolean;
 }
 
 type Greeting = Extract<DirectoryResponse, { kind: "greeting" }>;

@@ -5,11 +5,10 @@
  * applies (PL-6).
  */
 
-import type { Runtime } from "@khonsu/core";
 import { BackgroundTimer } from "../../time/background-timer.ts";
 import { jittered } from "../../time/pause.ts";
 import type { DirectoryCommand } from "../command.ts";
-import type { CallNode, Directory } from "../directory.ts";
+import type { MemberContext } from "../directory.ts";
 import {
   type DirectoryState,
   type GroupRecord,
@@ -23,11 +22,7 @@ import { nextStep } from "./next-step.ts";
 import { plannedMoves } from "./plan-moves.ts";
 import { targetNodes } from "./target.ts";
 
-export interface MoverOptions {
-  readonly directory: Directory;
-  readonly runtime: Runtime;
-  /** Calls any node, including this one. */
-  readonly call: CallNode;
+export interface MoverOptions extends MemberContext {
   /** The maximum number of groups that change at a time. Default 4. */
   readonly movesMax?: number | undefined;
   /** The time between two rounds, in milliseconds. Default 100. */

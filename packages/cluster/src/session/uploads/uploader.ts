@@ -199,8 +199,7 @@ export class Uploader {
   }
 
   #owner(): number {
-    const { placement } = this.#host.shards;
-    return (placement.keys ?? placement).shardOf(this.#key);
+    return this.#host.shards.placement.shardOf(this.#key);
   }
 
   /** UP-8: until a shard has a piece, the upload follows its key out of a shard that was merged. */
