@@ -189,13 +189,55 @@ const mutants: readonly Mutant[] = [
     search: "version.value?.expireEarlier();",
     replace: "",
   },
+  {
+    name: "tx-55-in-place-while-prepared",
+    description: "A version changes in place although a late decision may precede its commits.",
+    file: shard("versions.ts"),
+    search: "isFinal && this.freesChunks",
+    replace: "this.freesChunks",
+  },
+  {
+    name: "tx-55-in-place-while-captured",
+    description: "A version changes in place while a checkpoint reads it.",
+    file: shard("versions.ts"),
+    search: " && this.#captures.size === 0",
+    replace: "",
+  },
+  {
+    name: "tx-55-log-never-expires",
+    description: "The undo log keeps the records of a version's purged commits.",
+    file: shard("table-version.ts"),
+    search: "this.#firstRows.expireEarlier(this.start++);",
+    replace: "this.start++;",
+  },
+  {
+    name: "tx-55-view-of-next-commit",
+    description: "A view has the rows of the commit after its own.",
+    file: "packages/core/src/engine/revision.ts",
+    search: "record.stamp.timestamp > this.#stamp) records",
+    replace: "record.stamp.timestamp > this.#stamp + 1) records",
+  },
+  {
+    name: "tx-55-purged-early",
+    description: "A commit is purged once the GC threshold has reached it, and not its successor.",
+    file: shard("superseded.ts"),
+    search: "firstTimestampOf(version, 1)",
+    replace: "firstTimestampOf(version)",
+  },
+  {
+    name: "tx-55-commits-not-continued",
+    description: "A checkpoint stores each commit of a version as a whole table.",
+    file: shard("chunk-list.ts"),
+    search: "(at.#held?.hash ?? -1) === hash",
+    replace: "hash === -1",
+  },
 ];
 
 export const rowsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(10, {
     root: "cluster",
-    args: "src/shard/rows.test.ts src/shard/records.test.ts src/shard/chunk-list.test.ts src/shard/tables test/released-logs",
+    args: "src/shard/rows.test.ts src/shard/records.test.ts src/shard/chunk-list.test.ts src/shard/table-version src/shard/tables test/released-logs",
   }),
   mutants,
 };

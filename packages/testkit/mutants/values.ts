@@ -13,8 +13,8 @@ const mutants: readonly Mutant[] = [
     description:
       "Prepared rows are applied with the feature version of earlier releases, and can overflow a dictionary.",
     file: cluster("shard/state-machine.ts"),
-    search: "      return this.versions.change(key, timestamp, changes, { version: this.#featureVersion });",
-    replace: "      return this.versions.change(key, timestamp, changes, { version: 2, isVote: true });",
+    search: "this.versions.change(key, timestamp, changes, { version: this.#featureVersion }, isFinal);",
+    replace: "this.versions.change(key, timestamp, changes, { version: 2, isVote: true }, isFinal);",
   },
   {
     name: "tx-40-dictionary-refuses",

@@ -4,6 +4,7 @@ import { violated } from "../errors.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
 import type { ShardValue } from "../shard/shard-value.ts";
 import { countWith, readTableChunk } from "../shard/table-chunks.ts";
+import { previousOf } from "../shard/table-version.ts";
 
 /** The default size of a piece: a quarter of the smallest `limits.messageBytes`. */
 export const PIECE_BYTES = 256 * 1024;
@@ -85,10 +86,11 @@ export function assertWithin({ fragment, versions }: Piece, bytesMax: number): v
 
 /** @param hasBase whether the version before this one was sent, if it is still here */
 function* toParts(
-  { key, older, timestamp, value }: Version<ShardValue>,
+  version: Version<ShardValue>,
   hasBase: boolean,
   bytesMax: number,
 ): Generator<ReceivedVersion, void> {
+  const [{ key, timestamp, value }, older] = [version, previousOf(version)];
   if (value === undefined) {
     yield { key, timestamp, chunksBefore: 0, chunks: undefined };
     return;

@@ -3,8 +3,9 @@
  * meanwhile are recorded here, so that they are skipped. Nothing may be purged until the caller has finished
  * or closed the iteration.
  */
-import { type CommitTimestamp, Version, type VersionChain } from "@khonsu/core/isolation";
+import type { CommitTimestamp, Version, VersionChain } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
+import { commitsOf, firstTimestampOf } from "./table-version.ts";
 
 export class Capture implements IterableIterator<Version<ShardValue>> {
   readonly #threshold: CommitTimestamp;
@@ -45,7 +46,6 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
   next(): IteratorResult<Version<ShardValue>, void> {
     const step = this.#versions.next();
     if (step.done) this.#onEnd(this);
-    else if (this.#former.has(step.value)) return { done: false, value: this.#asBefore(step.value) };
     return step;
   }
 
@@ -59,14 +59,6 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
     return this;
   }
 
-  #asBefore(version: Version<ShardValue>): Version<ShardValue> {
-    const { chain, newer, older, overwrittenAt, timestamp } = version;
-    return Object.assign(new Version(chain, timestamp, this.#former.get(version), older), {
-      newer,
-      overwrittenAt,
-    });
-  }
-
   /** The versions that reads at or above the GC threshold can see. */
   *#retained(chains: Iterable<VersionChain<ShardValue>>): Generator<Version<ShardValue>, void> {
     const later = this.#later;
@@ -76,7 +68,8 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
       if (newest === undefined) continue;
       let at: Version<ShardValue> | undefined = this.#oldestVisible(newest);
       // A version may have been added between older ones.
-      for (; at !== undefined; at = at.newer) if (!later.has(at)) yield at;
+      for (; at !== undefined; at = at.newer)
+        if (!later.has(at)) yield* commitsOf(at, this.#threshold, this.#former.get(at));
     }
   }
 
@@ -86,7 +79,8 @@ export class Capture implements IterableIterator<Version<ShardValue>> {
    */
   #oldestVisible(newest: Version<ShardValue>): Version<ShardValue> | undefined {
     let version = newest;
-    const isPassed = (each: Version<ShardValue>) => each.timestamp > this.#threshold || this.#later.has(each);
+    const isPassed = (each: Version<ShardValue>) =>
+      firstTimestampOf(each) > this.#threshold || this.#later.has(each);
     while (isPassed(version) && version.older !== undefined) version = version.older;
     return version.value === undefined && version.timestamp <= this.#threshold ? version.newer : version;
   }

@@ -5,13 +5,13 @@
  * resume from any timestamp at or above the GC threshold, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import { columnsOfKey, plainKeyName } from "@khonsu/core/tables";
-import { hasDictionaries } from "@khonsu/core/values";
+import { forEarlierClient } from "./legacy/earlier-watches.ts";
 import type { EpochRefusal } from "./read.ts";
 import { inArrow, type RowsChange } from "./rows-change.ts";
 import type { ShardValue } from "./shard-value.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 import { readTableChunk } from "./table-chunks.ts";
+import { previousOf } from "./table-version.ts";
 import { byCodeUnits, TABLES_VERSION } from "./transaction.ts";
 
 export interface ChangedKey {
@@ -93,7 +93,8 @@ export function changesAfter(
 }
 
 /** The whole table is reported once, and afterwards only its changed rows. */
-function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTimestamp): ChangedKey {
+function describe(version: Version<ShardValue>, toldFrom: CommitTimestamp): ChangedKey {
+  const [{ key, value }, older] = [version, previousOf(version)];
   const rows = value?.changes()?.map(inArrow);
   if (rows === undefined) return { key, value, rows: appendedRows(older?.value, value) };
   // The watch has not seen the version of an `ensure`, but may have seen the one that it repeats.
@@ -101,14 +102,6 @@ function describe({ key, older, value }: Version<ShardValue>, toldFrom: CommitTi
   while (told?.older !== undefined && told.older.value === told.value) told = told.older;
   const isReported = told !== undefined && told.timestamp > toldFrom && told.value?.isByRow === true;
   return { key, value: isReported ? undefined : value, rows };
-}
-
-/** Earlier releases find rows by one column only, and cannot widen a dictionary when they apply a change. */
-function forEarlierClient(change: ChangedKey, value: ShardValue | undefined): ChangedKey {
-  if (change.rows === undefined || value === undefined) return change;
-  if (columnsOfKey(value.keyColumn!).length > 1) return { key: change.key, value };
-  const rows = change.rows.map((each) => ({ ...each, keyColumn: plainKeyName(each.keyColumn) }));
-  return hasDictionaries(value.decode().schema) ? { ...change, rows, value } : { ...change, rows };
 }
 
 /**

@@ -47,7 +47,10 @@ test("the chunks of purged versions are freed, and their parts keep the hash and
   const [log, unpurged] = [changedLog(), changedLog()];
   purge(log, 3);
   unpurged.apply(decodeCommand(log.entries.at(-1)!));
-  expect([log.value.chunks().length, unpurged.value.chunks().length]).toEqual([3 + 4, 41]);
+  const chunksOf = ({ machine }: TableLog) =>
+    machine.versions.at("table", 2 as CommitTimestamp)?.value?.chunks().length;
+  expect([chunksOf(log), chunksOf(unpurged)]).toEqual([undefined, 2]);
+  expect([log.value.chunks().length, log.value.chunkCount]).toEqual([3 + 1, 41]);
   const other = restored(log.machine);
   const { chunkCount, hash } = unpurged.value;
   for (const machine of [log.machine, other]) {
@@ -167,8 +170,11 @@ test.each([NULLABILITY_VERSION, HELD_ROWS_VERSION])(
     const from = (log.machine.clock - 3) as CommitTimestamp;
     const everything = { low: "", high: undefined, isHighIncluded: false };
     const changes = changesAfter(log.machine, from, everything, undefined, from, true);
+    const kept = () =>
+      log.machine.versions.retained().map(({ value }) => [value!.hasHeldRows, value!.changes()?.length]);
+    const before = kept();
     expect(new WatchedTables().follow("commits" in changes ? changes.commits : [])).toHaveLength(3);
-    expect(log.machine.versions.retained().some(({ value }) => value!.hasHeldRows)).toBe(false);
+    expect(kept()).toEqual(before);
     expect(sizesAt(restored(log.machine), 2)).toBe(sizesAt(log.machine, 2));
   },
 );

@@ -6,7 +6,7 @@
  */
 import type { Rows } from "@khonsu/core/values";
 import type { WholeTable } from "../gen/shard/chunk.ts";
-import { SharedBytes } from "./shared-bytes.ts";
+import { type PackedBytes, SharedBytes } from "./shared-bytes.ts";
 import { tableChunk } from "./table-chunks.ts";
 import { partsBySize } from "./tables/table-parts.ts";
 
@@ -14,6 +14,8 @@ import { partsBySize } from "./tables/table-parts.ts";
 export interface HeldRows extends Pick<WholeTable, "keyColumn" | "hash" | "definition"> {
   readonly rows: Rows;
 }
+
+const NO_BYTES = new Uint8Array(0);
 
 /** Its own bytes are the last chunk. */
 export class ChunkList extends SharedBytes {
@@ -27,6 +29,13 @@ export class ChunkList extends SharedBytes {
     super(last, isChange, before);
     this.count = count;
     this.#rest = before;
+  }
+
+  /** A list of nothing but the rows that stand for this many chunks. */
+  static holding(held: HeldRows, count: number): ChunkList {
+    const list = new ChunkList(undefined, NO_BYTES, count);
+    list.#rest = held;
+    return list;
   }
 
   get before(): ChunkList | undefined {
@@ -59,6 +68,16 @@ export class ChunkList extends SharedBytes {
     this.freeBytes();
   }
 
+  /**
+   * Packs the changes that follow `older`, and lets them follow `held` instead, which stands for the same
+   * chunks. Other lists that continue `older` stay as they are.
+   */
+  detach(older: ChunkList, held: HeldRows, packed: PackedBytes): void {
+    const lists = this.#listsSince(older)!;
+    for (const list of lists) list.packInto(packed);
+    lists[0]!.#rest = ChunkList.holding(held, older.count);
+  }
+
   /** The chunks after this many, which must not have been replaced. */
   after(count: number): Uint8Array[] {
     const chunks: Uint8Array[] = [];
@@ -67,22 +86,29 @@ export class ChunkList extends SharedBytes {
     return chunks.reverse();
   }
 
-  /** The chunks that follow those of `older`; undefined if this list does not continue it. */
-  since(older: ChunkList): Uint8Array[] | undefined {
-    return this.#listsSince(older)?.map(({ last }) => last!);
+  /**
+   * The chunks that follow those of `older`; undefined if this list does not continue it.
+   *
+   * @param hash of `older`, by which rows that stand for it are recognized
+   */
+  since(older: ChunkList, hash: number): Uint8Array[] | undefined {
+    return this.#listsSince(older, hash)?.map(({ last }) => last!);
   }
 
   /** The size of the result of `since`. */
-  bytesSince(older: ChunkList): number | undefined {
-    return this.#listsSince(older)?.reduce((sum, list) => sum + list.length, 0);
+  bytesSince(older: ChunkList, hash: number): number | undefined {
+    return this.#listsSince(older, hash)?.reduce((sum, list) => sum + list.length, 0);
   }
 
-  #listsSince(older: ChunkList): ChunkList[] | undefined {
+  #listsSince(older: ChunkList, hash?: number): ChunkList[] | undefined {
     const lists: ChunkList[] = [];
-    let at: ChunkList | undefined = this;
     // The parts of one table have the same count.
-    for (; at !== undefined && at !== older && at.count >= older.count; at = at.before) lists.push(at);
-    return at === older ? lists.reverse() : undefined;
+    for (let at: ChunkList | undefined = this; at !== undefined && at.count >= older.count; at = at.before) {
+      if (at === older || (at.count === older.count && (at.#held?.hash ?? -1) === hash))
+        return lists.reverse();
+      lists.push(at);
+    }
+    return undefined;
   }
 
   /** All chunks in order. Rows that stand for chunks are encoded as they are consumed. */

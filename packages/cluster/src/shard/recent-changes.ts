@@ -4,6 +4,7 @@
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
+import { commitAt } from "./table-version.ts";
 
 /** The timestamps of all commits after `since`, in ascending order. */
 export interface RecentCommits {
@@ -13,6 +14,8 @@ export interface RecentCommits {
 
 export class RecentChanges {
   #versions: Version<ShardValue>[] = [];
+  /** The version of a table is in the list once for each of its commits. */
+  #timestamps: number[] = [];
   /** The position of the first version that has not been discarded. */
   #first = 0;
   /** All versions above this are here. */
@@ -28,11 +31,14 @@ export class RecentChanges {
    * order, and usually by few versions.
    */
   add(version: Version<ShardValue>): void {
-    const versions = this.#versions;
+    const [versions, timestamps, { timestamp }] = [this.#versions, this.#timestamps, version];
     let at = versions.length;
-    while (at > this.#first && versions[at - 1]!.timestamp > version.timestamp) at--;
-    if (at === versions.length) versions.push(version);
-    else versions.splice(at, 0, version);
+    for (; at > this.#first && timestamps[at - 1]! > timestamp; at--) {
+      versions[at] = versions[at - 1]!;
+      timestamps[at] = timestamps[at - 1]!;
+    }
+    versions[at] = version;
+    timestamps[at] = timestamp;
   }
 
   /** Starts collecting the migrated versions above `since`. Undefined discards the collection. */
@@ -57,19 +63,22 @@ export class RecentChanges {
     this.forget(since);
     // Both lists are nearly in order, so that sorting them takes one pass.
     const all = this.#versions.slice(this.#first).concat(versions);
-    this.#versions = all.sort((a, b) => a.timestamp - b.timestamp);
+    const timestamps = this.#timestamps.slice(this.#first).concat(versions.map(({ timestamp }) => timestamp));
+    const order = [...all.keys()].sort((a, b) => timestamps[a]! - timestamps[b]!);
+    this.#versions = order.map((at) => all[at]!);
+    this.#timestamps = order.map((at) => timestamps[at]!);
     this.#first = 0;
   }
 
   /** The versions above `timestamp`; undefined if some of them are not here. */
-  after(timestamp: CommitTimestamp): readonly Version<ShardValue>[] | undefined {
-    return timestamp < this.#since ? undefined : this.#versions.slice(this.#position(timestamp));
+  after(timestamp: CommitTimestamp): Iterable<Version<ShardValue>> | undefined {
+    if (timestamp < this.#since) return undefined;
+    const first = this.#position(timestamp);
+    return commitsAt(this.#versions.slice(first), this.#timestamps.slice(first));
   }
 
   commits(): RecentCommits {
-    const timestamps = new Float64Array(this.#versions.length - this.#first);
-    for (let i = 0; i < timestamps.length; i++) timestamps[i] = this.#versions[this.#first + i]!.timestamp;
-    return { since: this.#since, timestamps };
+    return { since: this.#since, timestamps: Float64Array.from(this.#timestamps.slice(this.#first)) };
   }
 
   /** Discards the versions up to `timestamp`, or records that they were never here. */
@@ -81,6 +90,7 @@ export class RecentChanges {
     if (timestamp > this.#since) this.#since = timestamp;
     if (2 * this.#first < this.#versions.length) return;
     this.#versions = this.#versions.slice(this.#first);
+    this.#timestamps = this.#timestamps.slice(this.#first);
     this.#first = 0;
   }
 
@@ -90,9 +100,20 @@ export class RecentChanges {
     let high = this.#versions.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#versions[middle]!.timestamp > timestamp) high = middle;
+      if (this.#timestamps[middle]! > timestamp) high = middle;
       else low = middle + 1;
     }
     return low;
+  }
+}
+
+/** It leaves out those that are purged while the caller pauses. */
+function* commitsAt(
+  versions: readonly Version<ShardValue>[],
+  timestamps: readonly number[],
+): Generator<Version<ShardValue>, void> {
+  for (const [i, timestamp] of timestamps.entries()) {
+    const commit = commitAt(versions[i]!, timestamp);
+    if (commit.timestamp === timestamp) yield commit;
   }
 }

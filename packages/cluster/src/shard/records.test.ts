@@ -164,8 +164,9 @@ test("the event of a deletion does not copy the table of its watch", () => {
   expect(copy).not.toHaveBeenCalled();
 });
 
-test("TX-53: the undo log ends at the GC threshold", () => {
+test.each([true, false])("TX-53: the undo log ends at the GC threshold; in place: %s", (isInPlace) => {
   const log = logOf();
+  if (!isInPlace) log.prepare(record([2], 0));
   const values = range(0, 5).map((count) => {
     log.commit(record([1], count));
     return log.value;

@@ -4,7 +4,7 @@
  */
 
 import { isKhonsuError } from "@khonsu/core";
-import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp, type Version } from "@khonsu/core/isolation";
 import { isSameKeyName, RowList } from "@khonsu/core/tables";
 import { encodeBatches, fromChunks, type KeyValue, toBatch } from "@khonsu/core/values";
 import { chunksAfterCompaction } from "./legacy/compaction.ts";
@@ -13,6 +13,7 @@ import { wrapRowErrors } from "./row-error.ts";
 import { changedRows, keysOfChange, listOf, type RowsChange } from "./rows-change.ts";
 import type { ShardValue } from "./shard-value.ts";
 import { readTableChunk } from "./table-chunks.ts";
+import { earlierCommitsOf, earlierOf, isByRow, previousOf } from "./table-version.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
 import {
   APPENDED_KEYS_VERSION,
@@ -53,7 +54,8 @@ export function changedSince(
   if (newest === undefined || newest.timestamp <= since) return never;
   if (!isSameKeyName(newest.value?.keyColumn, keyColumn)) return () => true;
   let at: Version<ShardValue> | undefined = newest;
-  for (; at !== undefined && at.timestamp > since; at = at.older) if (!isByRow(at)) return () => true;
+  for (; at !== undefined && at.timestamp > since; at = earlierOf(at, since))
+    if (!isByRow(at)) return () => true;
   const isChanged = changedBetween(at, newest);
   return (row) => row !== null && isChanged(row);
 }
@@ -68,9 +70,14 @@ function changedBetween(
 ): (row: KeyValue) => boolean {
   const isLogged = newer.value!.writesSince(older?.value);
   if (isLogged !== undefined) return isLogged;
-  const changed: ReadonlySet<KeyValue>[] = [];
-  for (let at: typeof older = newer; at !== older; at = at!.older) changed.push(at!.value!.changedKeys()!);
-  return (row) => changed.some((keys) => keys.has(row));
+  const since = older?.timestamp ?? BEFORE_ANY;
+  const tests: ((row: KeyValue) => boolean)[] = [];
+  for (let at: typeof older = newer; at !== undefined && at.timestamp > since; ) {
+    const value = at.value!;
+    at = earlierOf(at, since);
+    tests.push(value.writesSince(at?.value) ?? ((row) => value.changedKeys()!.has(row)));
+  }
+  return (row) => tests.some((isChanged) => isChanged(row));
 }
 
 /** Whether some of the rows were changed after `since`, which is not below the GC threshold. */
@@ -96,20 +103,21 @@ export function unchangedSince(
   rows: readonly KeyValue[],
 ): CommitTimestamp {
   let at = version;
-  for (let count = 1; count < LOOKED_AT_MAX && at.older !== undefined; count++) {
-    if (!isSameKeyName(at.older.value?.keyColumn, keyColumn) || !isByRow(at)) break;
-    at = at.older;
+  for (let left = LOOKED_AT_MAX - 1; left > 0 && isByRow(at); ) {
+    const count = Math.min(left, earlierCommitsOf(at)) || 1;
+    const earlier = previousOf(at, count);
+    if (earlier === undefined || !isSameKeyName(earlier.value?.keyColumn, keyColumn)) break;
+    at = earlier;
+    left -= count;
   }
   if (at === version || !rows.some(changedBetween(at, version))) return at.timestamp;
   let last = version;
-  while (last !== at && !rows.some(changedBetween(last.older, last))) last = last.older!;
+  while (last.timestamp > at.timestamp) {
+    const previous = previousOf(last)!;
+    if (rows.some(changedBetween(previous, last))) break;
+    last = previous;
+  }
   return last.timestamp;
-}
-
-/** Whether the commit has changed single rows, and not the table as a whole. */
-export function isByRow({ older, value }: Version<ShardValue>): boolean {
-  // An `ensure` installs the same value again.
-  return value !== older?.value && value?.isByRow === true;
 }
 
 /** The keys of the rows that the commit has changed; undefined unless it `isByRow`. */
@@ -129,7 +137,7 @@ function writtenSince(
 ): (row: KeyValue | null) => boolean {
   // An append may have more rows than a set can hold.
   const written = new Set<KeyValue | null>();
-  for (let at = newest; at !== undefined && at.timestamp > since; at = at.older) {
+  for (let at = newest; at !== undefined && at.timestamp > since; at = previousOf(at)) {
     const changed = isSameKeyName(at.value?.keyColumn, keyColumn) ? keysChangedBy(at) : undefined;
     const rows = changed ?? keysAddedBy(at, keyColumn);
     if (rows === undefined) return () => true;
@@ -142,7 +150,8 @@ function writtenSince(
  * The keys of the rows that the commit has appended, or changed by `keyColumn`. Undefined if it did anything
  * else. A commit that creates the value counts as an append.
  */
-function keysAddedBy({ older, value }: Version<ShardValue>, keyColumn: string): KeyValue[] | undefined {
+function keysAddedBy(version: Version<ShardValue>, keyColumn: string): KeyValue[] | undefined {
+  const [older, value] = [previousOf(version), version.value];
   const chunks =
     older?.value === undefined
       ? value?.chunks()
@@ -186,16 +195,18 @@ export function conflictingRows(
   const since = baseline === "snapshot" ? snapshot : sinceVersion(versions, key, baseline);
   const newest = versions.newest(key);
   if (since !== undefined && (newest === undefined || newest.timestamp <= since)) return [];
-  const keys = keysOf(step.put, keyColumn).concat(keysOf(step.deleted, keyColumn));
-  const positions = keys.map((_, position) => position);
-  if (since === undefined) return positions;
+  const keys = [...keysOf(step.put, keyColumn), ...keysOf(step.deleted, keyColumn)];
+  if (since === undefined) return [...keys.keys()];
   let isChanged: (row: KeyValue | null) => boolean;
   if (step.onConflict === "ignore" && version >= APPENDED_KEYS_VERSION)
     isChanged = writtenSince(newest, keyColumn, since, new Set(keys));
   else if (step.onConflict === "ignore" && supportsTables === true)
     isChanged = firstChangedSince(newest!, keyColumn, since);
   else isChanged = changedSince(versions, key, keyColumn, since);
-  return positions.filter((position) => isChanged(keys[position]!));
+  const positions: number[] = [];
+  for (let position = 0; position < keys.length; position++)
+    if (isChanged(keys[position]!)) positions.push(position);
+  return positions;
 }
 
 /**
@@ -220,31 +231,26 @@ export function changesOf(
   dropped: readonly DroppedRows[],
   fit: (put: Uint8Array, step: RowsStep) => Uint8Array = (put) => put,
 ): RowsChange[] {
-  return steps.flatMap((step, number) => {
-    const { deleted, put } = step;
+  const changes: RowsChange[] = [];
+  for (const [number, step] of steps.entries()) {
+    let { deleted, put } = step;
     const gone = dropped.find((rows) => rows.key === key && rows.step === number)?.rows;
-    if (gone === undefined) return [{ keyColumn, put: put && fit(put, step), deleted }];
-    const putCount = put === undefined ? 0 : changedRows(put).numRows;
-    const left = put && without(put, gone);
-    const kept = {
-      keyColumn,
-      put: left && fit(left, step),
-      deleted:
-        deleted &&
-        without(
-          deleted,
-          gone.map((row) => row - putCount),
-        ),
-    };
-    return kept.put === undefined && kept.deleted === undefined ? [] : [kept];
-  });
+    if (gone !== undefined) {
+      const putCount = put === undefined ? 0 : changedRows(put).numRows;
+      put &&= without(put, gone, 0);
+      put &&= fit(put, step);
+      deleted &&= without(deleted, gone, putCount);
+      if (put !== undefined || deleted !== undefined) changes.push({ keyColumn, put, deleted });
+    } else changes.push({ keyColumn, put: put && fit(put, step), deleted });
+  }
+  return changes;
 }
 
-/** The rows without those at some positions; undefined if none is left. */
-function without(rows: Uint8Array, positions: readonly number[]): Uint8Array | undefined {
+/** The rows without those at some positions, which count from `first`; undefined if none is left. */
+function without(rows: Uint8Array, positions: readonly number[], first: number): Uint8Array | undefined {
   const batch = changedRows(rows);
   const gone = new Set(positions);
-  const kept = Array.from({ length: batch.numRows }, (_, row) => row).filter((row) => !gone.has(row));
+  const kept = Array.from({ length: batch.numRows }, (_, row) => row).filter((row) => !gone.has(first + row));
   if (kept.length === 0) return undefined;
   return encodeBatches([toBatch(fromChunks(kept.map((row) => batch.slice(row, row + 1))))]);
 }

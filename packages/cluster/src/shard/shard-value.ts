@@ -25,21 +25,18 @@ import {
   hasDictionaries,
   type KeyValue,
   keyColumnOf,
-  mergeToBatch,
   type Rows,
   rowCount,
   type StoredValue,
   toBatch,
-  xxHash32,
 } from "@khonsu/core/values";
 import { violated } from "../errors.ts";
 import { ChunkList } from "./chunk-list.ts";
 import { type OnRows, plainDefinition, withChanges, withChunks } from "./decode-chunks.ts";
-import { compactedParts, isCompactionDue } from "./legacy/compaction.ts";
-import { releasedAfterMerge, releasedAfterVote, releasedOf, withReleased } from "./legacy/released-chunks.ts";
-import type { ReleasedDictionaries } from "./legacy/released-dictionaries.ts";
+import { ReleasedValues } from "./legacy/released-values.ts";
 import { RowError, wrapRowErrors, wrapRowErrorsInSteps } from "./row-error.ts";
 import { decodeRows, keysOfChange, type Origin, partsOf, type RowsChange } from "./rows-change.ts";
+import type { PackedBytes } from "./shared-bytes.ts";
 import {
   changeChunk,
   countWith,
@@ -48,7 +45,7 @@ import {
   hashWith,
   mergeChunk,
   readTableChunk,
-  tableChunk,
+  type TableChunk,
   type ValueForm,
 } from "./table-chunks.ts";
 import { encodeFound } from "./tables/found-rows.ts";
@@ -67,14 +64,24 @@ const CACHED_BYTES_MAX = 2 ** 20;
 /** Most versions never need theirs, because the undo log answers. */
 const changedKeys = new WeakMap<ShardValue, ReadonlySet<KeyValue>>();
 
+/** What `ShardValue.restated` needs to know of a value. */
+export interface ValueState {
+  readonly rows: Rows;
+  readonly hash: number;
+  /** The number of chunks before its changes. */
+  readonly changedFrom: number;
+  chunks(): ChunkList;
+}
+
 export class ShardValue {
-  readonly #chunks: ChunkList;
+  /** A function until they are needed. */
+  #list: ChunkList | (() => ChunkList);
   /** The value before the last chunk. It is kept until this one is decoded. */
   #before: ShardValue | undefined;
   #decoded: StoredValue | undefined;
   /** The hash of the chunks in order. It is the same on every replica. */
   readonly hash: number;
-  #byteLength: number;
+  #byteLength = 0;
   readonly #form: ValueForm;
   /**
    * The chunks after this many are the row changes that produced this value from the previous version.
@@ -85,27 +92,70 @@ export class ShardValue {
   #hasDictionaries: boolean | undefined;
 
   private constructor(
+    list: ChunkList | (() => ChunkList),
+    form: ValueForm,
+    hash: number,
+    decoded?: StoredValue,
+  ) {
+    this.#list = list;
+    this.#form = form;
+    this.hash = hash;
+    this.#decoded = decoded;
+  }
+
+  /** @internal */
+  get chunkList(): ChunkList {
+    if (typeof this.#list === "function") this.#list = this.#list();
+    return this.#list;
+  }
+
+  /**
+   * `before` followed by a chunk.
+   *
+   * @internal
+   * @param decoded the rows afterwards, if they are known
+   */
+  static following(
     before: ShardValue | undefined,
     last: Uint8Array,
     decoded?: StoredValue,
-    chunk = readTableChunk(last),
-  ) {
-    this.#before = decoded === undefined ? before : undefined;
-    const chunks = before === undefined ? undefined : before.#chunks;
-    this.#chunks = new ChunkList(
-      chunks,
-      last,
-      countWith(before?.chunkCount ?? 0, chunk),
-      chunk?.kind === "change",
+    chunk: TableChunk | undefined = readTableChunk(last),
+  ): ShardValue {
+    const count = countWith(before?.chunkCount ?? 0, chunk);
+    const value = new ShardValue(
+      new ChunkList(before?.chunkList, last, count, chunk?.kind === "change"),
+      formWith(before === undefined ? undefined : before.#form, chunk),
+      hashWith(before?.hash, last, chunk),
+      decoded,
     );
-    this.#decoded = decoded;
-    this.#form = formWith(before === undefined ? undefined : before.#form, chunk);
-    this.#byteLength = this.#table()?.byteLength ?? (before?.byteLength ?? 0) + last.length;
-    this.hash = hashWith(before?.hash, last, chunk);
-    if (before === undefined) return;
-    if (chunk?.kind !== "definition") this.#hasDictionaries = before.#hasDictionaries;
+    value.#byteLength = value.table?.byteLength ?? (before?.byteLength ?? 0) + last.length;
+    if (before === undefined) return value;
+    if (decoded === undefined) value.#before = before;
+    if (chunk?.kind !== "definition") value.#hasDictionaries = before.#hasDictionaries;
     // Otherwise each version that was read would keep its own copy of the table until it is purged.
     before.#rows = undefined;
+    return value;
+  }
+
+  /** This table after other changes by its key. @internal */
+  restated({ rows, hash, changedFrom, chunks }: ValueState): ShardValue {
+    const value = new ShardValue(chunks, this.#form, hash, rows);
+    value.#byteLength = rows.byteLength;
+    value.#changedFrom = changedFrom;
+    return value;
+  }
+
+  /**
+   * Packs the changes of this table after `before`, and no longer keeps the chunks of that in memory.
+   *
+   * @internal
+   * @returns false, with nothing done, unless only rows have changed
+   */
+  detachFrom(before: ShardValue, packed: PackedBytes): boolean {
+    if (this.#form !== before.#form || this.#changedFrom !== before.chunkCount) return false;
+    const { definition, hash, keyColumn } = before;
+    this.chunkList.detach(before.chunkList, { rows: before.table!, keyColumn, hash, definition }, packed);
+    return true;
   }
 
   /**
@@ -113,7 +163,7 @@ export class ShardValue {
    * @throws RowError `KHONSU_STORAGE_CORRUPT` if they are a chunk that only a shard creates
    */
   static of(bytes: Uint8Array): ShardValue {
-    if (readTableChunk(bytes) === undefined) return new ShardValue(undefined, bytes);
+    if (readTableChunk(bytes) === undefined) return ShardValue.following(undefined, bytes);
     throw new RowError(new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot write a part of a table"));
   }
 
@@ -122,7 +172,7 @@ export class ShardValue {
     if (base !== undefined) return chunks.length === 0 ? base : base.#with(chunks, base.chunkCount);
     const [first, ...rest] = chunks;
     if (first === undefined) throw violated("TX-2", "a value has at least one chunk");
-    return new ShardValue(undefined, first).continuedBy(rest);
+    return ShardValue.following(undefined, first).continuedBy(rest);
   }
 
   /** This value with more of its own chunks, which arrive in several parts. */
@@ -138,7 +188,7 @@ export class ShardValue {
     for (const chunk of chunks) {
       const before = value;
       const read = readTableChunk(chunk);
-      value = new ShardValue(before, chunk, undefined, read);
+      value = ShardValue.following(before, chunk, undefined, read);
       // The whole table replaces the previous version, so the chunks after it are changes.
       if (value.#form.isWhole) from = value.chunkCount;
       else isByKey &&= read?.kind === "change" && isSameKeyName(value.keyColumn, before.keyColumn);
@@ -178,7 +228,7 @@ export class ShardValue {
     yield;
     if (base === undefined) {
       const column = keyColumnFor(by, added, undefined);
-      return new ShardValue(
+      return ShardValue.following(
         undefined,
         rows,
         wrapRowErrors(() => appendRows(undefined, toBatch(added), column, key)),
@@ -190,16 +240,10 @@ export class ShardValue {
     const after = yield* wrapRowErrorsInSteps(mergeInSteps(before, batch, column, key));
     yield;
     const isAppended = rowCount(after) === rowCount(before) + batch.numRows;
-    const released = releasedAfterMerge(base, batch, column, key, mode);
-    if (column === undefined || (isAppended && origin === undefined))
-      return withReleased(new ShardValue(base, rows, after), released);
-    if (mode.version >= WIDENING_VERSION) {
-      const chunk = mergeChunk({ keyColumn: column, put: rows, deleted: undefined, origin });
-      return new ShardValue(base.#withoutManyChanges(mode), chunk, after);
-    }
-    if (base.isTable) return base.#asTable(after, xxHash32(rows, base.hash), mode.version, released);
-    const merged = wrapRowErrors(() => mergeToBatch(base.#decodeAfresh(), batch, column, key));
-    return new ShardValue(undefined, encodeBatches([merged]));
+    const isAsSent = column === undefined || (isAppended && origin === undefined);
+    const chunk = isAsSent ? rows : mergeChunk({ keyColumn: column, put: rows, deleted: undefined, origin });
+    if (mode.version >= HELD_ROWS_VERSION) return ShardValue.following(base, chunk, after);
+    return released.merged(base, { rows, batch, keyColumn: column, chunk, after }, key, mode);
   }
 
   /**
@@ -217,7 +261,7 @@ export class ShardValue {
       change: change?.change,
       columns: change?.rows ?? new Uint8Array(0),
     };
-    return new ShardValue(base, definitionChunk(chunk), table);
+    return ShardValue.following(base, definitionChunk(chunk), table);
   }
 
   /**
@@ -269,7 +313,7 @@ export class ShardValue {
 
   /** The rows of the results of `changeBefore`; undefined if the later changes have to be applied again. */
   #tablesAfter(later: readonly ShardValue[], changes: readonly RowsChange[], key: string, mode: ChangeMode) {
-    if (later.length === 0 || releasedOf(this, mode.version) !== undefined) return undefined;
+    if (later.length === 0 || released.countsDictionaries(this, mode)) return undefined;
     const table = keyedBy(this.decode(), changes[0]!.keyColumn);
     const tables = later.map((value) => value.decode() as Rows);
     return wrapRowErrors(() => table?.changeBefore(tables, partsOf(changes), key));
@@ -278,10 +322,10 @@ export class ShardValue {
   /** The changes of this version after another value. @param rows their result */
   #onto(base: ShardValue, mode: ChangeMode, rows: Rows): ShardValue {
     const start = base.#withoutManyChanges(mode);
-    const chunks = this.#chunks.after(this.#changedFrom!);
+    const chunks = this.chunkList.after(this.#changedFrom!);
     let value = start;
     for (const chunk of chunks)
-      value = new ShardValue(value, chunk, chunk === chunks.at(-1) ? rows : undefined);
+      value = ShardValue.following(value, chunk, chunk === chunks.at(-1) ? rows : undefined);
     value.#changedFrom = start.chunkCount;
     return value;
   }
@@ -308,19 +352,22 @@ export class ShardValue {
     mode: ChangeMode,
     known?: Rows,
   ): ShardValue | undefined {
-    const before = base?.decode();
-    const earlier = base && releasedOf(base, mode.version);
-    if (changes.length !== 1 && (changes.length === 0 || base === undefined || earlier !== undefined))
+    if (
+      changes.length !== 1 &&
+      (changes.length === 0 || base === undefined || released.countsDictionaries(base, mode))
+    )
       return changes.reduce((value, change) => ShardValue.#changed(value, [change], key, mode), base);
+    const before = base?.decode();
     const rows = known ?? wrapRowErrors(() => withChanges(before, changes, key));
     if (rows === undefined) return undefined;
-    const released = earlier && releasedAfterVote(earlier, before!, changes[0]!, key, mode);
     let value = base;
     for (const [i, change] of changes.entries()) {
       const decoded = i === changes.length - 1 ? rows : undefined;
-      value = new ShardValue(value, changeChunk(change), decoded, { kind: "change", ...change });
+      value = ShardValue.following(value, changeChunk(change), decoded, { kind: "change", ...change });
     }
-    return withReleased(value!, released);
+    if (base !== undefined && mode.version < WIDENING_VERSION)
+      released.changed(base, value!, changes[0]!, key, mode);
+    return value;
   }
 
   /**
@@ -360,32 +407,32 @@ export class ShardValue {
   }
 
   get chunkCount(): number {
-    return this.#chunks.count;
+    return this.chunkList.count;
   }
 
   /** The chunks in order, at least one. */
   chunks(): readonly Uint8Array[] {
-    return this.hasHeldRows ? [...this.#chunks] : this.#chunks.after(0);
+    return this.hasHeldRows ? [...this.chunkList] : this.chunkList.after(0);
   }
 
   /** Like `chunks`. Those that have to be encoded are encoded as they are consumed. @internal */
   eachChunk(): Iterable<Uint8Array> {
-    return this.#chunks;
+    return this.chunkList;
   }
 
   /** Whether some of the chunks have to be encoded. @internal */
   get hasHeldRows(): boolean {
-    return this.isTable && this.#chunks.hasHeldRows;
+    return this.isTable && this.chunkList.hasHeldRows;
   }
 
   /** Called when this becomes the value of a version. A vote has only checked its changes. @internal */
   install(): void {
-    this.#table()?.install();
+    this.table?.install();
   }
 
   /** Called when no earlier version will be read any more. @internal */
   expireEarlier(): void {
-    this.#table()?.expireEarlier();
+    this.table?.expireEarlier();
   }
 
   /**
@@ -408,15 +455,15 @@ export class ShardValue {
     if (next === this || next.bytesAfter(this) === undefined) return;
     // The first table over several streams has a copy of their rows, and may never be superseded itself.
     const holder = this.isTable || next.isByRow ? this : next;
-    const rows = holder.#table();
+    const rows = holder.table;
     if (rows === undefined) return;
     const { definition, hash, keyColumn } = holder;
-    holder.#chunks.replaceBy({ rows, keyColumn, hash, definition });
+    holder.chunkList.replaceBy({ rows, keyColumn, hash, definition });
     holder.#changedFrom = undefined;
   }
 
-  /** The rows of a table, if they are decoded and have a key. */
-  #table(): Rows | undefined {
+  /** The rows of a table, if they are decoded and have a key. @internal */
+  get table(): Rows | undefined {
     const rows = this.#decoded;
     return this.isTable && rows !== undefined && keyColumnOf(rows) !== undefined ? (rows as Rows) : undefined;
   }
@@ -440,7 +487,7 @@ export class ShardValue {
 
   /** The chunks before the last one, if they have all rows and the last one only declares them. */
   #streamsOfDeclared(): readonly Uint8Array[] | undefined {
-    const { last } = this.#chunks;
+    const { last } = this.chunkList;
     if (last === undefined || plainDefinition(last) === undefined || this.hasHeldRows) return undefined;
     const streams = this.chunks().slice(0, -1);
     const areAsStored = streams.every((chunk) => readTableChunk(chunk) === undefined);
@@ -449,7 +496,7 @@ export class ShardValue {
 
   /** The chunks that follow those of `older`, if appends or changes produced this value from it. */
   chunksAfter(older: ShardValue): readonly Uint8Array[] | undefined {
-    return this.#chunks.since(older.#chunks);
+    return this.chunkList.since(older.chunkList, older.hash);
   }
 
   /** @deprecated Use `chunksAfter`. */
@@ -459,7 +506,7 @@ export class ShardValue {
 
   /** The size of `chunksAfter`. @internal */
   bytesAfter(older: ShardValue): number | undefined {
-    return this.#chunks.bytesSince(older.#chunks);
+    return this.chunkList.bytesSince(older.chunkList, older.hash);
   }
 
   /**
@@ -468,7 +515,7 @@ export class ShardValue {
    */
   changes(): readonly RowsChange[] | undefined {
     if (this.#changedFrom === undefined) return undefined;
-    return this.#chunks.after(this.#changedFrom).map(readChange);
+    return this.chunkList.after(this.#changedFrom).map(readChange);
   }
 
   /** Whether there are `changes`. @internal */
@@ -484,8 +531,8 @@ export class ShardValue {
    * @param older all versions after it up to this one are `isByRow`
    */
   writesSince(older: ShardValue | undefined): ((row: KeyValue) => boolean) | undefined {
-    const earlier = older === undefined ? undefined : older.#table();
-    return earlier && this.#table()?.writesSince(earlier);
+    const earlier = older?.table;
+    return earlier && this.table?.writesSince(earlier);
   }
 
   /** The keys of the rows in `changes`. */
@@ -537,10 +584,11 @@ export class ShardValue {
    */
   peek(): StoredValue {
     const isKept = this.#decoded !== undefined || this.isTable;
-    return isKept ? this.decode() : this.#decodeAfresh();
+    return isKept ? this.decode() : this.decodeAfresh();
   }
 
-  #decodeAfresh(): StoredValue {
+  /** Like `decode`, from the chunks alone. @internal */
+  decodeAfresh(): StoredValue {
     return finish(this.#decodingOnto(undefined));
   }
 
@@ -566,35 +614,18 @@ export class ShardValue {
   get usesDictionaries(): boolean {
     this.#hasDictionaries ??=
       this.#decoded === undefined
-        ? startsWithDictionaries(this.#chunks)
+        ? startsWithDictionaries(this.chunkList)
         : hasDictionaries(this.#decoded.schema);
     return this.#hasDictionaries;
   }
 
   /** This value, or before `HELD_ROWS_VERSION` its compaction if there are many changes. */
   #withoutManyChanges({ version }: ChangeMode): ShardValue {
-    if (
-      version >= HELD_ROWS_VERSION ||
-      !isCompactionDue(this.#chunks, () => rowCount(this.decode()), version)
-    )
-      return this;
-    return this.#asTable(this.decode(), this.hash, version, releasedOf(this, version));
-  }
-
-  #asTable(
-    rows: StoredValue,
-    hash: number,
-    version: number,
-    released: ReleasedDictionaries | undefined,
-  ): ShardValue {
-    const { definition, keyColumn } = this;
-    const compacted = released?.compacted();
-    let value: ShardValue | undefined;
-    for (const part of compactedParts(toBatch(rows), version, compacted?.carrier))
-      value = new ShardValue(value, tableChunk({ keyColumn, hash, definition, count: 0, ...part }), rows);
-    return withReleased(value!, compacted);
+    return version >= HELD_ROWS_VERSION ? this : released.compacted(this, version);
   }
 }
+
+const released = new ReleasedValues<ShardValue>(ShardValue.following);
 
 /** False for bytes that are not rows: the client reports these. */
 function startsWithDictionaries([first]: Iterable<Uint8Array>): boolean {

@@ -27,7 +27,8 @@ export class SharedBytes {
   #own: number | string | undefined;
 
   /**
-   * @param isRepetitive whether similar bytes are likely to precede and to follow these
+   * @param isRepetitive whether similar bytes are likely to precede and to follow these. They are then
+   * copied.
    * @param previous the bytes that precede them
    */
   constructor(bytes: Uint8Array, isRepetitive: boolean, previous?: SharedBytes) {
@@ -35,7 +36,10 @@ export class SharedBytes {
     const template = isRepetitive && previous !== undefined ? previous.#shared : undefined;
     const difference = template instanceof Uint8Array ? differenceFrom(template, bytes) : undefined;
     if (difference !== undefined) [this.#shared, this.#own] = [template!, difference];
-    else [this.#shared, this.#own] = isRepetitive ? [bytes, undefined] : [bytes.buffer, bytes.byteOffset];
+    else
+      [this.#shared, this.#own] = isRepetitive
+        ? [new Uint8Array(bytes), undefined]
+        : [bytes.buffer, bytes.byteOffset];
   }
 
   protected get bytes(): Uint8Array {
@@ -44,10 +48,23 @@ export class SharedBytes {
     return own === undefined ? shared : withDifference(shared, own as string);
   }
 
+  /** Adds what `unpacked` needs to a list, which takes less memory than this object. They are repetitive. */
+  packInto(list: PackedBytes): void {
+    list.push(this.#shared as Uint8Array, this.#own as string | undefined);
+  }
+
   /** `bytes` is empty afterwards, and `length` stays. */
   protected freeBytes(): void {
     [this.#shared, this.#own] = [NO_BYTES, undefined];
   }
+}
+
+/** Pairs of a template and of the difference from it. */
+export type PackedBytes = (Uint8Array | string | undefined)[];
+
+export function unpacked(list: PackedBytes, position: number): Uint8Array {
+  const [template, difference] = list.slice(2 * position, 2 * position + 2) as [Uint8Array, string?];
+  return difference === undefined ? template : withDifference(template, difference);
 }
 
 /**

@@ -531,19 +531,25 @@ export class ShardStateMachine {
     const isPrepared = prepared !== undefined;
     const installed = installs.map((install) => {
       const { changes, key } = install;
+      const isFinal = this.locks.isEmpty || this.locks.writersOf(key).next().done === true;
       if (isPrepared && changes !== undefined) {
-        return { ...install, value: this.#change(key, timestamp, changes) };
+        return { ...install, value: this.#change(key, timestamp, changes, isFinal) };
       }
-      this.versions.install(key, timestamp, install.value);
+      this.versions.install(key, timestamp, install.value, isFinal);
       return install;
     });
     this.#raiseClock(timestamp);
     return { timestamp, participants: prepared?.participants ?? participants, installs: installed };
   }
 
-  #change(key: string, timestamp: CommitTimestamp, changes: readonly RowsChange[]): ShardValue | undefined {
+  #change(
+    key: string,
+    timestamp: CommitTimestamp,
+    changes: readonly RowsChange[],
+    isFinal: boolean,
+  ): ShardValue | undefined {
     try {
-      return this.versions.change(key, timestamp, changes, { version: this.#featureVersion });
+      return this.versions.change(key, timestamp, changes, { version: this.#featureVersion }, isFinal);
     } catch (error) {
       throw error instanceof RowError ? cannotApply(key, error.message) : error;
     }

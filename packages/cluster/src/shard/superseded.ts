@@ -1,10 +1,11 @@
 /**
  * Deletions and overwritten versions, to be purged once the GC threshold has passed them. They are in the
  * order in which they were superseded. This is timestamp order, except for late decisions of two-phase
- * commit.
+ * commit. The version of a table is here once more for each of its earlier commits.
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./shard-value.ts";
+import { firstTimestampOf, hasEarlierCommits } from "./table-version.ts";
 
 export class Superseded {
   #versions: (Version<ShardValue> | undefined)[] = [];
@@ -23,8 +24,9 @@ export class Superseded {
     return this.#byteLength;
   }
 
-  add(version: Version<ShardValue>): void {
-    const size = bytesUntil(version.value, version.newer?.value);
+  /** @param value is superseded by `next` */
+  add(version: Version<ShardValue>, value = version.value, next = version.newer?.value): void {
+    const size = bytesUntil(value, next);
     this.#versions.push(version);
     this.#sizes.push(size);
     this.#byteLength += size;
@@ -72,8 +74,9 @@ function bytesUntil(value: ShardValue | undefined, next: ShardValue | undefined)
 
 /**
  * The timestamp from which no read needs the version: when it was overwritten, or its own timestamp if it is
- * a deletion.
+ * a deletion. Of several commits, that is the first.
  */
 function supersededAt(version: Version<ShardValue>): number {
+  if (hasEarlierCommits(version)) return firstTimestampOf(version, 1);
   return version.overwrittenAt === 0 ? version.timestamp : version.overwrittenAt;
 }

@@ -12,7 +12,7 @@
 import { keyNameAfter } from "@khonsu/core/tables";
 import { xxHash32 } from "@khonsu/core/values";
 import { ChangeChunk, DefinitionChunk, WholeTable } from "../gen/shard/chunk.ts";
-import { decode, encode } from "../wire/fields.ts";
+import { decode, encode, encodeBriefly } from "../wire/fields.ts";
 import type { RowsChange } from "./rows-change.ts";
 
 const CHANGE_MARK = Uint8Array.of(0x4b, 0x52, 0x4f, 0x57);
@@ -25,8 +25,9 @@ export type TableChunk =
   | ({ readonly kind: "definition" } & DefinitionChunk)
   | ({ readonly kind: "table" } & WholeTable);
 
+/** The next chunk may overwrite it. A `ChunkList` copies what it needs. */
 export function changeChunk(value: RowsChange): Uint8Array {
-  return encode(ChangeChunk, value, CHANGE_MARK);
+  return encodeBriefly(ChangeChunk, value, CHANGE_MARK);
 }
 
 export function mergeChunk(value: RowsChange): Uint8Array {

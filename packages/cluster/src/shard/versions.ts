@@ -22,6 +22,7 @@ import type { RowsChange } from "./rows-change.ts";
 import type { Ownership, ShardOwnership } from "./shard-migration.ts";
 import { ShardValue } from "./shard-value.ts";
 import { Superseded } from "./superseded.ts";
+import { commitAt, commitsOf, firstTimestampOf, hasEarlierCommits, TableVersion } from "./table-version.ts";
 import { type ChangeMode, LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
 
 export interface RestoredVersion {
@@ -47,7 +48,7 @@ export class Versions {
   #hasOthers = false;
   #byteLength = 0;
   #lastInstalled = BEFORE_ANY;
-  /** Whether a purge frees the chunks of a table's version too (TX-49). */
+  /** Whether the rows of a table may stand for its chunks (TX-49, TX-55). */
   freesChunks = false;
   readonly #arrivedTables = new Set<string>();
   /**
@@ -167,15 +168,7 @@ export class Versions {
         if (contains(range, version.key) && this.#isOwn(version.chain)) yield version;
       return;
     }
-    for (const { newest } of this.chainsIn(range)) {
-      for (
-        let at: Version<ShardValue> | undefined = newest;
-        at !== undefined && at.timestamp > timestamp && at.timestamp > BEFORE_ANY;
-        at = at.older
-      ) {
-        yield at;
-      }
-    }
+    for (const { newest } of this.chainsIn(range)) yield* commitsAfter(newest, timestamp);
   }
 
   /**
@@ -191,13 +184,8 @@ export class Versions {
       for (const version of recent) if (!version.chain.isForgotten && isWanted(version.key)) yield version;
       return;
     }
-    for (const { key, newest } of this.#allIn(EVERYTHING, false)) {
-      if (!isWanted(key)) continue;
-      let version: Version<ShardValue> | undefined = newest;
-      while (version.older !== undefined && version.timestamp > after) version = version.older;
-      if (version.timestamp <= after) version = version.newer;
-      for (; version !== undefined; version = version.newer) yield version;
-    }
+    for (const { key, newest } of this.#allIn(EVERYTHING, false))
+      if (isWanted(key)) yield* commitsAfter(newest, after);
   }
 
   recentCommits(): RecentCommits {
@@ -306,11 +294,29 @@ export class Versions {
     this.#removing = undefined;
   }
 
-  /** Invariant TX-8: the timestamps of a key are strictly increasing. */
-  install(key: string, timestamp: CommitTimestamp, value: ShardValue | undefined): void {
-    const version = this.#install(key, timestamp, value);
+  /**
+   * Invariant TX-8: the timestamps of a key are strictly increasing.
+   *
+   * @param isFinal whether no prepared transaction changes the key, so that no commit can precede this one
+   */
+  install(key: string, timestamp: CommitTimestamp, value: ShardValue | undefined, isFinal = false): void {
+    const mayAdvance = isFinal && this.freesChunks && this.#captures.size === 0 && value?.isByRow === true;
+    const version =
+      (mayAdvance ? this.#advance(key, timestamp, value) : undefined) ?? this.#install(key, timestamp, value);
     this.#recent.add(version);
     for (const capture of this.#captures) capture.installed(version);
+  }
+
+  /** TX-55: changes the newest version of a table in place. Undefined if it needs a successor. */
+  #advance(key: string, timestamp: CommitTimestamp, value: ShardValue): Version<ShardValue> | undefined {
+    const newest = this.newest(key);
+    if (!(newest instanceof TableVersion) || newest.timestamp >= timestamp) return undefined;
+    const before = newest.value!;
+    if (!newest.advance(timestamp, value)) return undefined;
+    this.#byteLength += value.byteLength - before.byteLength;
+    if (timestamp > this.#lastInstalled) this.#lastInstalled = timestamp;
+    this.#superseded.add(newest, before, value);
+    return newest;
   }
 
   /** Installs a version from a checkpoint. Versions arrive in key order. */
@@ -338,6 +344,7 @@ export class Versions {
    * later commits to other rows were installed. Its version is then inserted into the chain, and each later
    * version gets a value that follows it.
    *
+   * @param isFinal as for `install`
    * @returns the value of the version at `timestamp`
    */
   change(
@@ -345,12 +352,13 @@ export class Versions {
     timestamp: CommitTimestamp,
     changes: readonly RowsChange[],
     mode: ChangeMode = { version: LATEST_VERSION },
+    isFinal = false,
   ): ShardValue | undefined {
     const chain = this.#store.obtain(key);
     let below: Version<ShardValue> | undefined = chain.newest;
     if (below.timestamp < timestamp) {
       const value = ShardValue.change(below.value, changes, key, mode);
-      this.install(key, timestamp, value);
+      this.install(key, timestamp, value, isFinal);
       return value;
     }
     const above: Version<ShardValue>[] = [];
@@ -360,7 +368,8 @@ export class Versions {
     const base = oldest >= 0 ? above[oldest]! : below;
     const isSameVersion = oldest >= 0 || below?.timestamp === timestamp;
     const later = above.slice(0, oldest < 0 ? undefined : oldest).reverse();
-    if (base?.value === undefined || later.some(({ value }) => value?.isByRow !== true))
+    const isSettled = above.some(hasEarlierCommits);
+    if (base?.value === undefined || isSettled || later.some(({ value }) => value?.isByRow !== true))
       throw violated("TX-39", `${key} was written while rows of it were prepared`);
     const laterValues = later.map(({ value }) => value!);
     const [value, ...rebuilt] = base.value.changeBefore(laterValues, changes, key, mode, isSameVersion);
@@ -403,7 +412,7 @@ export class Versions {
         `timestamps of a key must increase: ${key} is at ${old.timestamp}, not below ${timestamp}`,
       );
     }
-    const version = new Version<ShardValue>(chain, timestamp, value, old);
+    const version = new (value?.isByRow ? TableVersion : Version<ShardValue>)(chain, timestamp, value, old);
     this.#byteLength += sizeOf(version) - sizeOf(old);
     if (timestamp > this.#lastInstalled) this.#lastInstalled = timestamp;
     old.newer = version;
@@ -492,12 +501,13 @@ export class Versions {
 
   #purge(version: Version<ShardValue>): void {
     const { chain } = version;
-    if (chain.newest === version) {
+    if (hasEarlierCommits(version)) version.purgeFirst();
+    else if (chain.newest === version) {
       // A deletion that is still the newest version.
       chain.isForgotten = true;
       this.#store.remove(chain);
     } else if (version.newer !== undefined) {
-      const next = version.newer.value;
+      const next = commitAt(version.newer, BEFORE_ANY).value;
       version.value?.expireEarlier();
       if (this.freesChunks && next !== undefined) version.value?.supersededBy(next);
       chain.unlink(version);
@@ -515,8 +525,19 @@ function visible(
   timestamp: CommitTimestamp,
 ): Version<ShardValue> | undefined {
   let version = newest;
-  while (version !== undefined && version.timestamp > timestamp) version = version.older;
-  return version;
+  while (version !== undefined && firstTimestampOf(version) > timestamp) version = version.older;
+  return version && commitAt(version, timestamp);
+}
+
+/** In order. Those that are installed while the caller pauses may be left out. */
+function* commitsAfter(
+  newest: Version<ShardValue>,
+  after: CommitTimestamp,
+): Generator<Version<ShardValue>, void> {
+  let version: Version<ShardValue> | undefined = newest;
+  while (version.older !== undefined && version.older.timestamp > after) version = version.older;
+  for (; version !== undefined && newest.timestamp > after; version = version.newer)
+    for (const commit of commitsOf(version, after)) if (commit.timestamp > after) yield commit;
 }
 
 /** The exclusive upper bound of a range. */

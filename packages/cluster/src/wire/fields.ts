@@ -22,12 +22,25 @@ let writer = new WireWriter(4096);
 
 /** The bytes of `value` after those of `prefix`, in a separate buffer. */
 export function encode<T>(codec: Codec<T>, value: NoInfer<T>, prefix?: Uint8Array): Uint8Array {
+  write(codec, value, prefix);
+  return writer.length <= KEPT_BYTES_MAX ? writer.copy() : written();
+}
+
+/** Like `encode`, but the next call overwrites the result. A new buffer costs more than encoding. */
+export function encodeBriefly<T>(codec: Codec<T>, value: NoInfer<T>, prefix?: Uint8Array): Uint8Array {
+  write(codec, value, prefix);
+  return written();
+}
+
+function write<T>(codec: Codec<T>, value: T, prefix: Uint8Array | undefined): void {
   writer.reset();
   if (prefix !== undefined) writer.raw(prefix);
   codec.write(writer, value);
-  if (writer.length <= KEPT_BYTES_MAX) return writer.copy();
+}
+
+function written(): Uint8Array {
   const bytes = writer.finish();
-  writer = new WireWriter(4096);
+  if (bytes.length > KEPT_BYTES_MAX) writer = new WireWriter(4096);
   return bytes;
 }
 

@@ -8,7 +8,8 @@
  * gets a copy of the table.
  *
  * Each revision also leads to the later ones and their undo records, so it stays readable after the log has
- * expired, and the garbage collector frees what no revision needs.
+ * expired, and the garbage collector frees what no revision needs. A shard keeps only a few revisions, and
+ * makes those in between from their undo records when it reads them.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
@@ -53,6 +54,11 @@ class Chain {
     return records;
   }
 
+  /** Called when the records after a stamp have moved to another array. */
+  moved(records: readonly UndoRecord[], after: number): void {
+    if (this.#marker !== undefined && this.#markedAt > after) this.#marker = new WeakRef(records);
+  }
+
   expire(stamp: number): void {
     if (stamp <= this.start) return;
     this.start = stamp;
@@ -92,7 +98,7 @@ export class Revision {
   /** That change, or its undo records if its row ids are no longer known. */
   #change: ChangeRecord | readonly UndoRecord[] = NO_RECORDS;
   #next: Revision | undefined = undefined;
-  /** The records of the change to `#next`. */
+  /** The records of the changes up to `#next`. */
   #undo: readonly UndoRecord[] = NO_RECORDS;
 
   private constructor(chain: Chain, stamp: number, { numRows, nextRowId, ordered }: State) {
@@ -242,9 +248,49 @@ export class Revision {
     return true;
   }
 
-  /** Drops the undo records up to this revision. Earlier ones are then read from a copy of the table. */
-  expireEarlier(): void {
-    if (this.#parent === undefined) this.#chain.expire(this.#stamp);
+  /** The number of changes from an earlier revision to this one; undefined if the log lacks them. */
+  changesSince(earlier: Revision): number | undefined {
+    return this.#follows(earlier) ? this.#stamp - earlier.#stamp : undefined;
+  }
+
+  /** Frees the revisions between this one and a later one. No change may be applied before that any more. */
+  skipTo(later: Revision): void {
+    for (let next = this.#next!; next !== later; next = this.#next!) {
+      // `applyAfter` may have given the records of one change to another revision too.
+      const records = next.#stamp === this.#stamp + 1 ? [...this.#undo] : (this.#undo as UndoRecord[]);
+      for (const record of next.#undo) records.push(record);
+      this.#undo = records;
+      this.#next = next.#next;
+    }
+    this.#chain.moved(this.#undo, this.#stamp);
+  }
+
+  /** A revision that `skipTo` has freed, this many changes later. */
+  after(changes: number): Revision {
+    const [records, stamp] = [this.#undo, this.#stamp + changes];
+    let [low, high] = [changes, records.length - 1];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (records[middle]!.stamp.timestamp > stamp) high = middle;
+      else low = middle + 1;
+    }
+    const {
+      numRowsBefore: numRows,
+      nextRowIdBefore: nextRowId,
+      orderedBefore: ordered,
+    } = records[low]!.stamp;
+    const revision = new Revision(this.#chain, stamp, { numRows, nextRowId, ordered });
+    // `#laterRecords` leaves out those that it has already.
+    revision.#next = this;
+    return revision;
+  }
+
+  /**
+   * Drops the undo records up to this revision, or up to one that is some changes later. Earlier ones are
+   * then read from a copy of the table.
+   */
+  expireEarlier(changes = 0): void {
+    if (this.#parent === undefined) this.#chain.expire(this.#stamp + changes);
   }
 
   /** Runs steps that build indexes. They start again, without a pause, if the rows change between two. */
@@ -306,7 +352,8 @@ export class Revision {
   #laterRecords(): UndoRecord[] {
     const records: UndoRecord[] = [];
     for (let each: Revision | undefined = this; each !== undefined; each = each.#next)
-      for (const record of each.#undo) if (record.rowId >= 0) records.push(record);
+      for (const record of each.#undo)
+        if (record.rowId >= 0 && record.stamp.timestamp > this.#stamp) records.push(record);
     return records.reverse();
   }
 }

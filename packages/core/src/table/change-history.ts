@@ -51,3 +51,10 @@ export function continueHistory(
   const continues = changes !== undefined && before.weight + changes.changed.length < WEIGHT_MAX;
   steps.set(next, continues ? new Step(nextRowId, before, changes.changed) : new Step(nextRowId));
 }
+
+/** Gives a value the history that `later` had this many versions ago. */
+export function rewindHistory(later: object, value: object, versions: number): void {
+  let step = steps.get(later);
+  for (let i = 0; i < versions && step !== undefined; i++) step = step.before;
+  if (step !== undefined) steps.set(value, step);
+}

@@ -32,7 +32,7 @@ import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
 import { type SizeBounds, sizeBoundsOf, uniformSizeBounds } from "../table/capacity.ts";
-import { continueHistory } from "../table/change-history.ts";
+import { continueHistory, rewindHistory } from "../table/change-history.ts";
 import type { Replaced } from "../table/conform.ts";
 import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
 import type { Bound, IndexQuery, IndexRange } from "../table/index-range.ts";
@@ -54,15 +54,7 @@ const tablesOfBatch = new WeakMap<RecordBatch, Rows>();
 /** The same table under the other name of its key. */
 const renamed = new WeakMap<Rows, Rows>();
 
-/** For `lastChanges`. The weak set keeps the earlier version out of memory. */
-const origins = new WeakMap<Rows, { readonly isBase: WeakSet<Rows>; readonly changes: TableChanges }>();
-
-function noteOrigin(rows: Rows, base: Rows, changed: number[]): void {
-  const changes = { changed, addedFrom: base.places, deletedKeys: [] };
-  origins.set(rows, { isBase: new WeakSet([base]), changes });
-}
-
-let lastLineage = 0;
+let lastId = 0;
 
 const readsOfBuffer = new WeakMap<RowBuffer, { readonly revision: Revision; readonly runs: RunsByIndex }>();
 
@@ -76,6 +68,9 @@ export class Rows implements RowTable {
   readonly #revision: Revision;
   /** Shared by the tables that derive from each other by adding rows. */
   #lineage: number;
+  readonly #id = ++lastId;
+  /** For `lastChanges`. It names the earlier version without keeping it in memory. */
+  #origin: { readonly id: number; readonly changed: number[]; readonly addedFrom: number } | undefined;
   /** Set if the table is nothing but this batch. */
   #batch: RecordBatch | undefined = undefined;
   /** Whether two rows are known to have the same key. Only an append to an undeclared table allows that. */
@@ -84,7 +79,7 @@ export class Rows implements RowTable {
   /** Whether changes go to a copy, so that they leave the table to its owner. */
   #isBorrowed = false;
 
-  private constructor(revision: Revision, keyColumn: string, lineage = ++lastLineage) {
+  private constructor(revision: Revision, keyColumn: string, lineage = ++lastId) {
     this.keyColumn = keyColumn;
     this.#revision = revision;
     this.#lineage = lineage;
@@ -241,9 +236,41 @@ export class Rows implements RowTable {
    * Frees the undo records that only earlier versions need. These stay readable, at the cost of a copy.
    *
    * @internal
+   * @param changes counts from a version that is this many changes later
    */
-  expireEarlier(): void {
-    this.#revision.expireEarlier();
+  expireEarlier(changes = 0): void {
+    this.#revision.expireEarlier(changes);
+  }
+
+  /**
+   * The number of changes since an earlier version with the same key. Undefined as for `changesRange`.
+   *
+   * @internal
+   */
+  changeCountSince(earlier: Rows): number | undefined {
+    const isAlike = this.keyColumn === earlier.keyColumn && !this.#hasDuplicates && !earlier.#hasDuplicates;
+    return isAlike ? this.#revision.changesSince(earlier.#revision) : undefined;
+  }
+
+  /**
+   * Frees the versions between this one and a later one. `between` makes them again.
+   *
+   * @internal
+   */
+  skipTo(later: Rows): void {
+    this.#revision.skipTo(later.#revision);
+  }
+
+  /**
+   * A version that `skipTo(later)` has freed, this many changes after this one.
+   *
+   * @internal
+   */
+  between(later: Rows, changes: number, byteLength: number): Rows {
+    const rows = new Rows(this.#revision.after(changes), this.keyColumn);
+    rows.#byteLength = byteLength;
+    rewindHistory(later, rows, later.changeCountSince(rows) ?? Number.POSITIVE_INFINITY);
+    return rows;
   }
 
   /**
@@ -639,7 +666,7 @@ export class Rows implements RowTable {
     const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage);
     yield* next.verifying(name);
     continueHistory(base, next, next.places, { changed: [] });
-    if (base === this) noteOrigin(next, this, []);
+    if (base === this) next.#origin = { id: this.#id, changed: [], addedFrom: this.places };
     return next;
   }
 
@@ -711,13 +738,13 @@ export class Rows implements RowTable {
 
   /** @deprecated Use a watch. Undefined unless `upsert` or `append` has made this version. */
   get lastChanges(): TableChanges | undefined {
-    return origins.get(this)?.changes;
+    const origin = this.#origin;
+    return origin && { changed: origin.changed, addedFrom: origin.addedFrom, deletedKeys: [] };
   }
 
   /** @deprecated Use a watch. `lastChanges`, if they were made to `base`. */
   changesSince(base: Rows): TableChanges | undefined {
-    const origin = origins.get(this);
-    return origin?.isBase.has(base) ? origin.changes : undefined;
+    return this.#origin?.id === base.#id ? this.lastChanges : undefined;
   }
 
   /**
@@ -800,12 +827,12 @@ export class Rows implements RowTable {
         ? this.#revision.changeCopy(resolve)
         : this.#revision.change(resolve);
     if (revision === this.#revision || !(hasEffect || isLogged)) return this;
-    const changed = rows.flatMap(({ rowId }) => (rowId < 0 ? [] : [rowId]));
+    const changed = rows.map(({ rowId }) => rowId).filter((rowId) => rowId >= 0);
     const next = new Rows(revision, this.keyColumn, changed.length === 0 ? this.#lineage : undefined);
     next.#byteLength = bytes;
     continueHistory(this, next, next.places, { changed });
-    // Shards keep many versions from `changeAll`, which should not grow for a deprecated member.
-    if (!isLogged && rows.every(({ cells }) => cells !== undefined)) noteOrigin(next, this, changed);
+    if (!isLogged && rows.every(({ cells }) => cells !== undefined))
+      next.#origin = { id: this.#id, changed, addedFrom: this.places };
     return next;
   }
 

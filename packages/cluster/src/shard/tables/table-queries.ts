@@ -8,6 +8,7 @@ import { encodeBatches, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { RowError } from "../row-error.ts";
 import type { ShardValue } from "../shard-value.ts";
+import { earlierOf, isByRow } from "../table-version.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 import { encodedColumnsOf, encodeFound } from "./found-rows.ts";
@@ -92,16 +93,11 @@ export function isRangeOutdated(
 ): boolean {
   const values: ShardValue[] = [];
   let at = versions.newest(key);
-  for (; at !== undefined && at.timestamp > since; at = at.older) {
-    const { older, value } = at;
-    if (
-      value === older?.value ||
-      value?.isByRow !== true ||
-      value.definition === undefined ||
-      older?.value === undefined
-    )
-      return true;
-    values.push(value!);
+  while (at !== undefined && at.timestamp > since) {
+    if (!isByRow(at) || at.value!.definition === undefined) return true;
+    values.push(at.value!);
+    at = earlierOf(at, since);
+    if (at?.value === undefined) return true;
   }
   if (values.length === 0) return false;
   try {
@@ -117,7 +113,7 @@ export function isRangeOutdated(
  * Replicas copy a table at different commits, where its undo log ends. Comparing the versions there gives the
  * same verdict, because a commit writes each row of a declared table once, at most after deleting it (TX-41).
  *
- * @param values at least two consecutive versions, the oldest first
+ * @param values at least two, the oldest first. Where the log ends, they are consecutive commits.
  */
 function changesRange(values: readonly ShardValue[], range: IndexRange, key: string): boolean {
   const [before, after] = [values[0]!.decode() as Rows, values.at(-1)!.decode() as Rows];

@@ -200,12 +200,12 @@ export function fittingChanges(
     return changes.map((change) => ({ ...change, origin: change.put && originIn([change.put], change.put) }));
   }
   wrapRowErrors(() => checkKeyColumn(base.decode(), keyColumn, key));
-  const puts = changes.flatMap(({ put }) => put ?? []);
+  const puts = changes.map(({ put }) => put).filter((put) => put !== undefined);
   const put =
     puts.length <= 1 ? puts[0] : wrapRowErrors(() => encodeBatches([concatWidening(puts.map(changedRows))]));
-  const deletions = changes.flatMap(({ deleted }) =>
-    deleted === undefined ? [] : { keyColumn, put: undefined, deleted },
-  );
+  const deletions = changes
+    .filter(({ deleted }) => deleted !== undefined)
+    .map(({ deleted }) => ({ keyColumn, put: undefined, deleted }));
   return put === undefined
     ? deletions
     : [...deletions, { keyColumn, put, deleted: undefined, origin: originIn(puts, put) }];
