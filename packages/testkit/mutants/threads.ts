@@ -156,6 +156,13 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "th-15-protection-as-rows",
+    description: "Replay takes the protection of a table for a buffer of rows.",
+    file: core("replication/effects.ts"),
+    search: "if (buffer !== undefined && !(buffer instanceof BufferedRows)) return true;",
+    replace: "",
+  },
+  {
     name: "th-15-ranges-ignored",
     description: "Replay leaves no undo records although the committing transaction has read a range.",
     file: core("replication/effects.ts"),

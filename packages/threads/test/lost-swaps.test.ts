@@ -60,6 +60,14 @@ const WRITES: Record<string, Body> = {
   "a deletion": (tx) => items(tx).delete(0),
   "two rows": (tx) => [0, 3].map((id) => items(tx).upsert({ ...first(id), name: "loser" })),
   "a batch": (tx) => tx.upsert("items", Item.toBatch([{ ...first(0), name: "loser" }]), { keyColumn: "id" }),
+  "a protection": (tx) => tx.ensure("items"),
+  "a row and a protection of another key": (tx) => [items(tx).delete(0), tx.ensure("other")],
+  "a write that is undone": (tx) => {
+    tx.ensure("items");
+    tx.savepoint("before");
+    items(tx).delete(0);
+    tx.rollbackTo("before");
+  },
 };
 const WINNERS: Record<string, Body> = {
   "row 0": reprice(0),

@@ -83,7 +83,8 @@ export function mayConflict(state: TransactionState, effects: readonly Entry[]):
     const record = effects[i]!.rows as TableWrite | undefined;
     if (record === undefined) return true;
     const { table, changes } = record;
-    const buffer = state.entry(effects[i]!.key)?.operation as BufferedRows | undefined;
+    const buffer = state.entry(effects[i]!.key)?.operation;
+    if (buffer !== undefined && !(buffer instanceof BufferedRows)) return true;
     const reads = state.active.rowReads as TableReads | undefined;
     for (let j = 0; j < changes.length; j++) {
       const { rowId, cells, key: absentKey } = changes[j]!;

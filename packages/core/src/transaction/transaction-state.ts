@@ -50,7 +50,7 @@ export class TransactionState extends ScopedState<TransactionHost> {
   declare readonly active: ActiveTransaction<Value>;
   declare readonly policy: ConflictPolicy;
   declare readonly writes: WriteSet<Entry>;
-  /** False as long as it has only changed rows of tables in place. */
+  /** False as long as it has only changed rows of tables in place, or protected keys. */
   declare hasWholeWrites: boolean;
   declare hiddenRuns: WeakMap<RowIndex, HiddenRuns> | undefined;
   /** By table. */
