@@ -293,3 +293,12 @@ test("a transaction can be rolled back after the store has stopped", async () =>
   expect(tx.status).toBe("rolled back");
   expect(db.stats().openTransactions).toBe(0);
 });
+
+test("transact rejects, and does not throw, if a synchronous body and then its rollback hook throw", async () => {
+  await using db = await Khonsu.open();
+  const fail = () => {
+    throw new Error("failed");
+  };
+  const run = db.transact((tx) => [tx.onRollback(fail), fail()]);
+  await expect(run).rejects.toMatchObject({ code: "KHONSU_HOOK_FAILED" });
+});

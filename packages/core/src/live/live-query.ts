@@ -7,7 +7,7 @@ import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { AbortScope } from "../transaction/abort-scope.ts";
 import type { TransactOptions } from "../transaction/options.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
-import { pause, type TransactHost, transactWithin } from "../transaction/transact.ts";
+import { type AttemptObserver, pause, runAttempts } from "../transaction/transact.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import type { LiveHost } from "./live-host.ts";
 import type { LiveOptions, LiveQuery } from "./live-options.ts";
@@ -39,7 +39,7 @@ export function live<S extends ScopedState, T, R>(
 
 class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
   connected = true;
-  readonly #host: WatchingHost<S, T>;
+  readonly #host: LiveHost<S, T>;
   readonly #body: (tx: T) => R | Promise<R>;
   readonly #interval: number;
   readonly #abort: AbortScope;
@@ -47,11 +47,22 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
   #queue: Promise<void> = Promise.resolve();
   /** Undefined before the first run. */
   #startedAt: number | undefined = undefined;
+  /** The reads of the last attempt that tried to commit. */
+  #watch: ReadWatch | undefined = undefined;
+  /** Watches the reads of an attempt before its commit releases them. */
+  readonly #observer: AttemptObserver<S> = {
+    beforeBegin: () => this.#watch?.end(),
+    beforeCommit: (state) => {
+      state.checkUsable(0);
+      this.#watch = new ReadWatch(NextTurn.of(this.#host.runtime));
+      this.#watch.unwatch = this.#host.watchReads(state, this.#watch.onChange);
+    },
+  };
   #isRunning = false;
   #isDone = false;
 
   constructor(host: LiveHost<S, T>, body: (tx: T) => R | Promise<R>, options: LiveOptions) {
-    this.#host = new WatchingHost(host);
+    this.#host = host;
     this.#body = body;
     this.#interval = options.interval ?? 0;
     this.#abort = new AbortScope(host.runtime, options.signal, undefined);
@@ -62,7 +73,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
       queueMicrotask(() => options.onConnectionChange?.(connected));
     });
     this.#abort.listen(() => {
-      this.#host.watch?.end();
+      this.#watch?.end();
       this.#abort[Symbol.dispose]();
       unwatch?.();
     });
@@ -75,11 +86,11 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
   }
 
   async isCurrent(): Promise<boolean> {
-    const { watch } = this.#host;
+    const watch = this.#watch;
     if (this.#isRunning || watch === undefined) return false;
     // The result of a body without reads never changes.
     if (watch.unwatch === undefined) return true;
-    return !this.#isDone && !watch.isDue && this.#host.validateReads();
+    return !this.#isDone && !watch.isDue && (this.#host.validateReads?.() ?? true);
   }
 
   async return(): Promise<IteratorResult<R, undefined>> {
@@ -103,7 +114,8 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
 
   async #next(): Promise<IteratorResult<R, undefined>> {
     if (this.#isDone) return DONE;
-    const { runtime, watch } = this.#host;
+    const { runtime } = this.#host;
+    const watch = this.#watch;
     const last = this.#startedAt;
     try {
       if (last !== undefined) {
@@ -115,7 +127,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
       }
       this.#startedAt = runtime.now();
       this.#isRunning = true;
-      const value = await transactWithin(this.#host, this.#body, RUN, this.#abort);
+      const value = await runAttempts(this.#host, this.#body, RUN, {}, this.#abort, this.#observer);
       this.#isRunning = false;
       return this.#isDone ? DONE : { done: false, value };
     } catch (error) {
@@ -155,66 +167,6 @@ class ReadWatch {
     this.unwatch?.();
     this.#resolve();
   };
-}
-
-/** Tracks the reads of every attempt, and watches them before the commit releases them. */
-class WatchingHost<S extends ScopedState, T> implements TransactHost<S, T, TransactOptions> {
-  readonly maxRetries = Number.POSITIVE_INFINITY;
-  readonly #host: LiveHost<S, T>;
-  /** The reads of the last attempt that tried to commit. */
-  watch: ReadWatch | undefined = undefined;
-
-  constructor(host: LiveHost<S, T>) {
-    this.#host = host;
-  }
-
-  get runtime(): LiveHost<S, T>["runtime"] {
-    return this.#host.runtime;
-  }
-
-  begin(options: TransactOptions, _hasWaited: boolean, abort: AbortScope | undefined): S | Promise<S> {
-    this.watch?.end();
-    return this.#host.begin(options, true, abort);
-  }
-
-  commit(state: S, abort: AbortScope | undefined): unknown {
-    state.checkUsable(0);
-    this.watch = new ReadWatch(NextTurn.of(this.runtime));
-    this.watch.unwatch = this.#host.watchReads(state, this.watch.onChange);
-    return this.#host.commit(state, abort);
-  }
-
-  validateReads(): Promise<boolean> | true {
-    return this.#host.validateReads?.() ?? true;
-  }
-
-  handleOf(state: S): T {
-    return this.#host.handleOf(state);
-  }
-
-  async confirmFailure(state: S): Promise<void> {
-    await this.#host.confirmFailure?.(state);
-  }
-
-  waitForChange(state: S, abort: AbortScope | undefined): Promise<void> {
-    return this.#host.waitForChange(state, abort);
-  }
-
-  isConflict(error: unknown): boolean {
-    return this.#host.isConflict(error);
-  }
-
-  toConflict(error: unknown): ReturnType<LiveHost<S, T>["toConflict"]> {
-    return this.#host.toConflict(error);
-  }
-
-  pauseBefore(retry: number): number {
-    return this.#host.pauseBefore(retry);
-  }
-
-  noteRetry(): void {
-    this.#host.noteRetry();
-  }
 }
 
 function ignore(): void {}

@@ -11,6 +11,9 @@ export type BodyOutcome<R> =
   | { readonly kind: "waits" }
   | { readonly kind: "failed"; readonly error: unknown };
 
+/** What a body has returned or thrown. */
+export type BodyEnd<R> = { readonly result: R } | { readonly error: unknown };
+
 /** After the outcome "failed" the transaction is rolled back; after the others it is still open. */
 export function runBody<T, R>(
   state: ScopedState,
@@ -25,8 +28,16 @@ export function runBody<T, R>(
   }
 }
 
+/** Like `runBody`, for a body that has already ended. */
+export function outcomeAfter<R>(
+  state: ScopedState,
+  end: BodyEnd<R>,
+): BodyOutcome<R> | Promise<BodyOutcome<R>> {
+  return "error" in end ? failed(state, end.error) : outcomeOf(state, end.result, undefined);
+}
+
 /** @param running what the body has returned */
-export function outcomeOf<R>(
+function outcomeOf<R>(
   state: ScopedState,
   running: R | Promise<R>,
   abort: AbortScope | undefined,
@@ -65,12 +76,7 @@ async function awaitBody<R>(
 /** The result, once the operations that the body did not await have finished. Undefined if there are none. */
 function withOperations<R>(state: ScopedState, result: R): Promise<R> | undefined {
   const finishing = state.wantsRetry ? undefined : state.finishOperations();
-  return finishing === undefined ? undefined : resolveAfter(finishing, result);
-}
-
-async function resolveAfter<R>(finishing: Promise<void>, result: R): Promise<R> {
-  await finishing;
-  return result;
+  return finishing?.then(() => result);
 }
 
 /** A body that has called `retry` waits, even if it has caught the exception that `retry` throws. */
@@ -78,7 +84,7 @@ function succeeded<R>(state: ScopedState, result: R): BodyOutcome<R> {
   return state.wantsRetry ? { kind: "waits" } : { kind: "done", result };
 }
 
-export function failed<R>(state: ScopedState, error: unknown): BodyOutcome<R> {
+function failed<R>(state: ScopedState, error: unknown): BodyOutcome<R> {
   if ((error === RETRY || state.wantsRetry) && state.closedBy === undefined) return { kind: "waits" };
   state.rollback(undefined);
   return { kind: "failed", error };

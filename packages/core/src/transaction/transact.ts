@@ -10,7 +10,7 @@ import type { Runtime } from "../runtime.ts";
 import { AbortScope } from "./abort-scope.ts";
 import { checkTransactOptions, type TransactOptions } from "./options.ts";
 import { isPromise } from "./promise.ts";
-import { type BodyOutcome, failed, outcomeOf, runBody } from "./run-body.ts";
+import { type BodyEnd, outcomeAfter, runBody } from "./run-body.ts";
 import type { ScopedState } from "./scoped-state.ts";
 
 /** The cause of a failed attempt that a retry may fix. */
@@ -51,20 +51,18 @@ export interface TransactHost<S extends ScopedState, T, O extends TransactOption
   noteRetry(): void;
 }
 
-/** The steps of an attempt that are already done. */
+/** What has already happened in the first attempt. */
 interface Attempt<S, R> {
   readonly begun?: S | Promise<S>;
-  readonly outcome?: BodyOutcome<R> | Promise<BodyOutcome<R>>;
-  readonly failure?: CommitFailure;
+  readonly ended?: BodyEnd<R>;
+  /** What the host's `commit` has thrown. */
+  readonly refusal?: { readonly error: unknown };
 }
 
-/** The error of the host's `commit`. */
-class CommitFailure {
-  readonly error: unknown;
-
-  constructor(error: unknown) {
-    this.error = error;
-  }
+/** Sees the attempts of a live query. Their reads are always tracked. */
+export interface AttemptObserver<S> {
+  beforeBegin(): void;
+  beforeCommit(state: S): void;
 }
 
 /**
@@ -99,13 +97,13 @@ function runAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
   options: O,
 ): Promise<R> {
   const begun = host.begin(options, false, undefined);
-  if (isPromise(begun)) return run(host, body, options, undefined, { begun });
+  if (isPromise(begun)) return runAttempts(host, body, options, { begun });
   const handle = host.handleOf(begun);
   let running: R | Promise<R>;
   try {
     running = body(handle);
   } catch (error) {
-    return continueFailed(host, body, options, begun, error);
+    return runAttempts(host, body, options, { begun, ended: { error } });
   }
   if (isPromise(running)) return commitAfterBody(host, body, options, begun, running);
   const result = commitAtOnce(host, body, options, begun, running);
@@ -128,7 +126,7 @@ function commitAfterBody<S extends ScopedState, T, O extends TransactOptions, R>
   begun.suspended();
   return Promise.resolve(running).then(
     (result) => commitAtOnce(host, body, options, begun, result),
-    (error) => continueFailed(host, body, options, begun, error),
+    (error) => runAttempts(host, body, options, { begun, ended: { error } }),
   );
 }
 
@@ -139,37 +137,14 @@ function commitAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
   begun: S,
   result: R,
 ): R | Promise<R> {
-  if (!begun.isReadyToCommit) return continueUnfinished(host, body, options, begun, result);
-  const committing = tryCommit(host, begun);
-  if (typeof committing !== "object") return result;
-  const outcome = { kind: "done", result } as const;
-  if (committing instanceof CommitFailure)
-    return run(host, body, options, undefined, { begun, outcome, failure: committing });
-  return isPromise(committing) ? awaitCommit(host, body, options, begun, outcome, committing) : result;
-}
-
-function continueUnfinished<S extends ScopedState, T, O extends TransactOptions, R>(
-  host: TransactHost<S, T, O>,
-  body: (tx: T) => R | Promise<R>,
-  options: O,
-  begun: S,
-  result: R,
-): Promise<R> {
+  if (!begun.isReadyToCommit) return runAttempts(host, body, options, { begun, ended: { result } });
+  let committing: unknown;
   try {
-    return run(host, body, options, undefined, { begun, outcome: outcomeOf(begun, result, undefined) });
+    committing = host.commit(begun, undefined);
   } catch (error) {
-    return continueFailed(host, body, options, begun, error);
+    return runAttempts(host, body, options, { begun, ended: { result }, refusal: { error } });
   }
-}
-
-function continueFailed<S extends ScopedState, T, O extends TransactOptions, R>(
-  host: TransactHost<S, T, O>,
-  body: (tx: T) => R | Promise<R>,
-  options: O,
-  begun: S,
-  error: unknown,
-): Promise<R> {
-  return run(host, body, options, undefined, { begun, outcome: failed(begun, error) });
+  return isPromise(committing) ? awaitCommit(host, body, options, begun, result, committing) : result;
 }
 
 function awaitCommit<S extends ScopedState, T, O extends TransactOptions, R>(
@@ -177,24 +152,13 @@ function awaitCommit<S extends ScopedState, T, O extends TransactOptions, R>(
   body: (tx: T) => R | Promise<R>,
   options: O,
   begun: S,
-  outcome: Extract<BodyOutcome<R>, { kind: "done" }>,
+  result: R,
   committing: PromiseLike<unknown>,
 ): Promise<R> {
   return committing.then(
-    () => outcome.result,
-    (error) => run(host, body, options, undefined, { begun, outcome, failure: new CommitFailure(error) }),
+    () => result,
+    (error) => runAttempts(host, body, options, { begun, ended: { result }, refusal: { error } }),
   ) as Promise<R>;
-}
-
-function tryCommit<S extends ScopedState, T, O extends TransactOptions>(
-  host: TransactHost<S, T, O>,
-  state: S,
-): unknown {
-  try {
-    return host.commit(state, undefined);
-  } catch (error) {
-    return new CommitFailure(error);
-  }
 }
 
 /** Runs attempts until one commits, or until the signal or the timeout of the options ends the call. */
@@ -204,35 +168,32 @@ async function runUntil<S extends ScopedState, T, O extends TransactOptions, R>(
   options: O,
 ): Promise<R> {
   using abort = new AbortScope(host.runtime, options.signal, options.timeout);
-  return await run(host, body, options, abort, {});
+  return await runAttempts(host, body, options, {}, abort);
 }
 
-/** Like `transact` with validated options, for a caller that owns the scope which ends the call. */
-export function transactWithin<S extends ScopedState, T, O extends TransactOptions, R>(
+/**
+ * Finishes the first attempt, and runs more attempts until one commits.
+ *
+ * @param options must be valid
+ */
+export async function runAttempts<S extends ScopedState, T, O extends TransactOptions, R>(
   host: TransactHost<S, T, O>,
   body: (tx: T) => R | Promise<R>,
   options: O,
-  abort: AbortScope,
-): Promise<R> {
-  return run(host, body, options, abort, {});
-}
-
-/** Finishes the first attempt, and runs more attempts until one commits. */
-async function run<S extends ScopedState, T, O extends TransactOptions, R>(
-  host: TransactHost<S, T, O>,
-  body: (tx: T) => R | Promise<R>,
-  options: O,
-  abort: AbortScope | undefined,
   first: Attempt<S, R>,
+  abort?: AbortScope,
+  observer?: AttemptObserver<S>,
 ): Promise<R> {
   const maxRetries = options.maxRetries ?? host.maxRetries;
   let attempt = first;
   let hasWaited = false;
   for (let retries = 0; ; attempt = {}) {
     if (abort?.error !== undefined) throw abort.error;
-    const begun = attempt.begun ?? host.begin(options, hasWaited, abort);
+    observer?.beforeBegin();
+    const begun = attempt.begun ?? host.begin(options, hasWaited || observer !== undefined, abort);
     const state = isPromise(begun) ? await begun : begun;
-    const running = attempt.outcome ?? runBody(state, host.handleOf(state), body, abort);
+    const { ended, refusal } = attempt;
+    const running = ended ? outcomeAfter(state, ended) : runBody(state, host.handleOf(state), body, abort);
     const outcome = isPromise(running) ? await running : running;
     if (abort?.error !== undefined && outcome.kind !== "failed") {
       state.rollback(abort.error);
@@ -245,7 +206,8 @@ async function run<S extends ScopedState, T, O extends TransactOptions, R>(
     }
     try {
       if (outcome.kind === "failed") throw await failureOf(host, state, outcome.error, abort);
-      if (attempt.failure !== undefined) throw attempt.failure.error;
+      if (refusal !== undefined) throw refusal.error;
+      observer?.beforeCommit(state);
       const committing = host.commit(state, abort);
       if (isPromise(committing)) await committing;
       return outcome.result;
