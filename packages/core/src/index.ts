@@ -101,5 +101,4 @@ export type {
   TransactionContext,
   WriteOptions,
 } from "./transaction/transaction-context.ts";
-export type { WatchOptions } from "./watch/watch.ts";
-export type { Change, ChangedRows, CommitEvent, Watch } from "./watch/watcher.ts";
+export type { Change, ChangedRows, CommitEvent, Watch, WatchOptions } from "./watch/watcher.ts";

@@ -208,8 +208,8 @@ const writesMutants: readonly Mutant[] = [
     name: "baseline-moves",
     description: "Under read committed, reads after a write change the version that it may replace.",
     file: source("isolation/write-validation.ts"),
-    search: "(entry.baseline ?? this.baseline(transaction, entry.key))",
-    replace: "this.baseline(transaction, entry.key)",
+    search: "(entry.baseline ?? baselineOf(transaction, entry.key))",
+    replace: "baselineOf(transaction, entry.key)",
   },
   {
     name: "ensure-protects-nothing",
@@ -377,7 +377,7 @@ const waitingMutants: readonly Mutant[] = [
     name: "pins-kept",
     description: "A transaction that has stopped waiting keeps its absent keys pinned.",
     file: source("isolation/parking.ts"),
-    search: "      chain.pins--;\n",
+    search: "this.#snapshots.unpin(chain);",
     replace: "",
   },
 ];
@@ -410,7 +410,7 @@ const durabilityMutants: readonly Mutant[] = [
     description: "A watch shows a commit that is not yet on disk.",
     file: source("store/publication.ts"),
     search: "this.#unpublished.push(committed);",
-    replace: "this.#hub.publishWrites(timestamp, entries);",
+    replace: "this.#publish(committed);",
   },
   {
     name: "served-after-failure",

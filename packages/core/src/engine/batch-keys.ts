@@ -5,7 +5,14 @@ import { isSameKey, type KeyReader, type KeyValue } from "../arrow/key-value.ts"
 import { joinKey } from "../row-codec/composite-key.ts";
 import { plainKeyReader } from "../row-codec/plain-columns.ts";
 import { storedRowsOf } from "../row-codec/stored-rows.ts";
-import { duplicateKey, type KeyColumns, keyColumnIndex, keysReader } from "../table/key-column.ts";
+import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
+import {
+  describeKey,
+  duplicateKey,
+  type KeyColumns,
+  keyColumnIndex,
+  keysReader,
+} from "../table/key-column.ts";
 import { HashIndex } from "./indexes/hash-index.ts";
 
 /** Plain rows stay plain. */
@@ -48,11 +55,22 @@ export function firstDuplicate(keys: readonly (KeyValue | null)[]): number {
   return -1;
 }
 
-/** Returns `keysIn`. @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key */
-export function assertUnique(rows: RecordBatch, keyColumn: string, name: string): (KeyValue | null)[] {
+/**
+ * Returns `keysIn`.
+ *
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key, or
+ * `KHONSU_CONSTRAINT_VIOLATED` if they are for a declared table
+ */
+export function assertUnique(
+  rows: RecordBatch,
+  keyColumn: string,
+  name: string,
+  isDeclared = false,
+): (KeyValue | null)[] {
   const keys = keysIn(rows, keyColumn, name);
   const row = firstDuplicate(keys);
-  if (row >= 0)
-    throw duplicateKey(rows.schema, keyColumnIndex(rows.schema, keyColumn, name), keys[row]!, name);
-  return keys;
+  if (row < 0) return keys;
+  const columns = keyColumnIndex(rows.schema, keyColumn, name);
+  if (!isDeclared) throw duplicateKey(rows.schema, columns, keys[row]!, name);
+  throw constraintViolated(name, PRIMARY_KEY, describeKey(rows.schema, columns, keys[row]!));
 }

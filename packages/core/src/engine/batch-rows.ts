@@ -6,9 +6,7 @@ import { checkRows } from "../arrow/check-rows.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { conformBatch } from "../table/conform.ts";
-import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
-import { describeKey, duplicateKey, keyColumnIndex } from "../table/key-column.ts";
-import { firstDuplicate, keysIn } from "./batch-keys.ts";
+import { assertUnique, firstDuplicate, keysIn } from "./batch-keys.ts";
 import { PendingRow, type RowResolution } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
 
@@ -42,10 +40,7 @@ export function addsDuplicate(table: Table, batch: RecordBatch, snapshot: number
   return firstDuplicate(keys) >= 0 || keys.some((key) => key !== null && table.rowIdAt(key, snapshot) >= 0);
 }
 
-/**
- * @throws KhonsuError `KHONSU_INVALID_BATCH`, `KHONSU_KEY_COLUMN_MISSING`; `KHONSU_KEY_COLUMN_DUPLICATE` if
- * two rows have the same key, or `KHONSU_CONSTRAINT_VIOLATED` if they are for a declared table
- */
+/** @throws KhonsuError `KHONSU_INVALID_BATCH`; as `assertUnique` */
 export function checkUniqueKeys(
   batch: RecordBatch,
   keyColumn: string,
@@ -53,12 +48,7 @@ export function checkUniqueKeys(
   isDeclared: boolean,
 ): void {
   checkRows(batch);
-  const keys = keysIn(batch, keyColumn, name);
-  const row = firstDuplicate(keys);
-  if (row < 0) return;
-  const columns = keyColumnIndex(batch.schema, keyColumn, name);
-  if (!isDeclared) throw duplicateKey(batch.schema, columns, keys[row]!, name);
-  throw constraintViolated(name, PRIMARY_KEY, describeKey(batch.schema, columns, keys[row]!));
+  assertUnique(batch, keyColumn, name, isDeclared);
 }
 
 export interface BatchRows {

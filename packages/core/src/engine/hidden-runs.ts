@@ -5,6 +5,7 @@
  * A run stays hidden, since any entry that a later commit adds to it is hidden too.
  */
 import { comparePrefixes, type SortValue } from "../table/sort-value.ts";
+import { firstFailing } from "./indexes/entry-list.ts";
 import type { RowBuffer } from "./row-buffer.ts";
 
 type Entry = readonly SortValue[];
@@ -34,12 +35,8 @@ export class HiddenRuns {
   /** Adds a run, joins it with those that it overlaps, and returns the result. */
   add(low: Entry, high: Entry): Run {
     const runs = this.#runs;
-    let [first, end] = [0, runs.length];
-    while (first < end) {
-      const middle = (first + end) >>> 1;
-      if (comparePrefixes(runs[middle]!.high, low) < 0) first = middle + 1;
-      else end = middle;
-    }
+    const first = firstFailing(0, runs.length, (i) => comparePrefixes(runs[i]!.high, low) < 0);
+    let end = first;
     while (end < runs.length && comparePrefixes(runs[end]!.low, high) <= 0) end++;
     const run = {
       low: end > first && comparePrefixes(runs[first]!.low, low) < 0 ? runs[first]!.low : low,

@@ -3,6 +3,7 @@
  * refuse them is checked here, after conflicts were resolved, so that applying the record cannot fail.
  */
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
@@ -10,7 +11,7 @@ import type { RowReads, RowTracker, RowWrites } from "../isolation/row-tracker.t
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, keyNameAfter } from "../row-codec/composite-key.ts";
 import { conformColumn } from "../table/conform.ts";
-import { checkCapacity } from "./capacity.ts";
+import { measureSize } from "./capacity.ts";
 import type { Cells } from "./cells/cell.ts";
 import type { ChangeRecord, NewOrder, RowChange } from "./change-record.ts";
 import type { HistorySegment } from "./history-segment.ts";
@@ -193,6 +194,22 @@ function checkRow(table: Table, { key, rowId, cells, origin }: PendingRow, keyCo
     if (cells[i] === undefined && !fields[i]!.nullable)
       throw columnMismatch(table.name, fields[i], undefined);
   }
+}
+
+/** AV-14: the rows must fit into one batch after the changes. */
+function checkCapacity(table: Table, record: ChangeRecord): void {
+  if (record.size === 0 || (table.sizeBound !== undefined && table.sizeBound + record.size <= OFFSET_MAX))
+    return;
+  checkMeasured(table, record);
+}
+
+function checkMeasured(table: Table, record: ChangeRecord): void {
+  // The bound includes rows that were replaced or deleted, so the rows themselves may fit.
+  table.sizeBound = measureSize(table.rows);
+  if (table.sizeBound + record.size <= OFFSET_MAX) return;
+  const after = table.rows.copy();
+  for (const { rowId, cells } of record.changes) after.restore(rowId < 0 ? after.nextRowId : rowId, cells);
+  measureSize(after);
 }
 
 /** TB-6, TB-7: the values are checked among the final rows, and against the rows that keep theirs. */

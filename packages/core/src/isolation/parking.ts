@@ -5,67 +5,53 @@
  * the same synchronous step that finds its reads current, so it cannot miss a change.
  */
 
-import { type Interval, IntervalTree } from "./interval-tree.ts";
+import { IntervalTree } from "./interval-tree.ts";
 import type { ActiveTransaction } from "./open-transactions.ts";
+import type { Snapshots } from "./snapshot.ts";
 import type { VersionChain } from "./version-chain.ts";
 
-export interface Parked {
-  /** Called within each commit that changes the transaction's read set. It must not use the store. */
-  readonly wake: () => void;
-}
-
-class ParkedTransaction<V> implements Parked {
-  readonly chains: readonly VersionChain<V>[];
-  readonly ranges: Interval<() => void>[] = [];
-  /** The functions that end the waits for rows. */
-  readonly rowWaits: (() => void)[] = [];
-  readonly wake: () => void;
-
-  constructor(transaction: ActiveTransaction<V>, wake: () => void) {
-    const chains = new Set(transaction.reads?.versions.map((version) => version.chain));
-    for (let rows = transaction.rowReads; rows !== undefined; rows = rows.next) {
-      chains.add(rows.version.chain as VersionChain<V>);
-      this.rowWaits.push(rows.park(wake));
-    }
-    this.chains = [...chains];
-    this.wake = wake;
-  }
-}
-
 export class ParkingLot<V> {
-  readonly #parked = new Set<ParkedTransaction<V>>();
+  size = 0;
   /** The ranges that parked transactions have read, each with the function that wakes its reader. */
   readonly #ranges = new IntervalTree<() => void>();
+  readonly #snapshots: Snapshots<V>;
 
-  get size(): number {
-    return this.#parked.size;
+  constructor(snapshots: Snapshots<V>) {
+    this.#snapshots = snapshots;
   }
 
-  /** @param wake must be unique to this parked transaction */
-  park(transaction: ActiveTransaction<V>, wake: () => void): Parked {
-    const parked = new ParkedTransaction<V>(transaction, wake);
-    this.#parked.add(parked);
-    for (const range of transaction.reads?.ranges ?? [])
-      parked.ranges.push(this.#ranges.add(range, parked.wake));
-    for (const chain of parked.chains) {
+  /**
+   * @param wake called within each commit that changes the reads. It must not use the store, and must be
+   *   unique to this parked transaction.
+   * @returns a function that ends the wait, and drops the absent keys that only this transaction relied on
+   */
+  park({ reads, rowReads }: ActiveTransaction<V>, wake: () => void): () => void {
+    const chains = new Set(reads?.versions.map((version) => version.chain));
+    const ranges = (reads?.ranges ?? []).map((range) => this.#ranges.add(range, wake));
+    const rowWaits: (() => void)[] = [];
+    for (let rows = rowReads; rows !== undefined; rows = rows.next) {
+      chains.add(rows.version.chain as VersionChain<V>);
+      rowWaits.push(rows.park(wake));
+    }
+    for (const chain of chains) {
       chain.pins++;
       chain.waiters ??= new Set();
-      chain.waiters.add(parked.wake);
+      chain.waiters.add(wake);
     }
-    return parked;
-  }
-
-  /** Removes a parked transaction, and returns the chains that it had pinned. A second call returns none. */
-  leave(parked: Parked): readonly VersionChain<V>[] {
-    if (!(parked instanceof ParkedTransaction) || !this.#parked.delete(parked)) return [];
-    parked.rowWaits.forEach(call);
-    for (const range of parked.ranges) this.#ranges.delete(range);
-    for (const chain of parked.chains) {
-      chain.pins--;
-      chain.waiters?.delete(parked.wake);
-      if (chain.waiters?.size === 0) chain.waiters = undefined;
-    }
-    return parked.chains;
+    this.size++;
+    let isParked = true;
+    return () => {
+      if (!isParked) return;
+      isParked = false;
+      this.size--;
+      rowWaits.forEach(call);
+      for (const range of ranges) this.#ranges.delete(range);
+      for (const chain of chains) {
+        chain.waiters?.delete(wake);
+        if (chain.waiters?.size === 0) chain.waiters = undefined;
+        this.#snapshots.unpin(chain);
+      }
+    };
   }
 
   /** Wakes the transactions that wait for `key`, which has just changed. */

@@ -15,41 +15,13 @@ const INDEX_MARK = "\u0100";
 
 export type { RowKey };
 
-let lastTable = "";
-let lastAny = SEPARATOR;
-
 /** The name that is written when a table changes as a whole. */
 export function anyRowOf(table: string): string {
-  if (table !== lastTable) {
-    lastTable = table;
-    lastAny = table + SEPARATOR;
-  }
-  return lastAny;
+  return table + SEPARATOR;
 }
-
-/**
- * A cache of recently built names, in slots chosen by row. Most transactions need a row's name twice, and a
- * string that was looked up before has its hash cached.
- */
-const RECENT = 256;
-const recent: { table: string; row: RowKey; name: string }[] = Array.from({ length: RECENT }, () => {
-  return { table: "", row: "", name: SEPARATOR };
-});
 
 export function nameOfRow(table: string, row: RowKey): string {
-  const known = recent[slotOf(row)]!;
-  if (known.row !== row || known.table !== table) {
-    known.table = table;
-    known.row = row;
-    known.name = `${table}${SEPARATOR}${row}`;
-  }
-  return known.name;
-}
-
-function slotOf(row: RowKey): number {
-  if (typeof row === "number") return row & (RECENT - 1);
-  if (typeof row !== "string" || row === "") return 0;
-  return (row.length + 31 * row.charCodeAt(row.length - 1)) & (RECENT - 1);
+  return `${table}${SEPARATOR}${row}`;
 }
 
 /** The prefix of the names of a table's index entries. */

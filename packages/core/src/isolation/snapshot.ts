@@ -118,6 +118,11 @@ export class Snapshots<V> {
     newest.superseded.push(version);
   }
 
+  /** Takes back one of `VersionChain.pins`. */
+  unpin(chain: VersionChain<V>): void {
+    if (--chain.pins === 0 && chain.newest.value === undefined) this.retire(chain);
+  }
+
   /** Drops an absent key once no open transaction needs its chain for certification. */
   retire(chain: VersionChain<V>): void {
     this.#list();

@@ -14,7 +14,7 @@ import { CommitConflict } from "./commit-conflict.ts";
 import { areReadsCurrent, dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-structure.ts";
 import type { ActiveTransaction } from "./open-transactions.ts";
 import { OpenTransactions } from "./open-transactions.ts";
-import { type Parked, ParkingLot } from "./parking.ts";
+import { ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";
 import { RowTracker, type RowWrites } from "./row-tracker.ts";
 import { Snapshots } from "./snapshot.ts";
@@ -34,7 +34,7 @@ export class TransactionManager<V, P> {
   readonly rows: RowTracker;
   /** Called when a transaction starts to wait for a change. */
   onPark: (() => void) | undefined = undefined;
-  readonly #parking = new ParkingLot<V>();
+  readonly #parking: ParkingLot<V>;
   readonly #validation: WriteValidation<V, P>;
   /** The last result of `findTable`, for as long as it is the newest version. */
   #lastTable: Version<V> | undefined = undefined;
@@ -45,6 +45,7 @@ export class TransactionManager<V, P> {
     this.transactions = new OpenTransactions<V>(this.snapshots);
     this.reads = new TrackedReads<V>(store, this.transactions);
     this.rows = new RowTracker(this.snapshots, this.transactions);
+    this.#parking = new ParkingLot<V>(this.snapshots);
     this.#validation = new WriteValidation<V, P>(store, this.ranges);
   }
 
@@ -83,30 +84,16 @@ export class TransactionManager<V, P> {
     });
   }
 
-  /** Ends a transaction without a change. A second call does nothing. */
-  rollback(transaction: ActiveTransaction<V>): void {
-    this.#finish(transaction);
-  }
-
   /**
    * Starts waiting for a change to the read set of `transaction`. The wait outlasts the transaction.
    *
-   * @returns undefined if something has changed already.
+   * @returns a function that ends the wait; undefined if something has changed already.
    */
-  park(transaction: ActiveTransaction<V>, wake: () => void): Parked | undefined {
+  park(transaction: ActiveTransaction<V>, wake: () => void): (() => void) | undefined {
     const isCurrent = areReadsCurrent(transaction, this.ranges);
-    const parked = isCurrent ? this.#parking.park(transaction, wake) : undefined;
-    if (parked !== undefined) this.onPark?.();
-    return parked;
-  }
-
-  /**
-   * Ends the wait of a parked transaction, and drops the absent keys that only this transaction relied on.
-   */
-  unpark(parked: Parked): void {
-    for (const chain of this.#parking.leave(parked)) {
-      if (chain.pins === 0 && chain.newest.value === undefined) this.snapshots.retire(chain);
-    }
+    const unpark = isCurrent ? this.#parking.park(transaction, wake) : undefined;
+    if (unpark !== undefined) this.onPark?.();
+    return unpark;
   }
 
   /**
@@ -118,7 +105,7 @@ export class TransactionManager<V, P> {
     const isAlone = this.transactions.count === 1 && transaction.snapshotAt === this.lastCommit;
     if (!isAlone && transaction.level === "serializable" && !this.transactions.isOnSafeSnapshot(transaction))
       this.#certifyReader(transaction);
-    this.#finish(transaction);
+    this.end(transaction);
   }
 
   /**
@@ -154,7 +141,7 @@ export class TransactionManager<V, P> {
     }
     const timestamp = next(lastCommit);
     if (earliestOut !== 0) this.snapshots.markUnsafe(earliestOut);
-    this.#finish(transaction);
+    this.end(transaction);
     transactions.lastCommit = timestamp;
     if (isSerializable && transactions.count > 0) this.#leaveStamps(transaction, timestamp);
     this.#installAll(writes, timestamp, earliestOut, true);
@@ -229,19 +216,14 @@ export class TransactionManager<V, P> {
     const isViolation =
       isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") || isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH");
     const outdated = isViolation ? firstOutdatedRead(transaction, this.ranges) : undefined;
-    this.#finish(transaction);
+    this.end(transaction);
     return outdated === undefined ? error : new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
-  }
-
-  /** The newest commit of `key` that `transaction` may replace without a conflict. */
-  baseline(transaction: ActiveTransaction<V>, key: string): CommitTimestamp {
-    return this.#validation.baseline(transaction, key);
   }
 
   #certifyReader(transaction: ActiveTransaction<V>): void {
     const danger = dangerAsReader(transaction, this.ranges);
     if (danger !== undefined) {
-      this.#finish(transaction);
+      this.end(transaction);
       throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", danger);
     }
     this.#leaveStamps(transaction, transaction.snapshotAt);
@@ -315,7 +297,8 @@ export class TransactionManager<V, P> {
     for (const range of reads.ranges ?? []) this.ranges.recordRead(range, stamp);
   }
 
-  #finish(transaction: ActiveTransaction<V>): void {
+  /** Ends a transaction. It installs nothing, and a second call does nothing. */
+  end(transaction: ActiveTransaction<V>): void {
     if (transaction.isFinished) return;
     // The trackers keep only what was committed after an open snapshot.
     if (transaction.snapshotAt < this.transactions.lastCommit) this.#endOvertaken(transaction);
@@ -332,9 +315,7 @@ export class TransactionManager<V, P> {
   }
 
   #unpin(absent: readonly VersionChain<V>[]): void {
-    for (const chain of absent) {
-      if (--chain.pins === 0 && chain.newest.value === undefined) this.snapshots.retire(chain);
-    }
+    for (const chain of absent) this.snapshots.unpin(chain);
   }
 }
 

@@ -92,26 +92,11 @@ export class WriteValidation<V, P> {
     const { operation } = entry;
     if (writtenAt > transaction.snapshotAt) {
       if (operation.kind === "rows") return resolveRows(transaction, entry, operation, replacedAt);
-      if (writtenAt > (entry.baseline ?? this.baseline(transaction, entry.key)))
+      if (writtenAt > (entry.baseline ?? baselineOf(transaction, entry.key)))
         return this.#resolveConflict(transaction, entry, newest, resolve);
     }
     applyOperation(entry, operation);
     return false;
-  }
-
-  /**
-   * The newest commit of `key` that `transaction` may replace without a conflict. Under read committed this
-   * is the last one at the moment at which the transaction last read the key, or `ANY_COMMIT` if it has not
-   * read the key.
-   */
-  baseline(transaction: ActiveTransaction<V>, key: string): CommitTimestamp {
-    if (!transaction.isReadCommitted) return transaction.snapshotAt;
-    let readAt = transaction.reads?.lastReadAt?.get(key);
-    for (const range of transaction.reads?.ranges ?? []) {
-      const isRead = contains(range, key) && !range.hidden.includes(key);
-      if (isRead && (readAt === undefined || range.asOf > readAt)) readAt = range.asOf;
-    }
-    return readAt ?? ANY_COMMIT;
   }
 
   /** Records that the commit at `timestamp` has protected `chain`. */
@@ -182,6 +167,21 @@ export class WriteValidation<V, P> {
       this.#isResolving = false;
     }
   }
+}
+
+/**
+ * The newest commit of `key` that `transaction` may replace without a conflict. Under read committed this
+ * is the last one at the moment at which the transaction last read the key, or `ANY_COMMIT` if it has not
+ * read the key.
+ */
+export function baselineOf<V>(transaction: ActiveTransaction<V>, key: string): CommitTimestamp {
+  if (!transaction.isReadCommitted) return transaction.snapshotAt;
+  let readAt = transaction.reads?.lastReadAt?.get(key);
+  for (const range of transaction.reads?.ranges ?? []) {
+    const isRead = contains(range, key) && !range.hidden.includes(key);
+    if (isRead && (readAt === undefined || range.asOf > readAt)) readAt = range.asOf;
+  }
+  return readAt ?? ANY_COMMIT;
 }
 
 /** Whether the entry has the newest version already. An absent key may have got another chain. */

@@ -7,7 +7,7 @@ export { batchOfColumns } from "../arrow/batch-of-columns.ts";
 export { encodeStream } from "../ipc/ipc.ts";
 export { changedAt } from "../isolation/write-validation.ts";
 export { StorageFailure } from "../storage/commit-log.ts";
-export { type LoadedStore, loadStore } from "../store/store-host.ts";
+export { type LoadedStore, loadStore } from "../store/load-store.ts";
 export type { Entry } from "../transaction/conflict-policy.ts";
 export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
 export { checkTransactOptions } from "../transaction/options.ts";

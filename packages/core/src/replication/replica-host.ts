@@ -73,7 +73,7 @@ export abstract class ReplicaHost extends StoreHost {
    * the log order is a serial order and every snapshot is a prefix of it.
    */
   protected override commitReads({ active }: TransactionState): void {
-    this.manager.rollback(active);
+    this.manager.end(active);
   }
 
   protected refuseNestedCommit(): never {

@@ -10,7 +10,7 @@ import { columnsOfKey, isInferredKey, ownKeyOf } from "../row-codec/composite-ke
 import { keyMismatch } from "../table/definition.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import { definingValue, visibleVersion } from "../transaction/reads.ts";
+import { definingValue } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 import { mergeRows } from "../values/table-writes.ts";
@@ -54,11 +54,7 @@ export function upsert(
   const kind = former?.operation.kind ?? "ensure";
   // A resolver function applies to the whole table.
   const isFew = batch.numRows <= ROW_WRITES_MAX && typeof policy.onConflict !== "function";
-  if (
-    isFew &&
-    (kind === "ensure" || kind === "rows") &&
-    isTableBy(visibleVersion(state, key)?.value, keyColumn)
-  ) {
+  if (isFew && (kind === "ensure" || kind === "rows") && isTableBy(state.visible(key)?.value, keyColumn)) {
     const open = OpenTable.of(state, key, keyColumn, batch.schema);
     open.writeAll(bufferOf(open.table, batch, keyColumn), policy);
     return;

@@ -5,7 +5,7 @@ import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { changesNullability, type TableChange } from "../table/table-change.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
-import { definingValue, noteDefinitionRead, visibleVersion } from "../transaction/reads.ts";
+import { definingValue, noteDefinitionRead } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 
@@ -25,7 +25,7 @@ export function changeDefinition(state: TransactionState, key: string, change: T
     start !== undefined || defining === undefined || changesNullability(defining.schema, change);
   const before =
     previous !== undefined && needsOwnRows
-      ? previous.resultOver(start ?? visibleVersion(state, key)?.value, snapshot)
+      ? previous.resultOver(start ?? state.visible(key)?.value, snapshot)
       : defining;
   const plan = planOf(before, change, key, snapshot);
   if (plan === undefined) {

@@ -19,16 +19,17 @@ import { TableReads } from "../engine/table-reads.ts";
 import { isTableBy, tableBy, type Value } from "../engine/value.ts";
 import type { DeferredRead } from "../isolation/open-transactions.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import { ANY_COMMIT } from "../isolation/write-validation.ts";
+import { WriteEntry } from "../isolation/write-set.ts";
+import { ANY_COMMIT, baselineOf } from "../isolation/write-validation.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
 import { keyMismatch } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
 import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import { definingValue, readCommitted, tableReadsOf, visibleVersion } from "../transaction/reads.ts";
+import { definingValue, readCommitted, tableReadsOf } from "../transaction/reads.ts";
 import { RowReadTimes, type TransactionState } from "../transaction/transaction-state.ts";
-import { continueWrite, startOf, startRowWrites, stepsOf } from "../transaction/writes.ts";
+import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 import type { TableAccess } from "./table-access.ts";
 
 export class OpenTable implements TableAccess, TableReader, DeferredRead {
@@ -78,13 +79,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
    * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`; the errors of the transaction's earlier writes
    */
   static of(state: TransactionState, name: string, keyColumn: string, schema: Schema): OpenTable {
-    const open = new OpenTable(
-      state,
-      keyColumn,
-      visibleVersion(state, name),
-      state.entry(name),
-      state.snapshot,
-    );
+    const open = new OpenTable(state, keyColumn, state.visible(name), state.entry(name), state.snapshot);
     if (open.entry !== undefined || !isTableBy(open.below, keyColumn)) open.includeOwnWrites(name, schema);
     return open;
   }
@@ -216,8 +211,12 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
 
   private writeFirst(version: Version<Value>, row: PendingRow, policy: ConflictPolicy): void {
     const buffer = new BufferedRows(this.table, this.keyColumn, row);
+    const entry: Entry = new WriteEntry(version.key, buffer, undefined, policy);
+    entry.replaced = version;
+    entry.base = version.value;
+    this.state.writes.add(entry);
     this.buffer = buffer;
-    this.entry = startRowWrites(this.state, version, buffer, policy);
+    this.entry = entry;
     this.revision = this.state.writes.revision;
   }
 
@@ -343,10 +342,10 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
 
   /** As for keys, a second write of a row replaces the same commits as the first, if the row was read. */
   private baselinesOf(key: KeyValue | null, buffer: RowBuffer): Baselines {
-    const { active, host, rowReadTimes } = this.state;
+    const { active, rowReadTimes } = this.state;
     const earlier = key === null ? undefined : buffer.find(key);
     const times = rowReadTimes?.get(this.table.name);
-    const whole = host.manager.baseline(active, this.table.name);
+    const whole = baselineOf(active, this.table.name);
     // A read of all rows has returned the transaction's own row in place of the committed one.
     const row =
       key === null ? ANY_COMMIT : later(times?.byKey.get(key), earlier === undefined ? whole : ANY_COMMIT);

@@ -81,15 +81,11 @@ export function rowTypeOf(
   return typeByKey(head, plainKeyName(keyColumn));
 }
 
-/**
- * @internal
- * @param keyColumn may name an inferred key, which the type then keeps unchanged
- */
-export function typeByKey({ schema, definition }: TableMetadata, keyColumn: string): SomeRowType<Row> {
+function typeByKey({ schema, definition }: TableMetadata, keyColumn: string): SomeRowType<Row> {
   const known = knownTypes.get(schema) ?? new Map<string, SomeRowType<Row>>();
   let type = known.get(keyColumn);
   if (type === undefined) {
-    const key = definition === undefined ? [plainKeyName(keyColumn)] : columnsOfKey(keyColumn);
+    const key = definition === undefined ? [keyColumn] : columnsOfKey(keyColumn);
     const fields = declaredSchema(schema).fields.map((field) =>
       key.includes(field.name) ? new Field(field.name, field.type, false, field.metadata) : field,
     );

@@ -1,17 +1,17 @@
 /**
  * Publishes the commits of a store: writes them to the storage, if there is one, and delivers them to watches
- * once they are durable. Both happen in commit order (IS-12 in docs/internals/spec/isolation.md).
+ * once they are durable, so that no consumer acts on a change that a crash undoes. Both happen in commit
+ * order (IS-12 in docs/internals/spec/isolation.md).
  */
 
-import type { KhonsuError } from "../errors.ts";
-import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { KhonsuError } from "../errors.ts";
+import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
 import { CommitLog } from "../storage/commit-log.ts";
 import { mutationsOf } from "../storage/mutation.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { type Committed, committedOf } from "../watch/commit-history.ts";
-import { WatchHub, type WatchOptions } from "../watch/watch.ts";
-import type { Watch } from "../watch/watcher.ts";
+import { CommitHistory, type Committed, committedOf } from "../watch/commit-history.ts";
+import { type Watch, Watcher, type WatchOptions } from "../watch/watcher.ts";
 
 export interface PublicationOptions {
   /** Without a storage, commits count as durable immediately. */
@@ -26,12 +26,15 @@ export interface PublicationOptions {
 export class Publication {
   readonly #log: CommitLog | undefined;
   readonly #takesRows: boolean;
-  readonly #hub: WatchHub;
+  readonly #watchers = new Set<Watcher>();
+  readonly #historyCommits: number;
+  #history: CommitHistory;
   /** Commits that are visible to transactions but not yet durable, in commit order. */
   #unpublished: Committed[] = [];
 
   constructor({ storage, historyCommits, lastCommit, onFailure }: PublicationOptions) {
-    this.#hub = new WatchHub(historyCommits, lastCommit);
+    this.#historyCommits = historyCommits;
+    this.#history = new CommitHistory(historyCommits, lastCommit);
     this.#takesRows = storage?.takesRows === true;
     if (storage === undefined) return;
     const onDurable = (upTo: CommitTimestamp) => this.#publishUpTo(upTo);
@@ -44,7 +47,7 @@ export class Publication {
   }
 
   get watchers(): number {
-    return this.#hub.size;
+    return this.#watchers.size;
   }
 
   isDurable(timestamp: CommitTimestamp): boolean {
@@ -58,42 +61,62 @@ export class Publication {
 
   /** Publishes a commit and its writes. Timestamps must increase with each call. */
   committed(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
-    if (this.#log === undefined) {
-      this.#hub.publishWrites(timestamp, entries);
-      return;
-    }
+    if (this.#log !== undefined) this.#store(this.#log, timestamp, entries);
+    else if (this.#watchers.size > 0) this.#publish(committedOf(timestamp, entries));
+    else this.#history.addWrites(timestamp, entries);
+  }
+
+  #store(log: CommitLog, timestamp: CommitTimestamp, entries: readonly Entry[]): void {
     const committed = committedOf(timestamp, entries);
-    this.#log.append({ timestamp, mutations: mutationsOf(entries, committed.values, this.#takesRows) });
+    log.append({ timestamp, mutations: mutationsOf(entries, committed.values, this.#takesRows) });
     this.#unpublished.push(committed);
   }
 
   /** Continues after `lastCommit`, whose predecessors are unknown. All watches end with `error`. */
   skipTo(lastCommit: CommitTimestamp, error: KhonsuError): void {
     this.#unpublished = [];
-    this.#hub.skipTo(lastCommit, error);
+    this.end(error);
+    this.#history = new CommitHistory(this.#historyCommits, lastCommit);
     this.#log?.append({ timestamp: lastCommit, mutations: [] });
   }
 
-  watch(options: WatchOptions, after?: CommitTimestamp): Watch {
-    return this.#hub.watch(options, after);
+  /**
+   * @param after a watch without `fromTimestamp` omits the commits up to this one
+   * @throws KhonsuError `KHONSU_WATCH_TOO_OLD`; as `Watcher`
+   */
+  watch(options: WatchOptions, after = BEFORE_ANY): Watch {
+    const watcher: Watcher = new Watcher(options, after, () => this.#watchers.delete(watcher));
+    const { fromTimestamp } = options;
+    if (fromTimestamp !== undefined && fromTimestamp < this.#history.forgottenUpTo) {
+      const why = `commits up to ${this.#history.forgottenUpTo} are no longer retained`;
+      throw new KhonsuError("KHONSU_WATCH_TOO_OLD", `Cannot watch from ${fromTimestamp}: ${why}`);
+    }
+    this.#watchers.add(watcher);
+    watcher.start(fromTimestamp === undefined ? [] : this.#history);
+    return watcher;
   }
 
-  /** Ends all watches with `error`. */
-  end(error: KhonsuError): void {
-    this.#hub.close(error);
+  /** Ends all watches, with `error` if there is one. */
+  end(error: KhonsuError | undefined): void {
+    for (const watcher of [...this.#watchers]) watcher.end(error);
   }
 
   /** Waits until all commits up to `lastCommit` are durable or have failed, and ends all watches. */
   async close(lastCommit: CommitTimestamp): Promise<void> {
     await this.#log?.whenDurable(lastCommit).catch(() => {});
-    this.#hub.close(this.#log?.failure);
+    this.end(this.#log?.failure);
+  }
+
+  #publish(committed: Committed): void {
+    for (const watcher of this.#watchers) watcher.offer(committed);
+    this.#history.addCommit(committed);
   }
 
   #publishUpTo(timestamp: CommitTimestamp): void {
     let due = 0;
     const unpublished = this.#unpublished;
     while (due < unpublished.length && unpublished[due]!.timestamp <= timestamp) {
-      this.#hub.publish(unpublished[due++]!);
+      this.#publish(unpublished[due++]!);
     }
     this.#unpublished = due === unpublished.length ? [] : unpublished.slice(due);
   }

@@ -1,4 +1,7 @@
 /** The statistics that `db.stats()` returns. */
+
+import { isKhonsuError } from "../errors.ts";
+import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 
 export interface Stats {
@@ -40,4 +43,21 @@ export interface ConflictCounts {
   readonly writeWrite: number;
   readonly serialization: number;
   readonly version: number;
+}
+
+/** The part of `Stats` that counts how transactions have ended. */
+export class CommitCounters {
+  commits = 0;
+  readOnlyCommits = 0;
+  rollbacks = 0;
+  retries = 0;
+  readonly conflicts = { writeWrite: 0, serialization: 0, version: 0 };
+
+  /** Counts a commit that was rejected with `error`. */
+  refused(error: unknown): void {
+    this.rollbacks++;
+    if (error instanceof CommitConflict)
+      this.conflicts[error.code === "KHONSU_WRITE_CONFLICT" ? "writeWrite" : "serialization"]++;
+    else if (isKhonsuError(error, "KHONSU_VERSION_MISMATCH")) this.conflicts.version++;
+  }
 }

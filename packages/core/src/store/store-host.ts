@@ -1,66 +1,47 @@
 /**
- * The core of an embedded store. It begins transactions and executes their commits. Certification makes a
- * commit visible to other transactions. The commit is acknowledged once the storage has written it.
+ * The core of an embedded store. It begins transactions, executes their commits, and makes them wait after
+ * `retry` or a conflict. Certification makes a commit visible to other transactions. The commit is
+ * acknowledged once the storage has written it.
  */
 
-import { definitionOf, type Value } from "../engine/value.ts";
+import type { Value } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import { CommitConflict } from "../isolation/commit-conflict.ts";
 import type { ActiveTransaction, IsolationLevel } from "../isolation/open-transactions.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import { TransactionManager } from "../isolation/transaction-manager.ts";
-import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
+import { awaitChange, type LiveHost } from "../live/live-host.ts";
 import { type Runtime, systemRuntime } from "../runtime.ts";
-import { loadStorage } from "../storage/load-storage.ts";
 import type { Storage } from "../storage/storage.ts";
+import type { AbortScope } from "../transaction/abort-scope.ts";
 import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
 import {
-  checkCount,
   checkIsolation,
-  checkTransactOptions,
   DEFAULT_POLICY,
   mergePolicy,
   type TransactionOptions,
+  type TransactOptions,
 } from "../transaction/options.ts";
+import type { Conflict } from "../transaction/transact.ts";
 import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
-import type { WatchOptions } from "../watch/watch.ts";
-import type { Watch } from "../watch/watcher.ts";
-import { CommitCounters } from "./commit-counters.ts";
+import type { Watch, WatchOptions } from "../watch/watcher.ts";
 import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
+import type { LoadedStore } from "./load-store.ts";
 import type { OpenOptions } from "./open-options.ts";
 import { Publication } from "./publication.ts";
-import type { Stats } from "./stats.ts";
+import { CommitCounters, type Stats } from "./stats.ts";
+import { Transaction } from "./transaction.ts";
 
-/** The versions that a store starts with. */
-export interface LoadedStore {
-  readonly manager: Manager;
-  readonly hasDefinitions: boolean;
-}
+const IMMEDIATE_RETRIES = 8;
+const BACKOFF_CAP_MS = 50;
 
-/** Checks the options, and loads the storage. */
-export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
-  checkIsolation(options.isolation ?? "serializable");
-  checkTransactOptions(options);
-  mergePolicy(DEFAULT_POLICY, options);
-  checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
-  const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
-  const manager: Manager = new TransactionManager(store);
-  let hasDefinitions = false;
-  const load = (key: string, timestamp: CommitTimestamp, value: Value) => {
-    hasDefinitions ||= definitionOf(value) !== undefined;
-    manager.load(key, timestamp, value);
-  };
-  manager.startAfter(await loadStorage(options.storage, options.onLoadProgress, load));
-  return { manager, hasDefinitions };
-}
-
-export class StoreHost implements TransactionHost {
+export class StoreHost implements TransactionHost, LiveHost<TransactionState, Transaction> {
   readonly manager: Manager;
   readonly name: string;
   readonly runtime: Runtime;
+  readonly maxRetries: number;
   /** Set once the store is closed or its storage has failed, after which no transaction can continue. */
   stopped: KhonsuError | undefined = undefined;
   readonly ending = new Ending();
@@ -78,6 +59,7 @@ export class StoreHost implements TransactionHost {
     this.manager = manager;
     this.hasDefinitions = hasDefinitions;
     this.runtime = options.runtime ?? systemRuntime;
+    this.maxRetries = options.maxRetries ?? 100;
     this.name = Math.floor(this.runtime.random() * 2 ** 48).toString(36);
     this.#isolation = isolation;
     this.#policy = mergePolicy(DEFAULT_POLICY, options);
@@ -89,6 +71,53 @@ export class StoreHost implements TransactionHost {
       lastCommit: manager.lastCommit,
       onFailure: (error) => this.stop(error),
     });
+  }
+
+  begin(
+    options: TransactOptions,
+    isTracked: boolean,
+    abort: AbortScope | undefined,
+  ): TransactionState | Promise<TransactionState> {
+    let policy: ConflictPolicy;
+    try {
+      if (options.deferrable === true) return this.#beginAbortable(options, isTracked, abort);
+      policy = this.admit(options);
+    } catch (error) {
+      return this.#beginAfter(error, options, isTracked, abort);
+    }
+    return this.start(options, policy, true, isTracked);
+  }
+
+  async #beginAfter(
+    error: unknown,
+    options: TransactOptions,
+    isTracked: boolean,
+    abort: AbortScope | undefined,
+  ): Promise<TransactionState> {
+    const ready = this.whenReady(error);
+    if (ready === undefined) throw error;
+    await (abort === undefined ? ready : abort.race(ready));
+    return this.begin(options, isTracked, abort);
+  }
+
+  #beginAbortable(
+    options: TransactOptions,
+    isTracked: boolean,
+    abort: AbortScope | undefined,
+  ): Promise<TransactionState> {
+    const isWanted = () => abort?.error === undefined;
+    const begun = this.beginDeferrable(options, true, isTracked, isWanted);
+    if (abort === undefined) return begun;
+    // The transaction may begin just as the signal or the timeout cancels the wait.
+    begun.then(
+      (state) => abort.error !== undefined && state.rollback(abort.error),
+      () => {},
+    );
+    return abort.race(begun);
+  }
+
+  handleOf(state: TransactionState): Transaction {
+    return new Transaction(state, 0);
   }
 
   /** Checks that a transaction with these options may begin now, and returns its policy for `start`. */
@@ -197,11 +226,53 @@ export class StoreHost implements TransactionHost {
     return this.publication.whenDurable(timestamp).then(() => committed(state, timestamp));
   }
 
-  rolledBack(_state: TransactionState): void {
+  rolledBack(): void {
     this.counters.rollbacks++;
   }
 
-  /** @param after a watch without `fromTimestamp` omits the commits up to this one */
+  waitForChange(state: TransactionState, abort: AbortScope | undefined): Promise<void> {
+    // On a safe snapshot a read-only transaction tracks no reads. Its body runs once more, tracked, and then
+    // waits.
+    if (!state.active.isTracked || state.status !== "open") {
+      state.rollback(undefined);
+      return Promise.resolve();
+    }
+    return awaitChange(this, state, abort);
+  }
+
+  watchReads(state: TransactionState, onChange: () => void): (() => void) | undefined {
+    if (state.active.reads === undefined && state.active.rowReads === undefined) return undefined;
+    const unpark = this.manager.park(state.active, onChange);
+    if (unpark === undefined) onChange();
+    const forget = this.ending.listen(onChange);
+    return () => {
+      forget();
+      unpark?.();
+    };
+  }
+
+  isConflict(error: unknown): boolean {
+    return error instanceof CommitConflict || this.whenReady(error) !== undefined;
+  }
+
+  toConflict(error: unknown): Conflict {
+    return error instanceof CommitConflict ? error.toError() : (error as Conflict);
+  }
+
+  /**
+   * In each round of attempts at least one of the conflicting transactions commits, so the first retries are
+   * immediate. Later ones wait for a random time below a limit that doubles: 1, 2, 4 … ms.
+   */
+  pauseBefore(retry: number): number {
+    if (retry <= IMMEDIATE_RETRIES) return 0;
+    return this.runtime.random() * Math.min(BACKOFF_CAP_MS, 2 ** (retry - IMMEDIATE_RETRIES - 1));
+  }
+
+  noteRetry(): void {
+    this.counters.retries++;
+  }
+
+  /** @param after as for `Publication.watch` */
   watch(options: WatchOptions, after?: CommitTimestamp): Watch {
     if (this.stopped !== undefined) throw this.stopped;
     return this.publication.watch(options, after);
@@ -222,7 +293,8 @@ export class StoreHost implements TransactionHost {
       lastCommit: manager.lastCommit,
       durable: this.publication.durable ?? manager.lastCommit,
       watchers: this.publication.watchers,
-      ...this.counters.read(),
+      ...this.counters,
+      conflicts: { ...this.counters.conflicts },
     };
   }
 
@@ -260,7 +332,7 @@ export class StoreHost implements TransactionHost {
 
   /** Rolls the transaction back, and returns the error for its caller. */
   #refuse(state: TransactionState, error: unknown): unknown {
-    this.manager.rollback(state.active);
+    this.manager.end(state.active);
     this.counters.refused(error);
     state.status = "rolled back";
     state.runRollbackHooks(0);

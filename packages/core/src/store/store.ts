@@ -4,27 +4,25 @@ import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
 import { live } from "../live/live-query.ts";
 import type { TransactionOptions, TransactOptions } from "../transaction/options.ts";
 import { transact } from "../transaction/transact.ts";
-import type { WatchOptions } from "../watch/watch.ts";
-import type { Watch } from "../watch/watcher.ts";
-import { Attempts } from "./attempts.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import type { Watch, WatchOptions } from "../watch/watcher.ts";
 import { isDevelopment, LeakDetector } from "./leak-detector.ts";
+import { loadStore } from "./load-store.ts";
 import type { LeakReport, OpenOptions } from "./open-options.ts";
 import type { Stats } from "./stats.ts";
-import { loadStore, StoreHost } from "./store-host.ts";
+import { StoreHost } from "./store-host.ts";
 import { Transaction } from "./transaction.ts";
 
 const NO_OPTIONS: TransactOptions = {};
 
 export class Khonsu implements AsyncDisposable {
   readonly #host: StoreHost;
-  readonly #attempts: Attempts;
   readonly #leaks: LeakDetector | undefined;
 
   /** @internal */
   protected constructor(host: StoreHost, options: OpenOptions) {
     const detects = options.detectLeaks ?? isDevelopment();
     this.#host = host;
-    this.#attempts = new Attempts(host, options.maxRetries ?? 100);
     this.#leaks = detects ? new LeakDetector(options.onLeak ?? warnOfLeak) : undefined;
   }
 
@@ -56,10 +54,7 @@ export class Khonsu implements AsyncDisposable {
    * @throws KhonsuError `KHONSU_INVALID_OPTION`, `KHONSU_STORE_CLOSED`, `KHONSU_STORAGE_FAILED`.
    */
   begin(options: TransactionOptions = NO_OPTIONS): Transaction {
-    const state = this.#host.start(options, this.#host.admit(options), false, false);
-    const transaction = new Transaction(state, 0);
-    this.#leaks?.watch(transaction, state);
-    return transaction;
+    return this.#manualHandle(this.#host.start(options, this.#host.admit(options), false, false));
   }
 
   /**
@@ -73,7 +68,10 @@ export class Khonsu implements AsyncDisposable {
    * ```
    */
   async beginDeferrable(): Promise<Transaction> {
-    const state = await this.#host.beginDeferrable({}, false);
+    return this.#manualHandle(await this.#host.beginDeferrable({}, false));
+  }
+
+  #manualHandle(state: TransactionState): Transaction {
     const transaction = new Transaction(state, 0);
     this.#leaks?.watch(transaction, state);
     return transaction;
@@ -97,7 +95,7 @@ export class Khonsu implements AsyncDisposable {
    * `KHONSU_TIMEOUT`, `KHONSU_ABORTED`; errors of `Transaction.commit` that are not conflicts.
    */
   transact<R>(body: (tx: Transaction) => R | Promise<R>, options: TransactOptions = NO_OPTIONS): Promise<R> {
-    return transact(this.#attempts, body, options);
+    return transact(this.#host, body, options);
   }
 
   /**
@@ -113,7 +111,7 @@ export class Khonsu implements AsyncDisposable {
    *   `KHONSU_ABORTED` or `KHONSU_STORAGE_FAILED`.
    */
   live<R>(body: (tx: Transaction) => R | Promise<R>, options: LiveOptions = {}): LiveQuery<R> {
-    return live(this.#attempts, body, options);
+    return live(this.#host, body, options);
   }
 
   /**

@@ -7,20 +7,13 @@ import type { RecordBatch, Table } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { declaredTable } from "../engine/draft.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
-import {
-  arrowTableOf,
-  batchesOfContents,
-  batchOfContents,
-  type Contents,
-  definitionOf,
-} from "../engine/value.ts";
+import { arrowTableOf, batchesOfContents, batchOfContents, definitionOf } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
 import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
-import { embeddedBatches, readHead } from "../row-api/embedded-batches.ts";
-import { EMBEDDED_TABLES } from "../row-api/embedded-tables.ts";
+import { EMBEDDED_TABLES, embeddedBatches, readHead } from "../row-api/embedded-tables.ts";
 import { KeyedTable } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import { describeTable, rowTypeOf } from "../row-api/table-metadata.ts";
@@ -38,16 +31,15 @@ import {
   type TableOptions,
 } from "../table/table-change.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { mergePolicy, rowPolicy, scanPlan, upsertPolicy } from "../transaction/options.ts";
+import { mergePolicy, rowPolicy, upsertPolicy } from "../transaction/options.ts";
 import {
   definingValue,
   readCommitted,
   readContents,
-  readOwn,
   readVersion,
   timestampOf,
 } from "../transaction/reads.ts";
-import { scanRange } from "../transaction/scan.ts";
+import { scan } from "../transaction/scan.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 import type {
   BatchInput,
@@ -440,15 +432,4 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
       return Promise.reject(error);
     }
   }
-}
-
-function scan<T>(
-  state: TransactionState,
-  scope: number,
-  options: ScanOptions,
-  present: (contents: Contents) => T,
-): IterableIterator<readonly [string, T]> {
-  const check = () => state.checkUsable(scope);
-  check();
-  return scanRange(state, scanPlan(options), (key) => readOwn(state, state.entry(key)!), check, present);
 }

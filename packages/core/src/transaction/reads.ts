@@ -68,13 +68,6 @@ export function tableReadsOf(state: TransactionState, version: Version<Value>): 
   return reads;
 }
 
-/** The committed version that the transaction sees. It does not count as read. */
-export function visibleVersion({ active, host }: TransactionState, key: string): Version<Value> | undefined {
-  const newest = host.manager.findTable(key);
-  if (newest === undefined || newest.timestamp <= active.snapshotAt) return newest;
-  return host.manager.reads.visible(active, newest);
-}
-
 /** The last commit that the transaction sees of a version; undefined if the key is absent. */
 export function timestampOf(
   state: TransactionState,
@@ -108,13 +101,13 @@ export function definingValue(state: TransactionState, key: string): Value | und
   if (operation instanceof OwnValue) return operation.steps.definedOver(operation.start, state.snapshot);
   if (operation?.kind === "put") return operation.value;
   if (operation?.kind === "delete") return undefined;
-  const visible = visibleVersion(state, key)?.value;
+  const visible = state.visible(key)?.value;
   return operation instanceof MergeOperation ? operation.definedOver(visible, state.snapshot) : visible;
 }
 
 /** Records a read of the columns and the definition. Those of a plain value are read only with its rows. */
 export function noteDefinitionRead(state: TransactionState, key: string): void {
   const kind = state.entry(key)?.operation.kind;
-  const version = kind === "put" || kind === "delete" ? undefined : visibleVersion(state, key);
+  const version = kind === "put" || kind === "delete" ? undefined : state.visible(key);
   if (version?.value instanceof Table) tableReadsOf(state, version);
 }

@@ -8,20 +8,26 @@ import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { RangeRead } from "../isolation/range-tracker.ts";
 import type { VersionChain } from "../isolation/version-chain.ts";
-import type { ScanPlan } from "./options.ts";
-import { noteAllRows } from "./reads.ts";
+import { type ScanPlan, scanPlan } from "./options.ts";
+import { noteAllRows, readOwn } from "./reads.ts";
+import type { ScanOptions } from "./transaction-context.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
-/**
- * @param readOwn returns the value of a key that the transaction has written, or undefined if it has deleted
- * the key.
- * @param check throws if the transaction has ended since the last key.
- */
-export function* scanRange<T>(
+/** The options are checked at once, and the keys are read as the caller iterates. */
+export function scan<T>(
   state: TransactionState,
+  scope: number,
+  options: ScanOptions,
+  present: (contents: Contents) => T,
+): IterableIterator<readonly [string, T]> {
+  state.checkUsable(scope);
+  return scanRange(state, scope, scanPlan(options), present);
+}
+
+function* scanRange<T>(
+  state: TransactionState,
+  scope: number,
   { range, isReverse, limit }: ScanPlan,
-  readOwn: (key: string) => Contents | undefined,
-  check: () => void,
   present: (contents: Contents) => T,
 ): Generator<readonly [string, T], void, undefined> {
   const { reads } = state.host.manager;
@@ -43,7 +49,7 @@ export function* scanRange<T>(
     const entry = state.entry(key);
     let value: Contents | undefined;
     if (entry !== undefined && entry.operation.kind !== "ensure") {
-      value = readOwn(key);
+      value = readOwn(state, entry);
       hidden.push(key);
     } else if (chain !== undefined && !isOwn) {
       const version = reads.visible(state.active, chain.newest);
@@ -60,7 +66,7 @@ export function* scanRange<T>(
     if (seen === undefined) seen = reads.trackRange(state.active, reached, hidden);
     else Object.assign(seen, reached);
     yield [key, present(value)];
-    check();
+    state.checkUsable(scope);
     // The next key is looked up only now, because keys may be added or removed while the consumer handles
     // this one.
     if (!isOwn) nextCommitted = committed.next();

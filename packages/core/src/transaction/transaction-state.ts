@@ -10,6 +10,7 @@ import type { Value } from "../engine/value.ts";
 import type { ActiveTransaction } from "../isolation/open-transactions.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
+import type { Version } from "../isolation/version-chain.ts";
 import { WriteSet } from "../isolation/write-set.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { type ScopedHost, ScopedState } from "./scoped-state.ts";
@@ -31,7 +32,7 @@ export interface TransactionHost extends ScopedHost {
    */
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp>;
   noteAge(transaction: ActiveTransaction<Value>): void;
-  rolledBack(state: TransactionState): void;
+  rolledBack(): void;
 }
 
 /** Under read committed: the last commit at the moments at which rows of one table were read (RW-11). */
@@ -84,12 +85,20 @@ export class TransactionState extends ScopedState<TransactionHost> {
     return this.writes.get(key);
   }
 
+  /** The committed version that the transaction sees. It does not count as read. */
+  visible(key: string): Version<Value> | undefined {
+    const { active, host } = this;
+    const newest = host.manager.findTable(key);
+    if (newest === undefined || newest.timestamp <= active.snapshotAt) return newest;
+    return host.manager.reads.visible(active, newest);
+  }
+
   override suspended(): void {
     this.host.noteAge(this.active);
   }
 
   protected letGo(): void {
-    this.host.manager.rollback(this.active);
-    this.host.rolledBack(this);
+    this.host.manager.end(this.active);
+    this.host.rolledBack();
   }
 }

@@ -3,9 +3,8 @@
 import { replaceRows } from "../engine/draft.ts";
 import type { Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { Version } from "../isolation/version-chain.ts";
 import { type Expectation, WriteEntry, type WriteOperation } from "../isolation/write-set.ts";
-import { ANY_COMMIT, versionMismatch } from "../isolation/write-validation.ts";
+import { ANY_COMMIT, baselineOf, versionMismatch } from "../isolation/write-validation.ts";
 import { BufferedRows } from "./buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
@@ -65,20 +64,6 @@ export function startOf(entry: Entry | undefined): Value | undefined {
   return operation?.kind === "put" ? operation.value : undefined;
 }
 
-/** The first write of a key, if it changes rows of the table that `version` points to. */
-export function startRowWrites(
-  state: TransactionState,
-  version: Version<Value>,
-  rows: BufferedRows,
-  policy: ConflictPolicy,
-): Entry {
-  const entry: Entry = new WriteEntry(version.key, rows, undefined, policy);
-  entry.replaced = version;
-  entry.base = version.value;
-  state.writes.add(entry);
-  return entry;
-}
-
 /**
  * Replaces the operation of a key by one that continues it.
  *
@@ -127,7 +112,7 @@ function wholeBaseline(
   if (!state.active.isReadCommitted) return undefined;
   const { baseline = ANY_COMMIT, operation } = former ?? {};
   if (baseline !== ANY_COMMIT) return baseline;
-  let read: number = state.host.manager.baseline(state.active, key);
+  let read: number = baselineOf(state.active, key);
   if (read === ANY_COMMIT) read = state.rowReadTimes?.get(key)?.first ?? ANY_COMMIT;
   const rows = operation instanceof BufferedRows ? operation.rows : [];
   for (const { baselines } of rows) read = Math.min(read, baselines!.row);

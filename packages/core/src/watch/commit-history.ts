@@ -39,10 +39,7 @@ export function committedOf(timestamp: CommitTimestamp, entries: readonly Entry[
 }
 
 /** Called once for each write, within its commit. */
-export function keptValueOf(
-  timestamp: CommitTimestamp,
-  { result, rows, isDerived }: Entry,
-): KeptValue | undefined {
+function keptValueOf(timestamp: CommitTimestamp, { result, rows, isDerived }: Entry): KeptValue | undefined {
   if (rows !== undefined) return (rows as TableWrite).segment;
   return result instanceof Table ? result.history.installed(timestamp, isDerived) : result;
 }
@@ -137,6 +134,17 @@ export class CommitHistory {
   addCommit({ timestamp, keys, values }: Committed): void {
     for (const [i, value] of values.entries())
       this.add(timestamp, keys[i]!, value instanceof TableCommit ? value.segment : value);
+  }
+
+  /** Like `addCommit`, within the commit. It allocates nothing. */
+  addWrites(timestamp: CommitTimestamp, entries: readonly Entry[]): void {
+    for (let i = 0; i < entries.length; i++) {
+      const entry = entries[i]!;
+      if (entry.isDropped) continue;
+      const rows = entry.rows as TableWrite | undefined;
+      if (rows !== undefined) this.addRows(timestamp, entry.key, rows.segment!);
+      else this.add(timestamp, entry.key, keptValueOf(timestamp, entry));
+    }
   }
 
   /** Like `add`, for a write that has changed rows in place. */

@@ -11,8 +11,17 @@ import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
 import { toBatch } from "../values/stored-value.ts";
 import type { Committed, CommittedValue } from "./commit-history.ts";
+
+export type WatchOptions = KeySelection & {
+  /** Begin with the changes after this commit rather than with the next one. */
+  readonly fromTimestamp?: CommitTimestamp | undefined;
+  /** How many commits the watch buffers for its consumer. Default: 1024. */
+  readonly bufferCommits?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+};
 
 /** A commit's change to one key. */
 export interface Change {
@@ -113,7 +122,8 @@ export class Watcher implements Watch {
   /** The watch delivers only commits after this one. */
   readonly #after: CommitTimestamp;
   readonly #bufferCommits: number;
-  readonly #onEnd: (watcher: Watcher) => void;
+  readonly #signal: AbortSignal | undefined;
+  readonly #onEnd: () => void;
   readonly #buffer: CommitEvent[] = [];
   #pending: {
     resolve: (result: IteratorResult<CommitEvent, undefined>) => void;
@@ -121,16 +131,32 @@ export class Watcher implements Watch {
   }[] = [];
   #end: { readonly error: unknown } | "done" | undefined = undefined;
 
-  constructor(
-    range: KeyRange,
-    after: CommitTimestamp,
-    bufferCommits: number,
-    onEnd: (watcher: Watcher) => void,
-  ) {
-    this.#range = range;
-    this.#after = after;
+  readonly #abort = (): void =>
+    this.end(new KhonsuError("KHONSU_ABORTED", "The watch was aborted", { cause: this.#signal?.reason }));
+
+  /**
+   * @param after the default of `fromTimestamp`
+   * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`
+   */
+  constructor(options: WatchOptions, after: CommitTimestamp, onEnd: () => void) {
+    this.#range = toRange(options);
+    refuseUnknownBounds(options, ["key", "prefix", "from", "to", "fromTimestamp", "bufferCommits", "signal"]);
+    const { fromTimestamp = after, bufferCommits = 1024, signal } = options;
+    if (!Number.isSafeInteger(bufferCommits) || bufferCommits < 1)
+      throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits must be at least 1: ${bufferCommits}`);
+    if (!Number.isSafeInteger(fromTimestamp) || fromTimestamp < 0)
+      throw new KhonsuError("KHONSU_INVALID_OPTION", `fromTimestamp is a commit timestamp: ${fromTimestamp}`);
+    this.#after = fromTimestamp;
     this.#bufferCommits = bufferCommits;
+    this.#signal = signal;
     this.#onEnd = onEnd;
+  }
+
+  /** Takes the past commits, which even a signal that has already aborted does not withhold. */
+  start(past: Iterable<Committed>): void {
+    this.#signal?.addEventListener("abort", this.#abort, { once: true });
+    for (const committed of past) this.offer(committed);
+    if (this.#signal?.aborted) this.#abort();
   }
 
   offer(committed: Committed): void {
@@ -147,7 +173,8 @@ export class Watcher implements Watch {
   end(error?: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = error === undefined ? "done" : { error };
-    this.#onEnd(this);
+    this.#onEnd();
+    this.#signal?.removeEventListener("abort", this.#abort);
     for (const { resolve, reject } of this.#pending.splice(0)) {
       if (error === undefined) resolve({ done: true, value: undefined });
       else reject(error);

@@ -75,7 +75,7 @@ function writeStep(writer: Writer, step: MergeStep): void {
     writer.blob(rows);
   } else {
     writer.byte(Kind.added);
-    writeValue(writer, step.rows);
+    writeValue(writer, step.rows as PlainValue);
     writer.optionalText(step.keyColumn);
   }
 }

@@ -150,7 +150,7 @@ export class ThreadReplica extends ReplicaHost {
       this.certify(state);
       const effects = effectsOf(state.writes.entries);
       if (effects.length === 0) {
-        this.manager.rollback(state.active);
+        this.manager.end(state.active);
         return undefined;
       }
       if (lost === undefined || !log.hasStagedCommit || !repeatRecords(effects, lost, state)) {
@@ -166,7 +166,7 @@ export class ThreadReplica extends ReplicaHost {
 
   /** Installs this thread's own commit, which is in the log. */
   #install(state: TransactionState, effects: readonly Entry[]): CommitTimestamp | undefined {
-    this.manager.rollback(state.active);
+    this.manager.end(state.active);
     try {
       // With attachments, this replica too must use the shared buffers and not the caller's.
       const attached = this.#log.ownAttached();

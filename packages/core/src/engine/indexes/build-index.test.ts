@@ -23,18 +23,14 @@ const KINDS: Record<string, SortValue[]> = {
   booleans: [true, false, null],
 };
 
-function entriesOf(rows: readonly SortValue[][]): Parameters<typeof sortedRowIds>[0] {
-  const valueAt = (row: number, part: number) => rows[row]![part] as SortValue;
-  return { nextRowId: rows.length, numRows: rows.length, has: () => true, valueAt };
-}
-
 test.each(Object.entries(KINDS))(
   "TB-10: abbreviated keys sort %s in the order of their values",
   (_, values) => {
     const pick = (seed: number) => values[(Math.imul(seed, 0x9e3779b1) >>> 8) % values.length] as SortValue;
     const rows = Array.from({ length: 3000 }, (_, id) => [pick(id), pick(id * id), -id]);
     const expected = [...rows.keys()].sort((a, b) => comparePrefixes(rows[a]!, rows[b]!));
-    expect([...finish(sortedRowIds(entriesOf(rows), 3))]).toEqual(expected);
+    const valueAt = (row: number, part: number) => rows[row]![part] as SortValue;
+    expect([...finish(sortedRowIds(Int32Array.from(rows.keys()), 3, valueAt))]).toEqual(expected);
   },
 );
 
@@ -42,7 +38,7 @@ test("a column that is larger than the heap is sorted", () => {
   const program = `
     import { sortedRowIds } from ${JSON.stringify(new URL("./build-index.ts", import.meta.url))};
     const valueAt = (row) => Buffer.alloc(2000, row + " ").toString("latin1");
-    for (const _ of sortedRowIds({ nextRowId: 50_000, numRows: 50_000, has: () => true, valueAt }, 1));`;
+    for (const _ of sortedRowIds(Int32Array.from(Array(50_000).keys()), 1, valueAt));`;
   const args = ["--max-old-space-size=48", "--input-type=module", "--eval", program];
   expect(spawnSync(process.execPath, args).status).toBe(0);
 });

@@ -6,14 +6,6 @@
  */
 import type { SortValue } from "../../table/sort-value.ts";
 
-/** The rows to sort. Their ids are below `nextRowId`. */
-interface IndexEntries {
-  readonly numRows: number;
-  readonly nextRowId: number;
-  has(rowId: number): boolean;
-  valueAt(rowId: number, part: number): SortValue;
-}
-
 /** Rows that are equal up to a depth in a part. If they are sorted, this holds for those with equal keys. */
 interface Run {
   from: number;
@@ -29,17 +21,17 @@ const RUN_ROWS = 8;
 const BYTES_PER_KEY = 6;
 
 /**
- * Returns the ids of the existing rows, in index order.
+ * Sorts the ids in place into index order, and returns them.
  *
  * @param parts how many values an entry has
  */
-export function* sortedRowIds(entries: IndexEntries, parts: number): Generator<void, Int32Array, void> {
-  const sorter = new Sorter(entries.numRows);
-  const { rowIds, keys } = sorter;
-  for (let rowId = 0, row = 0; rowId < entries.nextRowId; rowId++) {
-    if (entries.has(rowId)) rowIds[row++] = rowId;
-    if (rowId % SLICE_ROWS === 0) yield;
-  }
+export function* sortedRowIds(
+  rowIds: Int32Array,
+  parts: number,
+  valueAt: (rowId: number, part: number) => SortValue,
+): Generator<void, Int32Array, void> {
+  const sorter = new Sorter(rowIds);
+  const { keys } = sorter;
   // No values are kept, and at most one run for each depth, so that a large table cannot fill the heap.
   const pending: Run[] = [{ from: 0, to: rowIds.length, part: 0, depth: 0, isSorted: false }];
   let work = 0;
@@ -55,11 +47,11 @@ export function* sortedRowIds(entries: IndexEntries, parts: number): Generator<v
       pending.push(run, { from: start, to: end, part, depth, isSorted: false });
       continue;
     }
-    const first = entries.valueAt(rowIds[from]!, part);
+    const first = valueAt(rowIds[from]!, part);
     let shared = typeof first === "string" ? first.length : 0;
     let hasMore = false;
     for (let row = from; row < to; row++) {
-      const value = row === from ? first : entries.valueAt(rowIds[row]!, part);
+      const value = row === from ? first : valueAt(rowIds[row]!, part);
       keys[row] = abbreviatedKey(value, depth);
       hasMore ||= continuesAfter(value, depth);
       if (shared > 0) shared = sharedLength(first as string, value, depth * BYTES_PER_KEY, shared);
@@ -118,8 +110,9 @@ class Sorter {
   readonly #leftRowIds: Int32Array;
   readonly #leftKeys: Float64Array;
 
-  constructor(length: number) {
-    this.rowIds = new Int32Array(length);
+  constructor(rowIds: Int32Array) {
+    const { length } = rowIds;
+    this.rowIds = rowIds;
     this.keys = new Float64Array(length);
     this.#leftRowIds = new Int32Array(length);
     this.#leftKeys = new Float64Array(length);

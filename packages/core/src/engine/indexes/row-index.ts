@@ -318,15 +318,8 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   *#buildTree(): Steps<BTree> {
-    const rowIds = this.#rows.rowIds();
-    const entries = {
-      numRows: rowIds.length,
-      nextRowId: rowIds.length,
-      has: () => true,
-      valueAt: (row: number, part: number) => this.#valueAt(rowIds[row]!, part),
-    };
-    const order = yield* sortedRowIds(entries, this.layout.positions.length);
-    for (let i = 0; i < order.length; i++) order[i] = rowIds[order[i]!]!;
+    const valueAt = (rowId: number, part: number) => this.#valueAt(rowId, part);
+    const order = yield* sortedRowIds(this.#rows.rowIds(), this.layout.positions.length, valueAt);
     return yield* BTree.build(this, order);
   }
 }

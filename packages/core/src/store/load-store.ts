@@ -1,0 +1,73 @@
+/** Checks the options of a store and loads the values of its storage, before the first transaction. */
+
+import { declaredTable } from "../engine/draft.ts";
+import { rowsOfTable } from "../engine/restore-table.ts";
+import { RowStore } from "../engine/rows/row-store.ts";
+import { Table } from "../engine/table.ts";
+import { batchOfValue, definitionOf, NEWEST, type PlainValue, type Value } from "../engine/value.ts";
+import { isKhonsuError, KhonsuError } from "../errors.ts";
+import { TransactionManager } from "../isolation/transaction-manager.ts";
+import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
+import type { StoredEntry } from "../storage/storage.ts";
+import { decodeDefinition } from "../table/definition.ts";
+import {
+  checkCount,
+  checkIsolation,
+  checkTransactOptions,
+  DEFAULT_POLICY,
+  mergePolicy,
+} from "../transaction/options.ts";
+import type { Manager } from "../transaction/transaction-state.ts";
+import { fromChunks } from "../values/stored-value.ts";
+import type { OpenOptions } from "./open-options.ts";
+
+/** The versions that a store starts with. */
+export interface LoadedStore {
+  readonly manager: Manager;
+  readonly hasDefinitions: boolean;
+}
+
+/**
+ * @throws KhonsuError `KHONSU_INVALID_OPTION`; the error of the storage's `load`; `KHONSU_STORAGE_FAILED` if
+ * `load` throws anything else.
+ */
+export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
+  checkIsolation(options.isolation ?? "serializable");
+  checkTransactOptions(options);
+  mergePolicy(DEFAULT_POLICY, options);
+  checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
+  const { storage, onLoadProgress: onProgress } = options;
+  const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
+  const manager: Manager = new TransactionManager(store);
+  let hasDefinitions = false;
+  const visit = (entry: StoredEntry) => {
+    const value = loadedValue(entry);
+    hasDefinitions ||= definitionOf(value) !== undefined;
+    manager.load(entry.key, entry.timestamp, value);
+  };
+  try {
+    if (storage?.load !== undefined)
+      manager.startAfter(await storage.load(visit, onProgress === undefined ? {} : { onProgress }));
+  } catch (cause) {
+    if (isKhonsuError(cause)) throw cause;
+    throw new KhonsuError("KHONSU_STORAGE_FAILED", "Cannot open the store: its storage could not be loaded", {
+      cause,
+    });
+  }
+  return { manager, hasDefinitions };
+}
+
+function loadedValue(entry: StoredEntry): Value {
+  const { key, table: stored, definition = stored?.definition } = entry;
+  if (stored === undefined && definition === undefined) return fromChunks(entry.chunks) as PlainValue;
+  const rows =
+    stored === undefined
+      ? RowStore.over(batchOfValue(fromChunks(entry.chunks) as PlainValue, NEWEST))
+      : rowsOfTable(stored);
+  const table =
+    definition === undefined
+      ? new Table(key, rows, stored!.keyColumn, undefined)
+      : declaredTable(rows, decodeDefinition(definition), key).verify();
+  if (stored !== undefined) table.storedChunkRows = stored.chunkPlaces;
+  return table;
+}
