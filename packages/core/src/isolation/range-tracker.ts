@@ -87,17 +87,9 @@ export class RangeTracker {
 
   /**
    * Drops the entries that are not concurrent with any transaction whose snapshot is at `oldestSnapshot` or
-   * later.
+   * later. Without a snapshot it drops all.
    */
-  prune(oldestSnapshot: CommitTimestamp | undefined): void {
-    if (oldestSnapshot === undefined) {
-      if (this.#inserts.length > 0) this.#inserts = [];
-      if (this.#reads.length > 0) {
-        this.#reads = [];
-        this.#newestByRange.clear();
-      }
-      return;
-    }
+  prune(oldestSnapshot: number = Number.POSITIVE_INFINITY): void {
     const inserts = this.#inserts;
     let old = 0;
     while (old < inserts.length && inserts[old]!.mark.timestamp <= oldestSnapshot) old++;

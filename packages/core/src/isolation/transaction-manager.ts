@@ -39,14 +39,14 @@ export class TransactionManager<V, P> {
   /** The last result of `findTable`, for as long as it is the newest version. */
   #lastTable: Version<V> | undefined = undefined;
 
-  constructor(store: VersionStore<V>) {
+  constructor(store: VersionStore<V>, resolve: Resolver<V, P>) {
     this.store = store;
     this.snapshots = new Snapshots<V>(store);
     this.transactions = new OpenTransactions<V>(this.snapshots);
     this.reads = new TrackedReads<V>(store, this.transactions);
     this.rows = new RowTracker(this.snapshots, this.transactions);
     this.#parking = new ParkingLot<V>(this.snapshots);
-    this.#validation = new WriteValidation<V, P>(store, this.ranges);
+    this.#validation = new WriteValidation<V, P>(store, this.ranges, resolve);
   }
 
   get lastCommit(): CommitTimestamp {
@@ -121,7 +121,6 @@ export class TransactionManager<V, P> {
   commit(
     transaction: ActiveTransaction<V>,
     writes: readonly WriteEntry<V, P>[],
-    resolve: Resolver<V, P>,
     finish?: (validated: readonly WriteEntry<V, P>[]) => void,
   ): CommitTimestamp | undefined {
     const { transactions } = this;
@@ -129,7 +128,7 @@ export class TransactionManager<V, P> {
     const isSerializable = transaction.level === "serializable";
     let earliestOut = 0;
     try {
-      const needsTimestamp = this.#validation.validate(transaction, writes, resolve, lastCommit);
+      const needsTimestamp = this.#validation.validate(transaction, writes, lastCommit);
       if (!needsTimestamp && this.#commitWithoutTimestamp(transaction, writes)) return undefined;
       finish?.(writes);
       if (isSerializable && lastCommit > transaction.snapshotAt)
@@ -167,11 +166,10 @@ export class TransactionManager<V, P> {
   certify(
     transaction: ActiveTransaction<V>,
     writes: readonly WriteEntry<V, P>[],
-    resolve: Resolver<V, P>,
     finish?: (validated: readonly WriteEntry<V, P>[]) => void,
   ): void {
     try {
-      if (!this.#validation.validate(transaction, writes, resolve, this.lastCommit)) return;
+      if (!this.#validation.validate(transaction, writes, this.lastCommit)) return;
       finish?.(writes);
       const stale = transaction.level === "serializable" && firstOutdatedRead(transaction, this.ranges);
       if (stale) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", stale);

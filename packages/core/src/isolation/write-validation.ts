@@ -34,6 +34,7 @@ export type Resolver<V, P> = (
 export class WriteValidation<V, P> {
   readonly #store: VersionStore<V>;
   readonly #ranges: RangeTracker;
+  readonly #resolve: Resolver<V, P>;
   /**
    * The largest `VersionChain.ensuredAt`. Chains need not be checked if it is older than the transaction's
    * snapshot.
@@ -41,9 +42,10 @@ export class WriteValidation<V, P> {
   #lastEnsure: CommitTimestamp = BEFORE_ANY;
   #isResolving = false;
 
-  constructor(store: VersionStore<V>, ranges: RangeTracker) {
+  constructor(store: VersionStore<V>, ranges: RangeTracker, resolve: Resolver<V, P>) {
     this.#store = store;
     this.#ranges = ranges;
+    this.#resolve = resolve;
   }
 
   /**
@@ -57,7 +59,6 @@ export class WriteValidation<V, P> {
   validate(
     transaction: ActiveTransaction<V>,
     writes: readonly WriteEntry<V, P>[],
-    resolve: Resolver<V, P>,
     lastCommit: CommitTimestamp,
   ): boolean {
     if (this.#isResolving) throw commitWithinResolver();
@@ -71,7 +72,7 @@ export class WriteValidation<V, P> {
       entry.resolution = undefined;
       if (entry.expected !== undefined) checkExpectation(entry, entry.expected, newest);
       if (!isAnyNewer) applyOperation(entry, entry.operation);
-      else if (this.#validateAgainst(newest, transaction, entry, resolve)) hasResolved = true;
+      else if (this.#validateAgainst(newest, transaction, entry)) hasResolved = true;
       if (!entry.isDropped) hasInstalls = true;
     }
     if (!hasResolved || transaction.level !== "serializable") return hasInstalls;
@@ -85,7 +86,6 @@ export class WriteValidation<V, P> {
     newest: Version<V> | undefined,
     transaction: ActiveTransaction<V>,
     entry: WriteEntry<V, P>,
-    resolve: Resolver<V, P>,
   ): boolean {
     const replacedAt = newest === undefined ? BEFORE_ANY : this.#replacedAt(transaction, newest);
     const writtenAt = Math.max(replacedAt, newest?.rowCommits?.writtenAt ?? BEFORE_ANY);
@@ -93,7 +93,7 @@ export class WriteValidation<V, P> {
     if (writtenAt > transaction.snapshotAt) {
       if (operation.kind === "rows") return resolveRows(transaction, entry, operation, replacedAt);
       if (writtenAt > (entry.baseline ?? baselineOf(transaction, entry.key)))
-        return this.#resolveConflict(transaction, entry, newest, resolve);
+        return this.#resolveConflict(transaction, entry, newest);
     }
     applyOperation(entry, operation);
     return false;
@@ -136,11 +136,10 @@ export class WriteValidation<V, P> {
     transaction: ActiveTransaction<V>,
     entry: WriteEntry<V, P>,
     newest: Version<V> | undefined,
-    resolve: Resolver<V, P>,
   ): boolean {
     const isObserved = entry.isReadBack && transaction.level === "serializable";
     if (entry.operation.kind === "ensure" || isObserved) throw writeConflict(entry.key);
-    const resolution = this.#callResolver(resolve, entry, newest);
+    const resolution = this.#callResolver(entry, newest);
     if (resolution.kind === "abort") throw writeConflict(entry.key);
     entry.isDropped = resolution.kind === "drop";
     entry.isIgnored = entry.isDropped;
@@ -155,14 +154,10 @@ export class WriteValidation<V, P> {
    * Calls the resolver. No transaction may commit inside it, because that could invalidate the entries
    * validated so far.
    */
-  #callResolver(
-    resolve: Resolver<V, P>,
-    entry: WriteEntry<V, P>,
-    newest: Version<V> | undefined,
-  ): Resolution<V> {
+  #callResolver(entry: WriteEntry<V, P>, newest: Version<V> | undefined): Resolution<V> {
     this.#isResolving = true;
     try {
-      return resolve(entry, newest?.value, newest === undefined ? BEFORE_ANY : changedAt(newest));
+      return this.#resolve(entry, newest?.value, newest === undefined ? BEFORE_ANY : changedAt(newest));
     } finally {
       this.#isResolving = false;
     }

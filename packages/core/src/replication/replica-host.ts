@@ -11,7 +11,7 @@ import { type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import { commitWithinResolver } from "../isolation/write-validation.ts";
 import { StoreHost } from "../store/store-host.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
-import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
+import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import type { TransactionOptions } from "../transaction/options.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
 import { evaluate, mayConflict } from "./effects.ts";
@@ -83,7 +83,7 @@ export abstract class ReplicaHost extends StoreHost {
   /** Runs all checks of a commit against the current state, and installs nothing. It may be repeated. */
   protected certify(state: TransactionState): void {
     const finish = this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined;
-    this.manager.certify(state.active, state.writes.entries, resolveConflict, finish);
+    this.manager.certify(state.active, state.writes.entries, finish);
   }
 
   /**

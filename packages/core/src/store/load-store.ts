@@ -10,6 +10,7 @@ import { TransactionManager } from "../isolation/transaction-manager.ts";
 import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
 import type { StoredEntry } from "../storage/storage.ts";
 import { decodeDefinition } from "../table/definition.ts";
+import { resolveConflict } from "../transaction/conflict-resolution.ts";
 import {
   checkCount,
   checkIsolation,
@@ -38,7 +39,7 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
   checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
   const { storage, onLoadProgress: onProgress } = options;
   const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
-  const manager: Manager = new TransactionManager(store);
+  const manager: Manager = new TransactionManager(store, resolveConflict);
   let hasDefinitions = false;
   const visit = (entry: StoredEntry) => {
     const value = loadedValue(entry);

@@ -15,7 +15,7 @@ import type { Storage } from "../storage/storage.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
 import { BufferedRows } from "../transaction/buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
-import { keepDefinitions, resolveConflict } from "../transaction/conflict-resolution.ts";
+import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
 import {
   checkIsolation,
@@ -346,12 +346,8 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   /** The commit point. Returns undefined if no write was left to install. */
   protected commitWrites(state: TransactionState): CommitTimestamp | undefined {
     const { active, writes } = state;
-    const written = this.manager.commit(
-      active,
-      writes.entries,
-      resolveConflict,
-      this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined,
-    );
+    const finish = this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined;
+    const written = this.manager.commit(active, writes.entries, finish);
     if (written !== undefined) this.publication.committed(written, writes.entries);
     return written;
   }
