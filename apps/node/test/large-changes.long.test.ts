@@ -44,3 +44,28 @@ test("changes of too many rows are refused, and the node keeps serving and resta
   await restart();
   expect(await count()).toBe(ROWS - 20_000);
 });
+
+test("indexes that do not fit are refused, and one that fits is built in a small heap and restored", async () => {
+  const { client, restart } = await serveWithHeap(128, { placement: { shards: 1 } }, 640);
+  await using _ = client;
+  const id = Int32Array.from({ length: ROWS }, (_, i) => i);
+  await client.transact((tx) => tx.write("points", tableFromArrays({ id, x: id.toReversed() })));
+  const define = (count: number) => {
+    const indexes = Object.fromEntries(Array.from({ length: count }, (_, i) => [`byX${i}`, { on: ["x"] }]));
+    return client.transact((tx) => tx.defineTable("points", { key: "id", indexes }));
+  };
+
+  await expect(define(16)).rejects.toMatchObject({
+    code: "KHONSU_STORAGE_FULL",
+    message: expect.stringContaining("more memory than its shard has free"),
+  });
+  await define(1);
+  await restart();
+  const below = client.transact((tx) =>
+    tx
+      .table("points")
+      .by("byX0")
+      .count({ to: [10] }),
+  );
+  expect(await below).toBe(10);
+});

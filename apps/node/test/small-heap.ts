@@ -10,7 +10,14 @@ import type { NodeConfigInput } from "../src/node/config/schema.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
 
-export async function serveWithHeap(mebibytes: number, settings: Partial<NodeConfigInput> = {}) {
+/** @param totalMebibytes the memory limit that the node sees, as in a container. Default: none. */
+export async function serveWithHeap(
+  mebibytes: number,
+  settings: Partial<NodeConfigInput> = {},
+  totalMebibytes = 0,
+) {
+  const limit = `--import=data:text/javascript,process.constrainedMemory=()=>${totalMebibytes * 2 ** 20}`;
+  const nodeOptions = `--max-old-space-size=${mebibytes} ${totalMebibytes > 0 ? limit : ""}`;
   const directory = new TemporaryDirectory("khonsu-memory-");
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const file = join(directory.path, "node.json");
@@ -20,7 +27,7 @@ export async function serveWithHeap(mebibytes: number, settings: Partial<NodeCon
   const restart = async (): Promise<void> => {
     await kill?.();
     const child = spawn(process.execPath, [testPath("../bin/khonsu.mjs"), "serve", "--config", file], {
-      env: { ...khonsuEnvironment(), NODE_OPTIONS: `--max-old-space-size=${mebibytes}` },
+      env: { ...khonsuEnvironment(), NODE_OPTIONS: nodeOptions },
       stdio: ["ignore", "pipe", "ignore"],
     });
     const ended = once(child, "exit");

@@ -15,8 +15,10 @@ import type { TestCluster } from "../test-cluster.ts";
 const [LARGE, SMALL] = ["indexed/large", "indexed/small"];
 const Row = rowType({ id: new Int32(), stamp: new Int32(), name: new Utf8() }, { key: "id" });
 const INDEXES = { byName: { on: ["name"], unique: true }, byStamp: { on: ["stamp"] } } as const;
-/** Enough for a `build` entry. A part fits into the smallest message. */
-const [PARTS, PART_ROWS] = [6, 800];
+/** A part fits into the smallest message. */
+const PART_ROWS = 800;
+/** Six are enough for a `build` entry. With more, sorting the rows and building a tree take several steps. */
+const PART_COUNTS = [6, 6, 15, 50];
 const WRITERS = 4;
 /** How long a client waits before it counts the outcome as unknown, in milliseconds. */
 const TIMEOUT_MS = 10_000;
@@ -27,10 +29,12 @@ export class IndexClients {
   readonly counts = { "index builds": 0, "indexed commits": 0 };
   readonly #cluster: TestCluster;
   readonly #prng: Prng;
+  readonly #parts: number;
 
   constructor(cluster: TestCluster, seed: number) {
     this.#cluster = cluster;
     this.#prng = new Prng(seed).split("indexes");
+    this.#parts = new Prng(seed).split("parts").pick(PART_COUNTS);
   }
 
   /** Called before the faults begin. */
@@ -39,7 +43,7 @@ export class IndexClients {
       for (const key of [LARGE, SMALL]) await tx.defineTable(key, Row);
     };
     while ((await this.#transact(define)) !== "ok");
-    for (let part = 0; part < PARTS; part++) {
+    for (let part = 0; part < this.#parts; part++) {
       const rows = Row.toBatch(Array.from({ length: PART_ROWS }, (_, i) => rowOf(part * PART_ROWS + i, 0)));
       while ((await this.#transact(async (tx) => tx.upsert(LARGE, rows))) !== "ok");
     }
@@ -87,7 +91,7 @@ export class IndexClients {
   async #write(writer: number, goesOn: (meanMs: number) => Promise<boolean>): Promise<void> {
     let isCertain = true;
     for (let stamp = 1; await goesOn(60); stamp++) {
-      const other = WRITERS * this.#prng.integer(1, (1.2 * PARTS * PART_ROWS) / WRITERS) + writer;
+      const other = WRITERS * this.#prng.integer(1, (1.2 * this.#parts * PART_ROWS) / WRITERS) + writer;
       const [keys, deletes] = [this.#prng.shuffled([LARGE, SMALL]), this.#prng.chance(0.3)];
       const [own, changed] = [rowOf(writer, stamp), rowOf(other, stamp)];
       const outcome = await this.#transact(async (tx) => {
