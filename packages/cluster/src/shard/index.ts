@@ -3,7 +3,8 @@
  *
  * `state-machine.ts` applies the commands of `command.ts`. `certify.ts` decides whether a transaction may
  * commit, `lock-table.ts` holds the keys of prepared transactions, and `versions.ts` keeps the committed
- * values. `read.ts`, `validate.ts` and `changes.ts` serve queries on the applied state.
+ * values, those of tables in `table-version.ts`. `read.ts`, `validate.ts` and `changes.ts` serve queries on
+ * the applied state.
  */
 
 export type { HomeResponse } from "./blockers.ts";

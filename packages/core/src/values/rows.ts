@@ -1,7 +1,7 @@
 /**
  * A table as an immutable value, whose rows are found and changed by key. It is a view of a revision of the
- * engine's table, which takes and returns rows as batches. A shard holds one for each version of a table, and
- * a client of a cluster for the rows that it has read or written.
+ * engine's table, which takes and returns rows as batches. A shard makes one for each commit that it reads,
+ * and a client of a cluster for the rows that it has read or written.
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
