@@ -24,11 +24,16 @@ function usage(): Usage {
   };
 }
 
+/** The CPU time of the probe's own collections, which is not the program's. */
+let probeSeconds = 0;
+
 process.on("message", () => {
   const { cpuSeconds } = usage();
   globalThis.gc?.();
   globalThis.gc?.();
-  process.send?.({ ...usage(), cpuSeconds });
+  const collected = usage();
+  process.send?.({ ...collected, cpuSeconds: cpuSeconds - probeSeconds });
+  probeSeconds += collected.cpuSeconds - cpuSeconds;
 });
 process.channel?.unref();
 
