@@ -120,11 +120,6 @@ export function unchangedSince(
   return last.timestamp;
 }
 
-/** The keys of the rows that the commit has changed; undefined unless it `isByRow`. */
-function keysChangedBy(version: Version<ShardValue>): ReadonlySet<KeyValue> | undefined {
-  return isByRow(version) ? version.value!.changedKeys() : undefined;
-}
-
 /**
  * TX-45: like `changedSince` for the rows with the keys `wanted`, but a commit that only added or merged rows
  * counts for these alone. `ignore` would otherwise drop rows that nobody else has written.
@@ -137,13 +132,22 @@ function writtenSince(
 ): (row: KeyValue | null) => boolean {
   // An append may have more rows than a set can hold.
   const written = new Set<KeyValue | null>();
-  for (let at = newest; at !== undefined && at.timestamp > since; at = previousOf(at)) {
-    const changed = isSameKeyName(at.value?.keyColumn, keyColumn) ? keysChangedBy(at) : undefined;
-    const rows = changed ?? keysAddedBy(at, keyColumn);
+  const tests: ((row: KeyValue) => boolean)[] = [];
+  const isByKey = (at: Version<ShardValue>) =>
+    at.timestamp > since && isSameKeyName(at.value?.keyColumn, keyColumn) && isByRow(at);
+  for (let at = newest; at !== undefined && at.timestamp > since; ) {
+    const last: Version<ShardValue> = at;
+    while (at !== undefined && isByKey(at)) at = earlierOf(at, since);
+    if (at !== last) {
+      tests.push(changedBetween(at, last));
+      continue;
+    }
+    const rows = keysAddedBy(last, keyColumn);
     if (rows === undefined) return () => true;
     for (const row of rows) if (wanted.has(row)) written.add(row);
+    at = previousOf(last);
   }
-  return (row) => written.has(row);
+  return (row) => row !== null && (written.has(row) || tests.some((isChanged) => isChanged(row)));
 }
 
 /**

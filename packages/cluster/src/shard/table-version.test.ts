@@ -9,7 +9,7 @@ import { defineOf, encodeQuery, encodeTableChange } from "@khonsu/core/tables";
 import { decodeBatches, toBatch } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { encodeList } from "../../../core/test/row-changes.ts";
 import { Random } from "../../../testkit/src/values/index.ts";
 import { merge, put, range, restored, TableLog, verdictOf } from "../../test/table-log.ts";
@@ -17,7 +17,7 @@ import { toPieces } from "../migration/pieces.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { changesAfter } from "./changes.ts";
 import { readAt } from "./read.ts";
-import type { ShardValue } from "./shard-value.ts";
+import { ShardValue } from "./shard-value.ts";
 import { stateHash } from "./state-hash.ts";
 import { ShardStateMachine } from "./state-machine.ts";
 import { HELD_ROWS_VERSION, type KeyOperation, type RowsRead, type RowsStep } from "./transaction.ts";
@@ -203,4 +203,17 @@ test("a reader that keeps a copy gets the changed rows, although it reads before
     "[[0,1,2],[]]",
     "[[3,4],[]]",
   ]);
+});
+
+test("TX-45: `ignore` finds the changed rows without decoding each commit since its snapshot", () => {
+  const log = logOf(true);
+  const snapshot = log.machine.clock;
+  for (const count of range(0, 300)) log.commit(record([count % 10], 1));
+  log.commit(merge(items([30], 1), "id"));
+  const changes = vi.spyOn(ShardValue.prototype, "changes");
+  log.commit(record([3, 15, 30], 2, { onConflict: "ignore" }), { snapshot });
+  const decoded = changes.mock.calls.length;
+  changes.mockRestore();
+  expect(shown(log.value)).toMatch(/ 3:1 .* 15:2 .* 30:1$/);
+  expect(decoded).toBe(0);
 });
