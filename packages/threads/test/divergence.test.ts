@@ -1,5 +1,5 @@
 /** Commits whose outcome must not depend on which replica computes it (TH-3). */
-import { type Khonsu, list, rowType } from "@khonsu/core";
+import { type Khonsu, list, optional, rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, makeData, RecordBatch, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { inferredKey } from "../../core/src/row-codec/composite-key.ts";
@@ -58,4 +58,18 @@ test("a list of numbers fits a list of a dictionary of numbers", async () => {
   await db.transact((tx) => tx.defineTable("t", Coded));
   await db.transact((tx) => tx.table("t", Plain).insert(row));
   expect(await other.transact((tx) => tx.table("t", Coded).get(1))).toEqual(row);
+});
+
+test("a row that is deleted and put again keeps no cell of a batch that has replaced its table", async () => {
+  const Wider = rowType({ id: new Int32(), note: optional(new Utf8()) }, { key: "id" });
+  await using db = await SharedKhonsu.open();
+  await using other = await SharedKhonsu.join(db.handle);
+  await db.transact((tx) => tx.table("t", Id).upsert({ id: 1 }));
+  const tx = db.begin({ isolation: "repeatable-read", onConflict: "replace" });
+  tx.table("t", Id).delete(1);
+  tx.table("t", Id).upsert({ id: 1 });
+  await other.transact((winner) => winner.write("t", Wider.toBatch([{ id: 1, note: "old" }])));
+  await tx.commit();
+  for (const member of [db, other])
+    expect(await member.transact((reader) => Wider.rows(reader.read("t")!))).toEqual([{ id: 1, note: null }]);
 });

@@ -17,7 +17,8 @@ import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
 const Flag = { keyColumn: 1, ordered: 2 } as const;
-const Pending = { delete: 0, put: 1, append: 2 } as const;
+/** All that `resolveChanges` reads of a row besides its key and cells. */
+const Pending = { hasCells: 1, isAppended: 2, isNew: 4 } as const;
 
 export function writeRecord(writer: Writer, { table, keyColumn, ordered, changes }: TableWrite): void {
   const hasNewKeyName = keyColumn !== table.keyColumn;
@@ -43,8 +44,10 @@ export function writeBuffer(writer: Writer, { keyColumn, schema, sources, rows }
   writeBatch(writer, emptyBatchOf(schema));
   writeBatches(writer, sources);
   writer.varint(kept.length);
-  for (const { key, cells, origin } of kept) {
-    writer.byte(cells === undefined ? Pending.delete : origin === "append" ? Pending.append : Pending.put);
+  for (const { key, cells, origin, isNew } of kept) {
+    const hasCells = cells === undefined ? 0 : Pending.hasCells;
+    const isAppended = cells !== undefined && origin === "append" ? Pending.isAppended : 0;
+    writer.byte(hasCells | isAppended | (isNew ? Pending.isNew : 0));
     writer.cell(key);
     if (cells !== undefined) encodeCells(writer, cells);
   }
@@ -56,11 +59,13 @@ export function readBuffer(reader: Reader, name: string): RowBuffer {
   const buffer = new RowBuffer(table, keyColumn);
   for (const source of readBatches(reader)) buffer.addSource(source, NO_SAVEPOINTS);
   for (let left = reader.varint(); left > 0; left--) {
-    const kind = reader.byte();
+    const flags = reader.byte();
     const key = reader.cell() as KeyValue | null;
-    const cells = kind === Pending.delete ? undefined : decodeCells(reader, table.schema.fields.length);
+    const cells =
+      (flags & Pending.hasCells) === 0 ? undefined : decodeCells(reader, table.schema.fields.length);
     const row = new PendingRow(key, cells, -1, "fail");
-    if (kind === Pending.append) row.origin = "append";
+    if ((flags & Pending.isAppended) !== 0) row.origin = "append";
+    row.isNew = (flags & Pending.isNew) !== 0;
     buffer.write(row, NO_SAVEPOINTS);
   }
   return buffer;
