@@ -238,6 +238,18 @@ test.each([
   for (const id of [0, 4, 7, 20_001]) expect(replicas.table.find(id, "")).toBe(expected.find(id, ""));
 });
 
+test("TB-15: new rows are found by their keys if the table was cut short during a build", async () => {
+  const replicas = new Replicas();
+  const { direct, sliced } = replicas;
+  await replicas.commit(put(seats(0, 200)));
+  sliced.apply(0, encodeCommand({ kind: "build", write: writeOf(DEFINE) }));
+  await sliced.builds!.offerTo([writeOf(DEFINE)]);
+  for (const each of [put(seats(0, 100)), DEFINE, change(seats(500, 1))]) await replicas.commit(each);
+  for (const table of [direct.value.decode() as Rows, replicas.table])
+    expect([table.find(500, ""), table.find(100, "")]).toEqual([100, -1]);
+  expect((await replicas.commit(merge(seats(500, 1, () => -1))))[0]).toBe("KHONSU_CONSTRAINT_VIOLATED");
+});
+
 test("TB-15: rows whose text has changed during a build get new entries", async () => {
   const { direct, sliced } = new Replicas();
   const named = (ids: readonly number[], name: string) =>
