@@ -3,6 +3,7 @@
  */
 import { rowType } from "@khonsu/core";
 import { alterOf, defineOf, encodeTableChange, type TableChange } from "@khonsu/core/tables";
+import type { Rows } from "@khonsu/core/values";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
@@ -36,8 +37,9 @@ function transactionOf(change: TableChange): ShardTransaction {
 function loaded() {
   const [runtime, log] = [new ManualRuntime(), new TableLog(LATEST_VERSION)];
   log.commit(put(seats));
+  let birth = 100;
   const commit = (request: ShardTransaction) => {
-    const id = { birth: 100, random: 0, home: 0 };
+    const id = { birth: birth++, random: 0, home: 0 };
     return log.machine.apply({ kind: "commit", id, participants: [0], request, votes: undefined }).status
       ?.kind;
   };
@@ -66,4 +68,18 @@ test("dropping an index needs no build, and little memory", () => {
   const transaction = transactionOf(alterOf({ dropIndexes: ["bySeat"] }));
   expect(writesToBuild(transaction, shard.machine)).toEqual([]);
   expect(estimateMemory(transaction, false, shard)).toBeUndefined();
+});
+
+test("a build that finds nothing missing leaves the indexes to the table that snapshots read", async () => {
+  const { builds, machine, runtime, commit } = loaded();
+  const define = () => transactionOf(defineOf({ ...BY_SEAT, reuseNames: true }));
+  commit(define());
+  const read = machine.versions.newest("table")!.value!.decode() as Rows;
+  const transaction = define();
+  const [write] = writesToBuild(transaction, machine);
+  builds.start(write!, machine.versions);
+  await runtime.pass(0);
+  expect(commit(transactionOf(alterOf({ dropIndexes: ["bySeat"] })))).toBe("committed");
+  await builds.offerTo(transaction.writes);
+  expect([commit(transaction), read.isIndexed]).toEqual(["committed", true]);
 });

@@ -23,7 +23,7 @@ const KEPT_MS = 60_000;
 
 interface Build {
   readonly done: Promise<void>;
-  /** Undefined before the end, and if the change is refused. */
+  /** Undefined before the end, and if the change is refused or has no effect. */
   table: Rows | undefined;
   endedAt: number | undefined;
 }
@@ -63,11 +63,14 @@ export class IndexBuilds {
     if (this.has(write)) return;
     function* building(): Steps<void> {
       const base = versions.newest(write.key)?.value;
-      let table = base && (yield* base.decoding());
+      const before = base && (yield* base.decoding());
+      let table = before;
       for (const { change, rows } of changesIn(write)) {
         table = applyTableChange(table, decodeTableChange({ change: change!, rows }), write.key);
         yield;
       }
+      // This is no copy: a commit after an alteration would take indexes that older snapshots still read.
+      if (table === before) return;
       yield* (table as Rows).verifying(write.key);
       build.table = table as Rows;
     }
