@@ -44,7 +44,8 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
 
   #find(key: KeyValue, hash: number): R | undefined {
     let record = this.#buckets[this.#bucketOf(hash)];
-    while (record !== undefined && !isSameKey(record.key, key)) record = record.nextInBucket;
+    while (record !== undefined && (record.hash !== hash || !isSameKey(record.key, key)))
+      record = record.nextInBucket;
     return record;
   }
 

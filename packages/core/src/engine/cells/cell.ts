@@ -62,6 +62,16 @@ export function byteString(bytes: Uint8Array, from: number, to: number): string 
   return bytesKey(bytes, from, to);
 }
 
+/** Negative if the bytes sort before the cell, and positive if after it. */
+export function compareWithByteString(bytes: Uint8Array, from: number, to: number, cell: string): number {
+  const { length } = cell;
+  for (let i = 0; i < length && from + i < to; i++) {
+    const difference = bytes[from + i]! - charCodeAt.call(cell, i);
+    if (difference !== 0) return difference;
+  }
+  return to - from - length;
+}
+
 export function copyByteString(cell: string, target: Uint8Array, at: number): void {
   const { length } = cell;
   if (length > LOOP_LENGTH_MAX && copyLong(cell, target, at)) return;

@@ -3,6 +3,7 @@ import { Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { keyNameOf } from "../../row-codec/composite-key.ts";
 import { rowType } from "../../row-codec/row-type.ts";
+import { comparePrefixes } from "../../table/sort-value.ts";
 import { RowStore } from "../rows/row-store.ts";
 import { Table } from "../table.ts";
 
@@ -42,6 +43,16 @@ test.each([
     const wanted = index.keyAt(rowId)!;
     expect(rowIds.filter((other) => index.hasKey(other, wanted))).toEqual([rowId]);
     expect(index.find(wanted)).toBe(rowId);
+  }
+});
+
+test("a row compares with an entry as its own entry does", () => {
+  const rows = [...NAMES, ...LONG_NAMES].flatMap((name) => [0, 1].map((number) => ({ name, number })));
+  const index = primaryOf(["name", "number"], rows);
+  const entries = [...rows.keys()].map((rowId) => index.entryAt(rowId));
+  for (const values of [...entries, [null], ["abc"]]) {
+    const orders = entries.map((_, rowId) => Math.sign(index.compare(rowId, values)));
+    expect(orders).toEqual(entries.map((entry) => comparePrefixes(entry, values)));
   }
 });
 

@@ -33,6 +33,8 @@ export class RowIndex implements KeyedRows, SortedRows {
   readonly #isHashExact: boolean;
   /** Whether all parts of a key are bytes or integers, which can be compared without making a string. */
   readonly #hasPlainParts: boolean;
+  /** For each part of an entry: whether its sort values are the bytes in its column. */
+  readonly #sortsAsBytes: readonly boolean[];
   #hash: HashIndex | undefined = undefined;
   /** The rows that the hash leaves out. None in a secondary index, whose values can change. */
   #consecutive = new ConsecutiveKeys();
@@ -51,6 +53,10 @@ export class RowIndex implements KeyedRows, SortedRows {
       const { storage, toKey, toSortValue } = rows.types[position]!;
       const isPlain = storage === "bytes" || (storage === "integer" && layout.width > 1);
       return isPlain && toKey === undefined && toSortValue === undefined;
+    });
+    this.#sortsAsBytes = layout.positions.map((position) => {
+      const { storage, toKey, toSortValue } = rows.types[position]!;
+      return storage === "bytes" && toKey === undefined && toSortValue === undefined;
     });
   }
 
@@ -247,10 +253,18 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   compare(rowId: number, values: readonly SortValue[]): number {
     for (let part = 0; part < values.length; part++) {
-      const order = compareValues(this.#valueAt(rowId, part), values[part]!);
+      const value = values[part]!;
+      const order =
+        this.#compareBytes(rowId, part, value) ?? compareValues(this.#valueAt(rowId, part), value);
       if (order !== 0) return order;
     }
     return 0;
+  }
+
+  #compareBytes(rowId: number, part: number, value: SortValue): number | undefined {
+    if (typeof value !== "string" || !this.#sortsAsBytes[part]) return undefined;
+    const chunk = this.#rows.chunkOf(rowId);
+    return chunk.columns[this.layout.positions[part]!]!.compareBytes(chunk.slotOf(rowId), value);
   }
 
   #valueAt(rowId: number, part: number): SortValue {

@@ -13,6 +13,7 @@ import {
   byteString,
   bytesOfCell,
   type Cell,
+  compareWithByteString,
   copyByteString,
   textOfBytes,
   textOfCell,
@@ -80,6 +81,11 @@ export abstract class Column {
   /** Whether the cell is known to have these bytes, or to be the number with these digits. */
   hasBytes(_slot: number, _bytes: Uint8Array, _from: number, _to: number): boolean {
     return false;
+  }
+
+  /** Compares the cell with a byte string, if the cell is one and need not be made for that. */
+  compareBytes(_slot: number, _text: string): number | undefined {
+    return undefined;
   }
 
   /** Loads a slot into the CPU cache, without a branch that waits for it. Returns any integer. */
@@ -327,6 +333,12 @@ class HeapColumn extends Column {
     }
     for (; other < to; at++, other++) differences |= heap[at]! ^ bytes[other]!;
     return differences === 0;
+  }
+
+  override compareBytes(slot: number, text: string): number | undefined {
+    const start = this.#start(slot);
+    if (start === LARGE || this.isNull(slot)) return undefined;
+    return compareWithByteString(this.#heap, start, this.#end(slot), text);
   }
 
   override prefetchHeap(slot: number): number {
