@@ -34,8 +34,8 @@ const mutants: readonly Mutant[] = [
     name: "revision-reuses-consecutive-id",
     profile: "test/revisions.test.ts",
     description: "A row that gets the id of one in another branch is found by the key of that.",
-    file: source("engine/revision.ts"),
-    search: "copy.primary.truncate(rows.nextRowId);",
+    file: source("engine/indexes/row-index.ts"),
+    search: "this.truncate(this.#rows.nextRowId);",
     replace: "",
   },
   {

@@ -13,10 +13,10 @@ import {
   type RowReader,
 } from "../row-codec/row-makers.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import { textKeyOf } from "../row-codec/text-key.ts";
 import type { Cell, CellRow, Cells } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
 import { type CellConverter, converterOf } from "./cells/plain-values.ts";
-import { textKeyOf } from "./indexes/text-key.ts";
 import type { Column } from "./rows/columns.ts";
 import { PREFETCHED_ROWS_MAX, type RowStore } from "./rows/row-store.ts";
 

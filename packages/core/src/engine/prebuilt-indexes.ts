@@ -22,8 +22,6 @@ export function* adoptingIndexes(table: Table, source: Table): Steps<void> {
     if (changed === undefined || (index.layout.isPrimary && [...changed].some(isRenumbered))) continue;
     try {
       index.takeFrom(same, changed);
-      // After a write or a restore the table may end before its copy, and new rows get the ids in between.
-      index.truncate(table.rows.nextRowId);
     } catch (error) {
       if (!isKhonsuError(error)) throw error;
       // Which duplicate is reported must not depend on when the copy was made.

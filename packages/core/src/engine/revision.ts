@@ -338,7 +338,6 @@ export class Revision {
     const copy = new Table(name, rows, keyColumn, definition);
     const changed = new Set(this.#laterRecords().map(({ rowId }) => rowId));
     for (const [i, index] of copy.indexes.entries()) index.copyFrom(indexes[i]!, changed);
-    copy.primary.truncate(rows.nextRowId);
     // The table may have been measured without the cells that are restored here.
     if (changed.size === 0) copy.sizeBound = sizeBound;
     copy.storedChunkRows = storedChunkRows;

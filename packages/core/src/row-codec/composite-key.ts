@@ -2,7 +2,8 @@
  * Composite keys. Where a key column name is expected, a composite key uses the names of its columns joined
  * by a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
  */
-import { bytesKey, type KeyValue, naturalOf } from "../arrow/key-value.ts";
+import { type KeyValue, naturalOf } from "../arrow/key-value.ts";
+import { KEY_BYTES_MAX, keyOfBytes } from "./text-key.ts";
 
 const SEPARATOR = "\u001f";
 
@@ -47,12 +48,12 @@ export function plainKeyName(keyName: string): string {
 export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
   let end = 0;
   for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, end);
-  if (end >= 0) return bytesKey(shortKey, 0, end);
+  if (end >= 0) return keyOfBytes(shortKey, end);
   return parts.includes(null) ? null : parts.map((part) => `${String(part).length}:${part}`).join("");
 }
 
 /** A key that fits is put together here. Concatenating and flattening strings costs three times as much. */
-const shortKey = new Uint8Array(64);
+const shortKey = new Uint8Array(KEY_BYTES_MAX);
 const { charCodeAt } = String.prototype;
 const [ZERO, COLON] = [48, 58];
 

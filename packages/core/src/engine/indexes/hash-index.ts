@@ -1,6 +1,6 @@
 /** Finds row ids by key: open addressing with linear probing, over pairs of a hash and a row id plus one. */
 import type { KeyValue } from "../../arrow/key-value.ts";
-import { textKeyOf } from "./text-key.ts";
+import { textKeyOf } from "../../row-codec/text-key.ts";
 
 /** The rows of an index. The hash table holds no keys, so it compares theirs. */
 export interface KeyedRows {

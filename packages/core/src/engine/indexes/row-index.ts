@@ -5,6 +5,7 @@
 import { DataType } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
 import { joinKey, partEnd, partStart } from "../../row-codec/composite-key.ts";
+import { type TextKey, textKeyOf } from "../../row-codec/text-key.ts";
 import type { IndexRange } from "../../table/index-range.ts";
 import { comparePrefixes, compareValues, type SortValue } from "../../table/sort-value.ts";
 import { finish, type Steps } from "../../table/steps.ts";
@@ -14,7 +15,6 @@ import { BTree, type SortedRows } from "./btree.ts";
 import { sortedRowIds } from "./build-index.ts";
 import { HashIndex, hashOf, type KeyedRows } from "./hash-index.ts";
 import type { IndexLayout } from "./index-layout.ts";
-import { type TextKey, textKeyOf } from "./text-key.ts";
 
 const ROWS_PER_STEP = 8192;
 const FIRST_STEP_ROWS = 256;
@@ -49,15 +49,14 @@ export class RowIndex implements KeyedRows, SortedRows {
     this.#refusesNull = refusesNull;
     const { type } = rows.types[layout.positions[0]!]!;
     this.#isHashExact = layout.width === 1 && DataType.isInt(type) && type.bitWidth <= 32 && type.isSigned;
-    this.#hasPlainParts = layout.positions.slice(0, layout.width).every((position) => {
+    const storages = layout.positions.map((position) => {
       const { storage, toKey, toSortValue } = rows.types[position]!;
-      const isPlain = storage === "bytes" || (storage === "integer" && layout.width > 1);
-      return isPlain && toKey === undefined && toSortValue === undefined;
+      return toKey === undefined && toSortValue === undefined ? storage : "converted";
     });
-    this.#sortsAsBytes = layout.positions.map((position) => {
-      const { storage, toKey, toSortValue } = rows.types[position]!;
-      return storage === "bytes" && toKey === undefined && toSortValue === undefined;
-    });
+    this.#sortsAsBytes = storages.map((storage) => storage === "bytes");
+    this.#hasPlainParts = storages
+      .slice(0, layout.width)
+      .every((storage) => storage === "bytes" || (storage === "integer" && layout.width > 1));
   }
 
   /** Whether it has what `build` makes. */
@@ -112,6 +111,8 @@ export class RowIndex implements KeyedRows, SortedRows {
     // The source may have rows without a key, which only a build finds.
     this.#hash = this.#refusesNull && !source.#refusesNull ? undefined : source.#hash;
     this.#consecutive = source.#consecutive.copy();
+    // These rows may end before those of the source, and new ones then get the ids in between.
+    this.truncate(this.#rows.nextRowId);
     this.#tree = source.#tree?.moveTo(this);
     source.clear();
     for (const rowId of changed) {
@@ -136,7 +137,8 @@ export class RowIndex implements KeyedRows, SortedRows {
     const known = textKeyOf(key);
     if (known.foundBy === this.#id && this.#rows.has(known.rowId)) return known.rowId;
     const rowId = this.#hash!.find(key, this);
-    if (rowId >= 0) {
+    // Comparing with a row whose key has the same hash may have replaced `known`.
+    if (rowId >= 0 && known.text === key) {
       known.foundBy = this.#id;
       known.rowId = rowId;
     }

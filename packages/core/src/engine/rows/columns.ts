@@ -9,6 +9,7 @@ import { copyBits, newBitmap } from "../../arrow/bitmap.ts";
 import { offsetsOf } from "../../arrow/build-column.ts";
 import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
 import { integerKey, naturalOf } from "../../arrow/key-value.ts";
+import { hashOfBytes } from "../../row-codec/text-key.ts";
 import {
   byteString,
   bytesOfCell,
@@ -21,7 +22,6 @@ import {
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { buildDictionary, type CellType, isNumeric } from "../cells/cell-types.ts";
 import { type FloatArray, readNaN, writeNaN } from "../cells/flat-cells.ts";
-import { hashOfBytes } from "../indexes/text-key.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
 const SAVED_MAX = 32;
