@@ -160,6 +160,20 @@ const mutants: readonly Mutant[] = [
     search: "!participants.some((shard) => isPreparing(shard, requests.get(shard)))",
     replace: "isPreparing !== undefined",
   },
+  {
+    name: "tb-16-key-indexed-by-read",
+    description: "The first read of an undeclared table indexes its key in one step.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "if (indexed !== undefined) await indexed;",
+    replace: "",
+  },
+  {
+    name: "tb-16-key-indexed-by-entry",
+    description: "The first change of an undeclared table indexes its key in one step.",
+    file: cluster("replica/key-indexes.ts"),
+    search: "yield* table.indexingKeys(key);",
+    replace: "",
+  },
 ];
 
 export const tablesMutants: MutantSuite = {
@@ -169,7 +183,7 @@ export const tablesMutants: MutantSuite = {
     { root: "core", args: "declared-tables" },
     { root: "cluster", args: "unique-locks sliced-apply" },
     { root: "testkit", args: "src/transaction-suite" },
-    { root: "cluster", args: "simulated/declared-tables simulated/definition-changes" },
+    { root: "cluster", args: "simulated/declared-tables simulated/definition-changes simulated/key-indexes" },
   ),
   mutants,
 };

@@ -18,6 +18,7 @@ import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { IndexBuilds } from "./index-builds.ts";
+import { KeyIndexes } from "./key-indexes.ts";
 import { LoadSampler } from "./load-sampler.ts";
 import { PreviousEpoch } from "./previous-epoch.ts";
 import { SharedCommits } from "./shared-commits.ts";
@@ -31,8 +32,9 @@ const RECORD_BYTES = 32;
 export class ShardLog implements LogApplication {
   readonly shard: number;
   readonly loadSampler = new LoadSampler();
-  /** Undefined if nothing is done in slices. */
+  /** These two are undefined if nothing is done in slices. */
   readonly builds: IndexBuilds | undefined;
+  readonly keyIndexes: KeyIndexes | undefined;
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   readonly #runtime: Runtime | undefined;
@@ -63,6 +65,7 @@ export class ShardLog implements LogApplication {
   ) {
     this.#runtime = runtime;
     this.builds = runtime && new IndexBuilds(runtime);
+    this.keyIndexes = runtime && new KeyIndexes(runtime);
     this.shard = shard;
     this.#onLayout = onLayout;
     this.#onTimestamp = onTimestamp;
@@ -101,15 +104,24 @@ export class ShardLog implements LogApplication {
     this.#next = decodeCommand(command);
     this.#nextBytes = command;
     const steps = this.#machine.preparing(this.#next);
-    if (steps === undefined) return undefined;
+    const writes = "request" in this.#next ? this.#next.request.writes : undefined;
+    const indexed = writes && this.keyIndexes!.forWrites(writes, this.#machine.versions);
+    if (steps === undefined && indexed === undefined) return undefined;
     this.#isPreparing = true;
     this.#preparations++;
-    const runtime = this.#runtime;
-    const built = "request" in this.#next ? this.builds!.offerTo(this.#next.request.writes) : undefined;
-    const sliced = () => inSlices(runtime, steps);
-    return (built?.then(sliced) ?? sliced()).finally(() => {
+    return this.#prepareAfter([indexed, steps && writes && this.builds!.offerTo(writes)], steps);
+  }
+
+  async #prepareAfter(
+    builds: readonly (Promise<unknown> | undefined)[],
+    steps: Steps<void> | undefined,
+  ): Promise<void> {
+    try {
+      for (const build of builds) if (build !== undefined) await build;
+      if (steps !== undefined) await inSlices(this.#runtime!, steps);
+    } finally {
       this.#isPreparing = false;
-    });
+    }
   }
 
   /** Whether later entries are waiting for an expensive one. */

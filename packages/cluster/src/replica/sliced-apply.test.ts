@@ -75,8 +75,11 @@ class Replicas {
     return this.sliced.machine.versions.newest("table")!.value!.decode() as Rows;
   }
 
-  /** @returns the verdict, and whether the replica paused several times and left no indexing to `apply` */
-  async commit(operation: KeyOperation): Promise<[string | undefined, boolean]> {
+  /**
+   * @param cellsMax how many cells `apply` may read
+   * @returns the verdict, and whether the replica paused several times and left no indexing to `apply`
+   */
+  async commit(operation: KeyOperation, cellsMax = 0): Promise<[string | undefined, boolean]> {
     this.direct.commit(operation);
     const { machine, entries } = this.direct;
     for (const entry of entries.slice(this.#applied, -1)) this.sliced.apply(++this.#applied, entry);
@@ -86,7 +89,7 @@ class Replicas {
     expect(stateHash(this.sliced.machine)).toBe(hash);
     const cell = vi.spyOn(RowStore.prototype, "cell");
     const { status } = this.sliced.apply(++this.#applied, entry);
-    const isSliced = this.runtime.pauses > 3 && cell.mock.calls.length === 0;
+    const isSliced = this.runtime.pauses > 3 && cell.mock.calls.length <= cellsMax;
     cell.mockRestore();
     expect(stateHash(this.sliced.machine)).toBe(stateHash(machine));
     return [verdictOf(status), isSliced];
@@ -118,6 +121,43 @@ test("an index, a write, an append and an upsert are computed before their entry
   expect(
     Buffer.from(encodeBatches([toBatch(replicas.table)])).equals(encodeBatches([seats(0, 40_000)])),
   ).toBe(true);
+});
+
+const FEW = seats(5, 1, () => -1);
+
+test.each([
+  ["a change", change(FEW)],
+  ["a deletion", change(undefined, [5])],
+  ["an upsert", merge(FEW, "id")],
+])("TB-16: the key of an undeclared table is indexed before %s, also after a restart", async (_, first) => {
+  const replicas = new Replicas();
+  await replicas.commit(put(seats(0, 20_000)));
+  expect(await replicas.commit(first, 10)).toEqual(DONE);
+  await replicas.restart();
+  expect(await replicas.commit(change(seats(6, 1)), 10)).toEqual(DONE);
+  await replicas.commit(change(seats(7, 1)));
+  expect(replicas.runtime.pauses).toBe(0);
+});
+
+test("TB-16: decoding indexes the key in steps before the first change", () => {
+  const log = new TableLog(LATEST_VERSION, { supportsTables: true });
+  for (const each of [put(seats(0, 20_000)), change(FEW)]) log.commit(each);
+  const cell = vi.spyOn(RowStore.prototype, "cell");
+  const reads = [];
+  for (const _ of restored(log.machine).versions.newest("table")!.value!.decoding())
+    reads.push(cell.mock.calls.splice(0).length);
+  cell.mockRestore();
+  expect(reads.reduce((sum, count) => sum + count)).toBeGreaterThanOrEqual(20_000);
+  expect(Math.max(...reads)).toBeLessThan(10_000);
+});
+
+test("TB-16: a duplicate key is reported by the entry, and the replica tries only once", async () => {
+  const replicas = new Replicas();
+  for (const each of [put(seats(0, 20_000)), merge(FEW)]) await replicas.commit(each);
+  for (const hasPaused of [true, false]) {
+    const [verdict] = await replicas.commit(change(FEW));
+    expect([verdict, replicas.runtime.pauses > 0]).toEqual(["KHONSU_KEY_COLUMN_DUPLICATE", hasPaused]);
+  }
 });
 
 test("TB-7: an upsert is checked as a whole although it is applied in steps", () => {

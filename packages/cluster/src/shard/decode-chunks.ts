@@ -1,4 +1,5 @@
 /** Computes the rows of a value from its chunks, which `table-chunks.ts` describes. */
+import { isKhonsuError } from "@khonsu/core";
 import {
   applyTableChange,
   changeRows,
@@ -7,6 +8,7 @@ import {
   definitionOf,
   mergeInSteps,
   type Steps,
+  tableBy,
   tableOfChunks,
   withDefinition,
 } from "@khonsu/core/tables";
@@ -41,8 +43,10 @@ export function* withChunks(
   for (let i = leading.length; i < chunks.length; i++) {
     const chunk = chunks[i]!;
     const read = readTableChunk(chunk);
-    // The first change of a declared table would build its indexes in one step.
+    // The first change of a table would build its indexes in one step.
     if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
+    else if (rows !== undefined && (read?.kind === "change" || read?.kind === "merge"))
+      yield* indexingKeys(rows, read.keyColumn);
     rows =
       rows !== undefined && (read === undefined || (read.kind === "merge" && read.put !== undefined))
         ? yield* mergeInSteps(rows, toBatch(decodeRows(read?.put ?? chunk)), read?.keyColumn, "")
@@ -51,6 +55,16 @@ export function* withChunks(
     yield;
   }
   return rows!;
+}
+
+function* indexingKeys(rows: StoredValue, keyColumn: string): Steps<void> {
+  try {
+    const table = tableBy(rows, keyColumn, "");
+    if (!table.hasKeyIndex) yield* table.indexingKeys("");
+  } catch (error) {
+    // A change without rows is accepted although keys repeat.
+    if (!isKhonsuError(error)) throw error;
+  }
 }
 
 export function withChunk(before: StoredValue | undefined, chunk: Uint8Array): StoredValue | undefined {

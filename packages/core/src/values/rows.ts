@@ -175,6 +175,15 @@ export class Rows implements RowTable {
   }
 
   /**
+   * Whether `indexingKeys` has nothing left to build.
+   *
+   * @internal
+   */
+  get hasKeyIndex(): boolean {
+    return this.#revision.table.primary.isBuilt;
+  }
+
+  /**
    * The approximate size of the values. It is measured once, and later versions follow their changes.
    *
    * @internal
@@ -330,7 +339,7 @@ export class Rows implements RowTable {
 
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key */
   assertUniqueKeys(name: string): void {
-    if (!this.#revision.table.primary.isBuilt) finish(this.indexingKeys(name));
+    if (!this.hasKeyIndex) finish(this.indexingKeys(name));
   }
 
   /**
