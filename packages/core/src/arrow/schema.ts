@@ -51,15 +51,9 @@ export function doesTypeFit(committed: DataType, incoming: DataType): boolean {
   return typeFits(committed, incoming, true);
 }
 
-/** For the schema of rows, the last one that they fitted. A client asks about the same pair at each row. */
-const lastFitted = new WeakMap<Schema, Schema>();
-
 /** Whether `assertRowsFit` holds. @internal */
 export function doRowsFit(committed: Schema, incoming: Schema): boolean {
-  if (committed === incoming || lastFitted.get(incoming) === committed) return true;
-  const fits = fieldsFit(committed.fields, incoming.fields, true, true);
-  if (fits) lastFitted.set(incoming, committed);
-  return fits;
+  return committed === incoming || fieldsFit(committed.fields, incoming.fields, true, true);
 }
 
 /** The error for a column that does not fit. One of the fields may be absent. */

@@ -43,19 +43,6 @@ interface Columns {
 const known: Columns[] = [];
 const writer = new ByteWriter();
 
-const POOL_BYTES = 8192;
-let pool = new Uint8Array(0);
-let poolUsed = 0;
-
-/** Small records share a buffer, since allocating one costs more than encoding a row. */
-function copyOf({ bytes, length }: ByteWriter): Uint8Array {
-  if (length > POOL_BYTES / 8) return bytes.slice(0, length);
-  if (poolUsed + length > pool.length) [pool, poolUsed] = [new Uint8Array(POOL_BYTES), 0];
-  pool.set(bytes.subarray(0, length), poolUsed);
-  poolUsed += length;
-  return pool.subarray(poolUsed - length, poolUsed);
-}
-
 /**
  * It decodes the bytes at their first use. The members throw `KHONSU_STORAGE_CORRUPT` if that fails.
  *
@@ -83,7 +70,7 @@ export class RowList {
       writer,
       rows.map((cells) => ({ rowId: -1, key: undefined, cells })),
     );
-    return writer.length <= RECORD_BYTES_MAX ? copyOf(writer) : undefined;
+    return writer.length <= RECORD_BYTES_MAX ? writer.bytes.slice(0, writer.length) : undefined;
   }
 
   static isRecord(bytes: Uint8Array): boolean {
