@@ -41,20 +41,23 @@ export async function openDatabase(location: string, options: DatabaseOptions = 
 }
 
 /**
- * Opens or creates a LevelDB that syncs each of its writes, so that any loss in its logs is damage. It does
- * not compress: compactions rewrite each entry of an acceptor log about three times, and with Snappy they
- * take two thirds more CPU time.
+ * Each batch of an acceptor log rewrites the head record, so all of LevelDB's new files overlap, and every
+ * fourth starts a compaction of the whole log. Larger files make those rare, and Snappy would add two thirds
+ * to their CPU time.
  */
+const LOG_TUNING = { compression: false, writeBufferSize: 2 ** 24 };
+
+/** Opens or creates a LevelDB that syncs each of its writes, so that any loss in its logs is damage. */
 export async function openSynced(location: string): Promise<LevelDatabase> {
   const { pristine } = await checkFiles(location);
-  return plain(await openLevel(location, false), pristine);
+  return plain(await openLevel(location, LOG_TUNING), pristine);
 }
 
-async function openLevel(location: string, compression = true): Promise<OpenLevel> {
+async function openLevel(location: string, tuning?: typeof LOG_TUNING): Promise<OpenLevel> {
   const level = new ClassicLevel<Uint8Array, Uint8Array>(location, {
     keyEncoding: "view",
     valueEncoding: "view",
-    compression,
+    ...tuning,
   });
   try {
     await makeDirectory(location);
