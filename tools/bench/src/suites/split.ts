@@ -72,9 +72,7 @@ async function measure(shape: Shape, { quick, progress }: SuiteOptions): Promise
     return {
       rows: [...rowsOf(shape, "without a split", calm), ...rowsOf(shape, "during the split", pauses)],
       details,
-      notes: [
-        `The values have about ${shape.valueBytes.toLocaleString("en-US")} bytes each. These repeat, so that LevelDB compresses them well.`,
-      ],
+      notes: [`The values have about ${shape.valueBytes.toLocaleString("en-US")} bytes each.`],
     };
   } finally {
     await cluster.close();
