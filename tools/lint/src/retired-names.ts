@@ -30,7 +30,7 @@ const RETIRED: readonly (readonly [words: string, term: string])[] = [
   ["about rows", "wrap row errors"],
   ["commits here", "one-phase commit"],
   ["workplaces?", "pooled connection"],
-  ["outlook", "planned action"],
+  ["outlooks?", "planned action"],
   ["tenure", "threshold keeper"],
   ["reception", "inbound handshake"],
   ["enrolment", "registration"],

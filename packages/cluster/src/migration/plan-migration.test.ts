@@ -9,7 +9,7 @@ import { planMigration } from "./plan-migration.ts";
 
 const END = 2 ** 32;
 
-describe("dividing", () => {
+describe("a split", () => {
   test("moves the upper half of the hashes to a new shard on separate nodes", () => {
     const state = done(bootstrapped(5, 1), planMigration(bootstrapped(5, 1), { kind: "split", shard: 0 })!);
     expect(migrationsOf(state).inFlight).toEqual({

@@ -70,7 +70,7 @@ export function uniformSizeBounds(schema: Schema, amount: number): SizeBounds {
 }
 
 /** The remaining capacity of the size-limited parts given the bounds; negative if one exceeds its limit. */
-function roomBeside(schema: Schema, sizeBounds: SizeBounds): number {
+function roomLeft(schema: Schema, sizeBounds: SizeBounds): number {
   const shared = new Map<number, number>();
   let room = Number.POSITIVE_INFINITY;
   for (const [i, { limit, dictionaryId }] of partsOf(schema).entries()) {
@@ -83,7 +83,7 @@ function roomBeside(schema: Schema, sizeBounds: SizeBounds): number {
 
 /** Whether every part is within its limit. @internal */
 export function fits(schema: Schema, sizeBounds: SizeBounds): boolean {
-  return roomBeside(schema, sizeBounds) >= 0;
+  return roomLeft(schema, sizeBounds) >= 0;
 }
 
 /** Whether bytes and items are within their limits. The number of dictionary values is ignored. */

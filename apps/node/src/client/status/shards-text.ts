@@ -6,7 +6,7 @@ import type { NodeStatus } from "../../node/node-status.ts";
 import { newestOf, type StatusResponse } from "./fetch-status.ts";
 import { bytes as bytesText, tableOf } from "./status-text.ts";
 
-const OUTLOOKS: Readonly<Record<PlannedAction, string>> = {
+const PLANNED_ACTIONS: Readonly<Record<PlannedAction, string>> = {
   large: "is large, and will be split after the cooldown between migrations",
   busy: "is busy, and will be split if that continues",
   small: "is small and quiet, and will be merged if that continues",
@@ -43,7 +43,7 @@ export function shardsText({ growth, shards, shift }: ReturnType<typeof shardsLi
     const figures = [percent(keyShare, 1), bytesText(bytes), percent(load, 0)];
     rows.push([shard, ...figures, leader ?? colors.red("none"), replicas.join(" ")]);
     if (shard === shift?.from || shard === shift?.to) continue;
-    if (keyShare > 0 && outlook !== null) notes.push(`Shard ${shard} ${OUTLOOKS[outlook]}.`);
+    if (keyShare > 0 && outlook !== null) notes.push(`Shard ${shard} ${PLANNED_ACTIONS[outlook]}.`);
     if (keyShare === 0 && shard > 0) notes.push(`Shard ${shard} is removed once its outcomes have expired.`);
   }
   const table = tableOf(["Shard", "Keys", "Size", "Load", "Leader", "Replicas"], rows, [0, 1, 2, 3, 4]);

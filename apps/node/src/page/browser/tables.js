@@ -10,7 +10,7 @@ import { html } from "lit-html";
 import { bytes, count, duration, milliseconds, percent, rate } from "./format.js";
 
 /** @type {Readonly<Record<NodeReport["standing"], readonly [level: string, text: string]>>} */
-const STANDINGS = {
+const NODE_STATES = {
   ready: ["good", "ready"],
   "not ready": ["warn", "not ready"],
   silent: ["bad", "unreachable"],
@@ -36,7 +36,7 @@ export function nodesTable({ nodes, seenBy }, colorOf) {
       const { address, committedPerSecond, leads, memory, replicas, state, weight, zone } = node;
       return html`<tr role="row" class=${node.standing === "silent" ? "troubled" : ""}>
         <th role="rowheader" scope="row">${badge(node.node, colorOf)}${state === "active" ? "" : html` <span class="tag">${state}</span>`}</th>
-        ${cell("State", standing(node), "wide")}
+        ${cell("State", stateOf(node), "wide")}
         ${cell("Address", node.node === seenBy ? html`${address} <span class="faint">this page</span>` : html`<a href=${`//${address}/`}>${address}</a>`, "long")}
         ${cell("Zone", html`${zone ?? "–"}${weight === 1 ? "" : html` <span class="faint">×${weight}</span>`}`, "long")}
         ${cell("Commits", committedPerSecond === null ? "–" : `${rate(committedPerSecond)}/s`, "number")}
@@ -49,8 +49,8 @@ export function nodesTable({ nodes, seenBy }, colorOf) {
 }
 
 /** @param {NodeReport} node */
-function standing({ standing, problems, queuedBytes, upMs }) {
-  const [level, text] = STANDINGS[standing];
+function stateOf({ standing, problems, queuedBytes, upMs }) {
+  const [level, text] = NODE_STATES[standing];
   return html`<span class="state ${level}">${text}</span>${standing === "ready" && upMs !== null ? html` <span class="faint">for ${duration(upMs)}</span>` : ""}
     ${queuedBytes > 65_536 ? html`<span class="reason">${bytes(queuedBytes)} waiting for it</span>` : ""}
     ${problems.map((problem) => html`<span class="reason">${problem}</span>`)}`;

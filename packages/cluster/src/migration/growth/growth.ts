@@ -70,7 +70,7 @@ interface Due {
  * How long each trigger has to persist, in cooldown periods. By default these are five minutes and an hour.
  */
 const COOLDOWNS = { bytes: 0, load: 0.5, merge: 6 } as const;
-const OUTLOOKS = { bytes: "large", load: "busy", merge: "small" } as const;
+const PLANNED_ACTIONS = { bytes: "large", load: "busy", merge: "small" } as const;
 const ROUNDS_PER_COOLDOWN = 20;
 
 export class Growth {
@@ -165,7 +165,7 @@ export class Growth {
       if (obstacle !== undefined && !this.#plannedActions.has(shard))
         this.#plannedActions.set(shard, obstacle);
       if (obstacle !== undefined || trigger.kind === "held") continue;
-      this.#plannedActions.set(shard, OUTLOOKS[trigger.kind]);
+      this.#plannedActions.set(shard, PLANNED_ACTIONS[trigger.kind]);
       const lastedMs = this.#triggers.note(JSON.stringify([shard, trigger]));
       if (lastedMs >= COOLDOWNS[trigger.kind] * this.#cooldownMs) due.push({ replica, trigger });
     }
