@@ -1,5 +1,5 @@
 /**
- * The texts that `--help` adds to the commands: a one-line summary and examples. `test/examples.test.ts` runs
+ * The texts that `--help` adds to the commands: a one-line summary and examples. `examples.long.test.ts` runs
  * the examples in this order, in one folder.
  */
 import type { Command } from "commander";

@@ -1,7 +1,8 @@
-/** The manual lists every setting, metric, command and error code. */
+/** The manual lists every setting, metric, command and error code, and the help has examples. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { HELP } from "../src/help.ts";
 import { SETTINGS, variableOf } from "../src/node/config/overrides.ts";
 import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";
 import { createProgram } from "../src/program.ts";
@@ -40,6 +41,17 @@ test("every command is in the table", () => {
   expect(commands.length).toBeGreaterThan(20);
   const table = /^\| Command .*?\n\n/ms.exec(textOf("docs/cli.md"))![0];
   for (const command of commands) expect(table).toContain(`\`${command}\``);
+});
+
+test("every command has an example that calls it", () => {
+  const paths = (command: ReturnType<typeof createProgram>, parent = ""): string[] =>
+    command.commands.flatMap((below) => [
+      `${parent}${below.name()}`,
+      ...paths(below, `${parent}${below.name()} `),
+    ]);
+  expect(Object.keys(HELP).toSorted()).toEqual(paths(createProgram()).toSorted());
+  for (const [path, { examples }] of Object.entries(HELP))
+    for (const example of examples) expect(example).toContain(`khonsu ${path}`);
 });
 
 test("every error code of the sources is in the tables, and nothing else is", () => {

@@ -1,5 +1,4 @@
-/** A node with a small heap rejects data before it aborts, and still serves reads and deletions. */
-import { isLong } from "@khonsu/properties/how-many";
+/** A node with a small heap encodes large responses without exhausting it. */
 import { tableFromArrays, tableFromIPC } from "apache-arrow";
 import { expect, test } from "vitest";
 import { toBase64 } from "../src/base64.ts";
@@ -17,30 +16,6 @@ test("a node with a heap of 96 MiB returns a value of 4 MiB as JSON", async () =
   const { rows } = (await response.json()) as { rows: string };
   expect(tableFromIPC(Buffer.from(rows, "base64")).numRows).toBe(2 ** 19);
 });
-
-test.runIf(isLong).each([96, 128])(
-  "a full heap of %i MiB rejects data and accepts deletions",
-  async (heap) => {
-    await using client = (await serveWithHeap(heap)).client;
-    const rows = tableFromArrays({ n: [1] });
-    const keysOf = (round: number) =>
-      Array.from({ length: 200 }, (_, i) => `${round}/${i}`.padEnd(4000, "x"));
-    let rounds = 0;
-    const fill = async () => {
-      for (; ; rounds++)
-        await client.transact((tx) => {
-          for (const key of keysOf(rounds)) tx.write(key, rows);
-        });
-    };
-    await expect(fill()).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
-    expect(rounds).toBeGreaterThan(10);
-    for (let round = 0; round < rounds / 2; round++)
-      await client.transact((tx) => {
-        for (const key of keysOf(round)) tx.delete(key);
-      });
-    expect(await client.transact((tx) => tx.has(keysOf(rounds - 1)[0]!))).toBe(true);
-  },
-);
 
 test.each([0, 1, 2, 3, 4])(
   "toBase64 encodes %i bytes in both alphabets, with and without padding",

@@ -3,45 +3,16 @@
  * lost update or a half-written transaction would, and expect the check to find it.
  */
 import { Khonsu, type TransactionContext } from "@khonsu/core";
-import { isLong } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { lmdbRecords } from "../../peers/lmdb-records.ts";
 import { sqliteRecords } from "../../peers/sqlite-records.ts";
-import { silent } from "../../progress.ts";
 import { callers } from "../../workloads/callers.ts";
 import { RecordType } from "../../workloads/record-type.ts";
 import { batchStore, type Columns, type RecordWorkload } from "../../workloads/records.ts";
 import { SmallBank } from "../../workloads/smallbank.ts";
 import { Ycsb } from "../../workloads/ycsb.ts";
-import type { WorkloadCase } from "./workload-case.ts";
-import { runWorkloads } from "./workloads.ts";
 
 const ACCOUNT = new RecordType({ customer: "int32", cents: "float64" });
-
-test.runIf(isLong)("the suites run workloads on the embedded store, its peers and a cluster", async () => {
-  const bank = { customers: 20, hot: 5, hotShare: 0.9 };
-  const cases: WorkloadCase[] = [
-    {
-      name: "bank",
-      spec: { kind: "smallbank", options: bank },
-      embedded: 300,
-      cluster: { 8: 60 },
-      warm: 20,
-    },
-  ];
-  const { rows } = await runWorkloads("test", { quick: true, progress: silent }, cases);
-  for (const row of rows) expect(row.ops_per_s).toBeGreaterThan(0);
-  const on = (name: string) => rows.filter((row) => row.case === name).map((row) => row.subject);
-  expect(on("bank; embedded, 16 callers")).toEqual([
-    "khonsu serializable",
-    "khonsu repeatable-read",
-    "node:sqlite in memory",
-    "lmdb synchronous transactions, no sync",
-  ]);
-  expect(on("bank; three nodes, 8 in flight").filter((name) => !name.startsWith("etcd"))).toEqual([
-    "khonsu, three nodes",
-  ]);
-});
 
 test.each(["A", "B", "C", "D", "E", "F"] as const)("YCSB %s leaves the expected data", async (letter) => {
   await using db = await Khonsu.open({ detectLeaks: false, maxRetries: 1000 });

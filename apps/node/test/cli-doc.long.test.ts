@@ -5,7 +5,6 @@
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isLong } from "@khonsu/properties/how-many";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
@@ -44,7 +43,6 @@ function escaped(text: string): string {
 const directory = new TemporaryDirectory("khonsu-cli-doc-");
 let cluster: LocalCluster | undefined;
 beforeAll(async () => {
-  if (!isLong) return;
   cluster = await LocalCluster.open(3, CALM);
   // A file that the page shows with `cat` is created before the examples run.
   for (const { command, output } of examples) {
@@ -77,7 +75,7 @@ test("there are examples", () => {
   expect(examples.length).toBeGreaterThan(30);
 });
 
-test.runIf(isLong).each(examples)("$command", async ({ command, output, status }) => {
+test.each(examples)("$command", async ({ command, output, status }) => {
   const found = await run(command);
   expect(found.output).toMatch(patternOf(output));
   expect(found.status).toBe(status);

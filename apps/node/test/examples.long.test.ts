@@ -7,11 +7,9 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isLong } from "@khonsu/properties/how-many";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { HELP } from "../src/help.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
-import { createProgram } from "../src/program.ts";
 import { runningNodes } from "../src/start/running-nodes.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
@@ -45,18 +43,7 @@ afterAll(async () => {
   directory[Symbol.dispose]();
 });
 
-test("every command has an example that calls it", () => {
-  const paths = (command: ReturnType<typeof createProgram>, parent = ""): string[] =>
-    command.commands.flatMap((below) => [
-      `${parent}${below.name()}`,
-      ...paths(below, `${parent}${below.name()} `),
-    ]);
-  expect(Object.keys(HELP).toSorted()).toEqual(paths(createProgram()).toSorted());
-  for (const [path, { examples }] of Object.entries(HELP))
-    for (const example of examples) expect(example).toContain(`khonsu ${path}`);
-});
-
-test.runIf(isLong).each(examples)("%s", async (example) => {
+test.each(examples)("%s", async (example) => {
   const child = run(example.replace("127.0.0.1:50053", () => secondNode()));
   const closed = once(child, "close");
   let errors = "";
