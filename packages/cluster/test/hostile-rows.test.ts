@@ -8,7 +8,7 @@ import { type Table, tableFromArrays } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { RowError } from "../src/shard/row-error.ts";
-import { ShardValue } from "../src/shard/shard-value.ts";
+import { ShardValue } from "../src/shard/values/shard-value.ts";
 
 const TRAILER_BYTES = 16;
 

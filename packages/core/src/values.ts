@@ -8,11 +8,11 @@
 
 export { ownSchema } from "./arrow/adopt-type.ts";
 export { toRecordBatch } from "./arrow/batch-input.ts";
-export { checkRows } from "./arrow/check-rows.ts";
+export { checkRows } from "./arrow/checks/check-rows.ts";
 export type { Model } from "./arrow/concat.ts";
 export { concatWidening, doAllValuesFit, gatherRows, narrowed, withUsedValues } from "./arrow/concat.ts";
-export type { DictionaryPolicy } from "./arrow/dictionary-plan.ts";
-export { hasDictionaries, indexCapacity, widestSchema } from "./arrow/index-types.ts";
+export type { DictionaryPolicy } from "./arrow/dictionaries/dictionary-plan.ts";
+export { hasDictionaries, indexCapacity, widestSchema } from "./arrow/dictionaries/index-types.ts";
 export type { KeyReader, KeyValue } from "./arrow/key-value.ts";
 export type { Layout } from "./arrow/layout.ts";
 export { childTypes, hasLargeOffsets, layoutOf } from "./arrow/layout.ts";

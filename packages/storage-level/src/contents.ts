@@ -14,8 +14,8 @@ import { encodeHead } from "./record.ts";
 import { type Counted, RecordCounter } from "./record-counter.ts";
 import type { SchemaTable } from "./schema-table.ts";
 import { type Part, packed } from "./segments/segment-part.ts";
-import type { Extent } from "./stored-table.ts";
-import { TableDirectory } from "./table-directory.ts";
+import type { Extent } from "./tables/stored-table.ts";
+import { TableDirectory } from "./tables/table-directory.ts";
 import type { Totals } from "./totals.ts";
 import type { WriteBatch } from "./write-batch.ts";
 

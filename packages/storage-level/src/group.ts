@@ -4,7 +4,7 @@
  */
 import type { CommitTimestamp, Mutation, RowsCommitRecord, RowsMutation } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
-import type { TableChange } from "./table-change.ts";
+import type { TableChange } from "./tables/table-change.ts";
 
 /** The effect of a group on one key. */
 export interface KeyChange {

@@ -4,10 +4,10 @@ import type { StoreContents } from "./contents.ts";
 import type { LevelDatabase } from "./database.ts";
 import { readFailure } from "./failures.ts";
 import { parseNumberedKey, TAG } from "./key-codec.ts";
-import { loadTable, type Segments } from "./load-table.ts";
 import { KeySchemas } from "./lost-types.ts";
 import type { SalvageOptions } from "./options.ts";
 import { decodeSegment } from "./segments/segment-reader.ts";
+import { loadTable, type Segments } from "./tables/load-table.ts";
 
 const NO_SEGMENTS: Segments = { chunks: [], timestamp: 0 };
 

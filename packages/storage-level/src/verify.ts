@@ -12,7 +12,6 @@ import type { LevelDatabase } from "./database.ts";
 import { corrupt, quoted } from "./failures.ts";
 import { checkFormat, type Format, readableFormats, VERSION } from "./format.ts";
 import { parseNumberedKey, schemaIdOf, TAG } from "./key-codec.ts";
-import { timestampOfLog } from "./log-record.ts";
 import {
   decodeHead,
   decodeSegmentHeader,
@@ -23,6 +22,7 @@ import {
   type SegmentHeader,
   unseal,
 } from "./record.ts";
+import { timestampOfLog } from "./tables/log-record.ts";
 
 /** The result of the check. */
 export interface Verified {

@@ -5,8 +5,8 @@ import { Dictionary, Float64, Int32, makeData, RecordBatch, Struct, Utf8 } from 
 import { expect, test } from "vitest";
 import { type LevelDatabase, LevelStorage } from "../src/index.ts";
 import { HEAD_KEY, numberedKey, TAG } from "../src/key-codec.ts";
-import { encodeLog, type LogEntry } from "../src/log-record.ts";
 import { decodeHead, encodeHead, seal } from "../src/record.ts";
+import { encodeLog, type LogEntry } from "../src/tables/log-record.ts";
 import { Totals } from "../src/totals.ts";
 import { countingDatabase } from "./counting-database.ts";
 

@@ -115,7 +115,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-49-parts-count-as-chunks",
     description: "The number of a table's chunks depends on what a replica has purged.",
-    file: shard("chunk-list.ts"),
+    file: shard("values/chunk-list.ts"),
     search: "encodeHeld(held, first.count)",
     replace: "encodeHeld(held, 0)",
   },
@@ -129,7 +129,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-49-ensure-loses-changes",
     description: "The purge of a version frees the chunks of the `ensure` that repeats it.",
-    file: shard("shard-value.ts"),
+    file: shard("values/shard-value.ts"),
     search: "next === this || ",
     replace: "",
   },
@@ -143,7 +143,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-49-order-lost",
     description: "The parts of a table lack the unused values of an ordered dictionary.",
-    file: shard("chunk-list.ts"),
+    file: shard("values/chunk-list.ts"),
     search: "let isFirst = true;",
     replace: "let isFirst = false;",
   },
@@ -171,7 +171,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-53-later-changes-again",
     description: "A late decision applies the later commits again.",
-    file: shard("shard-value.ts"),
+    file: shard("values/shard-value.ts"),
     search: "if (later.length === 0 ||",
     replace: "if (later.length >= 0 ||",
   },
@@ -206,7 +206,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-55-log-never-expires",
     description: "The undo log keeps the records of a version's purged commits.",
-    file: shard("table-version.ts"),
+    file: shard("values/table-version.ts"),
     search: "this.#firstRows.expireEarlier(this.start++);",
     replace: "this.start++;",
   },
@@ -227,7 +227,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-55-commits-not-continued",
     description: "A checkpoint stores each commit of a version as a whole table.",
-    file: shard("chunk-list.ts"),
+    file: shard("values/chunk-list.ts"),
     search: "(at.#held?.hash ?? -1) === hash",
     replace: "hash === -1",
   },
@@ -237,7 +237,7 @@ export const rowsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(10, {
     root: "cluster",
-    args: "src/shard/rows.test.ts src/shard/records.test.ts src/shard/chunk-list.test.ts src/shard/table-version src/shard/tables test/released-logs",
+    args: "src/shard/rows.test.ts src/shard/records.test.ts src/shard/values/chunk-list.test.ts src/shard/values/table-version src/shard/tables test/released-logs",
   }),
   mutants,
 };

@@ -24,4 +24,3 @@ export function run(env: NodeJS.ProcessEnv, ...parameters: string[]) {
     output: `${stdout}${stderr}`,
   };
 }
-

@@ -23,12 +23,9 @@ test("a run ends with its result on a line of its own", () => {
   expect(fixed.output).toMatch(/^2 passed, 1 failed$/m);
 });
 
-
-
 test("no test starts after the time limit, and the run names the file of the skipped tests", () => {
   const late = run({ KHONSU_PROPERTIES_UNTIL: "1" });
   expect(late).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
   expect(late.output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
   expect(fixed.output).not.toContain("SKIPPED");
 });
-

@@ -71,4 +71,3 @@ test("every command of the manual is run or has a reason, and no other is listed
     sorted(PAGES.map(withoutSessions).flatMap(commandsIn)),
   );
 });
-

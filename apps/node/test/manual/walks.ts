@@ -231,4 +231,3 @@ export const WALKS: Readonly<Record<string, readonly Step[]>> = {
     (t) => t.run("khonsu put prices prices.csv"),
   ],
 };
-

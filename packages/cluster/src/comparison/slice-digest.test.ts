@@ -13,7 +13,7 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { ShardValue } from "../shard/shard-value.ts";
+import { ShardValue } from "../shard/values/shard-value.ts";
 import { SliceDigest } from "./slice-digest.ts";
 
 type Row = readonly [id: number, city: string | null, tags: readonly number[] | null];

@@ -8,7 +8,7 @@ import { chunksOf, type Identity, identityReader } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { RowError, wrapRowErrors } from "../shard/row-error.ts";
 import { decodeRows } from "../shard/rows-change.ts";
-import type { ShardValue } from "../shard/shard-value.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { SliceEntry } from "./slice.ts";
 
 /** Work is counted in units of about one cell, which takes about 0.1 µs. */

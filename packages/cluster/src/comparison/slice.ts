@@ -1,7 +1,7 @@
 /** A range of a shard's keys at one timestamp: the unit in which replicas are compared. */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import type { ShardValue } from "../shard/shard-value.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 
 export interface Slice {
   readonly shard: number;

@@ -20,7 +20,7 @@ import type { ShardAccess } from "../ports/shard-access.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
 import { LAST_ROUND, migrationOf, type ShardMigrationState } from "../shard/shard-migration.ts";
-import type { ShardValue } from "../shard/shard-value.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { digestOf } from "./digest.ts";

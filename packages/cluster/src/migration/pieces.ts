@@ -2,9 +2,9 @@
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { violated } from "../errors.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
-import type { ShardValue } from "../shard/shard-value.ts";
-import { countWith, readTableChunk } from "../shard/table-chunks.ts";
-import { previousOf } from "../shard/table-version.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
+import { countWith, readTableChunk } from "../shard/values/table-chunks.ts";
+import { previousOf } from "../shard/values/table-version.ts";
 
 /** The default size of a piece: a quarter of the smallest `limits.messageBytes`. */
 export const PIECE_BYTES = 256 * 1024;

@@ -4,9 +4,9 @@
  */
 import type { Runtime } from "@khonsu/core";
 import { type Steps, tableBy } from "@khonsu/core/tables";
-import type { ShardValue } from "../shard/shard-value.ts";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
 import type { RowsRead, Write } from "../shard/transaction.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 

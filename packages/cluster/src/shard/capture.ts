@@ -4,8 +4,8 @@
  * or closed the iteration.
  */
 import type { CommitTimestamp, Version, VersionChain } from "@khonsu/core/isolation";
-import type { ShardValue } from "./shard-value.ts";
-import { commitsOf, firstTimestampOf } from "./table-version.ts";
+import type { ShardValue } from "./values/shard-value.ts";
+import { commitsOf, firstTimestampOf } from "./values/table-version.ts";
 
 export class Capture implements IterableIterator<Version<ShardValue>> {
   readonly #threshold: CommitTimestamp;

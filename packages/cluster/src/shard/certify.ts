@@ -19,7 +19,6 @@ import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
 import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
-import { ShardValue } from "./shard-value.ts";
 import { withOwnKey } from "./tables/own-key.ts";
 import { precomputing, resultOf } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
@@ -31,6 +30,7 @@ import {
   WIDENING_VERSION,
   type Write,
 } from "./transaction.ts";
+import { ShardValue } from "./values/shard-value.ts";
 import type { Versions } from "./versions.ts";
 
 type ConflictDecision = ReturnType<typeof decideConflict>;

@@ -8,11 +8,11 @@ import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation"
 import { forEarlierClient } from "./legacy/earlier-watches.ts";
 import type { EpochRefusal } from "./read.ts";
 import { inArrow, type RowsChange } from "./rows-change.ts";
-import type { ShardValue } from "./shard-value.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
-import { readTableChunk } from "./table-chunks.ts";
-import { previousOf } from "./table-version.ts";
 import { byCodeUnits, TABLES_VERSION } from "./transaction.ts";
+import type { ShardValue } from "./values/shard-value.ts";
+import { readTableChunk } from "./values/table-chunks.ts";
+import { previousOf } from "./values/table-version.ts";
 
 export interface ChangedKey {
   readonly key: string;

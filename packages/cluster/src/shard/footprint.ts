@@ -10,10 +10,10 @@ import { decodeQuery, hasAddedRowInRange, hasRowInRange, isSameKeyName } from "@
 import type { Rows } from "@khonsu/core/values";
 import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
-import type { ShardValue } from "./shard-value.ts";
 import { withOwnKey } from "./tables/own-key.ts";
 import { completedRows, uniqueLocks } from "./tables/unique-locks.ts";
 import type { RowsRead, ShardTransaction } from "./transaction.ts";
+import type { ShardValue } from "./values/shard-value.ts";
 import type { Versions } from "./versions.ts";
 
 /** @internal */

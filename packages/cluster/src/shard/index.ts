@@ -24,7 +24,6 @@ export type { Refusal } from "./refusal.ts";
 export type { AssumedOutcome } from "./rescue.ts";
 export type { DroppedRows } from "./row-conflicts.ts";
 export type { RowsChange } from "./rows-change.ts";
-export { ShardValue } from "./shard-value.ts";
 export { stateHash } from "./state-hash.ts";
 export {
   type Applied,
@@ -59,3 +58,4 @@ export {
 } from "./transaction.ts";
 export { uploadApplyMs } from "./uploads/payloads.ts";
 export { type Validation, type ValidationResult, validate } from "./validate.ts";
+export { ShardValue } from "./values/shard-value.ts";

@@ -14,12 +14,12 @@ import { type AssumedOutcome, AssumedOutcomes } from "./rescue.ts";
 import { unchangedSince } from "./row-conflicts.ts";
 import { RowError } from "./row-error.ts";
 import type { ShardMigration } from "./shard-migration.ts";
-import type { ShardValue } from "./shard-value.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { FoundCells, FoundRows } from "./tables/table-queries.ts";
 import { findCells, findChanges, runTableQuery } from "./tables/table-queries.ts";
 import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
+import type { ShardValue } from "./values/shard-value.ts";
 
 /** Keys to read, ranges to scan from either end up to a limit, and individual rows of tables. */
 export interface ReadRequest {

@@ -3,8 +3,8 @@
  * each log entry, and must not scan all keys for that.
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
-import type { ShardValue } from "./shard-value.ts";
-import { commitAt } from "./table-version.ts";
+import type { ShardValue } from "./values/shard-value.ts";
+import { commitAt } from "./values/table-version.ts";
 
 /** The timestamps of all commits after `since`, in ascending order. */
 export interface RecentCommits {

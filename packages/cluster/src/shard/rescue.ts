@@ -5,9 +5,9 @@
 import { type TransactionId, TransactionMap } from "@khonsu/2pc";
 import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
 import type { Install } from "./certify.ts";
-import { ShardValue } from "./shard-value.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
 import { byCodeUnits } from "./transaction.ts";
+import { ShardValue } from "./values/shard-value.ts";
 
 /** How a rescue treats a prepared transaction. */
 export interface AssumedOutcome {

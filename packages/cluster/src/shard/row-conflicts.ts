@@ -11,9 +11,6 @@ import { chunksAfterCompaction } from "./legacy/compaction.ts";
 import { firstChangedSince } from "./legacy/first-change.ts";
 import { wrapRowErrors } from "./row-error.ts";
 import { changedRows, keysOfChange, listOf, type RowsChange } from "./rows-change.ts";
-import type { ShardValue } from "./shard-value.ts";
-import { readTableChunk } from "./table-chunks.ts";
-import { earlierCommitsOf, earlierOf, isByRow, previousOf } from "./table-version.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
 import {
   APPENDED_KEYS_VERSION,
@@ -23,6 +20,9 @@ import {
   type ShardTransaction,
   type VersionIdentity,
 } from "./transaction.ts";
+import type { ShardValue } from "./values/shard-value.ts";
+import { readTableChunk } from "./values/table-chunks.ts";
+import { earlierCommitsOf, earlierOf, isByRow, previousOf } from "./values/table-version.ts";
 import type { Versions } from "./versions.ts";
 
 export type RowsOperation = Extract<KeyOperation, { kind: "rows" }>;

@@ -11,11 +11,11 @@ import { decodeCheckpoint, encodeCheckpoint } from "../wire/checkpoint-codec.ts"
 import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import type { Command } from "./command.ts";
 import { readAt, readNewest } from "./read.ts";
-import { ShardValue } from "./shard-value.ts";
 import { stateHash } from "./state-hash.ts";
 import { ShardStateMachine } from "./state-machine.ts";
 import type { Baseline, RowsStep, ShardTransaction } from "./transaction.ts";
 import { validate } from "./validate.ts";
+import { ShardValue } from "./values/shard-value.ts";
 
 const Place = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const Key = new RowCodec(new Schema([new Field("id", new Int32(), false)]));

@@ -37,7 +37,6 @@ import type { DroppedRows } from "./row-conflicts.ts";
 import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { SETTLED, ShardMigration, type ShardMigrationState } from "./shard-migration.ts";
-import type { ShardValue } from "./shard-value.ts";
 import { Fragments } from "./tables/fragments.ts";
 import { rebuildingIndexes } from "./tables/index-rebuild.ts";
 import { isExpensive } from "./tables/precomputed.ts";
@@ -51,6 +50,7 @@ import {
   type ShardTransaction,
 } from "./transaction.ts";
 import { type UploadPiece, Uploads } from "./uploads/uploads.ts";
+import type { ShardValue } from "./values/shard-value.ts";
 import { type RestoredVersion, Versions } from "./versions.ts";
 
 export type ShardStatus = Status<Commitment, Refusal>;

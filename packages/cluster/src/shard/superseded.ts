@@ -4,8 +4,8 @@
  * commit. The version of a table is here once more for each of its earlier commits.
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
-import type { ShardValue } from "./shard-value.ts";
-import { firstTimestampOf, hasEarlierCommits } from "./table-version.ts";
+import type { ShardValue } from "./values/shard-value.ts";
+import { firstTimestampOf, hasEarlierCommits } from "./values/table-version.ts";
 
 export class Superseded {
   #versions: (Version<ShardValue> | undefined)[] = [];

@@ -20,10 +20,16 @@ import type { ReceivedVersion } from "./command.ts";
 import { RecentChanges, type RecentCommits } from "./recent-changes.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { Ownership, ShardOwnership } from "./shard-migration.ts";
-import { ShardValue } from "./shard-value.ts";
 import { Superseded } from "./superseded.ts";
-import { commitAt, commitsOf, firstTimestampOf, hasEarlierCommits, TableVersion } from "./table-version.ts";
 import { type ChangeMode, LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
+import { ShardValue } from "./values/shard-value.ts";
+import {
+  commitAt,
+  commitsOf,
+  firstTimestampOf,
+  hasEarlierCommits,
+  TableVersion,
+} from "./values/table-version.ts";
 
 export interface RestoredVersion {
   readonly key: string;

@@ -8,7 +8,7 @@ import { findRows, fromChunks, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { ChangeSet } from "../shard/changes.ts";
 import { decodeRows, type RowsChange } from "../shard/rows-change.ts";
-import { ShardValue } from "../shard/shard-value.ts";
+import { ShardValue } from "../shard/values/shard-value.ts";
 
 export class WatchedTables {
   readonly #tables = new Map<string, ShardValue>();

@@ -9,7 +9,6 @@ import {
   type VersionEntry,
 } from "../gen/shard/checkpoint.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import { ShardValue } from "../shard/shard-value.ts";
 import type { CheckpointEntry, ResolvedConflicts, ShardCheckpoint } from "../shard/state-machine.ts";
 import {
   type Commitment,
@@ -18,6 +17,7 @@ import {
   type ShardTransaction,
 } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
+import { ShardValue } from "../shard/values/shard-value.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { decode } from "./fields.ts";
 import { FrameReader } from "./frames.ts";

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { assertNothingElse, damage, damaged, plain } from "../../test/damage.ts";
 import { shardRequest, shardResponse } from "../../test/message-arbitraries.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
-import { ShardValue } from "../shard/shard-value.ts";
+import { ShardValue } from "../shard/values/shard-value.ts";
 import { encodeCommand } from "./command-codec.ts";
 import {
   decodeShardRequest,

@@ -4,7 +4,7 @@
  */
 import { decodeBatches, encodeBatches, fromChunks, toBatch } from "@khonsu/core/values";
 import { tableFromArrays } from "apache-arrow";
-import type { ShardValue } from "../../src/shard/shard-value.ts";
+import type { ShardValue } from "../../src/shard/values/shard-value.ts";
 
 const bytesOfName = new Map<number, Uint8Array>();
 /** Chunks are recognised by identity where that is possible: otherwise decoding takes most of the time. */

@@ -35,7 +35,7 @@ import {
   Utf8,
   Utf8View,
 } from "apache-arrow";
-import { DEPTH_MAX } from "./check-type.ts";
+import { DEPTH_MAX } from "./checks/check-type.ts";
 import { unknownType } from "./layout.ts";
 
 /** Whether a type, or any type nested in it, comes from another copy of apache-arrow. */

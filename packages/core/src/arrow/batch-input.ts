@@ -5,7 +5,7 @@
 import { RecordBatch, Schema, Table } from "apache-arrow";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
-import { checkBatch, invalid, isChecked } from "./check-batch.ts";
+import { checkBatch, invalid, isChecked } from "./checks/check-batch.ts";
 import { concatBatches } from "./concat.ts";
 import { adoptBatch } from "./retype.ts";
 

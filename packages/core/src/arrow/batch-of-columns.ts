@@ -1,8 +1,13 @@
 /** Builds a validated batch from columns whose dictionary indices may be wider than the schema declares. */
 
 import { type Data, DataType, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
-import { assertChecked } from "./check-batch.ts";
-import { hasDictionaries, withChildFields, withDictionaryTypes, withFields } from "./index-types.ts";
+import { assertChecked } from "./checks/check-batch.ts";
+import {
+  hasDictionaries,
+  withChildFields,
+  withDictionaryTypes,
+  withFields,
+} from "./dictionaries/index-types.ts";
 import { makeBatch } from "./make-batch.ts";
 import { nullColumn } from "./null-column.ts";
 import { retypeData } from "./retype.ts";

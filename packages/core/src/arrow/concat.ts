@@ -4,9 +4,14 @@
  */
 import { type Data, makeData, RecordBatch, type Schema, Struct } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
-import { type DictionaryPolicy, planDictionaries, reducesSome } from "./dictionary-plan.ts";
+import { type DictionaryPolicy, planDictionaries, reducesSome } from "./dictionaries/dictionary-plan.ts";
+import {
+  declaredSchema,
+  hasDictionaries,
+  haveSameIndexTypes,
+  withFields,
+} from "./dictionaries/index-types.ts";
 import { gatherColumns } from "./gather.ts";
-import { declaredSchema, hasDictionaries, haveSameIndexTypes, withFields } from "./index-types.ts";
 import type { RowRange } from "./ranges.ts";
 import { wholeRanges } from "./ranges.ts";
 

@@ -22,12 +22,12 @@ import {
   type OrderedDictionaries,
   planDictionaries,
   reducesSome,
-} from "./dictionary-plan.ts";
+} from "./dictionaries/dictionary-plan.ts";
 
-import { indexTypeFor, withChildFields, withDictionaryTypes } from "./index-types.ts";
+import { indexTypeFor, withChildFields, withDictionaryTypes } from "./dictionaries/index-types.ts";
+import { UsedValues } from "./dictionaries/used-dictionaries.ts";
 import { childTypes, layoutOf, strideOf } from "./layout.ts";
 import { countRows, pushRange, type RowRange, type SourceRows } from "./ranges.ts";
-import { UsedValues } from "./used-dictionaries.ts";
 
 /** New columns. A field differs from the requested one only if its dictionary needs wider indices. */
 export interface Gathered {

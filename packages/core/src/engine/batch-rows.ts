@@ -2,7 +2,7 @@
 
 import { type RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { conformBatch } from "../table/conform.ts";

@@ -5,8 +5,8 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
-import { checkRows } from "../arrow/check-rows.ts";
-import { declaredSchema } from "../arrow/index-types.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
+import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";

@@ -1,6 +1,6 @@
 /** The value of a key in an embedded store: a batch, a list of chunks, or a table that changes in place. */
 import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
 import { ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { RowStore } from "./rows/row-store.ts";

@@ -3,8 +3,8 @@
  * used.
  */
 import type { RecordBatch } from "apache-arrow";
-import { checkBatch } from "../arrow/check-batch.ts";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkBatch } from "../arrow/checks/check-batch.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
 import { concatBatches } from "../arrow/concat.ts";
 import { KhonsuError } from "../errors.ts";
 import { readBatchesOf } from "./read-stream.ts";

@@ -10,7 +10,7 @@
  *     (little-endian)
  */
 import { type RecordBatch, RecordBatchStreamWriter, type Schema } from "apache-arrow";
-import { checkBatch } from "../arrow/check-batch.ts";
+import { checkBatch } from "../arrow/checks/check-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { xxHash32 } from "./checksum.ts";
 import { readFlatStream, rememberStream, writeFlatStream } from "./flat-stream.ts";

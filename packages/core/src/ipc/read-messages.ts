@@ -1,7 +1,7 @@
 /** Reads Arrow IPC messages as RecordBatches, one at a time. `openMessage` has checked each of them. */
 import { RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
 import { batchForIpc } from "./ipc-input.ts";
 import { PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 import { nameFields } from "./read-stream.ts";

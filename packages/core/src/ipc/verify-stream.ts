@@ -5,7 +5,7 @@
  * memory. `checkBatch` and `checkRows` check the columns afterwards. Source: the Arrow columnar format,
  * "Serialization and Interprocess Communication", and its Message.fbs and Schema.fbs.
  */
-import { DEPTH_MAX } from "../arrow/check-type.ts";
+import { DEPTH_MAX } from "../arrow/checks/check-type.ts";
 import { FlatBuffer, FlatBufferError, type Table } from "./flatbuffer.ts";
 import { prefixBytesAt } from "./message-prefix.ts";
 

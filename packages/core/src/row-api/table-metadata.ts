@@ -1,6 +1,6 @@
 /** A table's metadata as a transaction sees it, and the row type derived from it. */
 import { Field, Schema } from "apache-arrow";
-import { declaredSchema } from "../arrow/index-types.ts";
+import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";

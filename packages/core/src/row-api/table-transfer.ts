@@ -3,7 +3,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { KhonsuError } from "../errors.ts";
 import type { TableDefinition } from "../table/definition.ts";

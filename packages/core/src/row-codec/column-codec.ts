@@ -6,7 +6,7 @@
 import { DataType, type Field, Precision, TimeUnit } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
 import { bitsOf, isPresent } from "../arrow/build-column.ts";
-import { checkType } from "../arrow/check-type.ts";
+import { checkType } from "../arrow/checks/check-type.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { type FlatLayout, flatLayoutOf } from "../ipc/flat-schema.ts";

@@ -16,7 +16,7 @@ import {
 } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
 import { dictionaryColumn, listColumn, structColumn, viewColumn } from "../arrow/build-column.ts";
-import { indexTypeFor, withDictionaryTypes } from "../arrow/index-types.ts";
+import { indexTypeFor, withDictionaryTypes } from "../arrow/dictionaries/index-types.ts";
 import { layoutOf } from "../arrow/layout.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";

@@ -3,7 +3,7 @@
  * views (TB-3).
  */
 import { type Data, DataType, Field, Type } from "apache-arrow";
-import { withChildFields } from "../arrow/index-types.ts";
+import { withChildFields } from "../arrow/dictionaries/index-types.ts";
 import { childTypes } from "../arrow/layout.ts";
 import { doesTypeFit } from "../arrow/schema.ts";
 import { columnCodec } from "./column-codec.ts";

@@ -7,7 +7,7 @@
 import { type Data, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
-import { assertChecked } from "../arrow/check-batch.ts";
+import { assertChecked } from "../arrow/checks/check-batch.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";

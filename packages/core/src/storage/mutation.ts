@@ -3,7 +3,7 @@
  * the mutation has just those rows.
  */
 
-import { widestSchema } from "../arrow/index-types.ts";
+import { widestSchema } from "../arrow/dictionaries/index-types.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
 import { type CommittedTable, TableCommit } from "../engine/history-segment.ts";

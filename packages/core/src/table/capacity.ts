@@ -17,7 +17,7 @@ import {
   type Union,
 } from "apache-arrow";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
-import { indexCapacity } from "../arrow/index-types.ts";
+import { indexCapacity } from "../arrow/dictionaries/index-types.ts";
 import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
 import { memoize } from "../arrow/memoize.ts";
 

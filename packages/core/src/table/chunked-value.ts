@@ -12,7 +12,7 @@
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
 import { concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";
-import { haveSameIndexTypes } from "../arrow/index-types.ts";
+import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
 import { wholeRanges } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";

@@ -4,9 +4,9 @@
  */
 import { type Data, DataType, type Field, type RecordBatch, type Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
+import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { gatherColumns } from "../arrow/gather.ts";
-import { declaredSchema } from "../arrow/index-types.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";

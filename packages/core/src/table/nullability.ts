@@ -1,6 +1,6 @@
 /** Changes which columns of a table may hold null (TB-14). */
 import { DataType, Field, type RecordBatch, type Schema } from "apache-arrow";
-import { withChildFields, withFields } from "../arrow/index-types.ts";
+import { withChildFields, withFields } from "../arrow/dictionaries/index-types.ts";
 import { hasForbiddenNull } from "../row-codec/recode.ts";
 
 /**

@@ -5,7 +5,7 @@
  */
 import { type Data, DataType, type RecordBatch, type Schema, type Vector } from "apache-arrow";
 import { gatherRows } from "../arrow/concat.ts";
-import type { OrderedDictionaries } from "../arrow/dictionary-plan.ts";
+import type { OrderedDictionaries } from "../arrow/dictionaries/dictionary-plan.ts";
 import { someType } from "../arrow/layout.ts";
 
 export class OrderedValues {

@@ -1,7 +1,7 @@
 /** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
 import { DataType, Dictionary, Field, type RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
-import { withChildFields } from "../arrow/index-types.ts";
+import { withChildFields } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";

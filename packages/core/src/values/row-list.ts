@@ -5,7 +5,7 @@
  */
 import { Data, type DataType, type RecordBatch, type Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { type Cell, type CellRow, sizeOfCell } from "../engine/cells/cell.ts";

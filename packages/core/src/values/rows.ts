@@ -5,10 +5,10 @@
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
-import { checkRows } from "../arrow/check-rows.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
-import { haveSameIndexTypes } from "../arrow/index-types.ts";
+import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";

@@ -6,7 +6,7 @@
 
 import { type RecordBatch, Table } from "apache-arrow";
 import { concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
-import { hasDictionaries } from "../arrow/index-types.ts";
+import { hasDictionaries } from "../arrow/dictionaries/index-types.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";

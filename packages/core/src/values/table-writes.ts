@@ -5,7 +5,7 @@
 
 import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
-import { declaredSchema, hasDictionaries } from "../arrow/index-types.ts";
+import { declaredSchema, hasDictionaries } from "../arrow/dictionaries/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { columnsOfKey, isInferredKey, isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";

@@ -23,7 +23,7 @@ import {
 import { expect, test } from "vitest";
 import { buildData, Random, TYPE_CASES } from "../../../testkit/src/values/index.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
-import { checkType } from "../../src/arrow/check-type.ts";
+import { checkType } from "../../src/arrow/checks/check-type.ts";
 import { RowCodec } from "../../src/row-codec/row-codec.ts";
 import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";

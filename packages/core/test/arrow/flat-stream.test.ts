@@ -20,7 +20,7 @@ import {
   SCALAR_TYPES,
   TYPE_CASES,
 } from "../../../testkit/src/values/index.ts";
-import { checkBatch } from "../../src/arrow/check-batch.ts";
+import { checkBatch } from "../../src/arrow/checks/check-batch.ts";
 import { layoutOf } from "../../src/arrow/layout.ts";
 import { xxHash32 } from "../../src/ipc/checksum.ts";
 import { readFlatStream, writeFlatStream } from "../../src/ipc/flat-stream.ts";

@@ -5,10 +5,10 @@
  */
 import { encodeBatches, gatherRows, withUsedValues } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import type { ChunkList } from "../chunk-list.ts";
-import { readTableChunk } from "../table-chunks.ts";
 import { partsBySize, type TablePart } from "../tables/table-parts.ts";
 import { WIDENING_VERSION } from "../transaction.ts";
+import type { ChunkList } from "../values/chunk-list.ts";
+import { readTableChunk } from "../values/table-chunks.ts";
 
 /**
  * A table's changes are compacted into a whole table once they reach this many bytes, this many per row, and

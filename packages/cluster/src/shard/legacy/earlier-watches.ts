@@ -2,7 +2,7 @@
 import { columnsOfKey, plainKeyName } from "@khonsu/core/tables";
 import { hasDictionaries } from "@khonsu/core/values";
 import type { RowsChange } from "../rows-change.ts";
-import type { ShardValue } from "../shard-value.ts";
+import type { ShardValue } from "../values/shard-value.ts";
 
 /** As in `changes.ts`. */
 interface ChangedKey {

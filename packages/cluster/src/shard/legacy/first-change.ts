@@ -3,8 +3,8 @@ import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import { isSameKeyName } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import { keysOfChange } from "../rows-change.ts";
-import type { ShardValue } from "../shard-value.ts";
-import { readTableChunk } from "../table-chunks.ts";
+import type { ShardValue } from "../values/shard-value.ts";
+import { readTableChunk } from "../values/table-chunks.ts";
 
 /** Like `changedSince`, but the first change of a value by key counts only for its own rows. */
 export function firstChangedSince(

@@ -12,12 +12,12 @@ import {
   xxHash32,
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import type { ChunkList } from "../chunk-list.ts";
-import { withChanges, withChunk } from "../decode-chunks.ts";
 import { wrapRowErrors } from "../row-error.ts";
 import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";
-import { readTableChunk, tableChunk } from "../table-chunks.ts";
 import { type ChangeMode, WIDENING_VERSION } from "../transaction.ts";
+import type { ChunkList } from "../values/chunk-list.ts";
+import { withChanges, withChunk } from "../values/decode-chunks.ts";
+import { readTableChunk, tableChunk } from "../values/table-chunks.ts";
 import { compactedParts, isCompactionDue } from "./compaction.ts";
 import { ReleasedDictionaries } from "./released-dictionaries.ts";
 

@@ -5,8 +5,8 @@
 import { finish, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import { RowError } from "../row-error.ts";
-import type { ShardValue } from "../shard-value.ts";
 import type { MergeStep, ShardTransaction, Write } from "../transaction.ts";
+import type { ShardValue } from "../values/shard-value.ts";
 import type { Versions } from "../versions.ts";
 
 type Result = ShardValue | undefined;

@@ -8,7 +8,7 @@ import { RowList } from "@khonsu/core/tables";
 import { hasRoomFor } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { changedRows, type RowsChange } from "../rows-change.ts";
-import type { ShardValue } from "../shard-value.ts";
+import type { ShardValue } from "../values/shard-value.ts";
 
 /** Half of what 32-bit offsets allow. */
 const AMPLE_BYTES = 2 ** 30;

@@ -7,9 +7,9 @@ import { decodeQuery, differenceSince, hasRowInRange, type IndexRange, tableBy }
 import { encodeBatches, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { RowError } from "../row-error.ts";
-import type { ShardValue } from "../shard-value.ts";
-import { earlierOf, isByRow } from "../table-version.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
+import type { ShardValue } from "../values/shard-value.ts";
+import { earlierOf, isByRow } from "../values/table-version.ts";
 import type { Versions } from "../versions.ts";
 import { encodedColumnsOf, encodeFound } from "./found-rows.ts";
 

@@ -1,6 +1,6 @@
 /** Describes the values of a shard without their rows, for lists of tables. */
 import { RowError } from "../row-error.ts";
-import type { ShardValue } from "../shard-value.ts";
+import type { ShardValue } from "../values/shard-value.ts";
 import { encodedColumnsOf } from "./found-rows.ts";
 
 export interface ValueSummary {

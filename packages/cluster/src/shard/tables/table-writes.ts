@@ -33,7 +33,6 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
 import { wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
 import { changedRows, decodeRows, listOf, type Origin, type RowsChange } from "../rows-change.ts";
-import { ShardValue } from "../shard-value.ts";
 import {
   type ChangeMode,
   type KeyOperation,
@@ -43,6 +42,7 @@ import {
   TABLES_VERSION,
   type Write,
 } from "../transaction.ts";
+import { ShardValue } from "../values/shard-value.ts";
 import { takingIndexes } from "./precomputed.ts";
 
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */

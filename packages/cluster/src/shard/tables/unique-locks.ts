@@ -7,8 +7,8 @@ import { type AddedRows, checkKeyColumn, conformRows, doRowsFit, uniqueValuesOf 
 import type { Rows } from "@khonsu/core/values";
 import type { RowsOperation } from "../row-conflicts.ts";
 import { keysOfChange, listOf } from "../rows-change.ts";
-import type { ShardValue } from "../shard-value.ts";
 import type { RowsStep } from "../transaction.ts";
+import type { ShardValue } from "../values/shard-value.ts";
 
 /** @throws KhonsuError if rows do not match the table */
 export function uniqueLocks(value: ShardValue, key: string, { keyColumn, steps }: RowsOperation): string[] {

@@ -3,7 +3,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ReadTime, ShardRequest } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
 import type { RangeResult, ReadRequest } from "../../shard/read.ts";
-import { ShardValue } from "../../shard/shard-value.ts";
+import { ShardValue } from "../../shard/values/shard-value.ts";
 import { malformed, NO_ITEMS } from "../fields.ts";
 
 type Read = Extract<ShardRequest, { kind: "read" }>;

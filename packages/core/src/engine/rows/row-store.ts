@@ -6,8 +6,8 @@
 import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow";
 import { batchOfColumns } from "../../arrow/batch-of-columns.ts";
 import { batchOf, type Model, rebuildBatch } from "../../arrow/concat.ts";
+import { declaredSchema, hasDictionaries } from "../../arrow/dictionaries/index-types.ts";
 import { gatherColumns } from "../../arrow/gather.ts";
-import { declaredSchema, hasDictionaries } from "../../arrow/index-types.ts";
 import { someType } from "../../arrow/layout.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
 import { pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";

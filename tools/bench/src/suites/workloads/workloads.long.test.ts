@@ -27,4 +27,3 @@ test("the suites run workloads on the embedded store, its peers and a cluster", 
     "khonsu, three nodes",
   ]);
 });
-

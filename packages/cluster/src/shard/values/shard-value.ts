@@ -30,12 +30,21 @@ import {
   type StoredValue,
   toBatch,
 } from "@khonsu/core/values";
-import { violated } from "../errors.ts";
+import { violated } from "../../errors.ts";
+import { ReleasedValues } from "../legacy/released-values.ts";
+import { RowError, wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
+import { decodeRows, keysOfChange, type Origin, partsOf, type RowsChange } from "../rows-change.ts";
+import { encodeFound } from "../tables/found-rows.ts";
+import {
+  type ChangeMode,
+  HELD_ROWS_VERSION,
+  LATEST_VERSION,
+  type MergeBy,
+  ROWS_VERSION,
+  WIDENING_VERSION,
+} from "../transaction.ts";
 import { ChunkList } from "./chunk-list.ts";
 import { type OnRows, plainDefinition, withChanges, withChunks } from "./decode-chunks.ts";
-import { ReleasedValues } from "./legacy/released-values.ts";
-import { RowError, wrapRowErrors, wrapRowErrorsInSteps } from "./row-error.ts";
-import { decodeRows, keysOfChange, type Origin, partsOf, type RowsChange } from "./rows-change.ts";
 import type { PackedBytes } from "./shared-bytes.ts";
 import {
   changeChunk,
@@ -48,15 +57,6 @@ import {
   type TableChunk,
   type ValueForm,
 } from "./table-chunks.ts";
-import { encodeFound } from "./tables/found-rows.ts";
-import {
-  type ChangeMode,
-  HELD_ROWS_VERSION,
-  LATEST_VERSION,
-  type MergeBy,
-  ROWS_VERSION,
-  WIDENING_VERSION,
-} from "./transaction.ts";
 
 /** The combined rows of a larger value are encoded for each read, so that a replica holds no second copy. */
 const CACHED_BYTES_MAX = 2 ** 20;

@@ -15,8 +15,8 @@ import {
   TimeUnit,
   Type,
 } from "apache-arrow";
-import { KhonsuError } from "../errors.ts";
-import { childTypes } from "./layout.ts";
+import { KhonsuError } from "../../errors.ts";
+import { childTypes } from "../layout.ts";
 
 const INT_BITS: readonly number[] = [8, 16, 32, 64];
 const DECIMAL_BITS: readonly number[] = [32, 64, 128, 256];

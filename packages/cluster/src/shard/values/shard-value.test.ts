@@ -4,7 +4,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { RowError } from "./row-error.ts";
+import { RowError } from "../row-error.ts";
 import { ShardValue } from "./shard-value.ts";
 
 /** Rows with a key, a number and a dictionary; several batches if `cut` gives split points. */

@@ -3,10 +3,10 @@
  * indices, because the number of values, and with it the index type, is known only after the last row.
  */
 import type { Data, Vector } from "apache-arrow";
-import { KhonsuError } from "../errors.ts";
-import { memoize } from "./memoize.ts";
-import { pushRange, type RowRange } from "./ranges.ts";
-import { dictionaryIdentities, type Identity } from "./value-identity.ts";
+import { KhonsuError } from "../../errors.ts";
+import { memoize } from "../memoize.ts";
+import { pushRange, type RowRange } from "../ranges.ts";
+import { dictionaryIdentities, type Identity } from "../value-identity.ts";
 
 /** The values of the new dictionary, and the final index for each provisional one. */
 export interface UsedEntries {

@@ -1,6 +1,6 @@
 /** The value of a log record: the change records of one group of commits for one table. */
 import { ByteReader, ByteWriter, decodeChanges, encodeChanges, type RowChange } from "@khonsu/core/engine";
-import { Buffer } from "./buffer.ts";
+import { Buffer } from "../buffer.ts";
 
 /** The changes of one commit. */
 export interface LogEntry {

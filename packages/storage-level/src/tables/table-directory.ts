@@ -2,11 +2,11 @@
 import type { RowsMutation } from "@khonsu/core";
 import { storedChunkRowsFor, TableView } from "@khonsu/core/engine";
 import type { RowTable } from "@khonsu/core/values";
-import type { TableHeader } from "./record.ts";
-import type { Counted, RecordCounter } from "./record-counter.ts";
+import type { TableHeader } from "../record.ts";
+import type { Counted, RecordCounter } from "../record-counter.ts";
+import type { WriteBatch } from "../write-batch.ts";
 import { StoredTable, type TableWrite } from "./stored-table.ts";
 import { planWrite } from "./table-change.ts";
-import type { WriteBatch } from "./write-batch.ts";
 
 const NO_SEGMENTS = { rows: 0, bytes: 0 };
 

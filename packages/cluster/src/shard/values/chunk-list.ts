@@ -5,10 +5,10 @@
  * these rows only in its table, and encodes them again for a checkpoint or a key migration.
  */
 import type { Rows } from "@khonsu/core/values";
-import type { WholeTable } from "../gen/shard/chunk.ts";
+import type { WholeTable } from "../../gen/shard/chunk.ts";
+import { partsBySize } from "../tables/table-parts.ts";
 import { type PackedBytes, SharedBytes } from "./shared-bytes.ts";
 import { tableChunk } from "./table-chunks.ts";
-import { partsBySize } from "./tables/table-parts.ts";
 
 /** The rows that stand for the first chunks of a list. */
 export interface HeldRows extends Pick<WholeTable, "keyColumn" | "hash" | "definition"> {

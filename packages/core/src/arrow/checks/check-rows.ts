@@ -4,8 +4,8 @@
  * untrusted sources and those whose cells are read (AV-3), after `checkBatch`.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Union } from "apache-arrow";
+import { childTypes, type Layout, layoutOf, strideOf } from "../layout.ts";
 import { invalid } from "./check-batch.ts";
-import { childTypes, type Layout, layoutOf, strideOf } from "./layout.ts";
 
 /** Checking fewer rows again costs less than remembering their batch. */
 const REMEMBERED_ROWS_MIN = 256;

@@ -4,10 +4,10 @@
  * them at all, so a buffer that is too short would only show up much later, as undefined or null values.
  */
 import type { Data, DataType, Dictionary, RecordBatch, Schema } from "apache-arrow";
-import { KhonsuError } from "../errors.ts";
+import { KhonsuError } from "../../errors.ts";
+import { childTypes, layoutOf, strideOf } from "../layout.ts";
+import { CHECKED, isMade, type MadeBatch } from "../make-batch.ts";
 import { checkType } from "./check-type.ts";
-import { childTypes, layoutOf, strideOf } from "./layout.ts";
-import { CHECKED, isMade, type MadeBatch } from "./make-batch.ts";
 
 /** The batches that have passed the check. Batches from `makeBatch` record this in a field instead. */
 const checked = new WeakSet<RecordBatch>();

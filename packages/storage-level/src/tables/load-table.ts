@@ -6,14 +6,14 @@ import type { CommitTimestamp, StoredEntry } from "@khonsu/core";
 import { checkCells, type RowChange, type RowStore, restoreRows, viewOfRows } from "@khonsu/core/engine";
 import type { TableChunk } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import type { StoreContents } from "./contents.ts";
-import type { LevelDatabase } from "./database.ts";
-import { corrupt, quoted } from "./failures.ts";
-import { numberedKey, parseNumberedKey, TAG } from "./key-codec.ts";
+import type { StoreContents } from "../contents.ts";
+import type { LevelDatabase } from "../database.ts";
+import { corrupt, quoted } from "../failures.ts";
+import { numberedKey, parseNumberedKey, TAG } from "../key-codec.ts";
+import type { KeySchemas } from "../lost-types.ts";
+import { unseal } from "../record.ts";
+import { decodeChunk, decodeRows, type RowRecord } from "../segments/segment-reader.ts";
 import { decodeLog, forEachChange } from "./log-record.ts";
-import type { KeySchemas } from "./lost-types.ts";
-import { unseal } from "./record.ts";
-import { decodeChunk, decodeRows, type RowRecord } from "./segments/segment-reader.ts";
 
 /** The segments of a key. */
 export interface Segments {

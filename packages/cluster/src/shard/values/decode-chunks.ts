@@ -14,7 +14,7 @@ import {
 } from "@khonsu/core/tables";
 import { appendRows, fromChunks, type Rows, type StoredValue, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import { decodeRows, partsOf, type RowsChange } from "./rows-change.ts";
+import { decodeRows, partsOf, type RowsChange } from "../rows-change.ts";
 import { readTableChunk } from "./table-chunks.ts";
 
 /** Gets the rows up to a chunk, and returns the same rows to continue with. */

@@ -4,7 +4,7 @@
  * and backups, and a read can restore it.
  */
 import { DataType, Dictionary, Field, Int8, Int16, Int32, Schema, Uint8, Uint16, Uint32 } from "apache-arrow";
-import { childTypes, someType } from "./layout.ts";
+import { childTypes, someType } from "../layout.ts";
 
 type IndexType = Dictionary["indices"];
 

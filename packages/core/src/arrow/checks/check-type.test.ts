@@ -1,8 +1,8 @@
 /** Tests the nesting limit of types. */
 import { type DataType, Field, Int32, List, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
 import { expect, test } from "vitest";
-import { decodeBatches, encodeBatches } from "../ipc/ipc.ts";
-import { toRecordBatch } from "./batch-input.ts";
+import { decodeBatches, encodeBatches } from "../../ipc/ipc.ts";
+import { toRecordBatch } from "../batch-input.ts";
 import { DEPTH_MAX } from "./check-type.ts";
 
 /** One row with the number 7 nested in `levels` lists. */

@@ -9,17 +9,17 @@ import { toBatch } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { World } from "../../test/migration-world.ts";
-import { change, merge, pictures, put, range, restored, TableLog } from "../../test/table-log.ts";
-import { toPieces } from "../migration/pieces.ts";
-import { WatchedTables } from "../watch/watched-tables.ts";
-import { decodeCheckpoint, encodeCheckpoint } from "../wire/checkpoint-codec.ts";
-import { decodeCommand } from "../wire/command-codec.ts";
-import { changesAfter } from "./changes.ts";
+import { World } from "../../../test/migration-world.ts";
+import { change, merge, pictures, put, range, restored, TableLog } from "../../../test/table-log.ts";
+import { toPieces } from "../../migration/pieces.ts";
+import { WatchedTables } from "../../watch/watched-tables.ts";
+import { decodeCheckpoint, encodeCheckpoint } from "../../wire/checkpoint-codec.ts";
+import { decodeCommand } from "../../wire/command-codec.ts";
+import { changesAfter } from "../changes.ts";
+import { stateHash } from "../state-hash.ts";
+import { ShardStateMachine } from "../state-machine.ts";
+import { HELD_ROWS_VERSION, NULLABILITY_VERSION } from "../transaction.ts";
 import { ShardValue } from "./shard-value.ts";
-import { stateHash } from "./state-hash.ts";
-import { ShardStateMachine } from "./state-machine.ts";
-import { HELD_ROWS_VERSION, NULLABILITY_VERSION } from "./transaction.ts";
 
 /** Raises the GC threshold to this many commits before the last one. */
 function purge(log: TableLog, kept = 0): void {
@@ -221,7 +221,9 @@ test("an ordered dictionary keeps the values that no row uses", () => {
 });
 
 test("a stored checkpoint of format 5 opens", () => {
-  const stored = brotliDecompressSync(readFileSync(new URL("../../test/checkpoint-5.br", import.meta.url)));
+  const stored = brotliDecompressSync(
+    readFileSync(new URL("../../../test/checkpoint-5.br", import.meta.url)),
+  );
   const machine = new ShardStateMachine(0, decodeCheckpoint([stored]));
   expectSizes(machine);
   expect([machine.featureVersion, machine.versions.newest("table")!.value!.chunkCount]).toEqual([5, 3]);

@@ -10,12 +10,12 @@
  *   rows use are kept (`used-dictionaries.ts`).
  */
 import { type Data, DataType, type Dictionary, Type, type Vector } from "apache-arrow";
+import { dictionaryKeys, isKeyType, type KeyValue } from "../key-value.ts";
+import { childTypes, someType } from "../layout.ts";
+import { pushRange, type RowRange } from "../ranges.ts";
+import { dictionaryIdentities } from "../value-identity.ts";
 import { indexCapacity, isSameIndexType } from "./index-types.ts";
-import { dictionaryKeys, isKeyType, type KeyValue } from "./key-value.ts";
-import { childTypes, someType } from "./layout.ts";
-import { pushRange, type RowRange } from "./ranges.ts";
 import { UsedValues } from "./used-dictionaries.ts";
-import { dictionaryIdentities } from "./value-identity.ts";
 
 /**
  * Whether a dictionary that all sources share is kept, or copied into new buffers, or whether dictionaries

@@ -8,13 +8,13 @@
 import type { CommitTimestamp } from "@khonsu/core";
 import type { TableView } from "@khonsu/core/engine";
 import type { RowTable } from "@khonsu/core/values";
-import { numberedKey, TAG } from "./key-codec.ts";
+import { numberedKey, TAG } from "../key-codec.ts";
+import { encodeMissing, encodeTable, type TableHeader } from "../record.ts";
+import type { Counted, RecordCounter } from "../record-counter.ts";
+import { type Part, packed } from "../segments/segment-part.ts";
+import type { WriteBatch } from "../write-batch.ts";
 import { encodeLog, type LogEntry } from "./log-record.ts";
-import { encodeMissing, encodeTable, type TableHeader } from "./record.ts";
-import type { Counted, RecordCounter } from "./record-counter.ts";
-import { type Part, packed } from "./segments/segment-part.ts";
 import { TableLog } from "./table-log.ts";
-import type { WriteBatch } from "./write-batch.ts";
 
 /** The size of some records. */
 export interface Extent {

@@ -5,8 +5,9 @@
  * which pays for writing the chunks that have been dirty longest. So a group writes in proportion to its
  * changes, and all chunks have had their turn before the log weighs a fixed share of the table.
  */
+
+import type { Counted } from "../record-counter.ts";
 import { forEachChange, type LogEntry } from "./log-record.ts";
-import type { Counted } from "./record-counter.ts";
 
 export interface LogRecord {
   readonly number: number;
