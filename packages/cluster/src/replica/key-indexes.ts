@@ -1,6 +1,6 @@
 /**
  * An undeclared table gets the index of its key when a row is first read or changed. For a large table the
- * replica builds it in slices beforehand, once for all requests that wait (TB-16). It is no part of the state.
+ * replica builds it in slices beforehand, once for all requests that wait (TB-16). It changes no state.
  */
 import type { Runtime } from "@khonsu/core";
 import { type Steps, tableBy } from "@khonsu/core/tables";
