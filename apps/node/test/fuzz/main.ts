@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { backupFrames } from "@khonsu/cluster";
 import { type Compression, FileError, readBatches, writeBatches, writeFile } from "@khonsu/files";
 import { batchOfRows, parseSchema, rowsOf, toJson } from "@khonsu/files/values";
+import { peakMemoryBytes } from "@khonsu/properties/peak-memory";
 import type { RecordBatch } from "apache-arrow";
 import { checkBackup, readBackup } from "../../src/client/transfer/backup-file.ts";
 import { mutate, seeded } from "./mutate.ts";
@@ -72,7 +73,7 @@ async function check(path: string, expected: string): Promise<unknown> {
   }
   const { user, system } = process.cpuUsage(before);
   if (user + system > CPU_SECONDS_MAX * 1e6) return `it took ${Math.round((user + system) / 1e6)} s`;
-  const memory = process.resourceUsage().maxRSS / 1024;
+  const memory = peakMemoryBytes() / 2 ** 20;
   return memory > MEMORY_MIB_MAX ? `it took ${Math.round(memory)} MiB` : undefined;
 }
 

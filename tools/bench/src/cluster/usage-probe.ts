@@ -1,5 +1,6 @@
 /** Loaded with `--import` into a measured process. It reports on request, and when the process ends. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
+import { peakMemoryBytes } from "@khonsu/properties/peak-memory";
 
 export interface Usage {
   readonly cpuSeconds: number;
@@ -8,18 +9,12 @@ export interface Usage {
   readonly heldBytes: number;
 }
 
-/** On Linux `maxRSS` includes the memory of the parent at the time of the fork. */
-function ownPeakKibibytes(): number | undefined {
-  const status = existsSync("/proc/self/status") ? readFileSync("/proc/self/status", "utf8") : "";
-  return Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) || undefined;
-}
-
 function usage(): Usage {
-  const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage();
+  const { systemCPUTime, userCPUTime } = process.resourceUsage();
   const { external, heapUsed } = process.memoryUsage();
   return {
     cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
-    peakBytes: (ownPeakKibibytes() ?? maxRSS) * 1024,
+    peakBytes: peakMemoryBytes(),
     heldBytes: heapUsed + external,
   };
 }
