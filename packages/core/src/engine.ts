@@ -29,15 +29,16 @@ export { withOwnRows } from "./engine/range-scan.ts";
 export { restoreRows, rowsOfTable, viewOfRows } from "./engine/restore-table.ts";
 export {
   type Baselines,
+  convertRows,
   NO_SAVEPOINTS,
   PendingRow,
   RowBuffer,
   type Savepoints,
+  TableWrite,
 } from "./engine/row-buffer.ts";
 export { RowStore } from "./engine/rows/row-store.ts";
 export { Table } from "./engine/table.ts";
 export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
-export { convertRows, TableWrite } from "./engine/table-write.ts";
 export type { PlainValue, Value } from "./engine/value.ts";
 export type { TableMutation } from "./storage/mutation.ts";
 export { type AddedRows, isAddition, MergeOperation } from "./transaction/merge-operation.ts";

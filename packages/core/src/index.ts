@@ -1,7 +1,7 @@
 /**
  * `@khonsu/core`: an embedded store of Apache Arrow record batches with serializable transactions.
  *
- * Start at `store.ts`, the class that applications open. `store-host.ts` takes each commit from its
+ * Start at `store/store.ts`, which has the class that applications open, and takes each commit from its
  * certification to its acknowledgement. The folder `isolation/` decides which transactions may commit, and
  * `table/` works on the Arrow data.
  */

@@ -5,7 +5,7 @@ import { type KeyRange, prefixRange } from "./isolation/predicate.ts";
 /** The longest key, in UTF-16 code units. */
 export const KEY_LENGTH_MAX = 4096;
 
-/** Most transactions use the same table as the one before. */
+/** Most writes follow a read of the same key. */
 let lastValidKey = "a";
 
 /**

@@ -16,16 +16,15 @@ export {
 export { WriteSet } from "./isolation/write-set.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";
+export { rowPolicy } from "./row-api/keyed-table.ts";
 export { TransactionHandle } from "./store/transaction-handle.ts";
 export { AbortScope } from "./transaction/abort-scope.ts";
 export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
-
 export {
   checkExpectation,
   checkIsolation,
   DEFAULT_POLICY,
   mergePolicy,
-  rowPolicy,
   type ScanPlan,
   scanPlan,
   type UpsertPolicy,

@@ -9,7 +9,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "is-14-commit-does-not-wait",
     description: "The commit does not wait for an update that the body did not await.",
-    file: core("transaction/run-body.ts"),
+    file: core("transaction/transact.ts"),
     search: "state.wantsRetry ? undefined : state.finishOperations()",
     replace: "state.wantsRetry ? state.finishOperations() : undefined",
   },

@@ -30,14 +30,14 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-6-change-record-not-checked",
     description: "A change record is not checked against a unique index.",
-    file: core("engine/table-write.ts"),
+    file: core("engine/row-buffer.ts"),
     search: "checkUnique(table, table.indexes[number]!, rows);",
     replace: "continue;",
   },
   {
     name: "tb-6-nulls-collide",
     description: "Two nulls violate a unique index.",
-    file: core("engine/table-write.ts"),
+    file: core("engine/row-buffer.ts"),
     search: "const key = layout.keyOf(cells, others);",
     replace: "const key = layout.keyOf(cells, others) ?? 0;",
   },
@@ -72,7 +72,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-8-pivot-overlooks-range",
     description: "A pivot overlooks a committed read of a range into which it moves a row.",
-    file: core("engine/table-write.ts"),
+    file: core("engine/row-buffer.ts"),
     search: "return wasInRange || (cells !== undefined && index.layout.isInRange(range, cells, before));",
     replace: "return wasInRange;",
   },

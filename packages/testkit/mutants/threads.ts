@@ -130,7 +130,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "th-13-bytes-of-changed-row",
     description: "A loser keeps its bytes, which omit cells that the winner has changed.",
-    file: core("engine/table-write.ts"),
+    file: core("engine/row-buffer.ts"),
     search: "if (key !== null && table.log.newestAfter(key, snapshot) !== undefined) return false;",
     replace: "void key;",
   },

@@ -1,11 +1,12 @@
 /** Converts between the rows of a row type and the cells of a table. Columns match by name (TB-3). */
-
-import { DataType, type Field, type Schema, TimeUnit } from "apache-arrow";
+import { DataType, DateUnit, Field, Precision, type Schema, TimeUnit } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
-import { columnMismatch } from "../arrow/schema.ts";
+import { columnMismatch, doesTypeFit } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
+import { columnCodec } from "../row-codec/column-codec.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { checkDigits } from "../row-codec/decimal-digits.ts";
+import { nullIn } from "../row-codec/row-binding.ts";
 import {
   type CellWriter,
   compileCellWriter,
@@ -14,9 +15,9 @@ import {
 } from "../row-codec/row-makers.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { textKeyOf } from "../row-codec/text-key.ts";
-import type { Cell, CellRow, Cells } from "./cells/cell.ts";
+import { conformColumn } from "../table/conform.ts";
+import { bytesOfCell, type Cell, type CellRow, type Cells, cellOfText, textOfCell } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
-import { type CellConverter, converterOf } from "./cells/plain-values.ts";
 import type { Column } from "./rows/columns.ts";
 import { PREFETCHED_ROWS_MAX, type RowStore } from "./rows/row-store.ts";
 
@@ -274,4 +275,161 @@ export class CellBinding {
 function keyChanged(column: string): KhonsuError {
   const message = `Cannot change ${JSON.stringify(column)}: it is the key of the row`;
   return new KhonsuError("KHONSU_INVALID_BATCH", message);
+}
+
+/** Converts the values of one column of a row type to cells, and back. */
+interface CellConverter {
+  /** @param table its key, for messages */
+  toCell(value: unknown, table: string): Cell;
+  toValue(cell: Cell): unknown;
+  /** Like `toValue`, of the cell in a slot. */
+  read(column: Column, slot: number): unknown;
+}
+
+/** Both functions return undefined for a value that needs the codec. Cells are not null. */
+interface Direct {
+  readonly toCell: (value: unknown) => Cell | undefined;
+  readonly toValue: (cell: Cell) => unknown;
+}
+
+/**
+ * Common types have a direct conversion. All others, and every invalid value, go through the column's codec,
+ * which defines the result and the error.
+ *
+ * @param number the position of the column in the row type
+ * @param stored the table's column with its name, if there is one
+ */
+function converterOf(type: SomeRowType, number: number, stored: Field | undefined): CellConverter {
+  const field = type.schema.fields[number]!;
+  const columnType = type.columnTypes[number];
+  const cells = cellTypeOf(field.type);
+  const values = DataType.isDictionary(field.type) ? field.type.dictionary : field.type;
+  const direct = directOf(values, columnType !== undefined);
+  const takesNull = field.nullable && stored?.nullable !== false && !DataType.isUnion(field.type);
+  const isStricter = stored !== undefined && (field.nullable ? !stored.nullable : false);
+  const needsCheck = stored !== undefined && (isStricter || !doesTypeFit(stored.type, field.type));
+  const reader = columnCodec(new Field(field.name, field.type, true));
+
+  const byCodec = (value: unknown, table: string): Cell => {
+    const column = type.format.columns[number]!.write([value]);
+    if (needsCheck) conformColumn(stored, field, column, table);
+    return cells.read(column, 0);
+  };
+  const toStoredCell = (value: unknown, table: string): Cell =>
+    direct.toCell(value) ??
+    (takesNull && (value === null || value === undefined) ? null : byCodec(value, table));
+  const toValue = (cell: Cell): unknown => {
+    const value = cell === null ? null : (direct.toValue(cell) ?? owned(reader.read(cells.build([cell]), 0)));
+    if (value === null && !field.nullable && stored?.nullable === true) throw nullIn(field.name);
+    return value === null || columnType === undefined ? value : columnType.fromStored(value);
+  };
+  const isPlain = columnType === undefined;
+  let read = (column: Column, slot: number) => toValue(column.get(slot));
+  if (isPlain && direct === TEXT) read = (column, slot) => column.text(slot) ?? toValue(null);
+  if (isPlain && isNumber(values)) {
+    read = (column, slot) => {
+      const cell = column.get(slot);
+      return typeof cell === "number" ? cell : toValue(cell);
+    };
+  }
+  const toCell = isPlain
+    ? toStoredCell
+    : (value: unknown, table: string) => toStoredCell(type.storedValue(number, value), table);
+  return { toCell, toValue, read };
+}
+
+/** A flat codec returns arrays of apache-arrow's own classes. */
+function owned(value: unknown): unknown {
+  return ArrayBuffer.isView(value) ? Uint8Array.prototype.slice.call(value) : value;
+}
+
+function isNumber(type: DataType): boolean {
+  return DataType.isInt(type)
+    ? type.bitWidth < 64
+    : DataType.isFloat(type) && type.precision !== Precision.HALF;
+}
+
+const NONE: Direct = { toCell: () => undefined, toValue: () => undefined };
+const TEXT: Direct = {
+  toCell: (value) => (typeof value === "string" ? cellOfText(value) : undefined),
+  toValue: (cell) => textOfCell(cell as string),
+};
+const BOOLEAN: Direct = {
+  toCell: (value) => (typeof value === "boolean" ? Number(value) : undefined),
+  toValue: (cell) => cell === 1,
+};
+const INT32: Direct = {
+  toCell: (value) => (typeof value === "number" && (value | 0) === value ? value | 0 : undefined),
+  toValue: (cell) => cell,
+};
+const DAY_MS = 86_400_000;
+
+/** @param isConverted whether a `ColumnType` takes the value, so that its class does not matter */
+function directOf(type: DataType, isConverted: boolean): Direct {
+  if (DataType.isUtf8(type) || DataType.isLargeUtf8(type) || DataType.isUtf8View(type)) return TEXT;
+  if (DataType.isBool(type)) return BOOLEAN;
+  if (DataType.isInt(type))
+    return type.bitWidth === 64 ? bigints(type.isSigned) : integers(type.bitWidth, type.isSigned);
+  if (DataType.isFloat(type) && type.precision !== Precision.HALF)
+    return floats(type.precision === Precision.SINGLE);
+  if (DataType.isTimestamp(type) && type.unit === TimeUnit.MILLISECOND) return milliseconds(1);
+  if (DataType.isTimestamp(type) && type.unit === TimeUnit.MICROSECOND) return milliseconds(1000);
+  if (DataType.isDate(type)) return type.unit === DateUnit.DAY ? days() : milliseconds(1);
+  if (DataType.isBinary(type)) return { ...NONE, toValue: (cell) => bytesOfCell(cell as string) };
+  if (DataType.isDecimal(type) && isConverted)
+    return { ...NONE, toValue: (cell) => new Uint32Array(bytesOfCell(cell as string).buffer) };
+  return NONE;
+}
+
+function integers(bitWidth: number, isSigned: boolean): Direct {
+  const low = isSigned ? -(2 ** (bitWidth - 1)) : 0;
+  const end = low + 2 ** bitWidth;
+  if (bitWidth === 32 && isSigned) return INT32;
+  return {
+    // An integer has no negative zero.
+    toCell: (value) =>
+      typeof value === "number" && Number.isInteger(value) && value >= low && value < end
+        ? value + 0
+        : undefined,
+    toValue: (cell) => cell,
+  };
+}
+
+function bigints(isSigned: boolean): Direct {
+  return {
+    toCell: (value) => {
+      const number = typeof value === "bigint" ? Number(value) : Number.NaN;
+      return Number.isSafeInteger(number) && (isSigned || number >= 0) ? number : undefined;
+    },
+    toValue: (cell) => BigInt(cell as number),
+  };
+}
+
+function floats(isSingle: boolean): Direct {
+  return {
+    toCell: (value) => (typeof value !== "number" ? undefined : isSingle ? Math.fround(value) : value),
+    toValue: (cell) => (typeof cell === "number" ? cell : Number.NaN),
+  };
+}
+
+/** @param units how many units of the column a millisecond has */
+function milliseconds(units: number): Direct {
+  return {
+    toCell: (value) =>
+      Number.isInteger(value) && Number.isSafeInteger((value as number) * units)
+        ? (value as number) * units + 0
+        : undefined,
+    toValue: (cell) =>
+      typeof cell === "number" && (units === 1 || cell % units === 0) ? cell / units : undefined,
+  };
+}
+
+function days(): Direct {
+  return {
+    toCell: (value) => {
+      const day = typeof value === "number" ? value / DAY_MS : Number.NaN;
+      return (day | 0) === day ? day | 0 : undefined;
+    },
+    toValue: (cell) => (cell as number) * DAY_MS,
+  };
 }

@@ -13,23 +13,20 @@ import { columnsOfKey, isInferredKey, keyNameAfter, keyNameOf } from "../row-cod
 import { checkedIndex } from "../row-codec/row-type.ts";
 import { appendChunk, appendedChunks } from "../table/chunked-value.ts";
 import { conformBatch, conformWhole } from "../table/conform.ts";
-import type { TableDefinition } from "../table/definition.ts";
-import { keyMismatch } from "../table/definition.ts";
+import { keyMismatch, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex, keysReader } from "../table/key-column.ts";
 import { planTableChange, type TableChange, type TablePlan } from "../table/table-change.ts";
 import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
-import type { Derivation, OldRow } from "./history-segment.ts";
-import { NO_SAVEPOINTS, RowBuffer } from "./row-buffer.ts";
+import { NO_SAVEPOINTS, RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
-import { Table } from "./table.ts";
-import { resolveChanges } from "./table-write.ts";
+import { isTableBy, Table } from "./table.ts";
+import type { Derivation, OldRow } from "./table-history.ts";
 import {
   batchesOfContents,
   batchOfContents,
   batchOfValue,
   contentsOf,
   definitionOf,
-  isTableBy,
   NEWEST,
   type PlainValue,
   tableBy,

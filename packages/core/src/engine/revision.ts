@@ -16,11 +16,11 @@ import type { OrderedValues } from "../table/ordered-values.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { HiddenRuns } from "./hidden-runs.ts";
+import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import { BYTES_PER_WEIGHT, CHAIN_WEIGHT_MIN } from "./table-history.ts";
 import type { TableReader } from "./table-reader.ts";
-import { TableWrite } from "./table-write.ts";
 import type { LogOwner, UndoRecord } from "./undo-log.ts";
 
 /** Any revision may be read, so no records are merged. */

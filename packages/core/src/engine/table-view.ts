@@ -8,9 +8,9 @@ import { encodeDefinition } from "../table/definition.ts";
 import { positionsOf } from "../table/key-column.ts";
 import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
 import { type CellRow, type Cells, sizeOfCell, withMissingCells } from "./cells/cell.ts";
-import type { HistorySegment, OldRow, TableCommit } from "./history-segment.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
+import type { HistorySegment, OldRow, TableCommit } from "./table-history.ts";
 
 /** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
 const STORED_CHUNK_BYTES = 2 ** 20;

@@ -20,12 +20,11 @@ import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
 import type { Cell, CellRow, Cells } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
-import type { Derivation, HistorySegment } from "./history-segment.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import { TableHistory } from "./table-history.ts";
+import { type Derivation, type HistorySegment, TableHistory } from "./table-history.ts";
 import { CommitStamp, type LogOwner, UndoLog, UndoRecord } from "./undo-log.ts";
 import type { TableWaiters } from "./waiters.ts";
 
@@ -59,6 +58,8 @@ export class Table {
   /** The unique secondary indexes, by their positions in `indexes`. */
   readonly uniqueIndexes: readonly number[];
   readonly #uniquePositions: readonly number[];
+  /** The columns of all secondary indexes. */
+  readonly #indexedPositions: readonly number[];
   readonly #noCells: Cells;
   /** The columns of all index entries. */
   readonly #entryPositions: readonly number[];
@@ -84,9 +85,9 @@ export class Table {
     this.log = new UndoLog(layouts);
     this.history = new TableHistory(this);
     this.uniqueIndexes = layouts.flatMap(({ definition }, i) => (i > 0 && definition.unique ? [i] : []));
-    this.#uniquePositions = this.uniqueIndexes.flatMap((i) =>
-      layouts[i]!.positions.slice(0, layouts[i]!.width),
-    );
+    const indexed = ({ positions, width }: IndexLayout) => positions.slice(0, width);
+    this.#uniquePositions = this.uniqueIndexes.flatMap((i) => indexed(layouts[i]!));
+    this.#indexedPositions = layouts.slice(1).flatMap(indexed);
     this.#noCells = schema.fields.map(() => undefined);
     this.#entryPositions = [...new Set(layouts.flatMap(({ positions }) => positions))];
   }
@@ -114,9 +115,7 @@ export class Table {
 
   /** Whether the cells include a column of a unique secondary index. */
   hasUniqueCell(cells: Cells): boolean {
-    const positions = this.#uniquePositions;
-    for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] !== undefined) return true;
-    return false;
+    return hasCellAt(cells, this.#uniquePositions);
   }
 
   /** The error for a row whose values another row has in a unique index, or whose primary key is null. */
@@ -346,8 +345,9 @@ export class Table {
   /** Returns the old cells that have changed, if `needsOld` is set. */
   #update(rowId: number, cells: Cells, segment: HistorySegment, needsOld: boolean): Cells | undefined {
     const { rows, indexes } = this;
-    for (let i = 1; i < indexes.length; i++)
-      if (indexes[i]!.layout.isAffectedBy(cells)) indexes[i]!.move(rowId, cells);
+    if (hasCellAt(cells, this.#indexedPositions))
+      for (let i = 1; i < indexes.length; i++)
+        if (indexes[i]!.layout.isAffectedBy(cells)) indexes[i]!.move(rowId, cells);
     const chunk = rows.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
     const before = needsOld ? this.noCells() : undefined;
@@ -380,6 +380,15 @@ export class Table {
       if (before[position] === undefined) (before as Cell[])[position] = this.rows.cell(rowId, position);
     }
   }
+}
+
+export function isTableBy(value: object | undefined, keyColumn: string): value is Table {
+  return value instanceof Table && value.isKeyedBy(keyColumn);
+}
+
+function hasCellAt(cells: Cells, positions: readonly number[]): boolean {
+  for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] !== undefined) return true;
+  return false;
 }
 
 /** The first position from `start` on that has a cell, or -1. */

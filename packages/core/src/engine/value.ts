@@ -4,7 +4,7 @@ import { checkRows } from "../arrow/checks/check-rows.ts";
 import { ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { RowStore } from "./rows/row-store.ts";
-import { Table } from "./table.ts";
+import { isTableBy, Table } from "./table.ts";
 
 export type { PlainValue };
 
@@ -41,10 +41,6 @@ export function arrowTableOf(contents: Contents): ArrowTable {
 
 export function definitionOf(value: Value | undefined): TableDefinition | undefined {
   return value instanceof Table ? value.definition : undefined;
-}
-
-export function isTableBy(value: Value | undefined, keyColumn: string): value is Table {
-  return value instanceof Table && value.isKeyedBy(keyColumn);
 }
 
 const tablesOfBatch = new WeakMap<RecordBatch, Table>();

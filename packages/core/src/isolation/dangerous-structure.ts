@@ -21,8 +21,8 @@ import { type CommitConflict, conflictOn } from "./commit-conflict.ts";
 import { NONE } from "./growing-list.ts";
 import type { ActiveTransaction } from "./open-transactions.ts";
 import type { RangeRead, RangeTracker } from "./range-tracker.ts";
-import type { OverwriterVisitor, RowTracker } from "./row-tracker.ts";
-import type { WriteEntry } from "./write-set.ts";
+import type { OverwriterVisitor, RowTracker, RowWrites } from "./row-tracker.ts";
+import type { Version } from "./version-chain.ts";
 
 export type ReadConflict = CommitConflict["detail"];
 
@@ -102,12 +102,21 @@ export interface WriterVerdict {
   readonly danger: ReadConflict | undefined;
 }
 
+/** As in `WriteEntry`. */
+interface ValidatedWrite<V> {
+  readonly key: string;
+  readonly replaced: Version<V> | undefined;
+  readonly result: V | undefined;
+  readonly rows: RowWrites | undefined;
+  readonly isDropped: boolean;
+}
+
 const NO_OUT_CONFLICT: WriterVerdict = { earliestOut: 0, danger: undefined };
 
 /** The dangerous structure that `transaction` would complete as T1 or as the pivot T2. */
-export function dangerAsWriter<V, P>(
+export function dangerAsWriter<V>(
   transaction: ActiveTransaction<V>,
-  writes: readonly WriteEntry<V, P>[],
+  writes: readonly ValidatedWrite<V>[],
   ranges: RangeTracker,
   rows: RowTracker,
 ): WriterVerdict {
@@ -133,8 +142,8 @@ export function dangerAsWriter<V, P>(
 /**
  * Whether a transaction that committed at or after `earliestOut` has read a version that `writes` overwrite.
  */
-function isPivot<V, P>(
-  writes: readonly WriteEntry<V, P>[],
+function isPivot<V>(
+  writes: readonly ValidatedWrite<V>[],
   ranges: RangeTracker,
   rows: RowTracker,
   earliestOut: number,

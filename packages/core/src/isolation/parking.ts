@@ -6,8 +6,7 @@
  */
 
 import { IntervalTree } from "./interval-tree.ts";
-import type { ActiveTransaction } from "./open-transactions.ts";
-import type { Snapshots } from "./snapshot.ts";
+import type { ActiveTransaction, Snapshots } from "./open-transactions.ts";
 import type { VersionChain } from "./version-chain.ts";
 
 export class ParkingLot<V> {

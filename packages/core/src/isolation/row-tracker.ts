@@ -5,7 +5,6 @@
  * The tracker keeps what open transactions may still be certified against: the row reads of committed
  * transactions, and the undo logs of tables.
  */
-import type { Snapshots } from "./snapshot.ts";
 import type { Version } from "./version-chain.ts";
 
 export type RowKey = string | number | bigint | boolean;
@@ -55,6 +54,13 @@ export interface OpenSnapshots {
   readonly hasReadCommitted: boolean;
 }
 
+/** As in `Snapshots`. */
+interface SnapshotList {
+  readonly oldest: { readonly timestamp: number } | undefined;
+  readonly oldestCertified: { readonly timestamp: number } | undefined;
+  timestamps(): number[];
+}
+
 export interface ExpiringLog {
   readonly size: number;
   isQueued: boolean;
@@ -96,7 +102,7 @@ class Queue<T> {
 const KEPT_READS_MAX = 65_536;
 
 export class RowTracker {
-  readonly #snapshots: Snapshots<unknown>;
+  readonly #snapshots: SnapshotList;
   readonly #transactions: { readonly lastCommit: number; readonly readCommittedCount: number };
   readonly #logs = new Queue<ExpiringLog>();
   readonly #reads = new Queue<RowReads>();
@@ -105,7 +111,7 @@ export class RowTracker {
   #summarizedUpTo = 0;
 
   constructor(
-    snapshots: Snapshots<unknown>,
+    snapshots: SnapshotList,
     transactions: { readonly lastCommit: number; readonly readCommittedCount: number },
   ) {
     this.#snapshots = snapshots;

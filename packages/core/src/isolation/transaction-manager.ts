@@ -12,18 +12,15 @@
 import { isKhonsuError } from "../errors.ts";
 import { CommitConflict } from "./commit-conflict.ts";
 import { areReadsCurrent, dangerAsReader, dangerAsWriter, firstOutdatedRead } from "./dangerous-structure.ts";
-import type { ActiveTransaction } from "./open-transactions.ts";
-import { OpenTransactions } from "./open-transactions.ts";
+import { type ActiveTransaction, OpenTransactions, Snapshots } from "./open-transactions.ts";
 import { ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";
 import { RowTracker, type RowWrites } from "./row-tracker.ts";
-import { Snapshots } from "./snapshot.ts";
-import { type CommitTimestamp, next, TIMESTAMP_MAX } from "./timestamp.ts";
+import { type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
 import { TrackedReads } from "./tracked-reads.ts";
 import { type CommitMark, Version, type VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
-import type { WriteEntry } from "./write-set.ts";
-import { type Resolver, WriteValidation } from "./write-validation.ts";
+import { type Resolver, type WriteEntry, WriteValidation } from "./write-set.ts";
 
 export class TransactionManager<V, P> {
   readonly store: VersionStore<V>;
@@ -138,7 +135,7 @@ export class TransactionManager<V, P> {
     } catch (error) {
       throw this.#refuse(transaction, error);
     }
-    const timestamp = next(lastCommit);
+    const timestamp = (lastCommit + 1) as CommitTimestamp;
     if (earliestOut !== 0) this.snapshots.markUnsafe(earliestOut);
     this.end(transaction);
     transactions.lastCommit = timestamp;

@@ -3,18 +3,16 @@
  * conflict policy. An effect is a write entry whose operation alone determines its result.
  */
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
+import type { TableWrite } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { TableReads } from "../engine/table-reads.ts";
-import type { TableWrite } from "../engine/table-write.ts";
 import type { Value } from "../engine/value.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import { WriteEntry } from "../isolation/write-set.ts";
-import { applyOperation } from "../isolation/write-validation.ts";
-import { BufferedRows } from "../transaction/buffered-rows.ts";
+import { applyOperation, WriteEntry } from "../isolation/write-set.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import { DEFAULT_POLICY } from "../transaction/options.ts";
-import type { Manager, TransactionState } from "../transaction/transaction-state.ts";
+import { BufferedRows, type Manager, type TransactionState } from "../transaction/transaction-state.ts";
 
 /** Beyond this many reads, an undo record costs less than comparing its row with them. */
 const COMPARED_READS_MAX = 64;

@@ -5,12 +5,12 @@
  */
 export { batchOfColumns } from "../arrow/batch-of-columns.ts";
 export { encodeStream } from "../ipc/ipc.ts";
-export { changedAt } from "../isolation/write-validation.ts";
+export { changedAt } from "../isolation/write-set.ts";
 export { StorageFailure } from "../storage/commit-log.ts";
 export { type LoadedStore, loadStore } from "../store/load-store.ts";
 export type { Entry } from "../transaction/conflict-policy.ts";
 export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
-export { checkTransactOptions } from "../transaction/options.ts";
+export { checkTransactOptions } from "../transaction/transact.ts";
 export type { Manager, TransactionState } from "../transaction/transaction-state.ts";
 export { effectOfRecord, effectsOf, evaluate, type Records, recordsOf, repeatRecords } from "./effects.ts";
 export { type KeyVersion, ReplicaHost } from "./replica-host.ts";

@@ -6,7 +6,6 @@ import { differenceAfter } from "../engine/table-difference.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { batchesOfContents, batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
-import { rowPolicy } from "../transaction/options.ts";
 import {
   definingValue,
   noteDefinitionRead,
@@ -19,6 +18,7 @@ import { startOf, stepsOf } from "../transaction/writes.ts";
 import { differenceSince, type TableVersion } from "../values/table-difference.ts";
 import { type BatchAccess, writeRows } from "./batch-table.ts";
 import { changeDefinition } from "./definition-writes.ts";
+import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import type { TableSource } from "./table-access.ts";
 import type { TableMetadata } from "./table-metadata.ts";

@@ -9,12 +9,14 @@ import { bindingOf, bindTable, type CellBinding } from "../engine/cell-binding.t
 import type { Cells } from "../engine/cells/cell.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
+import { KhonsuError } from "../errors.ts";
 import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
 import { defineOf } from "../table/table-change.ts";
-import type { RowPolicy } from "../transaction/conflict-policy.ts";
+import type { ConflictPolicy, RowPolicy } from "../transaction/conflict-policy.ts";
+import { mergePolicy } from "../transaction/options.ts";
 import type {
   IndexContext,
   NewRow,
@@ -24,6 +26,7 @@ import type {
   RowChanges,
   RowTableContext,
 } from "../transaction/table-api.ts";
+import type { MergeOptions } from "../transaction/transaction-context.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
 import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
@@ -353,4 +356,17 @@ export class KeyedTable<
     this.#source.define(this.#state, this.#name, defineOf(this.#type));
     return true;
   }
+}
+
+/** The policy for changes of single rows. @internal */
+export function rowPolicy(
+  base: ConflictPolicy,
+  options: Pick<MergeOptions, "onConflict"> | undefined,
+): RowPolicy {
+  const policy = options === undefined ? base : mergePolicy(base, options);
+  if (typeof policy.onConflict !== "function") return policy as RowPolicy;
+  throw new KhonsuError(
+    "KHONSU_INVALID_OPTION",
+    "A resolver function applies to whole tables; use another onConflict for rows",
+  );
 }

@@ -12,11 +12,11 @@ import { batchOfValue, NEWEST, tableBy } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import { DEFAULT_POLICY, rowPolicy } from "../transaction/options.ts";
+import { DEFAULT_POLICY } from "../transaction/options.ts";
 import type { ScopedState } from "../transaction/scoped-state.ts";
 import type { RowTableContext } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
-import { KeyedTable } from "./keyed-table.ts";
+import { KeyedTable, rowPolicy } from "./keyed-table.ts";
 import type { TableAccess, TableSource } from "./table-access.ts";
 import { headOf, rowTypeOf } from "./table-metadata.ts";
 

@@ -6,15 +6,15 @@
 import { widestSchema } from "../arrow/dictionaries/index-types.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
-import { type CommittedTable, TableCommit } from "../engine/history-segment.ts";
+import type { TableWrite } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
+import { type CommittedTable, TableCommit } from "../engine/table-history.ts";
 import { TableView } from "../engine/table-view.ts";
-import type { TableWrite } from "../engine/table-write.ts";
 import { definitionOf, type PlainValue, type Value } from "../engine/value.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { chunksAddedTo, chunksOf } from "../values/stored-value.ts";
-import type { CommittedValue } from "../watch/commit-history.ts";
+import type { CommittedValue } from "../watch/watcher.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 
 /**

@@ -2,8 +2,8 @@
  * Builds the new indexes of a large table in slices, before the commit that defines them (TB-13). The build
  * works on a private copy. The commit then corrects the entries of the rows that the undo log names.
  */
-import type { Table } from "../engine/table.ts";
-import { isTableBy, NEWEST } from "../engine/value.ts";
+import { isTableBy, type Table } from "../engine/table.ts";
+import { NEWEST } from "../engine/value.ts";
 import type { Runtime } from "../runtime.ts";
 import type { Steps } from "../table/steps.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";

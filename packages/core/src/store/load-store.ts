@@ -11,13 +11,8 @@ import { MemoryVersionStore, type VersionStore } from "../isolation/version-stor
 import type { StoredEntry } from "../storage/storage.ts";
 import { decodeDefinition } from "../table/definition.ts";
 import { resolveConflict } from "../transaction/conflict-resolution.ts";
-import {
-  checkCount,
-  checkIsolation,
-  checkTransactOptions,
-  DEFAULT_POLICY,
-  mergePolicy,
-} from "../transaction/options.ts";
+import { checkCount, checkIsolation, DEFAULT_POLICY, mergePolicy } from "../transaction/options.ts";
+import { checkTransactOptions } from "../transaction/transact.ts";
 import type { Manager } from "../transaction/transaction-state.ts";
 import { fromChunks } from "../values/stored-value.ts";
 import type { OpenOptions } from "./open-options.ts";

@@ -14,7 +14,7 @@ import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
 import { EMBEDDED_TABLES, embeddedBatches, readHead } from "../row-api/embedded-tables.ts";
-import { KeyedTable } from "../row-api/keyed-table.ts";
+import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import { describeTable, rowTypeOf } from "../row-api/table-metadata.ts";
 import { type ListOptions, selectionOf, type TableSummary } from "../row-api/table-transfer.ts";
@@ -31,7 +31,7 @@ import {
   type TableOptions,
 } from "../table/table-change.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { mergePolicy, rowPolicy, upsertPolicy } from "../transaction/options.ts";
+import { mergePolicy, upsertPolicy } from "../transaction/options.ts";
 import {
   definingValue,
   readCommitted,
@@ -269,7 +269,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   ): KeyedTable<Row, string, unknown> {
     const state = this.#state;
     state.checkUsable(this.#scope);
-    checkKey(key);
+    // A key that exists is valid, and the first operation needs this lookup anyway.
+    if (state.host.manager.findTable(key) === undefined) checkKey(key);
     const used = type ?? rowTypeOf(key, readHead(state, key), state.policy.keyColumn);
     return new KeyedTable(EMBEDDED_TABLES, state, this.#scope, key, used, rowPolicy(state.policy, options));
   }

@@ -10,18 +10,17 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { checkUniqueKeys } from "../engine/batch-rows.ts";
 import { replaceRows } from "../engine/draft.ts";
-import { Table } from "../engine/table.ts";
+import { isTableBy, Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";
-import { batchOfValue, definitionOf, isTableBy, NEWEST, type Value } from "../engine/value.ts";
+import { batchOfValue, definitionOf, NEWEST, type Value } from "../engine/value.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { WriteOperation } from "../isolation/write-set.ts";
-import type { Resolution } from "../isolation/write-validation.ts";
+import type { Resolution, WriteOperation } from "../isolation/write-set.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { resolveRow } from "./buffered-rows.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
+import { resolveRow } from "./transaction-state.ts";
 
 export function resolveConflict(
   entry: Entry,

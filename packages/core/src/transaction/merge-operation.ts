@@ -7,9 +7,8 @@
 import type { RecordBatch } from "apache-arrow";
 import { addsDuplicate, checkUniqueKeys, isBulk } from "../engine/batch-rows.ts";
 import { bufferOf, Draft } from "../engine/draft.ts";
-import { RowBuffer } from "../engine/row-buffer.ts";
+import { canChangeInPlace, RowBuffer, writeInPlace } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
-import { canChangeInPlace, writeInPlace } from "../engine/table-write.ts";
 import { NEWEST, type Value } from "../engine/value.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";

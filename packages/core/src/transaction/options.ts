@@ -5,7 +5,7 @@ import type { IsolationLevel } from "../isolation/open-transactions.ts";
 import type { KeyRange } from "../isolation/predicate.ts";
 import { refuseUnknownBounds, toRange } from "../key.ts";
 import { warnOfUnknownOptions } from "../unknown-options.ts";
-import type { ConflictPolicy, ConflictResolution, RowPolicy } from "./conflict-policy.ts";
+import type { ConflictPolicy, ConflictResolution } from "./conflict-policy.ts";
 import type { MergeOptions, ScanOptions, WriteOptions } from "./transaction-context.ts";
 
 /** The options of a transaction. The store's options are the defaults. */
@@ -40,13 +40,6 @@ const RESOLUTIONS: readonly unknown[] = ["fail", "ignore", "replace", "append"];
 /** @internal */
 export function checkIsolation(level: unknown): asserts level is IsolationLevel {
   if (!LEVELS.includes(level)) throw invalidOption("isolation", LEVELS.join(", "), level);
-}
-
-export function checkTransactOptions({ maxRetries, timeout }: TransactOptions): void {
-  if (maxRetries !== undefined && !(maxRetries >= 0))
-    throw invalidOption("maxRetries", "a number from 0", maxRetries);
-  if (timeout !== undefined && !(timeout >= 0))
-    throw invalidOption("timeout", "milliseconds from 0", timeout);
 }
 
 export function checkCount(name: string, value: number): number {
@@ -89,19 +82,6 @@ export function upsertPolicy(base: ConflictPolicy, options: MergeOptions | undef
   throw new KhonsuError("KHONSU_INVALID_OPTION", "An upsert needs a key column");
 }
 
-/** The policy for changes of single rows. @internal */
-export function rowPolicy(
-  base: ConflictPolicy,
-  options: Pick<MergeOptions, "onConflict"> | undefined,
-): RowPolicy {
-  const policy = options === undefined ? base : mergePolicy(base, options);
-  if (typeof policy.onConflict !== "function") return policy as RowPolicy;
-  throw new KhonsuError(
-    "KHONSU_INVALID_OPTION",
-    "A resolver function applies to whole tables; use another onConflict for rows",
-  );
-}
-
 /** Returns `base` overridden by `options`. @internal */
 export function mergePolicy(base: ConflictPolicy, options: MergeOptions | undefined): ConflictPolicy {
   if (options === undefined || (options.onConflict === undefined && options.keyColumn === undefined))
@@ -130,6 +110,6 @@ export const DEFAULT_POLICY: ConflictPolicy = {
   isKeyColumnRequired: false,
 };
 
-function invalidOption(name: string, allowed: string, value: unknown): KhonsuError {
+export function invalidOption(name: string, allowed: string, value: unknown): KhonsuError {
   return new KhonsuError("KHONSU_INVALID_OPTION", `${name} is ${allowed}: ${String(value)}`);
 }

@@ -1,11 +1,4 @@
-/**
- * Distinguishes a promise from a value, so that a value is never awaited: an `await` costs as much as a small
- * transaction.
- */
-
-export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
-  return typeof value === "object" && value !== null && "then" in value && typeof value.then === "function";
-}
+/** Results that an embedded store has at once, and the client of a cluster later. */
 
 export type MaybePromise<T> = T | Promise<T>;
 

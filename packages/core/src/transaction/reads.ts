@@ -9,10 +9,9 @@ import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { checkKey } from "../key.ts";
-import { BufferedRows } from "./buffered-rows.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
-import type { TransactionState } from "./transaction-state.ts";
+import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
 /** A transaction that reads more tables by turns gets several read sets for each. */
 const SEARCHED_READ_SETS_MAX = 16;

@@ -4,14 +4,11 @@
  * share this loop: each implements `TransactHost`, which begins an attempt, commits it, and waits for a
  * change.
  */
-
 import { type ConflictDetail, KhonsuError } from "../errors.ts";
 import type { Runtime } from "../runtime.ts";
 import { AbortScope } from "./abort-scope.ts";
-import { checkTransactOptions, type TransactOptions } from "./options.ts";
-import { isPromise } from "./promise.ts";
-import { type BodyEnd, outcomeAfter, runBody } from "./run-body.ts";
-import type { ScopedState } from "./scoped-state.ts";
+import { invalidOption, type TransactOptions } from "./options.ts";
+import { RETRY, type ScopedState } from "./scoped-state.ts";
 
 /** The cause of a failed attempt that a retry may fix. */
 export interface Conflict extends Error {
@@ -83,6 +80,13 @@ export function transact<S extends ScopedState, T, O extends TransactOptions, R>
   }
   if (options.signal === undefined && options.timeout === undefined) return runAtOnce(host, body, options);
   return runUntil(host, body, options);
+}
+
+export function checkTransactOptions({ maxRetries, timeout }: TransactOptions): void {
+  if (maxRetries !== undefined && !(maxRetries >= 0))
+    throw invalidOption("maxRetries", "a number from 0", maxRetries);
+  if (timeout !== undefined && !(timeout >= 0))
+    throw invalidOption("timeout", "milliseconds from 0", timeout);
 }
 
 /**
@@ -262,4 +266,90 @@ function exhausted(cause: Conflict, attempts: number): KhonsuError {
     `Cannot commit: ${attempts} attempts conflicted, the last with ${cause.code}`,
     { retryable: true, cause, conflicts: cause.conflicts },
   );
+}
+
+type BodyOutcome<R> =
+  | { readonly kind: "done"; readonly result: R }
+  | { readonly kind: "waits" }
+  | { readonly kind: "failed"; readonly error: unknown };
+
+/** What a body has returned or thrown. */
+type BodyEnd<R> = { readonly result: R } | { readonly error: unknown };
+
+/** Runs the body once. The outcome "failed" rolls the transaction back, and the others leave it open. */
+function runBody<T, R>(
+  state: ScopedState,
+  handle: T,
+  body: (tx: T) => R | Promise<R>,
+  abort: AbortScope | undefined,
+): BodyOutcome<R> | Promise<BodyOutcome<R>> {
+  try {
+    return outcomeOf(state, body(handle), abort);
+  } catch (error) {
+    return failed(state, error);
+  }
+}
+
+/** Like `runBody`, for a body that has already ended. */
+function outcomeAfter<R>(state: ScopedState, end: BodyEnd<R>): BodyOutcome<R> | Promise<BodyOutcome<R>> {
+  return "error" in end ? failed(state, end.error) : outcomeOf(state, end.result, undefined);
+}
+
+/** @param running what the body has returned */
+function outcomeOf<R>(
+  state: ScopedState,
+  running: R | Promise<R>,
+  abort: AbortScope | undefined,
+): BodyOutcome<R> | Promise<BodyOutcome<R>> {
+  if (isPromise(running)) return awaitBody(state, running, abort);
+  const finishing = withOperations(state, running);
+  return finishing === undefined ? succeeded(state, running) : awaitBody(state, finishing, abort);
+}
+
+async function awaitBody<R>(
+  state: ScopedState,
+  running: PromiseLike<R>,
+  abort: AbortScope | undefined,
+): Promise<BodyOutcome<R>> {
+  state.suspended();
+  let failure: { readonly error: unknown } | undefined;
+  const forget = abort?.listen((error) => {
+    try {
+      state.rollback(error);
+    } catch (hookError) {
+      failure = { error: hookError };
+    }
+  });
+  try {
+    const result = await (abort === undefined ? running : abort.race(running));
+    const finishing = withOperations(state, result);
+    if (finishing !== undefined) await (abort === undefined ? finishing : abort.race(finishing));
+    return succeeded(state, result);
+  } catch (error) {
+    return failed(state, failure === undefined ? error : failure.error);
+  } finally {
+    forget?.();
+  }
+}
+
+/** The result, once the operations that the body did not await have finished. Undefined if there are none. */
+function withOperations<R>(state: ScopedState, result: R): Promise<R> | undefined {
+  const finishing = state.wantsRetry ? undefined : state.finishOperations();
+  return finishing?.then(() => result);
+}
+
+/** A body that has called `retry` waits, even if it has caught the exception that `retry` throws. */
+function succeeded<R>(state: ScopedState, result: R): BodyOutcome<R> {
+  return state.wantsRetry ? { kind: "waits" } : { kind: "done", result };
+}
+
+function failed<R>(state: ScopedState, error: unknown): BodyOutcome<R> {
+  if ((error === RETRY || state.wantsRetry) && state.closedBy === undefined) return { kind: "waits" };
+  state.rollback(undefined);
+  return { kind: "failed", error };
+}
+
+/** A value is never awaited, because an `await` costs as much as a small transaction. */
+export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
+  return typeof value === "object" && value !== null && "then" in value && typeof value.then === "function";
 }

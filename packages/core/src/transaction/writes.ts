@@ -3,15 +3,20 @@
 import { replaceRows } from "../engine/draft.ts";
 import type { Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import { type Expectation, WriteEntry, type WriteOperation } from "../isolation/write-set.ts";
-import { ANY_COMMIT, baselineOf, versionMismatch } from "../isolation/write-validation.ts";
-import { BufferedRows } from "./buffered-rows.ts";
+import {
+  ANY_COMMIT,
+  baselineOf,
+  type Expectation,
+  versionMismatch,
+  WriteEntry,
+  type WriteOperation,
+} from "../isolation/write-set.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
 import { definingValue, readCommitted, timestampOf } from "./reads.ts";
 import type { WriteOptions } from "./transaction-context.ts";
-import type { TransactionState } from "./transaction-state.ts";
+import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
 const ENSURE = { kind: "ensure" } as const;
 const DELETE = { kind: "delete" } as const;

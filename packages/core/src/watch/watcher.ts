@@ -5,7 +5,7 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
-import { TableCommit } from "../engine/history-segment.ts";
+import { TableCommit } from "../engine/table-history.ts";
 import { TableView } from "../engine/table-view.ts";
 import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
@@ -13,7 +13,18 @@ import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
 import { toBatch } from "../values/stored-value.ts";
-import type { Committed, CommittedValue } from "./commit-history.ts";
+
+/** A value as of its commit. */
+export type CommittedValue = PlainValue | TableCommit;
+
+/**
+ * The keys that a commit wrote, and their values in the same order. The value of a deleted key is undefined.
+ */
+export interface Committed {
+  readonly timestamp: CommitTimestamp;
+  readonly keys: readonly string[];
+  readonly values: readonly (CommittedValue | undefined)[];
+}
 
 export type WatchOptions = KeySelection & {
   /** Begin with the changes after this commit rather than with the next one. */

@@ -4,7 +4,7 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { WriteEntry } from "../isolation/write-set.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { DEFAULT_POLICY } from "../transaction/options.ts";
-import { CommitHistory, committedOf } from "./commit-history.ts";
+import { CommitHistory, committedOf } from "./publication.ts";
 
 function deleted(...keys: readonly string[]): Entry[] {
   return keys.map((key) => new WriteEntry(key, { kind: "delete" }, undefined, DEFAULT_POLICY));
