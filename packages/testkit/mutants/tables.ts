@@ -171,7 +171,7 @@ const mutants: readonly Mutant[] = [
     name: "tb-16-key-indexed-by-entry",
     description: "The first change of an undeclared table indexes its key in one step.",
     file: cluster("replica/key-indexes.ts"),
-    search: "yield* table.indexingKeys(key);",
+    search: "yield* indexingKeys(rows, keyColumn);",
     replace: "",
   },
 ];

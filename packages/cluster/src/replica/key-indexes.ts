@@ -3,9 +3,10 @@
  * replica builds it in slices beforehand, once for all requests that wait (TB-16). It changes no state.
  */
 import type { Runtime } from "@khonsu/core";
-import { type Steps, tableBy } from "@khonsu/core/tables";
+import type { Steps } from "@khonsu/core/tables";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
 import type { RowsRead, Write } from "../shard/transaction.ts";
+import { indexingKeys } from "../shard/values/decode-chunks.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
@@ -49,17 +50,17 @@ export class KeyIndexes {
     if (!builds.has(keyColumn)) {
       const end = () => void builds.set(keyColumn, undefined);
       // The request meets the same error, and reports it.
-      builds.set(keyColumn, inSlices(this.#runtime, indexing(value, keyColumn, key)).then(end, end));
+      builds.set(keyColumn, inSlices(this.#runtime, indexing(value, keyColumn)).then(end, end));
       this.#builds.set(value, builds);
     }
     return builds.get(keyColumn);
   }
 }
 
-function* indexing(value: ShardValue, keyColumn: string, key: string): Steps<void> {
-  const table = tableBy(yield* value.decoding(), keyColumn, key);
+function* indexing(value: ShardValue, keyColumn: string): Steps<void> {
+  const rows = yield* value.decoding();
   yield;
-  yield* table.indexingKeys(key);
+  yield* indexingKeys(rows, keyColumn);
 }
 
 function both(

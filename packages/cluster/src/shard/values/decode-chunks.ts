@@ -57,7 +57,8 @@ export function* withChunks(
   return rows!;
 }
 
-function* indexingKeys(rows: StoredValue, keyColumn: string): Steps<void> {
+/** Builds the index of the key, unless keys repeat. A request that needs the index reports that. */
+export function* indexingKeys(rows: StoredValue, keyColumn: string): Steps<void> {
   try {
     const table = tableBy(rows, keyColumn, "");
     if (!table.hasKeyIndex) yield* table.indexingKeys("");

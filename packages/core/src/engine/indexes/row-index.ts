@@ -137,7 +137,7 @@ export class RowIndex implements KeyedRows, SortedRows {
     const known = textKeyOf(key);
     if (known.foundBy === this.#id && this.#rows.has(known.rowId)) return known.rowId;
     const rowId = this.#hash!.find(key, this);
-    // Comparing with a row whose key has the same hash may have replaced `known`.
+    // Comparing with another row calls `keyOfBytes`, which may have given `known` another text.
     if (rowId >= 0 && known.text === key) {
       known.foundBy = this.#id;
       known.rowId = rowId;
