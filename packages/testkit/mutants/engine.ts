@@ -7,6 +7,14 @@ const source = (file: string) => `packages/core/src/${file}`;
 
 const mutants: readonly Mutant[] = [
   {
+    name: "binding-shared-by-names",
+    profile: "src/engine/cell-binding.test.ts",
+    description: "Tables share a binding although their columns differ in type or nullability.",
+    file: source("arrow/schema.ts"),
+    search: "schema.fields.map(describe).join()",
+    replace: "schema.names.join()",
+  },
+  {
     name: "revision-undo-not-read",
     profile: "test/revisions.test.ts",
     description: "An old revision reads the newest values of a row.",

@@ -24,6 +24,7 @@ import {
 } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { childTypes } from "./layout.ts";
+import { memoize } from "./memoize.ts";
 
 /**
  * Checks that rows of the schema `incoming` can be added to a value of the schema `committed`. A non-nullable
@@ -68,6 +69,22 @@ export function columnMismatch(
       : `its column is ${describe(committed)} and the rows have ${incoming === undefined ? "none" : describe(incoming)}`;
   return new KhonsuError("KHONSU_SCHEMA_MISMATCH", `Cannot add rows to ${JSON.stringify(key)}: ${why}`);
 }
+
+const SHARED_SCHEMAS_MAX = 256;
+const sharedSchemas = new Map<string, Schema>();
+
+/**
+ * One object for recent schemas whose fields have the same names, types and nullability. Each table that was
+ * loaded has its own schema object, but tables of one shape must share the code that is compiled for it.
+ */
+export const sharedSchemaOf: (schema: Schema) => Schema = memoize((schema) => {
+  const fields = schema.fields.map(describe).join();
+  const known = sharedSchemas.get(fields);
+  if (known !== undefined) return known;
+  if (sharedSchemas.size === SHARED_SCHEMAS_MAX) sharedSchemas.clear();
+  sharedSchemas.set(fields, schema);
+  return schema;
+});
 
 function assertFits(committed: Schema, incoming: Schema, key: string, anyIndices: boolean): void {
   if (committed === incoming || fieldsFit(committed.fields, incoming.fields, true, anyIndices)) return;

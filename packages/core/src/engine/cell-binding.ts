@@ -1,7 +1,7 @@
 /** Converts between the rows of a row type and the cells of a table. Columns match by name (TB-3). */
 import { DataType, DateUnit, Field, Precision, type Schema, TimeUnit } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
-import { columnMismatch, doesTypeFit } from "../arrow/schema.ts";
+import { columnMismatch, doesTypeFit, sharedSchemaOf } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
@@ -29,7 +29,8 @@ const COMPILED_FROM_ROWS = 256;
 const bindings = new WeakMap<SomeRowType, WeakMap<Schema, CellBinding>>();
 
 /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of the schema cannot be read as the row type */
-export function bindingOf(type: SomeRowType, schema: Schema): CellBinding {
+export function bindingOf(type: SomeRowType, ofTable: Schema): CellBinding {
+  const schema = sharedSchemaOf(ofTable);
   const known = bindings.get(type) ?? new WeakMap<Schema, CellBinding>();
   let binding = known.get(schema);
   if (binding === undefined) {

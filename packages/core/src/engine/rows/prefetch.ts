@@ -3,6 +3,7 @@
  * request them all first, so that the cache misses overlap.
  */
 import type { Schema } from "apache-arrow";
+import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { compileCallOfEach } from "../../row-codec/row-makers.ts";
 import type { Column } from "./columns.ts";
 
@@ -23,7 +24,8 @@ export interface Prefetcher {
 const prefetchers = new WeakMap<Schema, Prefetcher>();
 const loadNothing: Load = () => 0;
 
-export function prefetcherOf(schema: Schema): Prefetcher {
+export function prefetcherOf(ofTable: Schema): Prefetcher {
+  const schema = sharedSchemaOf(ofTable);
   const count = Math.min(COLUMNS_MAX, schema.fields.length);
   const prefetcher = prefetchers.get(schema) ?? {
     slots: compileCallOfEach<Column>(count, "prefetch") ?? loadNothing,
