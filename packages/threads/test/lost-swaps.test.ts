@@ -1,5 +1,6 @@
-/** A commit that loses its swap keeps its bytes, and replays without undo records, only if that is safe. */
+/** A commit that another overtakes skips work, such as its second certification, only if that is safe. */
 import { type Khonsu, rowType, type Transaction, type TransactionOptions } from "@khonsu/core";
+import { ReplicaHost } from "@khonsu/core/replication";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
@@ -39,6 +40,23 @@ afterEach(async () => {
   vi.restoreAllMocks();
   await Promise.all([other.close(), one.close()]);
 });
+
+const SEEN_LATE = ["after staging", "after a lost swap"] as const;
+type Seen = "before" | (typeof SEEN_LATE)[number];
+
+/** Runs `body`, lets the other member commit `winner`, and returns the outcome of the first commit. */
+async function overtaken(body: Body, winner: Body, seen: Seen, options?: TransactionOptions) {
+  const tx = one.begin(options);
+  body(tx);
+  const win = () => void commitNow(other, winner);
+  using _ = seen === "after a lost swap" ? beforeFirstSwap(win) : undefined;
+  if (seen !== "after a lost swap") win();
+  if (seen === "before") one.stats();
+  return await tx.commit().then(
+    () => "committed",
+    (error) => error.code,
+  );
+}
 
 const READS: Record<string, Body> = {
   nothing: () => {},
@@ -87,21 +105,10 @@ test.each<TransactionOptions>([
   { isolation: "repeatable-read", onConflict: "replace" },
   { isolation: "repeatable-read", onConflict: "ignore" },
   { isolation: "read-committed" },
-])("losing the swap has the same result as seeing the winner before, with %j", async (options) => {
-  const run = async (body: Body, winner: Body, losesSwap: boolean) => {
+])("the result does not depend on when a commit sees the winner, with %j", async (options) => {
+  const run = async (body: Body, winner: Body, seen: Seen) => {
     await reset(one);
-    const tx = one.begin(options);
-    body(tx);
-    const win = () => void commitNow(other, winner);
-    using _ = losesSwap ? beforeFirstSwap(win) : undefined;
-    if (!losesSwap) {
-      win();
-      one.stats();
-    }
-    const code = await tx.commit().then(
-      () => "committed",
-      (error) => error.code,
-    );
+    const code = await overtaken(body, winner, seen, options);
     return { code, here: await itemsOf(one), there: await itemsOf(other) };
   };
   const codes = new Set();
@@ -109,9 +116,10 @@ test.each<TransactionOptions>([
     for (const [writeName, write] of Object.entries(WRITES)) {
       for (const [winnerName, winner] of Object.entries(WINNERS)) {
         const body: Body = (tx) => [read(tx), write(tx)];
-        const { code, here } = await run(body, winner, false);
+        const { code, here } = await run(body, winner, "before");
         const name = `${readName}, ${writeName}, ${winnerName}`;
-        expect(await run(body, winner, true), name).toEqual({ code, here, there: here });
+        for (const seen of SEEN_LATE)
+          expect(await run(body, winner, seen), `${name}, ${seen}`).toEqual({ code, here, there: here });
         codes.add(code);
       }
     }
@@ -130,6 +138,41 @@ test("a commit is encoded once, and the winner leaves no undo record, if their r
   // One for each member.
   expect(compose).toHaveBeenCalledTimes(2);
 });
+
+const Seat = rowType(
+  { id: new Int32(), seat: new Int32() },
+  { key: "id", indexes: { bySeat: { on: ["seat"], unique: true } } },
+);
+const seats = (tx: Transaction) => tx.table("seats", Seat);
+const sit = (id: number, seat: number) => (tx: Transaction) => seats(tx).upsert({ id, seat });
+
+test.each(SEEN_LATE)("a unique value counts as the winner has left it, if that is seen %s", async (seen) => {
+  await one.transact((tx) => [0, 1].map((id) => sit(id, id)(tx)));
+  expect(await overtaken(sit(0, 7), sit(1, 7), seen)).toBe("KHONSU_CONSTRAINT_VIOLATED");
+  expect(
+    await other.transact((tx) =>
+      seats(tx)
+        .by("bySeat")
+        .count({ prefix: [7] }),
+    ),
+  ).toBe(1);
+});
+
+test("a commit is not refused for a unique value that the log has freed", async () => {
+  await one.transact((tx) => [0, 1].map((id) => sit(id, id)(tx)));
+  expect(await overtaken(sit(0, 1), sit(1, 7), "after staging")).toBe("committed");
+  expect(await other.transact((tx) => seats(tx).by("bySeat").get(1))).toEqual({ id: 0, seat: 1 });
+});
+
+test.each(SEEN_LATE)(
+  "a commit is certified once if a winner that is seen %s has other rows",
+  async (seen) => {
+    const certify = vi.spyOn(ReplicaHost.prototype as unknown as { certify(): void }, "certify");
+    expect(await overtaken(reprice(0), reprice(2), seen)).toBe("committed");
+    // One for each member.
+    expect(certify).toHaveBeenCalledTimes(2);
+  },
+);
 
 test.each(["older", "the same", "newer"])("a reader whose snapshot is %s keeps its rows", async (age) => {
   const tick = () => other.transact(reprice(3));

@@ -4,6 +4,7 @@ import { check, rowType, type Transaction } from "@khonsu/core";
 import { Float64, Int32 } from "apache-arrow";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
+import { Ring } from "../src/log/ring.ts";
 import { Control, Field, SharedMemory, Status } from "../src/log/shared-memory.ts";
 import { Account, balances, commitNow, createAccounts, deposit, filled, look, numberAt } from "./data.ts";
 import { afterSlotLoad, beforeFirstSwap, beforeSwaps } from "./interception.ts";
@@ -151,22 +152,21 @@ test("a reader does not use an entry that is overwritten while it reads", async 
 test("begin returns although another member appends as fast as this one replays", () => {
   const append = () => void commitNow(other, (tx) => deposit(tx, 1, 1));
   for (let i = 0; i < 100; i++) append();
-  const { store } = Atomics;
+  const { advance } = Ring.prototype;
   let [appended, isAppending] = [0, false];
-  // A member stores its position after each entry.
-  Atomics.store = ((array: Int32Array, index: number, value: number) => {
+  Ring.prototype.advance = function (this: Ring) {
     if (!isAppending && appended++ < 10_000) {
       isAppending = true;
       append();
       isAppending = false;
     }
-    return store(array, index, value);
-  }) as typeof store;
+    advance.call(this);
+  };
   try {
     using tx = one.begin();
     expect(tx.table("accounts", Account).get(1)!.balance).toBeGreaterThanOrEqual(200);
   } finally {
-    Atomics.store = store;
+    Ring.prototype.advance = advance;
   }
   expect(appended).toBeLessThan(1000);
 });

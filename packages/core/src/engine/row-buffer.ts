@@ -235,6 +235,8 @@ function follow(row: PendingRow, earlier: PendingRow): void {
 
 /** Beyond this many comparisons of rows with ranges, a write counts as affecting them. */
 const COMPARISONS_MAX = 2 ** 20;
+/** For fewer rows, requesting all their columns costs more than the overlap saves. */
+const PREFETCHED_CHANGES_MIN = 4;
 
 /** A change record on its way into a table, and what certification and publication need to know of it. */
 export class TableWrite implements ChangeRecord, RowWrites {
@@ -268,6 +270,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
 
   /** The loop is not in the constructor, because V8 would then construct the object in a generic way. */
   static of(table: Table, changes: readonly RowChange[], keyColumn: string, ordered?: NewOrder): TableWrite {
+    const prefetched = changes.length < PREFETCHED_CHANGES_MIN ? 0 : PREFETCHED_ROWS_MAX;
     let size = 0;
     let hasEffect = false;
     for (let i = 0; i < changes.length; i++) {
@@ -275,13 +278,25 @@ export class TableWrite implements ChangeRecord, RowWrites {
       if (cells !== undefined || rowId >= 0) hasEffect = true;
       if (cells !== undefined) size += table.rows.sizeOf(cells);
       // No transaction has read these rows here, so their cache misses would follow each other in `apply`.
-      if (rowId >= 0 && i < PREFETCHED_ROWS_MAX) table.rows.prefetch(rowId);
+      if (rowId >= 0 && i < prefetched) table.rows.prefetch(rowId);
     }
     return new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
   }
 
   apply(timestamp: number, earliestOut: number, tracker: RowTracker | undefined): void {
     this.segment = this.table.apply(this, timestamp, earliestOut, tracker);
+  }
+
+  /** Whether the checks of `resolveChanges` still hold, given that only other rows have changed since. */
+  holdsAfterOtherRows(): boolean {
+    const { table, changes, keyColumn } = this;
+    if (keyColumn !== table.keyColumn || table.rows.ordered !== undefined) return false;
+    if (!canChangeInPlace(table, keyColumn, changes.length) || !fitsSizeBound(table, this)) return false;
+    for (let i = 0; i < changes.length; i++) {
+      const { cells } = changes[i]!;
+      if (cells !== undefined && table.hasUniqueCell(cells)) return false;
+    }
+    return true;
   }
 
   /** Whether resolving a buffer again has given the same record, for rows that are as in the snapshot. */
@@ -365,7 +380,7 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
     for (const number of table.uniqueIndexes) checkUnique(table, table.indexes[number]!, rows);
   const ordered = table.rows.ordered === undefined ? undefined : newOrderOf(table.rows, rows, buffer);
   const record = new TableWrite(table, rows, keyColumn, ordered, size, hasEffect);
-  checkCapacity(table, record);
+  if (!fitsSizeBound(table, record)) checkMeasured(table, record);
   return record;
 }
 
@@ -409,10 +424,8 @@ function checkRow(table: Table, { key, rowId, cells, origin }: PendingRow, keyCo
 }
 
 /** AV-14: the rows must fit into one batch after the changes. */
-function checkCapacity(table: Table, record: ChangeRecord): void {
-  if (record.size === 0 || (table.sizeBound !== undefined && table.sizeBound + record.size <= OFFSET_MAX))
-    return;
-  checkMeasured(table, record);
+function fitsSizeBound({ sizeBound }: Table, { size }: ChangeRecord): boolean {
+  return size === 0 || (sizeBound !== undefined && sizeBound + size <= OFFSET_MAX);
 }
 
 function checkMeasured(table: Table, record: ChangeRecord): void {

@@ -156,9 +156,9 @@ export class TransactionManager<V, P> {
 
   /**
    * The first half of `commit`, for one of several replicas. The reads on other replicas are unknown, so a
-   * serializable transaction that writes must find all its reads current. The transaction stays open.
+   * serializable transaction that writes must find all its reads current.
    *
-   * @throws as `commit`
+   * @throws as `commit`, but the transaction stays open
    */
   certify(
     transaction: ActiveTransaction<V>,
@@ -171,7 +171,7 @@ export class TransactionManager<V, P> {
       const stale = transaction.level === "serializable" && firstOutdatedRead(transaction, this.ranges);
       if (stale) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", stale);
     } catch (error) {
-      throw this.#refuse(transaction, error);
+      throw this.#refusalOf(transaction, error);
     }
   }
 
@@ -207,11 +207,16 @@ export class TransactionManager<V, P> {
 
   /** Rolls the transaction back, and returns the error for its caller. */
   #refuse(transaction: ActiveTransaction<V>, error: unknown): unknown {
+    const refusal = this.#refusalOf(transaction, error);
+    this.end(transaction);
+    return refusal;
+  }
+
+  #refusalOf(transaction: ActiveTransaction<V>, error: unknown): unknown {
     // TB-6: a write that does not fit may come from stale reads, in which case a retry can succeed.
     const isViolation =
       isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") || isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH");
     const outdated = isViolation ? firstOutdatedRead(transaction, this.ranges) : undefined;
-    this.end(transaction);
     return outdated === undefined ? error : new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
   }
 

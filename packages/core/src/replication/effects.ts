@@ -54,7 +54,7 @@ export function effectsOf(entries: readonly Entry[]): readonly Entry[] {
 }
 
 /** The change record of each effect that has one. Certifying again replaces them in the entries. */
-export type Records = readonly (TableWrite | undefined)[];
+type Records = readonly (TableWrite | undefined)[];
 
 export function recordsOf(effects: readonly Entry[]): Records {
   return effects.map(({ rows }) => rows as TableWrite | undefined);
@@ -72,6 +72,13 @@ export function repeatRecords(
       return false;
   }
   return effects.length === earlier.length;
+}
+
+/** Whether all effects are records that commits to other rows cannot invalidate (TH-16). */
+export function holdAfterOtherRows(effects: readonly Entry[]): boolean {
+  for (let i = 0; i < effects.length; i++)
+    if ((effects[i]!.rows as TableWrite | undefined)?.holdsAfterOtherRows() !== true) return false;
+  return true;
 }
 
 /** False only if the effects change rows that a transaction has neither read nor written (TH-15). */

@@ -12,5 +12,5 @@ export type { Entry } from "../transaction/conflict-policy.ts";
 export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
 export { checkTransactOptions } from "../transaction/transact.ts";
 export type { Manager, TransactionState } from "../transaction/transaction-state.ts";
-export { effectOfRecord, effectsOf, evaluate, type Records, recordsOf, repeatRecords } from "./effects.ts";
+export { effectOfRecord, effectsOf, evaluate, recordsOf, repeatRecords } from "./effects.ts";
 export { type KeyVersion, ReplicaHost } from "./replica-host.ts";

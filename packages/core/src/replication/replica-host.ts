@@ -14,7 +14,7 @@ import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import type { TransactionOptions } from "../transaction/options.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
-import { evaluate, mayConflict } from "./effects.ts";
+import { evaluate, holdAfterOtherRows, mayConflict } from "./effects.ts";
 
 /** The newest version of a key. */
 export interface KeyVersion {
@@ -44,6 +44,9 @@ class ReadCommittedState extends TransactionState {
 }
 
 export abstract class ReplicaHost extends StoreHost {
+  /** Whether a commit that was replayed since the last `certify` may concern that transaction. */
+  #mayHaveConflict = false;
+
   /** Replays the log to its end. It may throw an error for which `whenReady` returns a promise. */
   abstract catchUp(): void;
 
@@ -84,6 +87,12 @@ export abstract class ReplicaHost extends StoreHost {
   protected certify(state: TransactionState): void {
     const finish = this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined;
     this.manager.certify(state.active, state.writes.entries, finish);
+    this.#mayHaveConflict = false;
+  }
+
+  /** TH-16: whether the effects of the last `certify` are valid after the entries that were replayed since. */
+  protected staysCertified(effects: readonly Entry[]): boolean {
+    return !this.#mayHaveConflict && holdAfterOtherRows(effects);
   }
 
   /**
@@ -127,6 +136,7 @@ export abstract class ReplicaHost extends StoreHost {
   #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined, keepsUndo = true): void {
     for (let i = 0; !this.hasDefinitions && i < effects.length; i++)
       if (definitionOf(effects[i]!.result) !== undefined) this.hasDefinitions = true;
+    if (keepsUndo) this.#mayHaveConflict = true;
     this.manager.install(effects, timestamp, keepsUndo);
   }
 }

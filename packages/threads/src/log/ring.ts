@@ -15,6 +15,9 @@ const halves = new Int32Array(slot.buffer);
 const LAP = 0;
 const ADDRESS = 1;
 
+/** Entries are padded to this size, so that a writer need not take back a cache line from their readers. */
+const LINE_WORDS = 16;
+
 const SPILLED_ENTRIES_MAX = 4096;
 /** Idle members are woken this often, so that they rarely need spilled entries. */
 const NOTIFIED_ENTRIES_MAX = 1024;
@@ -85,7 +88,8 @@ export class Ring {
   }
 
   advance(): void {
-    Atomics.store(this.#record, Field.position, ++this.position);
+    // It need not be atomic: a writer that sees an older position only sends a spill that is not needed.
+    this.#record[Field.position] = ++this.position;
   }
 
   moveTo(position: number): void {
@@ -123,7 +127,7 @@ export class Ring {
     entries[at] = count;
     if (count > 64) entries.set(words.subarray(0, count), at + 1);
     else for (let i = 0; i < count; i++) entries[at + 1 + i] = words[i]!;
-    this.#stagedWords = count + 1;
+    this.#stagedWords = (count + LINE_WORDS) & -LINE_WORDS;
   }
 
   /** Tries to append the staged entry at `position`. This is the commit point. */

@@ -8,7 +8,6 @@ import {
   type Entry,
   effectsOf,
   type LoadedStore,
-  type Records,
   ReplicaHost,
   recordsOf,
   repeatRecords,
@@ -141,27 +140,55 @@ export class ThreadReplica extends ReplicaHost {
 
   #certifyAndAppend(state: TransactionState): CommitTimestamp | undefined {
     const log = this.#log;
-    let lost: Records | undefined;
+    let effects = this.#stageEarly(state);
     for (;;) {
+      const { position } = log;
       this.#catchUpFor(state);
       if (this.stopped !== undefined) throw this.stopped;
       if (state.active.sequence <= this.#reloadedAfter) throw replicaLagging();
       this.#isBusy = true;
-      this.certify(state);
-      const effects = effectsOf(state.writes.entries);
-      if (effects.length === 0) {
+      const staged = log.hasStagedCommit ? effects : undefined;
+      if (staged === undefined || (log.position !== position && !this.staysCertified(staged)))
+        effects = this.#stage(state, staged);
+      if (effects === undefined) {
         this.manager.end(state.active);
         return undefined;
       }
-      if (lost === undefined || !log.hasStagedCommit || !repeatRecords(effects, lost, state)) {
-        writeCommit(log.compose(), effects);
-        log.stage();
-      }
       if (log.claim()) return this.#install(state, effects);
-      lost = recordsOf(effects);
       this.#isBusy = false;
       this.#priority.noteLoss();
     }
+  }
+
+  /**
+   * A commit of rows is staged before the log is replayed, if it is likely to stay certified. The swap then
+   * follows the replay at once, and is rarely lost (TH-16).
+   */
+  #stageEarly(state: TransactionState): readonly Entry[] | undefined {
+    if (state.hasWholeWrites || !this.manager.snapshots.isAlone(state.active.snapshot)) return undefined;
+    try {
+      return this.#stage(state, undefined);
+    } catch {
+      // Only a certification after the replay may refuse the commit.
+      return undefined;
+    }
+  }
+
+  /**
+   * Certifies a commit, and prepares its entry. Returns undefined if it has no effects.
+   *
+   * @param staged its effects at an earlier certification, whose entry may serve again
+   */
+  #stage(state: TransactionState, staged: readonly Entry[] | undefined): readonly Entry[] | undefined {
+    const earlier = staged && recordsOf(staged);
+    this.certify(state);
+    const effects = effectsOf(state.writes.entries);
+    if (effects.length === 0) return undefined;
+    if (earlier === undefined || !repeatRecords(effects, earlier, state)) {
+      writeCommit(this.#log.compose(), effects);
+      this.#log.stage();
+    }
+    return effects;
   }
 
   /** Installs this thread's own commit, which is in the log. */

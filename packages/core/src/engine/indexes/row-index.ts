@@ -213,6 +213,7 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   keyAt(rowId: number): KeyValue | null {
     const { layout } = this;
+    if (this.#hash !== undefined && rowId < this.#consecutive.end) return rowId + this.#consecutive.offset;
     if (layout.width === 1) return layout.keyPartOf(this.#rows.cell(rowId, layout.positions[0]!), 0);
     const parts = new Array<KeyValue | null>(layout.width);
     for (let i = 0; i < parts.length; i++)
