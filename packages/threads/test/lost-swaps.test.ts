@@ -174,6 +174,14 @@ test.each(SEEN_LATE)(
   },
 );
 
+test.each(SEEN_LATE)("a commit that conflicts %s does not keep its entry in memory", async (seen) => {
+  const compose = vi.spyOn(SharedLog.prototype, "compose");
+  const large: Body = (tx) => items(tx).update(0, { name: "x".repeat(2 ** 21) });
+  expect(await overtaken(large, reprice(0), seen)).toBe("KHONSU_WRITE_CONFLICT");
+  const held = compose.mock.results.map(({ value }) => value.bytes.length + value.allocated);
+  expect(Math.max(...held)).toBeLessThan(2 ** 20);
+});
+
 test.each(["older", "the same", "newer"])("a reader whose snapshot is %s keeps its rows", async (age) => {
   const tick = () => other.transact(reprice(3));
   let reader = age === "newer" ? undefined : one.begin();

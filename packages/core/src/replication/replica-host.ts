@@ -90,7 +90,7 @@ export abstract class ReplicaHost extends StoreHost {
     this.#mayHaveConflict = false;
   }
 
-  /** TH-16: whether the effects of the last `certify` are valid after the entries that were replayed since. */
+  /** TH-16: whether the effects of the last `certify` are valid after the entries replayed since. */
   protected staysCertified(effects: readonly Entry[]): boolean {
     return !this.#mayHaveConflict && holdAfterOtherRows(effects);
   }

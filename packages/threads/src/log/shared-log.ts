@@ -123,12 +123,15 @@ export class SharedLog {
   /** Reads the commit that was just appended, as other members will. Undefined if it has no attachments. */
   ownAttached(): Reader | undefined {
     const buffers = this.#attachments;
-    if (buffers.length === 0) return undefined;
-    const writer = this.#writer;
-    const reader = readerOf(writer.bytes[0]!, writer.bytes, buffers);
+    const { bytes } = this.#writer;
+    return buffers.length === 0 ? undefined : readerOf(bytes[0]!, bytes, buffers);
+  }
+
+  /** Frees the memory of the staged commit, whether or not it was appended. */
+  discardStaged(): void {
+    this.hasStagedCommit = false;
     this.#attachments = NO_BUFFERS;
-    writer.reset(0);
-    return reader;
+    this.#writer.reset(0);
   }
 
   /** Tries to append an entry that changes no data. */

@@ -135,6 +135,7 @@ export class ThreadReplica extends ReplicaHost {
     } finally {
       this.#isBusy = false;
       this.#priority.release();
+      this.#log.discardStaged();
     }
   }
 
