@@ -57,9 +57,6 @@ export class Table {
   binding: CellBinding | undefined = undefined;
   /** The unique secondary indexes, by their positions in `indexes`. */
   readonly uniqueIndexes: readonly number[];
-  readonly #uniquePositions: readonly number[];
-  /** The columns of all secondary indexes. */
-  readonly #indexedPositions: readonly number[];
   readonly #noCells: Cells;
   /** The columns of all index entries. */
   readonly #entryPositions: readonly number[];
@@ -85,9 +82,6 @@ export class Table {
     this.log = new UndoLog(layouts);
     this.history = new TableHistory(this);
     this.uniqueIndexes = layouts.flatMap(({ definition }, i) => (i > 0 && definition.unique ? [i] : []));
-    const indexed = ({ positions, width }: IndexLayout) => positions.slice(0, width);
-    this.#uniquePositions = this.uniqueIndexes.flatMap((i) => indexed(layouts[i]!));
-    this.#indexedPositions = layouts.slice(1).flatMap(indexed);
     this.#noCells = schema.fields.map(() => undefined);
     this.#entryPositions = [...new Set(layouts.flatMap(({ positions }) => positions))];
   }
@@ -115,7 +109,10 @@ export class Table {
 
   /** Whether the cells include a column of a unique secondary index. */
   hasUniqueCell(cells: Cells): boolean {
-    return hasCellAt(cells, this.#uniquePositions);
+    const { indexes, uniqueIndexes } = this;
+    for (let i = 0; i < uniqueIndexes.length; i++)
+      if (indexes[uniqueIndexes[i]!]!.layout.isAffectedBy(cells)) return true;
+    return false;
   }
 
   /** The error for a row whose values another row has in a unique index, or whose primary key is null. */
@@ -345,9 +342,8 @@ export class Table {
   /** Returns the old cells that have changed, if `needsOld` is set. */
   #update(rowId: number, cells: Cells, segment: HistorySegment, needsOld: boolean): Cells | undefined {
     const { rows, indexes } = this;
-    if (hasCellAt(cells, this.#indexedPositions))
-      for (let i = 1; i < indexes.length; i++)
-        if (indexes[i]!.layout.isAffectedBy(cells)) indexes[i]!.move(rowId, cells);
+    for (let i = 1; i < indexes.length; i++)
+      if (indexes[i]!.layout.isAffectedBy(cells)) indexes[i]!.move(rowId, cells);
     const chunk = rows.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
     const before = needsOld ? this.noCells() : undefined;
@@ -384,11 +380,6 @@ export class Table {
 
 export function isTableBy(value: object | undefined, keyColumn: string): value is Table {
   return value instanceof Table && value.isKeyedBy(keyColumn);
-}
-
-function hasCellAt(cells: Cells, positions: readonly number[]): boolean {
-  for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] !== undefined) return true;
-  return false;
 }
 
 /** The first position from `start` on that has a cell, or -1. */

@@ -15,3 +15,8 @@ export const BEFORE_ANY = 0 as CommitTimestamp;
 
 /** The largest timestamp, 2^53 - 2^32. Sums slightly above it are still exact. */
 export const TIMESTAMP_MAX = (2 ** 53 - 2 ** 32) as CommitTimestamp;
+
+/** The timestamp after `timestamp`. */
+export function next(timestamp: CommitTimestamp): CommitTimestamp {
+  return (timestamp + 1) as CommitTimestamp;
+}

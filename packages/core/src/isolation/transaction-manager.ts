@@ -16,7 +16,7 @@ import { type ActiveTransaction, OpenTransactions, Snapshots } from "./open-tran
 import { ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";
 import { RowTracker, type RowWrites } from "./row-tracker.ts";
-import { type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
+import { type CommitTimestamp, next, TIMESTAMP_MAX } from "./timestamp.ts";
 import { TrackedReads } from "./tracked-reads.ts";
 import { type CommitMark, Version, type VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
@@ -135,7 +135,7 @@ export class TransactionManager<V, P> {
     } catch (error) {
       throw this.#refuse(transaction, error);
     }
-    const timestamp = (lastCommit + 1) as CommitTimestamp;
+    const timestamp = next(lastCommit);
     if (earliestOut !== 0) this.snapshots.markUnsafe(earliestOut);
     this.end(transaction);
     transactions.lastCommit = timestamp;

@@ -7,7 +7,7 @@
 import { definitionOf, type Value } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "../isolation/open-transactions.ts";
-import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import { commitWithinResolver } from "../isolation/write-set.ts";
 import { StoreHost } from "../store/store.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
@@ -102,7 +102,7 @@ export abstract class ReplicaHost extends StoreHost {
    * @returns the commit timestamp; undefined for an entry with only `ensure` operations
    */
   protected replay(effects: readonly Entry[], committing?: TransactionState): CommitTimestamp | undefined {
-    const timestamp = hasWrite(effects) ? ((this.manager.lastCommit + 1) as CommitTimestamp) : undefined;
+    const timestamp = hasWrite(effects) ? next(this.manager.lastCommit) : undefined;
     const isAlone = committing !== undefined && this.manager.snapshots.isAlone(committing.active.snapshot);
     this.#install(effects, timestamp, !isAlone || mayConflict(committing, effects));
     if (timestamp !== undefined) this.publication.committed(timestamp, effects);

@@ -9,7 +9,7 @@ import { Table } from "../engine/table.ts";
 import { HistorySegment, TableCommit } from "../engine/table-history.ts";
 import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
-import { BEFORE_ANY, type CommitTimestamp } from "../isolation/timestamp.ts";
+import { BEFORE_ANY, type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import { CommitLog } from "../storage/commit-log.ts";
 import { mutationsOf } from "../storage/mutation.ts";
 import type { Storage } from "../storage/storage.ts";
@@ -190,7 +190,7 @@ class Segment {
     for (let at = 0, write = 0; at < this.length; at += 3) {
       const last = writes[at] as CommitTimestamp;
       if (writes[at + 1] !== undefined) write = at;
-      const first = write === at ? last : (((writes[at - 3] as number) + 1) as CommitTimestamp);
+      const first = write === at ? last : next(writes[at - 3] as CommitTimestamp);
       for (let timestamp = first; timestamp <= last; timestamp++) {
         if (commits.at(-1)?.timestamp !== timestamp) commits.push({ timestamp, keys: [], values: [] });
         commits.at(-1)!.keys.push(writes[write + 1] as string);

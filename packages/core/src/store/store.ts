@@ -283,7 +283,6 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   /** Checks that a transaction with these options may begin now, and returns its policy for `start`. */
   admit(options: TransactionOptions): ConflictPolicy {
     if (this.stopped !== undefined) throw this.stopped;
-    if (options === NO_OPTIONS) return this.#policy;
     if (options.isolation !== undefined) checkIsolation(options.isolation ?? this.#isolation);
     return mergePolicy(this.#policy, options);
   }

@@ -269,8 +269,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   ): KeyedTable<Row, string, unknown> {
     const state = this.#state;
     state.checkUsable(this.#scope);
-    // A key that exists is valid, and the first operation needs this lookup anyway.
-    if (state.host.manager.findTable(key) === undefined) checkKey(key);
+    checkKey(key);
     const used = type ?? rowTypeOf(key, readHead(state, key), state.policy.keyColumn);
     return new KeyedTable(EMBEDDED_TABLES, state, this.#scope, key, used, rowPolicy(state.policy, options));
   }
