@@ -73,3 +73,20 @@ test("a row that is deleted and put again keeps no cell of a batch that has repl
   for (const member of [db, other])
     expect(await member.transact((reader) => Wider.rows(reader.read("t")!))).toEqual([{ id: 1, note: null }]);
 });
+
+test.each([false, true])(
+  "an upsert follows the key of a table made meanwhile (declared: %s)",
+  async (isDeclared) => {
+    const Item = rowType({ id: new Int32(), sku: new Int32() }, { key: "sku" });
+    await using db = await SharedKhonsu.open();
+    await using other = await SharedKhonsu.join(db.handle);
+    using late = other.begin({ onConflict: "append" });
+    late.upsert("t", Item.toBatch([{ id: 1, sku: 20 }]));
+    await db.transact((tx) => {
+      if (isDeclared) tx.defineTable("t", Item);
+      tx.table("t", Item).insert({ id: 1, sku: 10 });
+    });
+    await late.commit();
+    expect([await count(db), await count(other)]).toEqual([2, 2]);
+  },
+);

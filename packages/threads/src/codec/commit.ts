@@ -77,6 +77,7 @@ function writeStep(writer: Writer, step: MergeStep): void {
     writer.byte(Kind.added);
     writeValue(writer, step.rows as PlainValue);
     writer.optionalText(step.keyColumn);
+    writer.byte(Number(step.isDefaultKey === true));
   }
 }
 
@@ -85,5 +86,9 @@ function readStep(reader: Reader, key: string): MergeStep {
   if (kind === Kind.rows) return readBuffer(reader, key);
   if (kind === Kind.change)
     return { change: decodeTableChange({ change: reader.text(), rows: reader.blob() }) };
-  return { rows: readValue(reader, key) as PlainValue, keyColumn: reader.optionalText() };
+  return {
+    rows: readValue(reader, key) as PlainValue,
+    keyColumn: reader.optionalText(),
+    isDefaultKey: reader.byte() === 1,
+  };
 }
