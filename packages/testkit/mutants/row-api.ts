@@ -30,9 +30,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "rw-11-whole-write-ignores-row-reads",
     description: "Under read committed, a write of the whole table is not based on reads of its rows.",
-    file: core("transaction/writes.ts"),
-    search: "read = state.rowReadTimes?.get(key)?.first ?? ANY_COMMIT;",
-    replace: "read = ANY_COMMIT;",
+    file: core("transaction/reads.ts"),
+    search: "rowReadTimes?.get(key)?.first ?? whole",
+    replace: "whole",
   },
   {
     name: "rw-11-cluster-ignores-row-reads",
@@ -69,6 +69,27 @@ const mutants: readonly Mutant[] = [
     file: core("row-codec/row-type.ts"),
     search: "if (this.mayRoundKeys) this.#checkExactKeys(batch);",
     replace: "",
+  },
+  {
+    name: "rw-11-update-moves-baseline",
+    description: "Under read committed, an update is based on its own lookup of the row.",
+    file: core("row-api/keyed-table.ts"),
+    search: "open.find(wanted, true)",
+    replace: "open.find(wanted)",
+  },
+  {
+    name: "rw-4-rows-cancel-ensure",
+    description: "A commit of rows forgets that it has protected their table.",
+    file: core("isolation/write-set.ts"),
+    search: "if (rows !== undefined) return isEnsured;",
+    replace: "if (rows !== undefined) return false;",
+  },
+  {
+    name: "rw-3-computed-value-replaces",
+    description: "A value that the client has computed replaces the rows of another transaction.",
+    file: session("shard-transactions.ts"),
+    search: "mayReplace ? failing(based) : based",
+    replace: "based",
   },
 ];
 

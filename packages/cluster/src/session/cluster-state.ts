@@ -43,6 +43,7 @@ import {
   applyIntent,
   frozen,
   type Intent,
+  mergeOf,
   replacesRows,
   replacesValue,
   type WriteIntent,
@@ -157,32 +158,41 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** The value of `key` for this transaction, including its own writes. */
-  async value(key: string): Promise<StoredValue | undefined> {
+  async value(key: string, isLookup = false): Promise<StoredValue | undefined> {
     const written = this.writes.get(key);
-    if (written === undefined || written.intent.kind === "ensure") return (await this.committed(key)).value;
+    if (written === undefined || written.intent.kind === "ensure")
+      return (await this.committed(key, isLookup)).value;
     written.isReadBack = true;
-    return this.applied(written.intent, key);
+    return this.applied(written.intent, key, isLookup);
   }
 
   /** The value of `key` after the transaction's own write. */
-  async applied(given: Intent | undefined, key: string): Promise<StoredValue | undefined> {
+  async applied(given: Intent | undefined, key: string, isLookup = false): Promise<StoredValue | undefined> {
     this.refuseUploaded(key);
     if (replacesValue(given)) return applyIntent(given, undefined);
     const intent = given?.kind === "merge" ? frozen(given, key) : given;
-    const { value } = await this.committed(key);
+    const { value } = await this.committed(key, isLookup);
     // The key and the definition decide how the rows are merged.
     const mayHaveKey = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
     return applyIntent(intent, mayHaveKey ? await this.tables.withHead(key, value) : value);
   }
 
-  /** The committed value of `key` as of the snapshot. */
-  async committed(key: string): Promise<SeenKey> {
+  /**
+   * The committed value of `key` as of the snapshot.
+   *
+   * @param isLookup whether the program does not get the value. Under read committed a later write is then
+   *   still based on an earlier read, if there is one (RW-11).
+   */
+  async committed(key: string, isLookup = false): Promise<SeenKey> {
     checkKey(key);
     const known = this.isolation === "read-committed" ? undefined : this.reads.get(key);
     if (known !== undefined) return known;
     const seen = await (this.#ahead?.get(key) ?? this.#fetchKey(key));
     this.followKeys();
-    this.reads.addKey(key, seen);
+    const earlier = isLookup && this.isolation === "read-committed" ? this.#lastReadOf(key) : "unread";
+    // A scan that did not find the key stays the basis only while the key itself is not recorded.
+    if (earlier !== "not found")
+      this.reads.addKey(key, earlier === "unread" ? seen : { ...seen, version: earlier });
     return seen;
   }
 
@@ -320,14 +330,20 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.refuseUploaded(key);
     const former = this.writes.get(key);
     const isFirst = former?.basis === undefined || former.basis === "unread" || expected !== undefined;
+    const isMixed =
+      mergeOf(former?.intent)?.isDefinitionOnly === false &&
+      mergeOf(intent)?.mixesPolicies(former!.policy, policy);
+    const inherits = former?.ownsDefinition === true ? former.inheritsDefinition === true : ownsDefinition;
     this.writes.set({
       key,
       intent,
-      policy,
+      policy: isMixed ? { ...policy, onConflict: "fail" } : policy,
       expected: expected ?? former?.expected,
       basis: isFirst ? this.basisOf(key, intent) : former.basis,
       isReadBack: former?.isReadBack ?? false,
       ownsDefinition: former?.ownsDefinition === true || intent.kind === "delete" || ownsDefinition,
+      inheritsDefinition: inherits && intent.kind !== "delete",
+      isEnsured: former?.isEnsured === true,
     });
   }
 
@@ -348,6 +364,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
   basisOf(key: string, intent: Intent): Basis | undefined {
     if (this.isolation !== "read-committed" || !replacesRows(intent)) return undefined;
     this.followKeys();
+    return this.#lastReadOf(key);
+  }
+
+  #lastReadOf(key: string): Basis {
     const basis = this.reads.basisOf(this.host.shards.placement.shardOf(key), key);
     return basis === "unread" ? (this.reads.rows.firstVersion(key) ?? basis) : basis;
   }
@@ -374,17 +394,27 @@ export class ClusterState extends ScopedState<ClusterHost> {
    * The committed state of a row as of the snapshot. Undefined if rows of the table cannot be read
    * individually, so that the caller has to read the table.
    */
-  committedRow(table: string, keyColumn: string, row: KeyValue): MaybePromise<SeenRow | undefined> {
+  committedRow(
+    table: string,
+    keyColumn: string,
+    row: KeyValue,
+    isLookup = false,
+  ): MaybePromise<SeenRow | undefined> {
     const isNewest = this.isolation === "read-committed";
     const known = isNewest ? undefined : this.reads.rows.get(table, keyColumn, row);
     if (known !== undefined || (!isNewest && this.reads.get(table) !== undefined)) return known;
-    if (this.supportsTables(table)) return this.#fetchRow(table, keyColumn, row);
+    if (this.supportsTables(table)) return this.#fetchRow(table, keyColumn, row, isLookup);
     return this.takesRows(table).then((takesRows) =>
-      takesRows ? this.#fetchRow(table, keyColumn, row) : undefined,
+      takesRows ? this.#fetchRow(table, keyColumn, row, isLookup) : undefined,
     );
   }
 
-  #fetchRow(key: string, keyColumn: string, row: KeyValue): MaybePromise<SeenRow | undefined> {
+  #fetchRow(
+    key: string,
+    keyColumn: string,
+    row: KeyValue,
+    isLookup: boolean,
+  ): MaybePromise<SeenRow | undefined> {
     const query = this.supportsTables(key) ? "" : undefined;
     return andThen(this.fetchCells({ key, keyColumn, rows: [row], query }), (response) => {
       const { found, version } = response;
@@ -394,9 +424,15 @@ export class ClusterState extends ScopedState<ClusterHost> {
       // Each response with nested columns has its own schema, to which the row type would be bound again.
       const columns = head !== undefined && doRowsFit(head.schema, found!.schema) ? head : found;
       const seen = { version, found: columns && { schema: columns.schema, cells: found!.rows[0] } };
-      this.reads.rows.add(key, keyColumn, row, seen);
+      this.noteRow(key, keyColumn, row, seen, isLookup);
       return seen;
     });
+  }
+
+  /** Records the read of a row. @param isLookup as for `committed` */
+  noteRow(table: string, keyColumn: string, row: KeyValue, seen: SeenRow, isLookup: boolean): void {
+    if (isLookup && this.rowBaseline(table, keyColumn, row) !== undefined) return;
+    this.reads.rows.add(table, keyColumn, row, seen);
   }
 
   /** Like `fetchRows`. A replica in this process serves it at once, if it has reached the snapshot. */

@@ -54,7 +54,7 @@ import { ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tabl
 import { shardBatches } from "./tables/shard-batches.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
-import type { Intent } from "./write-intent.ts";
+import { type Intent, replacesValue } from "./write-intent.ts";
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;
@@ -148,7 +148,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   async has(key: string): Promise<boolean> {
     this.#state.checkUsable(this.#scope);
-    return (await this.#value(key)) !== undefined;
+    return (await this.#value(key, true)) !== undefined;
   }
 
   /**
@@ -398,7 +398,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       // Under read committed the count brings the newest head.
       const counted = state.writes.get(key) === undefined ? await state.tables.count(key) : undefined;
       const head = await ownHead(state, key);
-      const rowCount = counted ?? (await state.value(key))?.numRows;
+      const rowCount = counted ?? (await state.value(key, true))?.numRows;
       return rowCount === undefined || head === undefined ? undefined : describeTable(head, rowCount);
     };
     return await state.operations.modify(describe, (description) => description);
@@ -461,11 +461,17 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   ensure(key: string): Promise<void> {
     const state = this.#state;
-    const isWritten = () => state.writes.get(key) !== undefined;
-    const read = async () => isWritten() || state.committed(key);
+    const isProtected = () => {
+      const write = state.writes.get(key);
+      return write?.isEnsured === true || write?.uploaded !== undefined || replacesValue(write?.intent);
+    };
+    const read = async () => isProtected() || state.committed(key, true);
     const apply = () => {
       state.checkUsable(state.scope);
-      if (!isWritten()) state.setWrite(key, { kind: "ensure" }, state.policy);
+      if (isProtected()) return;
+      const former = state.writes.get(key);
+      state.setWrite(key, former?.intent ?? { kind: "ensure" }, former?.policy ?? state.policy);
+      state.writes.get(key)!.isEnsured = true;
     };
     return state.startWrite(this.#scope, () => state.operations.modify(read, apply));
   }
@@ -542,7 +548,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     });
   }
 
-  #value(key: string): Promise<StoredValue | undefined> {
-    return this.#state.operations.read(() => this.#state.value(key));
+  #value(key: string, isLookup = false): Promise<StoredValue | undefined> {
+    return this.#state.operations.read(() => this.#state.value(key, isLookup));
   }
 }

@@ -2,8 +2,8 @@
 
 import type { ConflictResolution } from "@khonsu/core";
 import type { AddedRows, PendingRow } from "@khonsu/core/engine";
-import { batchOfProjected, ClientRows, encodeTableChange, RowList } from "@khonsu/core/tables";
-import { encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
+import { batchOfProjected, ClientRows, emptyBatchOf, encodeTableChange, RowList } from "@khonsu/core/tables";
+import { decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
 import {
   type Baseline,
   type KeyOperation,
@@ -92,8 +92,16 @@ export function runsOf(buffer: ClientRows, areAlike?: typeof conflictAlike): Pen
   return runs;
 }
 
-/** Undefined if a step deletes rows, which only the client can apply, on the whole value. */
-export function toMerge(steps: readonly MergeStep[], supportsTables: boolean): KeyOperation | undefined {
+/**
+ * Undefined if a step deletes rows, which only the client can apply, on the whole value.
+ *
+ * @param isWhole whether concurrent writers of other rows have to conflict with it
+ */
+export function toMerge(
+  steps: readonly MergeStep[],
+  supportsTables: boolean,
+  isWhole: boolean,
+): KeyOperation | undefined {
   const deletes = ({ cells, isNew }: PendingRow) => cells === undefined || (isNew && supportsTables);
   if (steps.some((step) => step instanceof ClientRows && step.rows.some(deletes))) return undefined;
   const sent = steps.flatMap((step, i): SentStep | SentStep[] => {
@@ -112,6 +120,11 @@ export function toMerge(steps: readonly MergeStep[], supportsTables: boolean): K
       isPartial,
     }));
   });
+  // A shard turns a single small step into changes of rows, so an empty one follows it.
+  if (isWhole && sent.length === 1 && sent[0]!.change === undefined) {
+    const { schema } = decodeBatches(sent[0]!.rows)[0]!;
+    sent.push({ ...sent[0]!, rows: encode(emptyBatchOf(schema)) });
+  }
   return { kind: "merge", steps: sent };
 }
 

@@ -132,8 +132,11 @@ function toWholeWrite(
     return withBaseline(tx, write, toPut(value), shard);
   // The transaction has deleted the key or changed its definition before.
   const own = definitionOf(value);
+  // The value must not replace columns or indexes that the transaction has not seen.
+  const basis = write.basis === "unread" ? tx.tables.headVersion(write.key) : write.basis;
+  const based = write.inheritsDefinition === true ? failing({ ...write, basis }) : write;
   return andThen(own !== undefined || tx.tables.keepsDefinitions(write.key), (isKept) =>
-    andThen(withBaseline(tx, write, toPut(value), shard), (put) =>
+    andThen(withBaseline(tx, based, toPut(value), shard), (put) =>
       isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put,
     ),
   );
@@ -155,14 +158,24 @@ function toMergeWrite(
       return writeOf(given, toRowsOperation(given, step, baseline, version), undefined);
     });
   }
-  const write = isResolvable(given)
-    ? given
-    : { ...given, policy: { ...given.policy, onConflict: "fail" as const } };
-  const operation = toMerge(stepsOf(intent), tx.supportsTables(key));
+  const write = isResolvable(given) ? given : failing(given);
+  const operation = toMerge(
+    stepsOf(intent),
+    tx.supportsTables(key),
+    given.isEnsured === true && given.uploaded === undefined,
+  );
   if (operation !== undefined) return withBaseline(tx, write, operation, shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
-  return tx.applied(intent, key).then((value) => toWholeWrite(tx, based, value, shard));
+  // The value has all rows that were read, which must not replace the changes of another transaction.
+  const mayReplace = write.policy.onConflict === "replace" || write.policy.onConflict === "append";
+  return tx
+    .applied(intent, key, true)
+    .then((value) => toWholeWrite(tx, mayReplace ? failing(based) : based, value, shard));
+}
+
+function failing(write: WriteIntent): WriteIntent {
+  return { ...write, policy: { ...write.policy, onConflict: "fail" } };
 }
 
 function withBaseline(

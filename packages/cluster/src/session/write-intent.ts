@@ -37,6 +37,10 @@ export interface WriteIntent {
   isReadBack: boolean;
   /** Whether the transaction has dropped or changed the definition, so that a put replaces it. */
   readonly ownsDefinition?: boolean;
+  /** Whether that definition is a change of the committed one, and so depends on it. */
+  readonly inheritsDefinition?: boolean;
+  /** Whether the transaction has called `ensure`, so that even changes of rows conflict as a whole. */
+  isEnsured?: boolean;
   /** Rows that are already stored in the shard. The put, or the last step, has only their columns. */
   readonly uploaded?: SentRows;
 }
@@ -127,7 +131,7 @@ export function applyIntent(
 
 /** Whether the intent may replace or delete committed rows. Appends and `ensure` do not. */
 export function replacesRows(intent: Intent): boolean {
-  return replacesValue(intent) || stepsOf(intent).some(({ keyColumn }) => keyColumn !== undefined);
+  return replacesValue(intent) || mergeOf(intent)?.replacesRows === true;
 }
 
 /**
@@ -137,10 +141,11 @@ export function replacesRows(intent: Intent): boolean {
 export function rowStepOf({
   expected,
   intent,
+  isEnsured,
   policy,
   uploaded,
 }: WriteIntent): AddedRows | ClientRows | undefined {
-  if (intent.kind !== "merge" || intent.previous !== undefined) return undefined;
+  if (intent.kind !== "merge" || intent.previous !== undefined || isEnsured === true) return undefined;
   if (uploaded !== undefined || expected !== undefined || typeof policy.onConflict === "function")
     return undefined;
   const { step } = intent;

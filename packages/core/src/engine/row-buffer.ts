@@ -369,7 +369,7 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
     // A row id is never reused, and the key of a row never changes.
     const isKnown = row.seenRowId >= 0 && isSameTable && (!hasLostRows || table.rows.has(row.seenRowId));
     row.rowId = isKnown ? row.seenRowId : row.key === null ? -1 : table.primary.find(row.key);
-    if (!isKnown || row.origin === "append") checkRow(table, row, keyColumn);
+    if (!isKnown || row.origin === "append" || row.isNew) checkRow(table, row, keyColumn);
     const { cells } = row;
     if (cells !== undefined || row.rowId >= 0) hasEffect = true;
     if (cells === undefined) continue;
@@ -405,7 +405,7 @@ export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: numbe
   return rows;
 }
 
-function checkRow(table: Table, { key, rowId, cells, origin }: PendingRow, keyColumn: string): void {
+function checkRow(table: Table, { key, rowId, cells, origin, isNew }: PendingRow, keyColumn: string): void {
   if (rowId >= 0 && origin === "append") {
     // The transaction saw no such row. Its next attempt will, and then gives up the inferred key.
     if (isInferredKey(keyColumn)) throw writeConflict(table.name, key!);
@@ -413,13 +413,15 @@ function checkRow(table: Table, { key, rowId, cells, origin }: PendingRow, keyCo
   }
   if (cells === undefined) return;
   if (key === null && table.definition !== undefined) throw table.violation(table.primary, cells);
-  if (rowId >= 0) return;
+  if (rowId >= 0 && !isNew) return;
   // An update has no cells of the key. Its row is gone only after a conflict of the whole table was resolved.
   if (cells[table.primary.layout.positions[0]!] === undefined) throw writeConflict(table.name, key!);
   const { fields } = table.schema;
   for (let i = 0; i < cells.length; i++) {
-    if (cells[i] === undefined && !fields[i]!.nullable)
-      throw columnMismatch(table.name, fields[i], undefined);
+    // `follow` has given nulls to a row that replaces a deleted one.
+    const isMissing =
+      cells[i] === undefined || (isNew && cells[i] === null && table.definition !== undefined);
+    if (isMissing && !fields[i]!.nullable) throw columnMismatch(table.name, fields[i], undefined);
   }
 }
 

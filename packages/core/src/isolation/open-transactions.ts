@@ -111,6 +111,7 @@ export class OpenTransactions<V> {
     if (isCertified) this.trackedCount++;
     if (transaction.isReadCommitted) this.readCommittedCount++;
     else if (transaction.isSerializableWriter) this.#writers++;
+    else if (isReadOnly && isCertified) snapshot.certifiedReadOnly++;
     return transaction;
   }
 
@@ -138,6 +139,7 @@ export class OpenTransactions<V> {
         const sequence = ++this.#sequence;
         this.count++;
         if (isTracked) this.trackedCount++;
+        if (isTracked) snapshot.certifiedReadOnly++;
         return new ActiveTransaction<V>(sequence, "serializable", true, snapshot, isTracked);
       }
       this.#snapshots.close(snapshot, isTracked);
@@ -158,6 +160,8 @@ export class OpenTransactions<V> {
     } else if (transaction.isSerializableWriter) {
       this.#writers--;
       this.#deferred?.writerEnded(transaction.sequence);
+    } else if (transaction.isReadOnly && isTracked) {
+      transaction.snapshot.certifiedReadOnly--;
     }
   }
 
@@ -214,6 +218,8 @@ export class Snapshot<V> {
   readers = 0;
   /** The number of readers that will be certified at commit. */
   certified = 0;
+  /** How many of those cannot write, and read nothing but this snapshot. */
+  certifiedReadOnly = 0;
   /**
    * Whether a read-only transaction on this snapshot could complete a dangerous structure. It can, once a
    * transaction that was open when the snapshot was taken has committed with an out-conflict to a commit in
@@ -266,6 +272,18 @@ export class Snapshots<V> {
 
   get oldestCertified(): Snapshot<V> | undefined {
     return this.#oldestCertified ?? (this.#unlisted.certified > 0 ? this.#unlisted : undefined);
+  }
+
+  /**
+   * Like the timestamp of `oldestCertified`, without the read-only transactions whose snapshots have become
+   * safe since they began (IS-11). Infinity if there is none.
+   */
+  oldestUnsafe(): number {
+    this.#list();
+    let each = this.#oldestCertified;
+    while (each !== undefined && !each.unsafe && each.certified === each.certifiedReadOnly)
+      each = each.newerCertified;
+    return each?.timestamp ?? Number.POSITIVE_INFINITY;
   }
 
   /** Ascending. */

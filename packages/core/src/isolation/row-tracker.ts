@@ -48,7 +48,7 @@ export interface RowWrites {
 export interface OpenSnapshots {
   /** Ascending. */
   readonly timestamps: readonly number[];
-  /** The first snapshot of a transaction that will be certified. */
+  /** The first snapshot of a transaction whose certification can fail. */
   readonly oldestCertified: number;
   /** Whether a transaction may also have read at any later timestamp. */
   readonly hasReadCommitted: boolean;
@@ -58,6 +58,7 @@ export interface OpenSnapshots {
 interface SnapshotList {
   readonly oldest: { readonly timestamp: number } | undefined;
   readonly oldestCertified: { readonly timestamp: number } | undefined;
+  oldestUnsafe(): number;
   timestamps(): number[];
 }
 
@@ -84,6 +85,12 @@ class Queue<T> {
     this.times.push(time);
   }
 
+  remove(value: T): void {
+    const at = this.values.lastIndexOf(value);
+    this.values.splice(at, 1);
+    this.times.splice(at, 1);
+  }
+
   /** Removes the first value if it arrived up to this time. */
   takeUpTo(time: number): T | undefined {
     if (this.first === this.values.length || this.times[this.first]! > time) return undefined;
@@ -100,12 +107,16 @@ class Queue<T> {
 
 /** Beyond this many rows and ranges, the oldest read sets are reduced to one stamp per table. */
 const KEPT_READS_MAX = 65_536;
+/** A read set keeps its table in memory, so they are also reduced once this many tables were replaced. */
+const REPLACED_TABLES_MAX = 4;
 
 export class RowTracker {
   readonly #snapshots: SnapshotList;
   readonly #transactions: { readonly lastCommit: number; readonly readCommittedCount: number };
   readonly #logs = new Queue<ExpiringLog>();
   readonly #reads = new Queue<RowReads>();
+  /** The logs of tables that were replaced or deleted. */
+  readonly #replaced = new Queue<ExpiringLog>();
   #readsSize = 0;
   /** The highest stamp of a read set that was dropped early. */
   #summarizedUpTo = 0;
@@ -119,7 +130,7 @@ export class RowTracker {
   }
 
   get isEmpty(): boolean {
-    return this.#logs.size === 0 && this.#reads.size === 0;
+    return this.#logs.size === 0 && this.#reads.size === 0 && this.#replaced.size === 0;
   }
 
   /** The number of undo records in all tables. */
@@ -134,7 +145,7 @@ export class RowTracker {
   openSnapshots(): OpenSnapshots {
     return {
       timestamps: this.#snapshots.timestamps(),
-      oldestCertified: this.#snapshots.oldestCertified?.timestamp ?? Number.POSITIVE_INFINITY,
+      oldestCertified: this.#snapshots.oldestUnsafe(),
       hasReadCommitted: this.#transactions.readCommittedCount > 0,
     };
   }
@@ -153,11 +164,29 @@ export class RowTracker {
       this.#reads.push(reads, this.#transactions.lastCommit);
       this.#readsSize += reads.size;
     }
-    while (this.#readsSize > KEPT_READS_MAX) {
-      const dropped = this.#reads.takeUpTo(Number.POSITIVE_INFINITY)!;
-      this.#readsSize -= dropped.size;
-      this.#summarizedUpTo = Math.max(this.#summarizedUpTo, dropped.stamp);
-    }
+    while (this.#readsSize > KEPT_READS_MAX) this.#summarizeFirst(Number.POSITIVE_INFINITY);
+  }
+
+  /** RW-18: an idle transaction must not keep every table that has come and gone since it began. */
+  tableReplaced(log: ExpiringLog): void {
+    const replaced = this.#replaced;
+    replaced.push(log, this.#transactions.lastCommit);
+    if (replaced.size <= REPLACED_TABLES_MAX) return;
+    const time = replaced.times[replaced.first]!;
+    // A snapshot that still sees the table keeps its log, which grows no more.
+    const oldest = replaced.takeUpTo(time)!;
+    if (oldest.isQueued) this.#logs.remove(oldest);
+    oldest.isQueued = false;
+    while (this.#summarizeFirst(time));
+  }
+
+  /** Returns false unless the first read set has arrived up to this time. */
+  #summarizeFirst(time: number): boolean {
+    const dropped = this.#reads.takeUpTo(time);
+    if (dropped === undefined) return false;
+    this.#readsSize -= dropped.size;
+    this.#summarizedUpTo = Math.max(this.#summarizedUpTo, dropped.stamp);
+    return true;
   }
 
   /** Whether a committed transaction with a stamp of at least `stamp` has read what `writes` overwrite. */
@@ -181,6 +210,7 @@ export class RowTracker {
       log.isQueued = false;
       if (log.size > 0) this.expireLater(log);
     }
+    while (this.#replaced.takeUpTo(oldest) !== undefined);
     const certified = this.#snapshots.oldestCertified?.timestamp ?? lastCommit;
     for (let old = this.#reads.takeUpTo(certified); old !== undefined; old = this.#reads.takeUpTo(certified))
       this.#readsSize -= old.size;

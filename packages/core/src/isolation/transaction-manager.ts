@@ -15,12 +15,12 @@ import { areReadsCurrent, dangerAsReader, dangerAsWriter, firstOutdatedRead } fr
 import { type ActiveTransaction, OpenTransactions, Snapshots } from "./open-transactions.ts";
 import { ParkingLot } from "./parking.ts";
 import { RangeTracker } from "./range-tracker.ts";
-import { RowTracker, type RowWrites } from "./row-tracker.ts";
+import { type ExpiringLog, RowTracker, type RowWrites } from "./row-tracker.ts";
 import { type CommitTimestamp, next, TIMESTAMP_MAX } from "./timestamp.ts";
 import { TrackedReads } from "./tracked-reads.ts";
 import { type CommitMark, Version, type VersionChain } from "./version-chain.ts";
 import type { VersionStore } from "./version-store.ts";
-import { type Resolver, type WriteEntry, WriteValidation } from "./write-set.ts";
+import { protectsKey, type Resolver, type WriteEntry, WriteValidation } from "./write-set.ts";
 
 export class TransactionManager<V, P> {
   readonly store: VersionStore<V>;
@@ -33,10 +33,17 @@ export class TransactionManager<V, P> {
   onPark: (() => void) | undefined = undefined;
   readonly #parking: ParkingLot<V>;
   readonly #validation: WriteValidation<V, P>;
+  readonly #logOf: ((value: V | undefined) => ExpiringLog | undefined) | undefined;
   /** The last result of `findTable`, for as long as it is the newest version. */
   #lastTable: Version<V> | undefined = undefined;
 
-  constructor(store: VersionStore<V>, resolve: Resolver<V, P>) {
+  /** @param logOf the undo log of a value that is a table */
+  constructor(
+    store: VersionStore<V>,
+    resolve: Resolver<V, P>,
+    logOf?: (value: V | undefined) => ExpiringLog | undefined,
+  ) {
+    this.#logOf = logOf;
     this.store = store;
     this.snapshots = new Snapshots<V>(store);
     this.transactions = new OpenTransactions<V>(this.snapshots);
@@ -200,8 +207,8 @@ export class TransactionManager<V, P> {
     for (let i = 0; i < writes.length; i++) {
       const entry = writes[i]!;
       if (entry.rows !== undefined) installRows(entry.replaced!, entry.rows, timestamp, earliestOut, tracker);
-      else if (entry.isDropped) this.#recordEnsure(entry, timestamp);
-      else this.#install(entry, { timestamp, earliestOut });
+      else if (!entry.isDropped) this.#install(entry, { timestamp, earliestOut });
+      if (entry.isDropped || entry.isEnsured) this.#recordEnsure(entry, timestamp);
     }
   }
 
@@ -246,6 +253,8 @@ export class TransactionManager<V, P> {
     if (old.timestamp >= mark.timestamp)
       throw new Error(`Invariant IS-1: versions of a key increase: ${entry.key}`);
     if (old === this.#lastTable) this.#lastTable = undefined;
+    const log = this.rows.isEmpty ? undefined : this.#logOf?.(old.value);
+    if (log !== undefined) this.rows.tableReplaced(log);
     const isAbsent = entry.result === undefined;
     const isInsert = old.value === undefined && !isAbsent;
     if (isInsert && this.snapshots.oldestCertified !== undefined) {
@@ -267,15 +276,9 @@ export class TransactionManager<V, P> {
     if (this.#parking.size > 0) this.#parking.wake(entry.key, old.chain);
   }
 
-  /**
-   * Protects a key that the transaction relies on, without a new version. This includes a value that is not a
-   * table, from which it deleted only absent rows: a concurrent write may have added them.
-   */
-  #recordEnsure({ key, operation, rows, isIgnored }: WriteEntry<V, P>, timestamp: CommitTimestamp): void {
-    const isProtected =
-      operation.kind === "ensure" || (operation.kind === "rows" && rows === undefined && !isIgnored);
-    if (!isProtected || this.snapshots.oldestCertified === undefined) return;
-    const chain = this.store.obtain(key);
+  #recordEnsure(entry: WriteEntry<V, P>, timestamp: CommitTimestamp): void {
+    if (!protectsKey(entry) || this.snapshots.oldestCertified === undefined) return;
+    const chain = this.store.obtain(entry.key);
     this.#validation.ensured(chain, timestamp, this.transactions.lastSequence);
     if (chain.newest.value === undefined) this.snapshots.retire(chain);
   }

@@ -42,7 +42,7 @@ export type WriteOperation<V> =
   | { readonly kind: "put"; readonly value: V }
   | { readonly kind: "delete" }
   /** Computes the value from the value committed at that moment, so it applies on top of any other write. */
-  | { readonly kind: "merge"; applyTo(outcome: WriteResult<V>): void }
+  | { readonly kind: "merge"; readonly replacesRows?: boolean; applyTo(outcome: WriteResult<V>): void }
   /** Protects the key: it conflicts as a write does, and changes nothing. */
   | { readonly kind: "ensure" }
   /** Like "merge", but each row conflicts separately, and not the key (RW-3, RW-4). */
@@ -74,6 +74,10 @@ export class WriteEntry<V, P> implements WriteResult<V> {
   declare isReadBack: boolean;
   /** Whether the transaction has dropped or changed the table's definition, so that a put replaces it. */
   declare ownsDefinition: boolean;
+  /** The committed value whose definition a put has taken over. Null if it has taken over none. */
+  declare inheritsFrom: V | undefined | null;
+  /** Whether the key is protected as a whole. A write of rows or a merge may accompany that. */
+  declare isEnsured: boolean;
   /** Set by validation: the old value, the new value, and the newest version of the key if it has a chain. */
   declare base: V | undefined;
   declare result: V | undefined;
@@ -99,6 +103,8 @@ export class WriteEntry<V, P> implements WriteResult<V> {
     this.baseline = undefined;
     this.isReadBack = false;
     this.ownsDefinition = false;
+    this.inheritsFrom = null;
+    this.isEnsured = operation.kind === "ensure";
     this.base = undefined;
     this.result = undefined;
     this.replaced = undefined;
@@ -300,7 +306,11 @@ export class WriteValidation<V, P> {
     const writtenAt = Math.max(replacedAt, newest?.rowCommits?.writtenAt ?? BEFORE_ANY);
     const { operation } = entry;
     if (writtenAt > transaction.snapshotAt) {
-      if (operation.kind === "rows") return resolveRows(transaction, entry, operation, replacedAt);
+      if (operation.kind === "rows") {
+        // Under `ensure` any change counts like a write of the whole table, with which all rows conflict.
+        const isWhole = entry.isEnsured && writtenAt > baselineOf(transaction, entry.key);
+        return resolveRows(transaction, entry, operation, isWhole ? Number.POSITIVE_INFINITY : replacedAt);
+      }
       if (writtenAt > (entry.baseline ?? baselineOf(transaction, entry.key)))
         return this.#resolveConflict(transaction, entry, newest);
     }
@@ -423,6 +433,22 @@ export function applyOperation<V, P>(entry: WriteEntry<V, P>, operation: WriteOp
     operation.applyTo(entry);
   } else if (operation.kind === "put") entry.result = operation.value;
   else if (operation.kind === "ensure") entry.isDropped = true;
+}
+
+/**
+ * Whether a validated write protects its key without a new version. This includes a write that has deleted
+ * only absent rows, and not by the key of a table: a concurrent write may have added them.
+ */
+export function protectsKey<V, P>({
+  operation,
+  rows,
+  isEnsured,
+  isDropped,
+  isIgnored,
+}: WriteEntry<V, P>): boolean {
+  if (rows !== undefined) return isEnsured;
+  if (!isDropped || isIgnored) return false;
+  return isEnsured || operation.kind !== "merge" || operation.replacesRows === true;
 }
 
 /** The last commit that has changed the value of a version. */

@@ -8,11 +8,12 @@ import type { Table } from "../engine/table.ts";
 import type { TableReads } from "../engine/table-reads.ts";
 import type { Value } from "../engine/value.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import { applyOperation, WriteEntry } from "../isolation/write-set.ts";
+import { applyOperation, protectsKey, WriteEntry } from "../isolation/write-set.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
 import { DEFAULT_POLICY } from "../transaction/options.ts";
 import { BufferedRows, type Manager, type TransactionState } from "../transaction/transaction-state.ts";
+import { ENSURE } from "../transaction/writes.ts";
 
 /** Beyond this many reads, an undo record costs less than comparing its row with them. */
 const COMPARED_READS_MAX = 64;
@@ -43,9 +44,11 @@ function effectOf(key: string, operation: Entry["operation"]): Entry {
 
 /** The effects of validated writes, with their results. A change of a table in place is its own effect. */
 export function effectsOf(entries: readonly Entry[]): readonly Entry[] {
-  if (entries.every(changesInPlace)) return entries;
+  if (entries.every(isOnlyRecord)) return entries;
   return entries.flatMap((entry) => {
-    if (changesInPlace(entry)) return [entry];
+    if (isOnlyRecord(entry)) return [entry];
+    if (entry.rows !== undefined)
+      return [entry, Object.assign(effectOf(entry.key, ENSURE), { isDropped: true })];
     const operation = resolvedOperation(entry);
     if (operation === undefined) return [];
     const { base, result, replaced, isDerived, isDropped } = entry;
@@ -112,14 +115,14 @@ function mayHaveRead(first: TableReads | undefined, table: Table, key: KeyValue)
   return false;
 }
 
-function changesInPlace({ rows }: Entry): boolean {
-  return rows !== undefined;
+function isOnlyRecord({ rows, isEnsured }: Entry): boolean {
+  return rows !== undefined && !isEnsured;
 }
 
 /** Undefined if the write has no effect. */
 function resolvedOperation(entry: Entry): Entry["operation"] | undefined {
-  const { key, result, isDerived, isDropped, isIgnored, resolution: operation = entry.operation } = entry;
-  if (isDropped) return isIgnored || operation.kind === "merge" ? undefined : { kind: "ensure" };
+  const { key, result, isDerived, isDropped, resolution: operation = entry.operation } = entry;
+  if (isDropped) return protectsKey(entry) ? ENSURE : undefined;
   if (!isDerived) return result === undefined ? { kind: "delete" } : { kind: "put", value: result };
   return operation instanceof BufferedRows ? new MergeOperation(key, operation) : operation;
 }

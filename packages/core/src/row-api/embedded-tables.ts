@@ -8,6 +8,7 @@ import { batchesOfContents, batchOfContents, definitionOf, type Value } from "..
 import { keyNameAfter } from "../row-codec/composite-key.ts";
 import {
   definingValue,
+  lookUp,
   noteDefinitionRead,
   readCommitted,
   readContents,
@@ -43,6 +44,7 @@ export function readHead(state: TransactionState, name: string): TableMetadata |
   const entry = state.entry(name);
   const steps = stepsOf(entry);
   const definition = definitionOf(value);
+  const committed = () => lookUp(state, name, () => readCommitted(state, name))?.value;
   // Added rows can create a value, or give it a working key.
   if (
     definition === undefined &&
@@ -54,13 +56,13 @@ export function readHead(state: TransactionState, name: string): TableMetadata |
     // The last buffer still grows, so each call would apply all its rows again. It can change only the key.
     const buffer = steps.step instanceof RowBuffer ? steps.step : undefined;
     const below = buffer === undefined ? steps : steps.previous!;
-    value = below.resultOver(startOf(entry) ?? readCommitted(state, name)?.value, state.snapshot);
+    value = below.resultOver(startOf(entry) ?? committed(), state.snapshot);
     const former = value instanceof Table ? value.keyColumn : undefined;
     const keyColumn = buffer === undefined ? former : keyNameAfter(former, buffer.keyColumn);
     const schema = (value ?? buffer)?.schema;
     return schema && { schema, definition, keyColumn };
   }
-  if (value === undefined && entry?.operation.kind !== "delete") readCommitted(state, name);
+  if (value === undefined && entry?.operation.kind !== "delete") committed();
   const schema = value?.schema ?? steps?.onlyRows?.schema;
   return schema && { schema, definition, keyColumn: workingKeyOf(state, name) };
 }

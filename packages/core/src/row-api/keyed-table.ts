@@ -206,7 +206,7 @@ export class KeyedTable<
     const binding = this.#bind(open);
     const cells = binding.cellsOfChanges(changes, key, this.#name);
     const wanted = binding.keyOf(key);
-    const found = open.find(wanted);
+    const found = open.find(wanted, true);
     if (found === undefined) return false;
     if (this.#declare(open)) return this.update(key, changes);
     if (open.table.hasUniqueCell(cells)) checkUnique(open, wanted, cells, found);

@@ -25,7 +25,7 @@ import { keyMismatch } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import { definingValue, readCommitted, tableReadsOf } from "../transaction/reads.ts";
+import { definingValue, lookUp, readCommitted, tableReadsOf } from "../transaction/reads.ts";
 import { BufferedRows, RowReadTimes, type TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 import type { TableAccess } from "./table-access.ts";
@@ -130,16 +130,17 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
   }
 
   private noteWholeRead(): void {
-    const { entry } = this;
+    const { entry, state } = this;
+    const { name } = this.table;
     const kind = entry?.operation.kind;
-    if (kind !== "put" && kind !== "delete") readCommitted(this.state, this.table.name);
+    if (kind !== "put" && kind !== "delete") lookUp(state, name, () => readCommitted(state, name));
     if (entry !== undefined && kind !== "ensure") entry.isReadBack = true;
   }
 
-  find(key: KeyValue): Found | undefined {
+  find(key: KeyValue, isLookup = false): Found | undefined {
     const own = this.buffer?.find(key);
-    if (own !== undefined) return this.readBack(key, own);
-    this.noteKey(key);
+    if (own !== undefined) return this.readBack(key, own, isLookup);
+    this.noteKey(key, isLookup);
     return this.table.rowAt(key, this.snapshot);
   }
 
@@ -148,14 +149,14 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return (own === undefined ? this.table.rowAt(key, this.snapshot) : own.cells) !== undefined;
   }
 
-  private readBack(key: KeyValue, own: PendingRow): Found | undefined {
+  private readBack(key: KeyValue, own: PendingRow, isLookup: boolean): Found | undefined {
     own.isReadBack = true;
     // A row that lacks cells takes them from the committed row.
-    if (this.version === undefined || own.cells?.includes(undefined) === true) this.noteKey(key);
+    if (this.version === undefined || own.cells?.includes(undefined) === true) this.noteKey(key, isLookup);
     return own.cells && completeRow(this, own);
   }
 
-  select(index: number, query: IndexQuery): readonly Found[] {
+  select(index: number, query: IndexQuery, isLookup = false): readonly Found[] {
     const { table } = this;
     const reads = this.noteRead();
     const key = table.indexes[index]!.exactKeyOf(query);
@@ -164,11 +165,11 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
     const isCut = key === null && found.length === query.limit;
     reads.addRange(isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query);
-    if (this.buffer !== undefined || this.state.active.isReadCommitted) this.noteFound(found);
+    if (this.buffer !== undefined || this.state.active.isReadCommitted) this.noteFound(found, isLookup);
     return found;
   }
 
-  private noteFound(found: readonly Found[]): void {
+  private noteFound(found: readonly Found[], isLookup: boolean): void {
     const { table, buffer } = this;
     const { isReadCommitted } = this.state.active;
     for (let i = 0; i < found.length; i++) {
@@ -176,7 +177,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
       const own = key === null ? undefined : buffer?.find(key);
       if (own !== undefined) own.isReadBack = true;
       // A later write of the row is based on this read (RW-11).
-      else if (isReadCommitted && key !== null) this.noteKey(key);
+      else if (isReadCommitted && key !== null) this.noteKey(key, isLookup);
     }
   }
 
@@ -289,7 +290,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return steps;
   }
 
-  /** The whole key takes the policy of the last write. */
+  /** One policy applies to the whole key, which `continueWrite` chooses. */
   private writeWhole(policy: ConflictPolicy, isReadCommitted: boolean): void {
     const entry = this.entry!;
     const { operation } = entry;
@@ -306,14 +307,14 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (this.version === undefined) this.reads = null;
   }
 
-  private noteKey(key: KeyValue): void {
+  private noteKey(key: KeyValue, isLookup: boolean): void {
     const { active } = this.state;
     if (this.deferredKey === key) return;
     const isFirst = active.deferredRead === undefined && active.recordedRowReads === undefined;
     if (isFirst && this.version !== undefined && active.isTracked && !active.isReadCommitted) {
       this.deferredKey = key;
       active.deferredRead = this;
-    } else this.recordKey(key);
+    } else this.recordKey(key, isLookup);
   }
 
   toRowReads(): TableReads {
@@ -323,11 +324,19 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return reads;
   }
 
-  private recordKey(key: KeyValue): void {
+  private recordKey(key: KeyValue, isLookup: boolean): void {
     const reads = this.noteRead();
     if (reads === undefined) return;
     reads.addKey(key);
-    if (this.state.active.isReadCommitted) this.readTimes().byKey.set(key, this.snapshot);
+    if (this.state.active.isReadCommitted) this.noteReadTime(key, isLookup);
+  }
+
+  private noteReadTime(key: KeyValue, isLookup: boolean): void {
+    const { byKey } = this.readTimes();
+    const earlier = isLookup
+      ? (byKey.get(key) ?? baselineOf(this.state.active, this.table.name))
+      : ANY_COMMIT;
+    byKey.set(key, Math.min(earlier, this.snapshot));
   }
 
   private readTimes(): RowReadTimes {

@@ -28,11 +28,12 @@ export interface TableAccess {
   readonly writesWholeRows: boolean;
   /** Records a read of the definition, which each other read includes. */
   noteRead(): unknown;
-  find(key: KeyValue): Found | undefined;
+  /** @param isLookup whether the program does not get the row, so that the baseline stays (RW-11) */
+  find(key: KeyValue, isLookup?: boolean): Found | undefined;
   /** True if the row exists, or if only the commit can tell. This is no read. */
   mayHave(key: KeyValue): boolean;
   /** @param index the number of the query's index */
-  select(index: number, query: IndexQuery): readonly Found[];
+  select(index: number, query: IndexQuery, isLookup?: boolean): readonly Found[];
   count(index: number, range: IndexRange): number;
   /** The id that `PendingRow.seenRowId` may have for a row that was found. */
   rowIdOf(found: Found | undefined): number;

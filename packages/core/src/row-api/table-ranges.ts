@@ -87,7 +87,7 @@ export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, foun
     const others = found === undefined || layout.width === 1 ? cells : cellsOf(table, found);
     const values = layout.entryOf(cells, others, layout.width);
     if (layout.width === 1 ? values[0] === null : values.includes(null)) continue;
-    const holder = open.select(number, firstWith(layout.definition.name, values))[0];
+    const holder = open.select(number, firstWith(layout.definition.name, values), true)[0];
     if (holder !== undefined && !isSameKey(keyOf(table, holder), key))
       throw table.violation(index, cells, others);
   }

@@ -34,7 +34,9 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
   checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
   const { storage, onLoadProgress: onProgress } = options;
   const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
-  const manager: Manager = new TransactionManager(store, resolveConflict);
+  const manager: Manager = new TransactionManager(store, resolveConflict, (value) =>
+    value instanceof Table ? value.log : undefined,
+  );
   let hasDefinitions = false;
   const visit = (entry: StoredEntry) => {
     const value = loadedValue(entry);

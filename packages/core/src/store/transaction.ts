@@ -34,9 +34,10 @@ import type { Entry } from "../transaction/conflict-policy.ts";
 import { mergePolicy, upsertPolicy } from "../transaction/options.ts";
 import {
   definingValue,
+  exists,
+  lookUp,
   readCommitted,
   readContents,
-  readVersion,
   timestampOf,
 } from "../transaction/reads.ts";
 import { scan } from "../transaction/scan.ts";
@@ -127,10 +128,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * ```
    */
   has(key: string): boolean {
-    const state = this.#state;
-    state.checkUsable(this.#scope);
-    if (state.entry(key) !== undefined) return readContents(state, this.#scope, key) !== undefined;
-    return readVersion(state, key)?.value !== undefined;
+    this.#state.checkUsable(this.#scope);
+    return exists(this.#state, this.#scope, key);
   }
 
   /**
@@ -325,7 +324,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     state.checkUsable(this.#scope);
     const head = readHead(state, key);
     if (head?.keyColumn === undefined)
-      return head && describeTable(head, readContents(state, this.#scope, key)!.numRows);
+      return (
+        head && describeTable(head, lookUp(state, key, () => readContents(state, this.#scope, key))!.numRows)
+      );
     const open = OpenTable.of(state, key, head.keyColumn, head.schema);
     return describeTable(head, open.count(0, { index: "", low: FIRST, high: LAST }));
   }

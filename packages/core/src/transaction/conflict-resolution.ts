@@ -9,10 +9,12 @@ import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { checkUniqueKeys } from "../engine/batch-rows.ts";
+import { isSameCell } from "../engine/cells/cell.ts";
 import { replaceRows } from "../engine/draft.ts";
 import { isTableBy, Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import { batchOfValue, definitionOf, NEWEST, type Value } from "../engine/value.ts";
+import { writeConflict } from "../isolation/commit-conflict.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Resolution, WriteOperation } from "../isolation/write-set.ts";
@@ -51,11 +53,19 @@ export function resolveConflict(
 export function keepDefinitions(entries: readonly Entry[]): void {
   for (let i = 0; i < entries.length; i++) {
     const entry = entries[i]!;
-    const { key, base, result, isDerived, isDropped, ownsDefinition } = entry;
+    const { key, base, result, isDerived, isDropped, ownsDefinition, inheritsFrom } = entry;
+    // The value would replace columns or indexes that the transaction has not seen.
+    if (ownsDefinition && !isDropped && inheritsFrom !== null && !isDefinedAlike(inheritsFrom, base))
+      throw writeConflict(key);
     if (isDropped || isDerived || ownsDefinition || result === undefined) continue;
     if (definitionOf(base) !== undefined) entry.result = replaceRows(base, result, key);
     else if (definitionOf(result) !== undefined) entry.result = batchOfValue(result, NEWEST);
   }
+}
+
+function isDefinedAlike(a: Value | undefined, b: Value | undefined): boolean {
+  const definition = definitionOf(a);
+  return definition === definitionOf(b) && (definition === undefined || sameSchema(a!.schema, b!.schema));
 }
 
 /**
@@ -80,7 +90,7 @@ function isSameRow(key: KeyValue, seen: Table, snapshot: number, committed: Tabl
   const cells = cellsOf(committed, after);
   return (
     sameSchema(seen.schema, committed.schema) &&
-    cellsOf(seen, before).every((cell, i) => Object.is(cell, cells[i]))
+    cellsOf(seen, before).every((cell, i) => isSameCell(cell, cells[i]!))
   );
 }
 

@@ -16,6 +16,7 @@ import { isOwnStep } from "../table/conform.ts";
 import type { TableChange } from "../table/table-change.ts";
 import { Rows } from "../values/rows.ts";
 import { appendRows, type StoredValue, toBatch } from "../values/stored-value.ts";
+import type { ConflictPolicy } from "./conflict-policy.ts";
 
 export interface AddedRows {
   /** Only upserts that were combined are a table. */
@@ -31,6 +32,8 @@ export type MergeStep = AddedRows | RowBuffer | { readonly change: TableChange }
 export function isAddition(step: MergeStep | undefined): step is AddedRows {
   return step !== undefined && !(step instanceof RowBuffer) && "rows" in step;
 }
+
+type Resolving = Pick<ConflictPolicy, "onConflict">;
 
 /** The value after a step, and what it was computed from. */
 interface Result {
@@ -64,6 +67,8 @@ export class MergeOperation {
   prebuilt: PrebuiltIndexes | undefined = undefined;
   /** Whether all steps change the definition. */
   readonly isDefinitionOnly: boolean;
+  /** Whether a step may replace or delete committed rows. */
+  readonly replacesRows: boolean;
   readonly #key: string;
   /** The steps up to the last change of the definition. */
   readonly #lastDefinition: MergeOperation | undefined;
@@ -75,6 +80,8 @@ export class MergeOperation {
     this.step = step;
     this.previous = previous;
     this.isDefinitionOnly = "change" in step && (previous?.isDefinitionOnly ?? true);
+    this.replacesRows =
+      previous?.replacesRows === true || ("keyColumn" in step && step.keyColumn !== undefined);
     this.#lastDefinition =
       "change" in step ? this : previous === undefined ? undefined : previous.#lastDefinition;
     this.#hadInserts = previous?.hasInserts === true;
@@ -124,6 +131,17 @@ export class MergeOperation {
   /** Whether a step has an `insert`, to which no resolution applies. */
   get hasInserts(): boolean {
     return this.#hadInserts || (this.step instanceof RowBuffer && this.step.inserts > 0);
+  }
+
+  /**
+   * Whether no conflict may be resolved, given that steps were written under these two policies. One
+   * resolution applies to all steps, and would drop or overwrite rows against the policy of their own write.
+   */
+  mixesPolicies({ onConflict: earlier }: Resolving, { onConflict: later }: Resolving): boolean {
+    if (!this.replacesRows || earlier === later) return false;
+    // `replace` and `append` both keep the steps. Functions cannot be compared, so the last policy applies.
+    const areNamed = typeof earlier !== "function" && typeof later !== "function";
+    return earlier === "fail" || (areNamed && (earlier === "ignore" || later === "ignore"));
   }
 
   /** Whether the transaction has used the result. */

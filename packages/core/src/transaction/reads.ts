@@ -8,6 +8,7 @@ import { TableReads } from "../engine/table-reads.ts";
 import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
+import { ANY_COMMIT, baselineOf } from "../isolation/write-set.ts";
 import { checkKey } from "../key.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
@@ -33,13 +34,44 @@ export function readCommitted(state: TransactionState, key: string): Version<Val
 }
 
 /** Like `readCommitted`, but changes of a table's rows do not overwrite this read. */
-export function readVersion(state: TransactionState, key: string): Version<Value> | undefined {
+function readVersion(state: TransactionState, key: string): Version<Value> | undefined {
   const { manager } = state.host;
   const newest = manager.store.find(key);
   if (newest !== undefined) return manager.reads.read(state.active, newest);
   checkKey(key);
   manager.reads.readAbsent(state.active, key);
   return undefined;
+}
+
+/**
+ * Under read committed, the commit that a write of the whole key is based on: the last one at its last read,
+ * or else at the first read of its rows. `ANY_COMMIT` if nothing of it was read.
+ */
+export function lastReadOf({ active, rowReadTimes }: TransactionState, key: string): CommitTimestamp {
+  const whole = baselineOf(active, key);
+  return whole === ANY_COMMIT ? ((rowReadTimes?.get(key)?.first ?? whole) as CommitTimestamp) : whole;
+}
+
+/**
+ * Runs a read of a key that does not return its value to the program. A later write is therefore still based
+ * on an earlier read, if there is one (RW-11).
+ */
+export function lookUp<T>(state: TransactionState, key: string, read: () => T): T {
+  const earlier = state.active.isReadCommitted ? lastReadOf(state, key) : ANY_COMMIT;
+  try {
+    return read();
+  } finally {
+    const times = state.active.reads?.lastReadAt;
+    if (earlier !== ANY_COMMIT && times?.has(key)) times.set(key, earlier);
+  }
+}
+
+/** Whether a key exists. Changes of rows cannot remove a table, so they are not read. */
+export function exists(state: TransactionState, scope: number, key: string): boolean {
+  const kind = state.entry(key)?.operation.kind;
+  const isCommitted = kind === undefined || (kind === "rows" && state.visible(key)?.value !== undefined);
+  const read = () => (isCommitted ? readVersion(state, key)?.value : readContents(state, scope, key));
+  return lookUp(state, key, read) !== undefined;
 }
 
 /** @param version points to a table */

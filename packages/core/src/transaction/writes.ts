@@ -5,7 +5,6 @@ import type { Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import {
   ANY_COMMIT,
-  baselineOf,
   type Expectation,
   versionMismatch,
   WriteEntry,
@@ -14,11 +13,11 @@ import {
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
-import { definingValue, readCommitted, timestampOf } from "./reads.ts";
+import { definingValue, lastReadOf, lookUp, readCommitted, timestampOf } from "./reads.ts";
 import type { WriteOptions } from "./transaction-context.ts";
 import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
-const ENSURE = { kind: "ensure" } as const;
+export const ENSURE = { kind: "ensure" } as const;
 const DELETE = { kind: "delete" } as const;
 
 /** Replaces the value of a key, or deletes it. A declared table keeps its definition (TB-2). */
@@ -47,11 +46,24 @@ export function put(
   setEntry(state, entry, former);
 }
 
-/** Protects a key from changes by other transactions. A key that this one writes is protected already. */
+/** Protects a key from changes by other transactions. A key that this one replaces is protected already. */
 export function ensure(state: TransactionState, key: string): void {
-  if (state.entry(key) !== undefined) return;
-  readCommitted(state, key);
-  state.writes.set(new WriteEntry<Value, ConflictPolicy>(key, ENSURE, undefined, state.policy));
+  const { writes } = state;
+  const former = state.entry(key);
+  if (former !== undefined && (former.isEnsured || replacesValue(former))) return;
+  // Rows have their own baselines under read committed, and the read gives one to the whole table.
+  if (former === undefined || (former.operation.kind === "rows" && state.active.isReadCommitted))
+    lookUp(state, key, () => readCommitted(state, key));
+  if (former === undefined)
+    writes.set(new WriteEntry<Value, ConflictPolicy>(key, ENSURE, undefined, state.policy));
+  else {
+    former.isEnsured = true;
+    if (writes.savepoints > 0) writes.onRollback(() => (former.isEnsured = false));
+  }
+}
+
+function replacesValue({ operation: { kind } }: Entry): boolean {
+  return kind === "put" || kind === "delete";
 }
 
 /** The steps that the transaction has added to a key. */
@@ -84,7 +96,9 @@ export function continueWrite(
   const former = state.entry(key);
   // In a write of the whole key, one resolution applies to all rows, and none may apply to an `insert`.
   const isStrict =
-    operation instanceof MergeOperation && operation.hasInserts && policy.onConflict !== "fail";
+    operation instanceof MergeOperation &&
+    policy.onConflict !== "fail" &&
+    (operation.hasInserts || policiesOf(former).some((each) => operation.mixesPolicies(each, policy)));
   const entry: Entry = new WriteEntry(
     key,
     operation,
@@ -97,9 +111,21 @@ export function continueWrite(
   return entry;
 }
 
+/** The policies under which a write adds or changes rows of the committed value. */
+function policiesOf(entry: Entry | undefined): readonly Pick<ConflictPolicy, "onConflict">[] {
+  const operation = entry?.operation;
+  if (operation instanceof BufferedRows) return operation.rows;
+  return operation instanceof MergeOperation && !operation.isDefinitionOnly ? [entry!.policy] : [];
+}
+
 function setEntry(state: TransactionState, entry: Entry, former: Entry | undefined): void {
   if (former?.isReadBack === true) entry.isReadBack = true;
   if (former?.ownsDefinition === true || entry.operation.kind === "delete") entry.ownsDefinition = true;
+  if (former?.isEnsured === true) entry.isEnsured = !replacesValue(entry);
+  if (entry.operation.kind === "put") {
+    if (former !== undefined && replacesValue(former)) entry.inheritsFrom = former.inheritsFrom;
+    else entry.inheritsFrom = state.host.hasDefinitions ? state.visible(entry.key)?.value : undefined;
+  }
   if (entry.operation.kind !== "rows") state.hasWholeWrites = true;
   state.writes.set(entry);
 }
@@ -117,8 +143,7 @@ function wholeBaseline(
   if (!state.active.isReadCommitted) return undefined;
   const { baseline = ANY_COMMIT, operation } = former ?? {};
   if (baseline !== ANY_COMMIT) return baseline;
-  let read: number = baselineOf(state.active, key);
-  if (read === ANY_COMMIT) read = state.rowReadTimes?.get(key)?.first ?? ANY_COMMIT;
+  let read: number = lastReadOf(state, key);
   const rows = operation instanceof BufferedRows ? operation.rows : [];
   for (const { baselines } of rows) read = Math.min(read, baselines!.row);
   return read as CommitTimestamp;

@@ -157,7 +157,10 @@ export class ModelTransaction {
 
   ensure(key: string): void {
     if (this.#entries.has(key)) return;
+    // It returns nothing, so an earlier read stays the baseline (RW-11).
+    const earlier = this.#lastReadAt.get(key);
     this.#readCommitted(key);
+    if (earlier !== undefined) this.#lastReadAt.set(key, earlier);
     const apply = (base: Rows) => base;
     this.#set(key, { kind: "ensure", apply, expected: undefined, baseline: undefined, isReadBack: false });
   }

@@ -21,6 +21,15 @@ export function isIntended({ shape, steps, difference }: Run): boolean {
   const transaction = steps.findLast((each) => /^T\d commit/.test(each))?.slice(0, 2) ?? "";
   const own = steps.slice(steps.findLastIndex((each) => each.startsWith(`${transaction} begin`)));
   const uses = (word: string) => own.some((each) => each.startsWith(transaction) && each.includes(word));
+  // The previous engine based a write on a lookup that returned no row, and could lose an update (RW-11).
+  // Of a value that is no table by their key, reads of some rows are such lookups too.
+  const lookups = [
+    "update",
+    "has",
+    ...(shape.hasWholeWrites ? ["get", "insert", "page", "count", "deleteRange"] : []),
+  ];
+  const hasLookup = lookups.some((name) => uses(` ${name} `)) && uses("read-committed");
+  if (hasLookup && previous === "[]" && (current === "KHONSU_WRITE_CONFLICT" || uses("ignore"))) return true;
   // Reading an own row that lacks columns reads the committed row too.
   if (
     current === "KHONSU_SERIALIZATION_FAILURE" &&

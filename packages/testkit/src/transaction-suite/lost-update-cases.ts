@@ -11,7 +11,16 @@ type Step<T> = (tx: TransactionContext, n: number) => T | Promise<T>;
 const upsertBatch = (tx: TransactionContext, n: number) =>
   tx.upsert("accounts", Account.toBatch([account(1, n)]));
 const upsertRow = (tx: TransactionContext, n: number) => accountsOf(tx).upsert(account(1, n));
+const update = (tx: TransactionContext, n: number) => accountsOf(tx).update(1, { n, note: "first" });
 const append = (tx: TransactionContext) => tx.append("accounts", Account.toBatch([account(9)]));
+
+/** A read that does not return the row, and then a write of it. */
+const writeAfter =
+  (read: (tx: TransactionContext) => unknown): Step<void> =>
+  async (tx, n) => {
+    await read(tx);
+    await upsertRow(tx, n);
+  };
 
 const READS: Readonly<Record<string, Step<number>>> = {
   get: async (tx) => (await accountsOf(tx).get(1))!.n,
@@ -20,7 +29,14 @@ const READS: Readonly<Record<string, Step<number>>> = {
 
 const WRITES: Readonly<Record<string, Step<unknown>>> = {
   "table.upsert": upsertRow,
+  "table.update": update,
   "tx.upsert": upsertBatch,
+  "append, table.update": (tx, n) => Promise.all([append(tx), update(tx, n)]),
+  "has, table.upsert": writeAfter((tx) => tx.has("accounts")),
+  "ensure, table.upsert": writeAfter((tx) => tx.ensure("accounts")),
+  "describeTable, table.upsert": writeAfter((tx) => tx.describeTable("accounts")),
+  "count, table.upsert": writeAfter((tx) => accountsOf(tx).count()),
+  "get of another row, table.upsert": writeAfter((tx) => accountsOf(tx).get(2)),
   write: (tx, n) => tx.write("accounts", Account.toBatch([account(1, n), account(2)])),
   "append, table.upsert": (tx, n) => [append(tx), upsertRow(tx, n)],
   "append, tx.upsert": (tx, n) => [append(tx), upsertBatch(tx, n)],
@@ -31,22 +47,33 @@ const WRITES: Readonly<Record<string, Step<unknown>>> = {
     Promise.all([upsertRow(tx, n), accountsOf(tx).delete(2), append(tx)]),
 };
 
+/** What becomes of the table before the test, and how the other transaction changes the row. */
+const TABLES: Readonly<Record<string, readonly [Step<unknown>, Step<unknown>]>> = {
+  "written by key": [() => {}, update],
+  "written whole": [WRITES.write!, update],
+  "written whole twice": [WRITES.write!, WRITES.write!],
+  "with a unique index": [
+    (tx) => tx.defineTable("accounts", { key: "id", indexes: { byNote: { on: ["note"], unique: true } } }),
+    update,
+  ],
+};
+
 function lostUpdateCase(read: Step<number>): Cases[string] {
   return async (stores) => {
     for (const [name, write] of Object.entries(WRITES)) {
-      for (const isWrittenWhole of [false, true]) {
+      for (const [table, [prepare, change]] of Object.entries(TABLES)) {
         await openAccounts(stores);
-        if (isWrittenWhole) await run(stores, (tx) => WRITES.write!(tx, 0));
+        await run(stores, (tx) => prepare(tx, 0));
         let n = 0;
         await interleave(stores, {
           before: async (tx) => {
             n = await read(tx, 0);
           },
-          other: async (tx) => void (await accountsOf(tx).update(1, { n: 1 })),
+          other: async (tx) => void (await change(tx, 1)),
           after: async (tx) => void (await write(tx, n + 1)),
           options: { isolation: "read-committed" },
         });
-        assert.equal((await allAccounts(stores))[0]!.n, 2, `${name}, written whole: ${isWrittenWhole}`);
+        assert.equal((await allAccounts(stores))[0]!.n, 2, `${name}, ${table}`);
       }
     }
   };
@@ -55,6 +82,19 @@ function lostUpdateCase(read: Step<number>): Cases[string] {
 export const LOST_UPDATE_CASES: Cases = {
   "read committed loses no update after a read of the row": lostUpdateCase(READS.get!),
   "read committed loses no update after a read of the table": lostUpdateCase(READS.read!),
+
+  "under read committed, an update follows the last read of its row, or needs none": async (stores) => {
+    for (const read of [READS.get!, READS.read!, () => 0]) {
+      await openAccounts(stores);
+      const attempts = await interleave(stores, {
+        before: async (tx) => void (await read(tx, 0)),
+        other: async (tx) => void (await update(tx, 1)),
+        after: async (tx) => void (await update(tx, await read(tx, 0))),
+        options: { isolation: "read-committed" },
+      });
+      assert.equal(attempts, 1);
+    }
+  },
 
   "under read committed, tx.upsert does not conflict with a change of another row": async (stores) => {
     await openAccounts(stores);

@@ -12,6 +12,7 @@ import { interleave } from "./interleave.ts";
 import { LOST_UPDATE_CASES } from "./lost-update-cases.ts";
 import { MANUAL_CASES } from "./manual-cases.ts";
 import { MISUSE_CASES } from "./misuse-cases.ts";
+import { MIXED_WRITE_CASES } from "./mixed-write-cases.ts";
 import { ORDER_CASES } from "./order-cases.ts";
 import { READ_COMMITTED_CASES } from "./read-committed-cases.ts";
 import { ROW_CASES } from "./row-cases.ts";
@@ -43,6 +44,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...ROW_VALUE_CASES,
     ...ORDER_CASES,
     ...LOST_UPDATE_CASES,
+    ...MIXED_WRITE_CASES,
     ...DEFINITION_CASES,
     ...REDEFINITION_CASES,
     ...CONSTRAINT_CASES,

@@ -14,6 +14,7 @@ import { ownValue } from "./own-tables.ts";
  * The row as of this call, whatever the transaction writes while it is fetched. Undefined: there is no table.
  *
  * @param schema the columns that the caller needs
+ * @param isLookup as for `TableAccess.find`
  */
 export function findRow(
   state: ClusterState,
@@ -21,6 +22,7 @@ export function findRow(
   keyColumn: string,
   schema: Schema,
   key: KeyValue,
+  isLookup = false,
 ): MaybePromise<FoundRow | undefined> {
   const written = state.writes.get(name);
   const buffer = lastRowsOf(written?.intent, keyColumn);
@@ -35,7 +37,7 @@ export function findRow(
   )
     return { schema, cells: own.cells as CellRow | undefined };
   const below = hasOnlyRows
-    ? committedRow(state, name, keyColumn, key)
+    ? committedRow(state, name, keyColumn, key, isLookup)
     : andThen(valueBelow(state, name, keyColumn), (value) => rowIn(value, name, keyColumn, key));
   if (own === undefined) return below;
   return andThen(below, (found) => {
@@ -57,10 +59,11 @@ function committedRow(
   name: string,
   keyColumn: string,
   key: KeyValue,
+  isLookup: boolean,
 ): MaybePromise<FoundRow | undefined> {
-  return andThen(state.committedRow(name, keyColumn, key), (seen) =>
+  return andThen(state.committedRow(name, keyColumn, key, isLookup), (seen) =>
     seen === undefined
-      ? state.committed(name).then(({ value }) => rowIn(value, name, keyColumn, key))
+      ? state.committed(name, true).then(({ value }) => rowIn(value, name, keyColumn, key))
       : seen.found,
   );
 }
@@ -86,7 +89,7 @@ export function valueBelow(
   const hasRows = lastRowsOf(intent, keyColumn) !== undefined;
   if (intent !== undefined && intent.kind !== "ensure") written!.isReadBack = true;
   if (intent?.kind === "delete") return undefined;
-  if (intent?.kind !== "put") return state.applied(hasRows ? mergeOf(intent)!.previous : intent, name);
+  if (intent?.kind !== "put") return state.applied(hasRows ? mergeOf(intent)!.previous : intent, name, true);
   const value = ownValue(state, name, intent.value);
   return hasRows ? value : applyIntent({ ...intent, value }, undefined);
 }

@@ -98,10 +98,10 @@ export class ShardTable implements TableAccess {
   }
 
   /** An operation looks up one key only, so later attempts find its result under a fixed name. */
-  find(key: KeyValue): CellRow | undefined {
+  find(key: KeyValue, isLookup = false): CellRow | undefined {
     const { keyColumn, schema } = this.table;
     const found = this.#operation.awaited("row", () =>
-      findRow(this.#state, this.#name, keyColumn, schema, key),
+      findRow(this.#state, this.#name, keyColumn, schema, key, isLookup),
     );
     if (found !== undefined) this.#expect(found.schema);
     // A local replica answers within this attempt, whose table lacks the constraints that came with the row.
@@ -118,9 +118,9 @@ export class ShardTable implements TableAccess {
     return tableBy(intent.value, this.table.keyColumn, this.#name).cellsAt(key, this.#name) !== undefined;
   }
 
-  select(index: number, query: IndexQuery): readonly CellRow[] {
+  select(index: number, query: IndexQuery, isLookup = false): readonly CellRow[] {
     const buffer = this.#fittingBuffer();
-    const found = this.#selectAtShard(index, query, buffer);
+    const found = this.#selectAtShard(index, query, buffer, isLookup);
     if (found !== undefined) return found;
     const whole = this.#wholeTable();
     if (Math.min(query.limit, whole.numRows) > UNCOUNTED_ROWS_MAX) {
@@ -144,7 +144,9 @@ export class ShardTable implements TableAccess {
         return found.count;
       }
     }
-    return this.#selectAtShard(index, query, buffer)?.length ?? this.#wholeTable().count(range, name, buffer);
+    return (
+      this.#selectAtShard(index, query, buffer, true)?.length ?? this.#wholeTable().count(range, name, buffer)
+    );
   }
 
   write(row: PendingRow, policy: ConflictPolicy): void {
@@ -186,6 +188,7 @@ export class ShardTable implements TableAccess {
     index: number,
     query: IndexQuery,
     buffer: ClientRows | undefined,
+    isLookup: boolean,
   ): readonly CellRow[] | undefined {
     const [state, name, { table }] = [this.#state, this.#name, this];
     const { definition, keyColumn, primary } = table;
@@ -215,7 +218,7 @@ export class ShardTable implements TableAccess {
       if (own !== undefined) own.isReadBack = true;
       // A later write of the row is based on this read (RW-11).
       else if (state.isolation === "read-committed")
-        state.reads.rows.add(name, keyColumn, key, { version, found: undefined });
+        state.noteRow(name, keyColumn, key, { version, found: undefined }, isLookup);
     }
     return found;
   }

@@ -39,7 +39,7 @@ interface ReadingState {
   readonly isolation: IsolationLevel;
   readonly reads: ReadLog;
   readonly host: { readonly runtime: OwnerQuery[1]; readonly shards: OwnerQuery[0] };
-  committed(key: string): Promise<SeenKey>;
+  committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
   fetchNewestRows(read: RowsRead): Promise<FoundRows>;
@@ -60,6 +60,9 @@ export class TableReads {
 
   readonly #rowCounts = new Map<string, number>();
 
+  /** Under read committed, the version of each table whose head was seen first. */
+  #headVersions: Map<string, VersionIdentity> | undefined = undefined;
+
   constructor(state: ReadingState) {
     this.#state = state;
   }
@@ -67,6 +70,10 @@ export class TableReads {
   /** The head if an earlier read has shown it. */
   known(key: string): TableMetadata | undefined {
     return this.#heads.get(key);
+  }
+
+  headVersion(key: string): VersionIdentity | undefined {
+    return this.#headVersions?.get(key);
   }
 
   /** Whether a read has shown the head, or that the table is absent. */
@@ -112,7 +119,7 @@ export class TableReads {
       : undefined;
     this.#rowCounts.set(key, found?.count ?? 0);
     if (found?.found !== undefined) return this.note(found, decodeRows(found.found).schema);
-    const { value } = await this.#state.committed(key);
+    const { value } = await this.#state.committed(key, true);
     const head = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
     this.#heads.set(key, head);
     return head;
@@ -123,6 +130,8 @@ export class TableReads {
     const { key, definition } = found;
     const known = this.#heads.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
+    if (known === undefined && this.#state.isolation === "read-committed")
+      this.#headVersions = (this.#headVersions ?? new Map()).set(key, found.version);
     const isSame =
       known?.definition !== undefined &&
       encodeDefinition(known.definition) === definition &&
@@ -145,7 +154,7 @@ export class TableReads {
         namesOf(head) !== namesOf(value);
       if (!isChanged || attempt === ATTEMPTS_MAX) break;
       this.#heads.delete(key);
-      ({ value } = await this.#state.committed(key));
+      ({ value } = await this.#state.committed(key, true));
     }
     const { definition, keyColumn } = this.#heads.get(key) ?? {};
     if (value === undefined || (definition ?? keyColumn) === undefined) return value;

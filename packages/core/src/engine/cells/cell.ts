@@ -135,6 +135,12 @@ function sizeOfItems(cell: Uint8Array | readonly Cell[]): number {
   return size;
 }
 
+/** Whether two cells of one column have the same bits. */
+export function isSameCell(a: Cell, b: Cell): boolean {
+  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return Object.is(a, b);
+  return a.length === b.length && a.every((item, i) => isSameCell(item, b[i]!));
+}
+
 /** `cells`, with those that it lacks taken from `others`. */
 export function withMissingCells(cells: Cells, others: Cells): Cells {
   return cells.map((cell, i) => (cell === undefined ? others[i] : cell));
