@@ -93,3 +93,11 @@ test("an empty shard and its thresholds are restored", () => {
   expect([restored.clock, restored.versions.gcThreshold, restored.idFloor]).toEqual([9, 5, 7]);
   expect(new ShardStateMachine(3, decodeCheckpoint(bytesOf(new ShardStateMachine(3)))).idFloor).toBe(-1);
 });
+
+test("a checkpoint that is closed before its first chunk does not stop the purge", () => {
+  const machine = sample();
+  encodeCheckpoint(machine.capture(), 256).return(undefined);
+  machine.apply({ kind: "floors", gcFloor: machine.clock, idFloor: 0 });
+  machine.versions.purge(Number.POSITIVE_INFINITY);
+  expect(machine.versions.isPurged).toBe(true);
+});

@@ -35,7 +35,17 @@ export function encodeCheckpoint(
   checkpoint: ShardCapture,
   chunkBytesMax: number,
 ): Generator<Uint8Array, undefined> {
-  return toFrames(records(checkpoint), chunkBytesMax);
+  const frames = (function* (): Generator<Uint8Array, undefined> {
+    try {
+      yield new Uint8Array(0);
+      yield* toFrames(records(checkpoint), chunkBytesMax);
+    } finally {
+      checkpoint.entries[Symbol.iterator]().return?.();
+    }
+  })();
+  // A generator that is closed before its first step does not run its `finally`.
+  frames.next();
+  return frames;
 }
 
 /** The encoded record of a transaction's status. Equal statuses give equal bytes. */
@@ -58,14 +68,6 @@ export function decodeCheckpoint(chunks: Iterable<Uint8Array>): ShardCheckpoint 
 
 /** The records in pieces. Each piece overwrites the previous one. */
 function* records(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
-  try {
-    yield* unclosedRecords(checkpoint);
-  } finally {
-    checkpoint.entries[Symbol.iterator]().return?.();
-  }
-}
-
-function* unclosedRecords(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
   const {
     shard,
     clock,
