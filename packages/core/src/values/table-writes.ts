@@ -5,6 +5,7 @@
 
 import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { withUsedValues } from "../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../arrow/dictionaries/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
@@ -105,7 +106,9 @@ export function conformRows(
   keyColumnIndex(rows.schema, keyColumn, key);
   const replaced = (): Replaced => {
     const keys = keysIn(rows, keyColumn, key).map((each, row) => (isNew(row) ? null : each));
-    return tableOver(base, column).lookUp(keys, key);
+    const found = tableOver(base, column).lookUp(keys, key);
+    // The other values of an ordered dictionary may be those of commits that come after these rows (TX-39).
+    return { ...found, rows: withUsedValues(found.rows, { keepsOrdered: false }) };
   };
   return conformBatch(base.schema, rows, key, { isPartial, replaced });
 }

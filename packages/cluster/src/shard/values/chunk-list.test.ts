@@ -21,6 +21,11 @@ import { ShardStateMachine } from "../state-machine.ts";
 import { HELD_ROWS_VERSION, NULLABILITY_VERSION } from "../transaction.ts";
 import { ShardValue } from "./shard-value.ts";
 
+const DECLARE = {
+  kind: "merge",
+  steps: [{ ...encodeTableChange(defineOf({ key: "id" })), keyColumn: undefined }],
+} as const;
+
 /** Raises the GC threshold to this many commits before the last one. */
 function purge(log: TableLog, kept = 0): void {
   log.apply({ kind: "floors", gcFloor: (log.machine.clock - kept) as CommitTimestamp, idFloor: 0 });
@@ -62,11 +67,10 @@ test("the chunks of purged versions are freed, and their parts keep the hash and
 });
 
 test("a table that is declared after its load frees the streams, although no row changes", () => {
-  const define = encodeTableChange(defineOf({ key: "id" }));
   const [log, unpurged] = [0, 1].map(() => {
     const each = new TableLog(HELD_ROWS_VERSION, { supportsTables: true });
     for (const from of [0, 150]) each.commit(merge(pictures(range(from, from + 150), 1000)));
-    each.commit({ kind: "merge", steps: [{ ...define, keyColumn: undefined }] });
+    each.commit(DECLARE);
     return each;
   }) as [TableLog, TableLog];
   purge(log);
@@ -218,6 +222,25 @@ test("an ordered dictionary keeps the values that no row uses", () => {
   log.commit(change(sizes([4], ["S"])));
   purge(log);
   expectSizes(restored(log.machine));
+});
+
+test("TX-41: a prepared row without an ordered column brings no later values into a restored replica", () => {
+  const log = new TableLog(HELD_ROWS_VERSION, { supportsTables: true });
+  log.commit(put(sizes([1, 2, 3], ["S", "S", "S"])));
+  log.commit(DECLARE);
+  const votes = [sizes([1], ["S"]).select(["id"]), sizes([2], ["M"])].map((rows) =>
+    log.prepare(change(rows)),
+  );
+  log.commit(change(sizes([3], ["L"])));
+  const other = restored(log.machine);
+  for (const { id } of votes) {
+    log.decide(id);
+    other.apply(decodeCommand(log.entries.at(-1)!));
+  }
+  for (const { versions } of [log.machine, other]) {
+    const { data } = toBatch(versions.newest("table")!.value!.decode());
+    expect([...data.children[1]!.dictionary!]).toEqual(["S", "M", "L"]);
+  }
 });
 
 test("a stored checkpoint of format 5 opens", () => {
