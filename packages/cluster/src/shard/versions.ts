@@ -515,7 +515,7 @@ export class Versions {
     } else if (version.newer !== undefined) {
       const next = commitAt(version.newer, BEFORE_ANY).value;
       version.value?.expireEarlier();
-      if (this.freesChunks && next !== undefined) version.value?.supersededBy(next);
+      if (this.freesChunks && next !== undefined) version.value?.supersededBy(next, true);
       chain.unlink(version);
     }
     // Otherwise the version is already unlinked: an overwritten deletion is in the list twice.

@@ -89,6 +89,35 @@ test("a table that is declared after its load frees the streams, although no row
   }
 });
 
+test.each([
+  ["a declared", DECLARE],
+  ["an undeclared", change(pictures([0], 1))],
+])("%s table is freed once its bulk change passes the GC threshold, and verdicts stay", (_, first) => {
+  const log = new TableLog(HELD_ROWS_VERSION, { supportsTables: true });
+  for (const each of [put(pictures(range(0, 5000), 100)), first]) log.commit(each);
+  const { id } = log.prepare(change(pictures([1], 7)));
+  log.commit(change(undefined, range(4, 5000)));
+  purge(log);
+  expect(Buffer.concat([...encodeCheckpoint(log.machine.capture(), 2 ** 16)]).length).toBeLessThan(5000);
+  const [other, unpurged, from] = [restored(log.machine), new ShardStateMachine(0), log.entries.length];
+  const snapshot = log.machine.clock;
+  const afterReading = (row: number) =>
+    log.commit(change(pictures([row], 9)), {
+      snapshot,
+      rows: [{ key: "table", keyColumn: "id", rows: [row] }],
+    });
+  expect([afterReading(2), log.decide(id), afterReading(2), afterReading(4)]).toEqual([
+    "committed",
+    "committed",
+    "conflict",
+    "committed",
+  ]);
+  for (const entry of log.entries) unpurged.apply(decodeCommand(entry));
+  for (const entry of log.entries.slice(from)) other.apply(decodeCommand(entry));
+  for (const machine of [log.machine, other])
+    expect([stateHash(machine), sizesAt(machine)]).toEqual([stateHash(unpurged), sizesAt(unpurged)]);
+});
+
 test("a table that is decoded while its parts arrive gets the remaining ones", () => {
   const log = changedLog();
   purge(log);

@@ -450,11 +450,13 @@ export class ShardValue {
    * longer be that of a version, because its `changes` are lost.
    *
    * @internal
+   * @param isNextPassed whether the GC threshold has passed `next`, so that it may lose its `changes` too
    */
-  supersededBy(next: ShardValue): void {
+  supersededBy(next: ShardValue, isNextPassed = false): void {
     if (next === this || next.bytesAfter(this) === undefined) return;
-    // The first table over several streams has a copy of their rows, and may never be superseded itself.
-    const holder = this.isTable || next.isByRow ? this : next;
+    // If `next` has a copy of the rows, these would stay beside it until a further commit is purged.
+    const isCopy = next.table !== undefined && next.writesSince(this) === undefined;
+    const holder = isNextPassed && isCopy ? next : this;
     const rows = holder.table;
     if (rows === undefined) return;
     const { definition, hash, keyColumn } = holder;
