@@ -31,10 +31,12 @@ const ROWS = 80_000;
 /** Its clock ends a slice after every step. */
 class SteppingRuntime {
   pauses = 0;
+  onPause = (): void => {};
   #now = 0;
   now = (): number => (this.#now += 1000);
   schedule = (_: number, run: () => void): (() => void) => {
     this.pauses++;
+    this.onPause();
     queueMicrotask(run);
     return () => {};
   };
@@ -95,6 +97,32 @@ class Replicas {
     return [verdictOf(status), isSliced];
   }
 
+  async catchUp(): Promise<void> {
+    for (const entry of this.direct.entries.slice(this.#applied)) {
+      await this.sliced.prepare(entry);
+      this.sliced.apply(++this.#applied, entry);
+    }
+    expect(stateHash(this.sliced.machine)).toBe(stateHash(this.direct.machine));
+  }
+
+  /** The most cells that the action reads without a pause. */
+  async longestStep(action: () => unknown): Promise<number> {
+    const { cell } = RowStore.prototype;
+    const counts = [0];
+    this.runtime.onPause = () => void counts.push(0);
+    // A spy would keep the arguments of every call.
+    RowStore.prototype.cell = function (rowId, column) {
+      counts[counts.length - 1]!++;
+      return cell.call(this, rowId, column);
+    };
+    try {
+      await action();
+    } finally {
+      RowStore.prototype.cell = cell;
+    }
+    return Math.max(...counts);
+  }
+
   async restart(): Promise<void> {
     const pieces = [...this.sliced.save()];
     this.sliced = this.#newLog();
@@ -104,6 +132,16 @@ class Replicas {
       })(),
     );
   }
+}
+
+/** A step that indexes a whole table of this size reads at least as many cells. */
+const INDEXED_ROWS = 40_000;
+
+async function loaded(...operations: KeyOperation[]): Promise<Replicas> {
+  const replicas = new Replicas();
+  for (const each of [put(seats(0, INDEXED_ROWS)), ...operations]) replicas.direct.commit(each);
+  await replicas.catchUp();
+  return replicas;
 }
 
 const DONE = ["committed", true];
@@ -339,4 +377,31 @@ test.each([0, 5])("decoding in steps skips what a read has decoded, up to %i ver
   for (; step.done !== true; step = steps.next()) count++;
   expect(count).toBeLessThanOrEqual(behind + 1);
   expect(encodeBatches([toBatch(step.value)])).toEqual(encodeBatches([log.rows]));
+});
+
+const MANY = change(seats(INDEXED_ROWS, 17_000));
+
+test.each<[string, string, (log: TableLog) => unknown]>([
+  ["commit", "committed", (log) => log.commit(MANY)],
+  [
+    "refusal",
+    "KHONSU_CONSTRAINT_VIOLATED",
+    (log) => log.commit(change(seats(INDEXED_ROWS, 17_000, (id) => id % 56_999))),
+  ],
+  ["decision", "committed", (log) => log.decide(log.prepare(MANY).id)],
+  [
+    "late decision",
+    "committed",
+    (log) => {
+      const [first, second] = [log.prepare(change(FEW)), log.prepare(MANY)];
+      log.decide(first.id);
+      log.commit(change(undefined, [7]));
+      return log.decide(second.id);
+    },
+  ],
+])("the %s of many new rows by key indexes the table in slices", async (_, verdict, write) => {
+  const replicas = await loaded(DEFINE);
+  expect(write(replicas.direct)).toBe(verdict);
+  expect(await replicas.longestStep(() => replicas.catchUp())).toBeLessThan(INDEXED_ROWS);
+  expect(idsBySeat(replicas.table) === idsBySeat(replicas.direct.value.decode() as Rows)).toBe(true);
 });

@@ -10,8 +10,7 @@ import { compareTransactionIds } from "@khonsu/2pc";
 import type { KhonsuError } from "@khonsu/core";
 import { decideConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
-import type { Steps } from "@khonsu/core/tables";
-import { isSameKeyName, ownKeyOf } from "@khonsu/core/tables";
+import { finish, isSameKeyName, ownKeyOf, type Steps } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../wire/codec.ts";
 import { footprintOf } from "./footprint.ts";
 import type { LockTable, Obstacle } from "./lock-table.ts";
@@ -20,9 +19,16 @@ import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } fro
 import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { withOwnKey } from "./tables/own-key.ts";
-import { precomputing, resultOf } from "./tables/precomputed.ts";
+import { LARGE_BYTES, precomputed, precomputing, putsManyRows } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
-import { fittingChanges, merged, replaced, type WriteMode, withRows } from "./tables/table-writes.ts";
+import {
+  fittingChanges,
+  merged,
+  precomputingRows,
+  replaced,
+  type WriteMode,
+  withRows,
+} from "./tables/table-writes.ts";
 import {
   type ChangeMode,
   type ShardTransaction,
@@ -87,6 +93,21 @@ export function assignTimestamp(
 
 /** Checks TX-5 to TX-7, in this order. */
 export function certify(transaction: ShardTransaction, context: CertifyContext): Certified | Refusal {
+  const resolved = resolveConflicts(transaction, context);
+  if ("kind" in resolved) return resolved;
+  // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
+  // is missing, and may be acknowledged already. Earlier feature versions refuse the rows first.
+  const resolve = () => resolveWrites(transaction, resolved, context.versions, voteMode(context));
+  const early = context.featureVersion < TABLES_VERSION ? resolve() : undefined;
+  if (early !== undefined && early.kind !== "certified") return early;
+  const obstacle = obstacleTo(transaction, context);
+  if (obstacle !== undefined) return { kind: "busy", ...obstacle };
+  const verdict = early ?? resolve();
+  return verdict.kind === "certified" ? (refuseCrowded(verdict, context) ?? verdict) : verdict;
+}
+
+/** Checks TX-5 and TX-6. */
+function resolveConflicts(transaction: ShardTransaction, context: CertifyContext): Resolved | Refusal {
   const outdated = transaction.isolation === "serializable" ? outdatedRead(transaction, context) : undefined;
   if (outdated !== undefined) return outdated;
   const conflicts: string[] = [];
@@ -107,16 +128,7 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
       return conflict(write.isConditional ? "version" : "write-write", write.key, context);
     conflicts.push(write.key);
   }
-  // TB-6: a prepared transaction may be about to remove the duplicate, or to add the row or the column that
-  // is missing, and may be acknowledged already. Earlier feature versions refuse the rows first.
-  const resolve = () =>
-    resolveWrites(transaction, { conflicts, dropped }, context.versions, voteMode(context));
-  const early = context.featureVersion < TABLES_VERSION ? resolve() : undefined;
-  if (early !== undefined && early.kind !== "certified") return early;
-  const obstacle = obstacleTo(transaction, context);
-  if (obstacle !== undefined) return { kind: "busy", ...obstacle };
-  const verdict = early ?? resolve();
-  return verdict.kind === "certified" ? (refuseCrowded(verdict, context) ?? verdict) : verdict;
+  return { conflicts, dropped };
 }
 
 function obstacleTo(
@@ -130,23 +142,50 @@ function voteMode({ featureVersion }: CertifyContext): ChangeMode {
   return { version: featureVersion, isVote: true };
 }
 
-/**
- * TB-13: computes the values that `certify` will need for the writes of whole tables. It changes no state.
- */
-export function* precomputeWrites(transaction: ShardTransaction, context: CertifyContext): Steps<void> {
-  const { isolation, supportsTables = false, snapshot, writes } = transaction;
-  if (isolation === "serializable" && outdatedRead(transaction, context) !== undefined) return;
-  if (obstacleTo(transaction, context) !== undefined) return;
-  const mode = { ...voteMode(context), supportsTables };
-  for (const write of writes) {
-    if (write.operation.kind === "rows") continue;
-    const decision = isConflicting(write, snapshot, context.versions)
-      ? decisionOn(transaction, write)
-      : "write";
-    if (decision === "abort") return;
-    if (decision === "drop") continue;
-    const base = context.versions.newest(write.key)?.value;
-    if (!(yield* precomputing(write, base, written(write, decision, base, mode)))) return;
+/** Whether the transaction may build an index or add many rows to one. It decodes no rows. */
+export function isExpensive({ uploads, writes }: ShardTransaction, versions: Versions): boolean {
+  if (uploads !== undefined) return true;
+  for (const { definition, key, operation } of writes) {
+    const isDeclared = () => (definition ?? versions.newest(key)?.value?.definition ?? "") !== "";
+    if (operation.kind === "put" && operation.value.length >= LARGE_BYTES && isDeclared()) return true;
+    if (operation.kind === "rows" && operation.steps.some(putsManyRows)) return true;
+    if (operation.kind !== "merge") continue;
+    for (const { change, rows } of operation.steps) {
+      if (change !== undefined || (rows.length >= LARGE_BYTES && isDeclared())) return true;
+    }
+  }
+  return false;
+}
+
+/** TB-13: computes the values that `certify` will need for large writes. It changes no state. */
+export function* precomputeVote(transaction: ShardTransaction, context: CertifyContext): Steps<void> {
+  const resolved = resolveConflicts(transaction, context);
+  if ("kind" in resolved || obstacleTo(transaction, context) !== undefined) return;
+  yield* precomputeWrites(transaction, resolved, context.versions, voteMode(context));
+}
+
+/** Like `precomputeVote`, for `resolveWrites` with the same arguments. */
+export function* precomputeWrites(
+  transaction: ShardTransaction,
+  { conflicts, dropped }: Resolved,
+  versions: Versions,
+  changeMode: ChangeMode,
+): Steps<void> {
+  const mode = { ...changeMode, supportsTables: transaction.supportsTables ?? false };
+  for (const given of transaction.writes) {
+    const write = withOwnKey(given, versions);
+    const { key, operation } = write;
+    const decision = conflicts.includes(key) ? decisionOn(transaction, write) : "write";
+    if (decision === "drop" || (operation.kind === "rows" && !operation.steps.some(putsManyRows))) continue;
+    const base = versions.newest(key)?.value;
+    const steps = function* (): Steps<unknown> {
+      if (operation.kind !== "rows") return yield* written(write, decision, base, mode);
+      const changes = fittingChanges(base, write, operation, dropped, mode);
+      yield;
+      yield* precomputingRows(base, changes, key);
+      return changes;
+    };
+    if (!(yield* precomputing(given, base, steps()))) return;
     yield;
   }
 }
@@ -265,14 +304,15 @@ export function resolveWrites(
     try {
       const base = versions.newest(key)?.value;
       if (operation.kind === "rows") {
-        const changes = fittingChanges(base, write, operation, dropped, mode);
+        const changes =
+          precomputed<RowsChange[]>(given, base) ?? fittingChanges(base, write, operation, dropped, mode);
         if (changes.length === 0) continue;
         const isByKey = isSameKeyName(base?.keyColumn, operation.keyColumn);
         const value = ShardValue.change(base, changes, key, mode);
         installs = append(installs, { key, value, isChange: true, changes: isByKey ? changes : undefined });
         continue;
       }
-      const value = resultOf(write, base, written(write, decision, base, mode));
+      const value = precomputed<ShardValue>(given, base) ?? finish(written(write, decision, base, mode));
       installs = append(installs, { key, value, isChange: operation.kind !== "ensure" });
     } catch (error) {
       return unmergeable(key, error, supportsTables);

@@ -25,7 +25,8 @@ import {
   type CertifyContext,
   certify,
   type Install,
-  precomputeWrites,
+  isExpensive,
+  precomputeVote,
   resolveWrites,
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
@@ -39,7 +40,8 @@ import type { RowsChange } from "./rows-change.ts";
 import { SETTLED, ShardMigration, type ShardMigrationState } from "./shard-migration.ts";
 import { Fragments } from "./tables/fragments.ts";
 import { rebuildingIndexes } from "./tables/index-rebuild.ts";
-import { isExpensive } from "./tables/precomputed.ts";
+import { putsManyRows } from "./tables/precomputed.ts";
+import { precomputingRows } from "./tables/table-writes.ts";
 import {
   type Commitment,
   HELD_ROWS_VERSION,
@@ -295,6 +297,11 @@ export class ShardStateMachine {
     // SH-22: at the end of a pass the tables are complete, and before the last one the source serves them.
     const isAfterPass = command.kind === "receive" && command.upTo !== undefined && versions.hasArrivedTables;
     if (isAfterPass || command.kind === "take") return rebuildingIndexes(versions);
+    if (command.kind === "decide" && command.outcome.kind === "committed") {
+      const installs = this.#prepared.get(command.id)?.installs;
+      if (installs?.some(hasManyRows))
+        return this.#precomputingDecision(installs, command.outcome.value.timestamp);
+    }
     if (command.kind !== "commit" && command.kind !== "prepare") return undefined;
     const { id, request } = command;
     if (!isExpensive(request, versions) || this.statusOf(id).kind !== "unknown") return undefined;
@@ -304,7 +311,15 @@ export class ShardStateMachine {
 
   *#precomputing(request: ShardTransaction): Steps<void> {
     const resolved = yield* this.uploads.resolving(request);
-    if (!("kind" in resolved)) yield* precomputeWrites(resolved, this.#context());
+    if (!("kind" in resolved)) yield* precomputeVote(resolved, this.#context());
+  }
+
+  *#precomputingDecision(installs: readonly Install[], timestamp: CommitTimestamp): Steps<void> {
+    const { versions } = this;
+    // The version that `Versions.change` starts from.
+    const at = Math.max(timestamp, versions.gcThreshold) as CommitTimestamp;
+    for (const { changes, key } of installs.filter(hasManyRows))
+      yield* precomputingRows(versions.at(key, at)?.value, changes!, key);
   }
 
   /**
@@ -476,6 +491,8 @@ export class ShardStateMachine {
     const request = record.kind === "commit" ? record.request : this.#prepared.get(record.id)?.transaction;
     const { status, change } = this.#table.apply(record);
     const installed = this.#carryOut(record, change);
+    // Its changes may lead to the table before them, which an idle shard would keep in memory.
+    this.#certified = undefined;
     // UP-3: after a refusal or an abort the pieces are kept for the next attempt.
     if (installed !== undefined && request?.uploads !== undefined) {
       for (const { id } of request.uploads) this.#dropUpload(id);
@@ -636,6 +653,10 @@ export class ShardStateMachine {
   #raiseClock(timestamp: CommitTimestamp): void {
     if (timestamp > this.#clock) this.#clock = timestamp;
   }
+}
+
+function hasManyRows({ changes }: Install): boolean {
+  return changes?.some(putsManyRows) === true;
 }
 
 function cannotApply(key: string, reason: string): ClusterError {

@@ -6,11 +6,13 @@ import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
+import { isKhonsuError } from "../errors.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
+import { finish, type Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
-import { Rows } from "./rows.ts";
-import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
+import { isBulkBatch, Rows } from "./rows.ts";
+import { appendRows, type StoredValue, tableOver, tableToChange, tableToUpsert } from "./stored-value.ts";
 
 /**
  * The column by which rows of the value were changed last; undefined if the value was written whole.
@@ -69,12 +71,33 @@ export function changeRows(
   keyColumn: string,
   key: string,
 ): StoredValue | undefined {
-  let rows: StoredValue | undefined = keyedBy(value, keyColumn)?.changeAll(parts, key);
-  if (rows !== undefined) return rows;
-  rows = value;
+  return (
+    keyedBy(value, keyColumn)?.changeAll(parts, key) ?? finish(changingInTurn(value, parts, keyColumn, key))
+  );
+}
+
+/** Whether a part puts too many rows for a change record. False if they cannot be decoded. @internal */
+export function needsCopy({ numRows }: StoredValue, parts: readonly ChangePart[]): boolean {
+  try {
+    return parts.some(({ isDeletion, list }) => !isDeletion && isBulkBatch(list.batch, numRows));
+  } catch (error) {
+    if (isKhonsuError(error)) return false;
+    throw error;
+  }
+}
+
+/** Applies each part, in steps. If `needsCopy`, this is what `changeRows` does. @internal */
+export function* changingInTurn(
+  value: StoredValue | undefined,
+  parts: readonly ChangePart[],
+  keyColumn: string,
+  key: string,
+): Steps<StoredValue | undefined> {
+  let rows = value;
   for (const { isDeletion, list } of parts) {
-    if (!isDeletion) rows = appendRows(rows, list.batch, keyColumn, key);
-    else if (rows !== undefined) rows = deleteRows(rows, list.batch, keyColumn, key, true);
+    if (isDeletion) rows &&= deleteRows(rows, list.batch, keyColumn, key, true);
+    else if (rows === undefined) rows = appendRows(rows, list.batch, keyColumn, key);
+    else rows = yield* tableToUpsert(rows, list.batch, keyColumn, key).upserting(list.batch, key);
   }
   return rows;
 }

@@ -507,11 +507,20 @@ export class Rows implements RowTable {
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
    */
   upsert(batch: RecordBatch, name: string): Rows {
+    return finish(this.upserting(batch, name));
+  }
+
+  /**
+   * Like `upsert`, in steps if the table is indexed again.
+   *
+   * @internal
+   */
+  *upserting(batch: RecordBatch, name: string): Steps<Rows> {
     assertRowsFit(this.schema, batch.schema, name);
     if (batch.numRows === 0) return this;
     checkRows(batch);
-    if (this.#isBulk(batch) && this.#firstTaken(batch, name) < 0)
-      return finish(this.appendingCopy(batch, name));
+    if (isBulkBatch(batch, this.numRows) && this.#firstTaken(batch, name) < 0)
+      return yield* this.appendingCopy(batch, name);
     const { table } = this.#revision;
     table.name = name;
     return this.apply(rowsOfBatch(table, batch, false, "fail").rows, [batch], name);
@@ -624,7 +633,8 @@ export class Rows implements RowTable {
             if (key !== null) rows.push(new PendingRow(key, undefined, -1, "fail"));
           continue;
         }
-        if (!doRowsFit(schema, list.schema) || (!list.rows && this.#isBulk(list.batch))) return undefined;
+        if (!doRowsFit(schema, list.schema) || (!list.rows && isBulkBatch(list.batch, this.numRows)))
+          return undefined;
         for (let row = 0; row < (list.rows?.length ?? list.batch.numRows); row++) {
           const cells = list.rows?.[row] ?? store.cellsOf(list.batch, row);
           rows.push(new PendingRow(primary.layout.keyOf(cells), cells, -1, "fail"));
@@ -647,7 +657,7 @@ export class Rows implements RowTable {
     assertRowsFit(this.schema, batch.schema, name);
     if (batch.numRows === 0) return this;
     checkRows(batch);
-    if (this.#isBulk(batch)) return finish(this.appendingCopy(batch, name));
+    if (isBulkBatch(batch, this.numRows)) return finish(this.appendingCopy(batch, name));
     if (!this.#hasUniqueKeys(name)) return this.#withDuplicates(batch, name);
     const taken = this.#firstTaken(batch, name);
     const { table } = this.#revision;
@@ -669,7 +679,7 @@ export class Rows implements RowTable {
     const source = base.#revision.current();
     const table = new Table(name, source.rows.copy(), source.keyColumn, source.definition);
     table.adopt(source, false);
-    if (this.#isHeavy(batch)) startChunk(table.rows);
+    if (isHeavyBatch(batch, this.numRows)) startChunk(table.rows);
     table.append(batch);
     const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage);
     yield* next.verifying(name);
@@ -782,15 +792,6 @@ export class Rows implements RowTable {
     return this.#revision.table.rows.batchOfRows(rows, this.#revision.ordered);
   }
 
-  /** Whether indexing the table again costs less than turning the rows into cells. */
-  #isBulk(batch: RecordBatch): boolean {
-    return isBulk(batch.numRows, this.numRows) || this.#isHeavy(batch);
-  }
-
-  #isHeavy(batch: RecordBatch): boolean {
-    return isHeavy(Math.max(0, ...sizeBoundsOf(batch)), this.numRows);
-  }
-
   /** The first row whose key the table or an earlier row has, or -1. */
   #firstTaken(batch: RecordBatch, name: string): number {
     const table = this.#revision.current();
@@ -860,6 +861,15 @@ export class Rows implements RowTable {
     if (!this.#hasDuplicates) packed.verify(name).#hasUniqueKeys(name);
     return packed.keyedAs(this.keyColumn);
   }
+}
+
+/** Whether indexing the table again costs less than turning the rows into cells. */
+export function isBulkBatch(batch: RecordBatch, tableRows: number): boolean {
+  return isBulk(batch.numRows, tableRows) || isHeavyBatch(batch, tableRows);
+}
+
+function isHeavyBatch(batch: RecordBatch, tableRows: number): boolean {
+  return isHeavy(Math.max(0, ...sizeBoundsOf(batch)), tableRows);
 }
 
 /** @param sources the batches that the rows came from */

@@ -73,9 +73,7 @@ export function appendRows(
     }
     return rows;
   }
-  if (keyColumn !== undefined) {
-    return tableToChange(value, keyColumns(value, rows, keyColumn, key), keyColumn).upsert(rows, key);
-  }
+  if (keyColumn !== undefined) return tableToUpsert(value, rows, keyColumn, key).upsert(rows, key);
   return value instanceof Rows ? value.append(rows, key) : appendChunk(value, rows, key);
 }
 
@@ -128,6 +126,11 @@ export function tableOver(value: StoredValue, column: KeyColumns): Rows {
 export function tableToChange(value: StoredValue, column: KeyColumns, keyColumn: string): Rows {
   const table = tableOver(value, column);
   return table.keyedAs(keyNameAfter(table === value ? table.keyColumn : undefined, keyColumn));
+}
+
+/** As `tableToChange`, by a column that the rows must have too. */
+export function tableToUpsert(value: StoredValue, rows: RecordBatch, keyColumn: string, key: string): Rows {
+  return tableToChange(value, keyColumns(value, rows, keyColumn, key), keyColumn);
 }
 
 /** The position of the key column, which the value and the rows must have. */

@@ -2,36 +2,23 @@
  * The results of large writes, computed in steps before their entry is applied (TB-13). Certification runs
  * the same steps at once if it finds no result, so a result changes no outcome (TX-41).
  */
-import { finish, type Steps } from "@khonsu/core/tables";
+import type { Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import { RowError } from "../row-error.ts";
-import type { MergeStep, ShardTransaction, Write } from "../transaction.ts";
-import type { ShardValue } from "../values/shard-value.ts";
-import type { Versions } from "../versions.ts";
-
-type Result = ShardValue | undefined;
+import type { MergeStep, RowsStep } from "../transaction.ts";
 
 /** Smaller rows are checked and indexed in a few milliseconds. */
 export const LARGE_BYTES: number = 2 ** 17;
 
-const results = new WeakMap<Write, { readonly base: Result; readonly result: Result | RowError }>();
-
-/** Whether the transaction may build an index or add many rows to one. It decodes no rows. */
-export function isExpensive({ uploads, writes }: ShardTransaction, versions: Versions): boolean {
-  if (uploads !== undefined) return true;
-  for (const { definition, key, operation } of writes) {
-    const isDeclared = () => (definition ?? versions.newest(key)?.value?.definition ?? "") !== "";
-    if (operation.kind === "put" && operation.value.length >= LARGE_BYTES && isDeclared()) return true;
-    if (operation.kind !== "merge") continue;
-    for (const { change, rows } of operation.steps) {
-      if (change !== undefined || (rows.length >= LARGE_BYTES && isDeclared())) return true;
-    }
-  }
-  return false;
+export function putsManyRows({ put }: Pick<RowsStep, "put">): boolean {
+  return put !== undefined && put.length >= LARGE_BYTES;
 }
 
+/** By the write, or by its row changes. `base` is the value that they were applied to. */
+const results = new WeakMap<object, { readonly base: unknown; readonly result: unknown }>();
+
 /** @returns false if the write will be refused */
-export function* precomputing(write: Write, base: Result, steps: Steps<Result>): Steps<boolean> {
+export function* precomputing(write: object, base: unknown, steps: Steps<unknown>): Steps<boolean> {
   try {
     results.set(write, { base, result: yield* steps });
     return true;
@@ -42,14 +29,19 @@ export function* precomputing(write: Write, base: Result, steps: Steps<Result>):
   }
 }
 
-/** The precomputed result of the write, or else that of `steps`. @throws RowError */
-export function resultOf(write: Write, base: Result, steps: Steps<Result>): Result {
+/**
+ * The result of `precomputing`, if there is one for this base.
+ *
+ * @param isKept whether it will be needed again
+ * @throws RowError
+ */
+export function precomputed<T>(write: object, base: unknown, isKept = false): T | undefined {
   const known = results.get(write);
-  if (known === undefined) return finish(steps);
-  results.delete(write);
-  if (known.base !== base) return finish(steps);
+  if (known === undefined) return undefined;
+  if (!isKept) results.delete(write);
+  if (known.base !== base) return undefined;
   if (known.result instanceof RowError) throw known.result;
-  return known.result;
+  return known.result as T;
 }
 
 const offered = new WeakMap<MergeStep, Rows>();

@@ -5,6 +5,7 @@
  */
 import {
   applyTableChange,
+  changingInTurn,
   checkKeyColumn,
   conformRows,
   conformWhole,
@@ -15,6 +16,7 @@ import {
   emptyBatchOf,
   isInferredKey,
   mergeRows,
+  needsCopy,
   ownKeyOf,
   RowList,
   type Steps,
@@ -32,7 +34,7 @@ import {
 import type { RecordBatch, Schema } from "apache-arrow";
 import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
 import { wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
-import { changedRows, decodeRows, listOf, type Origin, type RowsChange } from "../rows-change.ts";
+import { changedRows, decodeRows, listOf, type Origin, partsOf, type RowsChange } from "../rows-change.ts";
 import {
   type ChangeMode,
   type KeyOperation,
@@ -42,8 +44,9 @@ import {
   TABLES_VERSION,
   type Write,
 } from "../transaction.ts";
+import { indexingKeys } from "../values/decode-chunks.ts";
 import { ShardValue } from "../values/shard-value.ts";
-import { takingIndexes } from "./precomputed.ts";
+import { precomputed, precomputing, takingIndexes } from "./precomputed.ts";
 
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
@@ -209,6 +212,29 @@ export function fittingChanges(
   return put === undefined
     ? deletions
     : [...deletions, { keyColumn, put, deleted: undefined, origin: originIn(puts, put) }];
+}
+
+/**
+ * TB-13: computes the rows for `ShardValue.change` if it would copy the table. Other changes are made in
+ * place, which only their entry may do.
+ */
+export function* precomputingRows(
+  base: ShardValue | undefined,
+  changes: readonly RowsChange[],
+  key: string,
+): Steps<void> {
+  const before = base && (yield* base.decoding());
+  if (before === undefined || precomputed(changes, before, true) !== undefined) return;
+  const parts = partsOf(changes);
+  if (!needsCopy(before, parts)) return;
+  const { keyColumn } = changes[0]!;
+  const steps = function* (): Steps<unknown> {
+    const rows = yield* wrapRowErrorsInSteps(changingInTurn(before, parts, keyColumn, key));
+    // A late decision applies the later commits to the copy in the same entry.
+    yield* indexingKeys(rows!, keyColumn);
+    return rows;
+  };
+  yield* precomputing(changes, before, steps());
 }
 
 function originOf(sent: readonly Uint8Array[], completed: Uint8Array): Origin {

@@ -35,6 +35,7 @@ import { ReleasedValues } from "../legacy/released-values.ts";
 import { RowError, wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
 import { decodeRows, keysOfChange, type Origin, partsOf, type RowsChange } from "../rows-change.ts";
 import { encodeFound } from "../tables/found-rows.ts";
+import { precomputed } from "../tables/precomputed.ts";
 import {
   type ChangeMode,
   HELD_ROWS_VERSION,
@@ -358,7 +359,11 @@ export class ShardValue {
     )
       return changes.reduce((value, change) => ShardValue.#changed(value, [change], key, mode), base);
     const before = base?.decode();
-    const rows = known ?? wrapRowErrors(() => withChanges(before, changes, key));
+    // The decision uses the rows of the vote, unless another commit comes before it.
+    const rows =
+      known ??
+      precomputed<StoredValue>(changes, before, mode.isVote) ??
+      wrapRowErrors(() => withChanges(before, changes, key));
     if (rows === undefined) return undefined;
     let value = base;
     for (const [i, change] of changes.entries()) {
