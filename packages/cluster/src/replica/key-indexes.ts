@@ -1,9 +1,21 @@
 /**
- * An undeclared table gets the index of its key when a row is first read or changed. For a large table the
- * replica builds it in slices beforehand, once for all requests that wait (TB-16). It changes no state.
+ * An undeclared table gets the index of its key when a row is first read or changed, and the tree of that
+ * index at the first range read. A restore also leaves a table that was replaced without its indexes. For a
+ * large table the replica builds them in slices beforehand, once for all requests that wait (TB-16). It
+ * changes no state.
  */
-import type { Runtime } from "@khonsu/core";
-import type { Steps } from "@khonsu/core/tables";
+import { isKhonsuError, type Runtime } from "@khonsu/core";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import {
+  decodeQuery,
+  type IndexRange,
+  isSameKeyName,
+  ownKeyOf,
+  type Steps,
+  tableBy,
+} from "@khonsu/core/tables";
+import type { Rows } from "@khonsu/core/values";
+import { loading } from "../shard/tables/index-rebuild.ts";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
 import type { RowsRead, Write } from "../shard/transaction.ts";
 import { indexingKeys } from "../shard/values/decode-chunks.ts";
@@ -14,18 +26,26 @@ import { inSlices } from "../time/slices.ts";
 /** @internal */
 export class KeyIndexes {
   readonly #runtime: Runtime;
-  /** By value and key column. Undefined once the build has ended. */
+  /** By value and by what is built. Undefined once the build has ended. */
   readonly #builds = new WeakMap<ShardValue, Map<string, Promise<void> | undefined>>();
+  /** The trees that are being built, by table. A commit meanwhile would make them start again in one step. */
+  readonly #sorting = new Map<string, Promise<void>>();
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
   /** Resolves once the tables are indexed. Undefined if there is nothing to wait for. */
-  forReads(reads: readonly RowsRead[], versions: Versions): Promise<unknown> | undefined {
+  forReads(
+    reads: readonly RowsRead[],
+    versions: Versions,
+    at: CommitTimestamp,
+  ): Promise<unknown> | undefined {
     let waiting: Promise<unknown> | undefined;
-    for (const { key, keyColumn, rows } of reads)
-      if (rows.length > 0) waiting = both(waiting, this.#build(key, keyColumn, versions));
+    for (const read of reads) {
+      const value = versions.at(read.key, at)?.value;
+      if (isLarge(value)) waiting = both(waiting, this.#forRead(value, read));
+    }
     return waiting;
   }
 
@@ -34,26 +54,70 @@ export class KeyIndexes {
     let waiting: Promise<unknown> | undefined;
     for (const { key, operation } of writes) {
       const keyed = operation.kind === "merge" ? operation.steps[0] : operation.kind === "rows" && operation;
-      if (keyed && keyed.keyColumn !== undefined)
-        waiting = both(waiting, this.#build(key, keyed.keyColumn, versions));
+      if (!keyed) continue;
+      const value = versions.newest(key)?.value;
+      if (!isLarge(value) || value.definition !== undefined) continue;
+      const keyColumn = (keyed.isDefaultKey === true ? ownKeyOf(value) : undefined) ?? keyed.keyColumn;
+      if (keyColumn !== undefined) waiting = both(waiting, this.#forKeys(value, keyColumn));
+      waiting = both(waiting, this.#sorting.get(key));
     }
     return waiting;
   }
 
-  #build(key: string, given: string, versions: Versions): Promise<void> | undefined {
-    const value = versions.newest(key)?.value;
-    if (value === undefined || value.definition !== undefined || value.byteLength < LARGE_BYTES)
-      return undefined;
-    if (value.table?.hasKeyIndex === true) return undefined;
-    const keyColumn = value.keyColumn ?? given;
+  #forRead(value: ShardValue, read: RowsRead): Promise<void> | undefined {
+    const { key, keyColumn } = read;
+    if (value.definition !== undefined)
+      return value.table?.isIndexed === true ? undefined : this.#build(value, "table", loading(value, key));
+    if (read.rows.length > 0) return this.#forKeys(value, keyColumn);
+    if (decodedBy(value, keyColumn)?.isIndexed === true) return undefined;
+    const range = sortedRangeOf(read);
+    if (range === undefined)
+      return value.isDecoded || !value.isTable ? undefined : this.#build(value, "table", loading(value, key));
+    const build = this.#build(value, `tree ${keyColumn}`, sorting(value, keyColumn, range));
+    if (build !== undefined)
+      this.#sorting.set(
+        key,
+        build.then(() => void this.#sorting.delete(key)),
+      );
+    return build;
+  }
+
+  #forKeys(value: ShardValue, keyColumn: string): Promise<void> | undefined {
+    if (decodedBy(value, keyColumn)?.hasKeyIndex === true) return undefined;
+    return this.#build(value, `keys ${keyColumn}`, indexing(value, keyColumn));
+  }
+
+  #build(value: ShardValue, name: string, steps: Steps<void>): Promise<void> | undefined {
     const builds = this.#builds.get(value) ?? new Map<string, Promise<void> | undefined>();
-    if (!builds.has(keyColumn)) {
-      const end = () => void builds.set(keyColumn, undefined);
+    if (!builds.has(name)) {
+      const end = () => void builds.set(name, undefined);
       // The request meets the same error, and reports it.
-      builds.set(keyColumn, inSlices(this.#runtime, indexing(value, keyColumn)).then(end, end));
+      builds.set(name, inSlices(this.#runtime, steps).then(end, end));
       this.#builds.set(value, builds);
     }
-    return builds.get(keyColumn);
+    return builds.get(name);
+  }
+}
+
+function isLarge(value: ShardValue | undefined): value is ShardValue {
+  return value !== undefined && value.byteLength >= LARGE_BYTES;
+}
+
+function decodedBy({ table }: ShardValue, keyColumn: string): Rows | undefined {
+  return isSameKeyName(table?.keyColumn, keyColumn) ? table : undefined;
+}
+
+/** Undefined if the read needs no tree, like a count of all rows. */
+function sortedRangeOf({ changedSince, isCountOnly, query }: RowsRead): IndexRange | undefined {
+  if (!query || changedSince !== undefined) return undefined;
+  try {
+    const range = decodeQuery(query);
+    return isCountOnly === true && range.low.values.length + range.high.values.length === 0
+      ? undefined
+      : range;
+  } catch (error) {
+    if (isKhonsuError(error)) return undefined;
+    throw error;
   }
 }
 
@@ -61,6 +125,10 @@ function* indexing(value: ShardValue, keyColumn: string): Steps<void> {
   const rows = yield* value.decoding();
   yield;
   yield* indexingKeys(rows, keyColumn);
+}
+
+function* sorting(value: ShardValue, keyColumn: string, range: IndexRange): Steps<void> {
+  yield* tableBy(yield* value.decoding(), keyColumn, "").sortingFor(range);
 }
 
 function both(

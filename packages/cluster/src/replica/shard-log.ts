@@ -242,7 +242,7 @@ class Restoring {
     this.#reader.push(piece);
   }
 
-  /** Builds the indexes of the declared tables, after the last chunk. */
+  /** Builds the indexes of the tables, after the last chunk. */
   indexing(): Steps<void> {
     return rebuildingIndexes(this.#versions);
   }

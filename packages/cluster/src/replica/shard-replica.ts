@@ -145,7 +145,7 @@ export class ShardReplica {
   /** See `ShardAccess.readLocally`. */
   readLocally(at: CommitTimestamp, read: RowsRead, epoch: number | undefined): FoundCells | undefined {
     const { log } = this.#options;
-    if (log.keyIndexes?.forReads([read], log.machine.versions) !== undefined) return undefined;
+    if (log.keyIndexes?.forReads([read], log.machine.versions, at) !== undefined) return undefined;
     const found = readCellsAt(log.machine, at, read, epoch);
     if (found !== undefined) log.loadSampler.note({ keys: [], ranges: [], rows: [read] });
     return found;
@@ -334,7 +334,8 @@ export class ShardReplica {
     log.loadSampler.note(request);
     let isAfterBarrier = isFresh || time.kind === "newest";
     if (isAfterBarrier) await consensus.readBarrier();
-    const indexed = request.rows && log.keyIndexes?.forReads(request.rows, log.machine.versions);
+    const snapshot = time.kind === "exact" ? time.timestamp : TIMESTAMP_MAX;
+    const indexed = request.rows && log.keyIndexes?.forReads(request.rows, log.machine.versions, snapshot);
     if (indexed !== undefined) await indexed;
     let at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
     if (!this.#admits(at)) return { kind: "clock-skew", clock: log.machine.clock };

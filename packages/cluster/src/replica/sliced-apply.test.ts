@@ -4,7 +4,7 @@
 import type { Runtime } from "@khonsu/core";
 import { RowStore } from "@khonsu/core/engine";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import { encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
+import { encodeQuery, encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
 import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Schema, Table, tableFromArrays, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test, vi } from "vitest";
@@ -21,8 +21,10 @@ import {
 } from "../../test/table-log.ts";
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
+import { readAt } from "../shard/read.ts";
 import { stateHash } from "../shard/state-hash.ts";
-import { type KeyOperation, LATEST_VERSION } from "../shard/transaction.ts";
+import { summaryOf } from "../shard/tables/table-summary.ts";
+import { type KeyOperation, LATEST_VERSION, type RowsRead } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
 
@@ -123,6 +125,15 @@ class Replicas {
     return Math.max(...counts);
   }
 
+  async read(read: Partial<RowsRead>, at = this.sliced.machine.clock): Promise<void> {
+    const { keyIndexes, machine } = this.sliced;
+    const rows = [{ key: "table", keyColumn: "id", rows: [], ...read }];
+    await keyIndexes!.forReads(rows, machine.versions, at);
+    expect(readAt(machine, at, { keys: [], ranges: [], rows })).toMatchObject({
+      rows: [{ found: expect.any(Uint8Array) }],
+    });
+  }
+
   async restart(): Promise<void> {
     const pieces = [...this.sliced.save()];
     this.sliced = this.#newLog();
@@ -172,7 +183,8 @@ test.each([
   await replicas.commit(put(seats(0, 20_000)));
   expect(await replicas.commit(first, 10)).toEqual(DONE);
   await replicas.restart();
-  expect(await replicas.commit(change(seats(6, 1)), 10)).toEqual(DONE);
+  expect(replicas.direct.commit(change(seats(6, 1)))).toBe("committed");
+  expect(await replicas.longestStep(() => replicas.catchUp())).toBeLessThan(10);
   await replicas.commit(change(seats(7, 1)));
   expect(replicas.runtime.pauses).toBe(0);
 });
@@ -404,4 +416,41 @@ test.each<[string, string, (log: TableLog) => unknown]>([
   expect(write(replicas.direct)).toBe(verdict);
   expect(await replicas.longestStep(() => replicas.catchUp())).toBeLessThan(INDEXED_ROWS);
   expect(idsBySeat(replicas.table) === idsBySeat(replicas.direct.value.decode() as Rows)).toBe(true);
+});
+
+test.each([
+  ["a change", change(FEW)],
+  ["the deletion of most rows", change(undefined, range(9, INDEXED_ROWS))],
+])("TB-16: a restore decodes an undeclared table after %s", async (_, last) => {
+  const replicas = await loaded(change(FEW), last);
+  await replicas.restart();
+  const { value } = replicas.sliced.machine.versions.newest("table")!;
+  expect(await replicas.longestStep(() => summaryOf(value!))).toBe(0);
+});
+
+test("TB-16: upserts by alternating columns index them in slices", async () => {
+  const replicas = await loaded(change(FEW));
+  for (const each of [merge(FEW, "seat"), change(FEW)]) replicas.direct.commit(each);
+  expect(await replicas.longestStep(() => replicas.catchUp())).toBeLessThan(INDEXED_ROWS);
+});
+
+test("TB-16: the first range read sorts the keys in slices, also if a commit arrives", async () => {
+  const replicas = await loaded(change(FEW));
+  const query = encodeQuery({ index: "", low: FIRST, high: LAST, isReverse: false, limit: 1 });
+  replicas.runtime.pauses = 0;
+  await replicas.read({ query, isCountOnly: true });
+  expect(replicas.runtime.pauses).toBe(0);
+  for (const id of range(0, 20)) replicas.direct.commit(change(undefined, [id]));
+  const both = () => Promise.all([replicas.read({ query }), replicas.catchUp()]);
+  expect(await replicas.longestStep(both)).toBeLessThan(INDEXED_ROWS);
+});
+
+test.each([
+  ["declared", [DEFINE, change(FEW)]],
+  ["undeclared", []],
+])("TB-16: an old snapshot of a restored, %s table is indexed in slices", async (_, operations) => {
+  const replicas = await loaded(...operations, put(seats(0, 10)));
+  await replicas.restart();
+  const at = (replicas.sliced.machine.clock - 1) as CommitTimestamp;
+  expect(await replicas.longestStep(() => replicas.read({ rows: [5] }, at))).toBeLessThan(INDEXED_ROWS);
 });

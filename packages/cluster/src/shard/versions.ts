@@ -235,7 +235,7 @@ export class Versions {
     return this.#arrivedTables.size > 0;
   }
 
-  /** The keys of the declared tables that were restored or received since the last call. */
+  /** The keys of the tables that were restored or received since the last call. */
   takeArrivedTables(): string[] {
     const keys = [...this.#arrivedTables];
     this.#arrivedTables.clear();
@@ -243,7 +243,7 @@ export class Versions {
   }
 
   #arrived({ key, value }: Version<ShardValue>): void {
-    if (value?.definition !== undefined) this.#arrivedTables.add(key);
+    if (value?.isTable === true) this.#arrivedTables.add(key);
   }
 
   /** Stores a version from another shard, or more chunks of it. A duplicate changes nothing. */

@@ -353,6 +353,16 @@ export class Rows implements RowTable {
     });
   }
 
+  /**
+   * Builds the tree that a read of the range would, in steps.
+   *
+   * @internal
+   * @throws KhonsuError as `select`
+   */
+  sortingFor(range: IndexRange): Steps<void> {
+    return this.#revision.building((table) => table.indexes[checkedRange(table, range)[0]]!.buildTree());
+  }
+
   /** The id of the row with this key, or -1. @throws KhonsuError as `assertUniqueKeys` */
   find(key: KeyValue, name: string): number {
     const { table, snapshot } = this.#reader(name);

@@ -1,6 +1,6 @@
 /**
- * Builds the indexes of declared tables that arrived as chunks, in a checkpoint or a key migration (TB-11).
- * Otherwise the first read or commit would build them in one step.
+ * Decodes and indexes the tables that arrived as chunks, in a checkpoint or a key migration (TB-11).
+ * Otherwise the first read or commit would do that in one step.
  */
 import type { Version } from "@khonsu/core/isolation";
 import type { Steps } from "@khonsu/core/tables";
@@ -9,20 +9,18 @@ import type { ShardValue } from "../values/shard-value.ts";
 import type { Versions } from "../versions.ts";
 import { LARGE_BYTES } from "./precomputed.ts";
 
-function isLargeTable(value: ShardValue | undefined): boolean {
-  return value?.definition !== undefined && value.byteLength >= LARGE_BYTES;
-}
-
 export function* rebuildingIndexes(versions: Versions): Steps<void> {
   for (const key of versions.takeArrivedTables()) {
     const newest = versions.newest(key);
-    if (!isLargeTable(newest?.value)) continue;
+    if (newest?.value?.isTable !== true) continue;
     // Certification reads the retained versions too. Each inherits the indexes of the one before it.
     const values: ShardValue[] = [];
-    for (let at = newest; at !== undefined; at = previousOf(at)) values.push(at.value!);
+    for (let at: Version<ShardValue> | undefined = newest; at !== undefined; at = previousOf(at))
+      values.push(at.value!);
+    if (values.every(({ byteLength }) => byteLength < LARGE_BYTES)) continue;
     try {
       for (const value of values.reverse()) {
-        yield* ((yield* value.decoding()) as Rows).verifying(key);
+        yield* loading(value, key);
         yield;
       }
     } catch {
@@ -31,8 +29,14 @@ export function* rebuildingIndexes(versions: Versions): Steps<void> {
   }
 }
 
+/** Decodes a table, and builds its indexes if it is declared. */
+export function* loading(value: ShardValue, key: string): Steps<void> {
+  const rows = yield* value.decoding();
+  if (value.definition !== undefined) yield* (rows as Rows).verifying(key);
+}
+
 /** The previous version, if this one only adds chunks to it and an earlier pass has not built it. */
 function previousOf({ older, value }: Version<ShardValue>): Version<ShardValue> | undefined {
-  const isNeeded = older?.value?.definition !== undefined && !older.value.isDecoded;
+  const isNeeded = older?.value?.isTable === true && !older.value.isDecoded;
   return isNeeded && value!.bytesAfter(older.value!) !== undefined ? older : undefined;
 }
