@@ -185,8 +185,8 @@ export class ShardLog implements LogApplication {
   async restoreFrom(pieces: AsyncIterable<Uint8Array>): Promise<void> {
     const restoring = new Restoring();
     for await (const piece of pieces) restoring.push(piece);
-    if (this.#runtime !== undefined) await inSlices(this.#runtime, restoring.indexing());
-    this.#restored(restoring.end(this.shard));
+    if (this.#runtime === undefined) this.#restored(restoring.end(this.shard));
+    else this.#restored(await restoring.endInSlices(this.shard, this.#runtime, this.keyIndexes!));
   }
 
   #restored(machine: ShardStateMachine): void {
@@ -242,16 +242,22 @@ class Restoring {
     this.#reader.push(piece);
   }
 
-  /** Builds the indexes of the tables, after the last chunk. */
-  indexing(): Steps<void> {
-    return rebuildingIndexes(this.#versions);
-  }
-
   /**
    * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if the checkpoint is incomplete or belongs to another
    * shard
    */
   end(shard: number): ShardStateMachine {
     return new ShardStateMachine(shard, { ...this.#reader.end(), entries: [] }, this.#versions);
+  }
+
+  /** Like `end`. It also builds the indexes of the tables. */
+  async endInSlices(shard: number, runtime: Runtime, keyIndexes: KeyIndexes): Promise<ShardStateMachine> {
+    const checkpoint = { ...this.#reader.end(), entries: [] };
+    const machine = new ShardStateMachine(shard, checkpoint, this.#versions, true);
+    await inSlices(runtime, rebuildingIndexes(this.#versions));
+    const prepared = [...machine.unfinished()].filter((entry) => entry.state === "prepared");
+    for (const { request } of prepared) await keyIndexes.forWrites(request.writes, this.#versions);
+    if (prepared.length > 0) await inSlices(runtime, machine.holdingAgain(checkpoint.resolved));
+    return machine;
   }
 }

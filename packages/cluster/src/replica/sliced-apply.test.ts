@@ -454,3 +454,16 @@ test.each([
   const at = (replicas.sliced.machine.clock - 1) as CommitTimestamp;
   expect(await replicas.longestStep(() => replicas.read({ rows: [5] }, at))).toBeLessThan(INDEXED_ROWS);
 });
+
+test.each([
+  ["definition", [], DEFINE],
+  ["first change", [], change(FEW)],
+  ["change of many rows", [DEFINE], MANY],
+])("a restore computes a prepared %s in slices", async (_, before, operation) => {
+  const replicas = await loaded(...before);
+  const { id } = replicas.direct.prepare(operation);
+  await replicas.catchUp();
+  expect(await replicas.longestStep(() => replicas.restart())).toBeLessThan(INDEXED_ROWS);
+  expect([replicas.direct.commit(operation), replicas.direct.decide(id)]).toEqual(["busy", "committed"]);
+  await replicas.catchUp();
+});

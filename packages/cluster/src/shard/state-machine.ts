@@ -17,7 +17,7 @@ import {
   type Vote,
 } from "@khonsu/2pc";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
-import type { Steps } from "@khonsu/core/tables";
+import { finish, type Steps } from "@khonsu/core/tables";
 import { ClusterError, violated } from "../errors.ts";
 import {
   assignTimestamp,
@@ -27,6 +27,7 @@ import {
   type Install,
   isExpensive,
   precomputeVote,
+  precomputeWrites,
   resolveWrites,
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
@@ -162,9 +163,10 @@ export class ShardStateMachine {
 
   /**
    * @param versions the checkpoint's versions, if they are already restored. Its `entries` are then not read.
+   * @param holdsLater for a replica, which restores the prepared transactions in slices before any other use
    * @throws ClusterError `KHONSU_CHECKPOINT_CORRUPT` if the checkpoint belongs to another shard
    */
-  constructor(shard: number, checkpoint?: ShardCheckpoint, versions?: Versions) {
+  constructor(shard: number, checkpoint?: ShardCheckpoint, versions?: Versions, holdsLater = false) {
     if (checkpoint !== undefined && checkpoint.shard !== shard) {
       const message = `Cannot restore shard ${shard}: the checkpoint belongs to shard ${checkpoint.shard}`;
       throw new ClusterError("KHONSU_CHECKPOINT_CORRUPT", message);
@@ -185,7 +187,7 @@ export class ShardStateMachine {
       checkpoint?.table,
       PACKING,
     );
-    this.#holdAgain(checkpoint?.resolved ?? []);
+    if (!holdsLater) finish(this.holdingAgain(checkpoint?.resolved ?? []));
   }
 
   /** At or above every timestamp that was assigned or installed here. Invariant: it never decreases. */
@@ -623,20 +625,17 @@ export class ShardStateMachine {
     return resolved;
   }
 
-  /** Locks the keys of the prepared transactions in a checkpoint. */
-  #holdAgain(resolved: readonly ResolvedConflicts[]): void {
+  /** Locks the keys of the prepared transactions in a checkpoint. @internal */
+  *holdingAgain(resolved: readonly ResolvedConflicts[]): Steps<void> {
+    const mode = { version: this.#featureVersion };
     const known = new Map(resolved.map((each) => [formatTransactionId(each.id), each]));
     for (const entry of this.#table.unfinished()) {
       if (entry.state !== "prepared") continue;
       const { keys: conflicts = [], rows: dropped = [] } = known.get(formatTransactionId(entry.id)) ?? {};
-      const certified = resolveWrites(
-        this.#withUploads(entry.request),
-        { conflicts, dropped },
-        this.versions,
-        {
-          version: this.#featureVersion,
-        },
-      );
+      yield* this.uploads.resolving(entry.request);
+      const transaction = this.#withUploads(entry.request);
+      yield* precomputeWrites(transaction, { conflicts, dropped }, this.versions, mode);
+      const certified = resolveWrites(transaction, { conflicts, dropped }, this.versions, mode);
       this.#hold(entry, certified.kind === "certified" ? certified : undefined);
     }
   }
