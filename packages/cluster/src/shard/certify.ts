@@ -305,7 +305,8 @@ export function resolveWrites(
       const base = versions.newest(key)?.value;
       if (operation.kind === "rows") {
         const changes =
-          precomputed<RowsChange[]>(given, base) ?? fittingChanges(base, write, operation, dropped, mode);
+          precomputed<readonly RowsChange[]>(given, base) ??
+          fittingChanges(base, write, operation, dropped, mode);
         if (changes.length === 0) continue;
         const isByKey = isSameKeyName(base?.keyColumn, operation.keyColumn);
         const value = ShardValue.change(base, changes, key, mode);

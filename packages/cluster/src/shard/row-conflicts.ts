@@ -228,26 +228,21 @@ function sinceVersion(
   return versions.identityOf(versions.at(key, gcThreshold)) === version ? gcThreshold : undefined;
 }
 
-/** The operation's changes to the table, excluding the rows that were dropped. */
-export function changesOf(
+/** The steps of an operation without the rows that were dropped, and without those that have lost all. */
+export function keptSteps(
   key: string,
-  { keyColumn, steps }: RowsOperation,
+  { steps }: RowsOperation,
   dropped: readonly DroppedRows[],
-  fit: (put: Uint8Array, step: RowsStep) => Uint8Array = (put) => put,
-): RowsChange[] {
-  const changes: RowsChange[] = [];
-  for (const [number, step] of steps.entries()) {
-    let { deleted, put } = step;
+): readonly RowsStep[] {
+  if (dropped.length === 0) return steps;
+  return steps.flatMap((step, number) => {
     const gone = dropped.find((rows) => rows.key === key && rows.step === number)?.rows;
-    if (gone !== undefined) {
-      const putCount = put === undefined ? 0 : changedRows(put).numRows;
-      put &&= without(put, gone, 0);
-      put &&= fit(put, step);
-      deleted &&= without(deleted, gone, putCount);
-      if (put !== undefined || deleted !== undefined) changes.push({ keyColumn, put, deleted });
-    } else changes.push({ keyColumn, put: put && fit(put, step), deleted });
-  }
-  return changes;
+    if (gone === undefined) return step;
+    const putCount = step.put === undefined ? 0 : changedRows(step.put).numRows;
+    const put = step.put && without(step.put, gone, 0);
+    const deleted = step.deleted && without(step.deleted, gone, putCount);
+    return put === undefined && deleted === undefined ? [] : { ...step, put, deleted };
+  });
 }
 
 /** The rows without those at some positions, which count from `first`; undefined if none is left. */

@@ -32,7 +32,8 @@ import {
   xxHash32,
 } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
-import { changesOf, type DroppedRows, type RowsOperation } from "../row-conflicts.ts";
+import { append, NO_ITEMS } from "../../wire/codec.ts";
+import { type DroppedRows, keptSteps, type RowsOperation } from "../row-conflicts.ts";
 import { wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
 import { changedRows, decodeRows, listOf, type Origin, partsOf, type RowsChange } from "../rows-change.ts";
 import {
@@ -181,37 +182,37 @@ export function fittingChanges(
   given: RowsOperation,
   dropped: readonly DroppedRows[],
   mode: WriteMode,
-): RowsChange[] {
+): readonly RowsChange[] {
+  const steps = keptSteps(key, given, dropped);
   if (base === undefined || (base.definition === undefined && !mode.supportsTables))
-    return changesOf(key, given, dropped);
+    return steps.map(({ put, deleted }) => ({ keyColumn: given.keyColumn, put, deleted }));
   const isDefault = mergeBy?.isRequired === false && given.steps.every(({ isPartial }) => isPartial !== true);
   const keyColumn = isDefault && mode.supportsTables ? keyOf(base, given.keyColumn) : given.keyColumn;
-  const sent = new Map<Uint8Array | undefined, Uint8Array>();
-  const changes = changesOf(key, { ...given, keyColumn }, dropped, (put, step) => {
-    const rows = fitting(base, put, keyColumn, key, mode, step);
-    sent.set(rows, put);
-    return rows;
-  });
-  const originIn = (parts: readonly Uint8Array[], rows: Uint8Array) =>
-    parts.every((part) => sent.get(part) === part)
-      ? undefined
-      : originOf(
-          parts.map((part) => sent.get(part)!),
-          rows,
-        );
   if (base.definition === undefined) {
-    return changes.map((change) => ({ ...change, origin: change.put && originIn([change.put], change.put) }));
+    return steps.map((step) => {
+      const put = step.put && fitting(base, step.put, keyColumn, key, mode, step);
+      const origin = put === step.put ? undefined : originOf([step.put!], put!);
+      return { keyColumn, put, deleted: step.deleted, origin };
+    });
+  }
+  let changes: readonly RowsChange[] = NO_ITEMS;
+  let puts: readonly Uint8Array[] = NO_ITEMS;
+  let isAsSent = true;
+  for (const step of steps) {
+    const { deleted } = step;
+    if (deleted !== undefined) changes = append(changes, { keyColumn, put: undefined, deleted });
+    if (step.put === undefined) continue;
+    puts = append(puts, fitting(base, step.put, keyColumn, key, mode, step));
+    isAsSent &&= puts.at(-1) === step.put;
   }
   wrapRowErrors(() => checkKeyColumn(base.decode(), keyColumn, key));
-  const puts = changes.map(({ put }) => put).filter((put) => put !== undefined);
+  if (puts.length === 0) return changes;
   const put =
-    puts.length <= 1 ? puts[0] : wrapRowErrors(() => encodeBatches([concatWidening(puts.map(changedRows))]));
-  const deletions = changes
-    .filter(({ deleted }) => deleted !== undefined)
-    .map(({ deleted }) => ({ keyColumn, put: undefined, deleted }));
-  return put === undefined
-    ? deletions
-    : [...deletions, { keyColumn, put, deleted: undefined, origin: originIn(puts, put) }];
+    puts.length === 1
+      ? puts[0]!
+      : wrapRowErrors(() => encodeBatches([concatWidening(puts.map(changedRows))]));
+  const sent = isAsSent ? undefined : steps.flatMap((step) => step.put ?? []);
+  return append(changes, { keyColumn, put, deleted: undefined, origin: sent && originOf(sent, put) });
 }
 
 /**
