@@ -72,7 +72,7 @@ export function changeRows(
   key: string,
 ): StoredValue | undefined {
   return (
-    keyedBy(value, keyColumn)?.changeAll(parts, key) ?? finish(changingInTurn(value, parts, keyColumn, key))
+    keyedBy(value, keyColumn)?.changeAll(parts, key) ?? finish(changingEach(value, parts, keyColumn, key))
   );
 }
 
@@ -87,7 +87,7 @@ export function needsCopy({ numRows }: StoredValue, parts: readonly ChangePart[]
 }
 
 /** Applies each part, in steps. If `needsCopy`, this is what `changeRows` does. @internal */
-export function* changingInTurn(
+export function* changingEach(
   value: StoredValue | undefined,
   parts: readonly ChangePart[],
   keyColumn: string,

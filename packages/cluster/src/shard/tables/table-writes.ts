@@ -5,7 +5,7 @@
  */
 import {
   applyTableChange,
-  changingInTurn,
+  changingEach,
   checkKeyColumn,
   conformRows,
   conformWhole,
@@ -230,7 +230,7 @@ export function* precomputingRows(
   if (!needsCopy(before, parts)) return;
   const { keyColumn } = changes[0]!;
   const steps = function* (): Steps<unknown> {
-    const rows = yield* wrapRowErrorsInSteps(changingInTurn(before, parts, keyColumn, key));
+    const rows = yield* wrapRowErrorsInSteps(changingEach(before, parts, keyColumn, key));
     // A late decision applies the later commits to the copy in the same entry.
     yield* indexingKeys(rows!, keyColumn);
     return rows;
