@@ -197,8 +197,15 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     if (this.status !== "open") return;
     this.checkInnermost(scope);
     this.scope = scope.outer;
-    this.rollbackTo(scope.start);
-    this.releaseFrom(this.savepoints.lastIndexOf(scope.start));
+    try {
+      this.rollbackTo(scope.start);
+    } catch (error) {
+      // Waiting would hide the failure of the hook.
+      this.wantsRetry = false;
+      throw error;
+    } finally {
+      this.releaseFrom(this.savepoints.lastIndexOf(scope.start));
+    }
   }
 
   savepoint(name: string): void {
@@ -207,9 +214,8 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
 
   rollbackToSavepoint(name: string): void {
     const index = this.indexOf(name);
-    const savepoint = this.savepoints[index]!;
-    this.rollbackTo(savepoint);
     this.releaseFrom(index + 1);
+    this.rollbackTo(this.savepoints[index]!);
   }
 
   releaseSavepoint(name: string): void {

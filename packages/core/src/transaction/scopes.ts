@@ -64,6 +64,8 @@ function inScope<T, R>(
   onFailure: (error: unknown) => R,
 ): R {
   state.checkUsable(outer);
+  // An earlier `retry` that the body has caught must not count as one of this scope.
+  if (state.wantsRetry) throw RETRY;
   const scope = state.enter();
   const fail = (error: unknown): R => {
     state.undo(scope);
