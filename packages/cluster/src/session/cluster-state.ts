@@ -432,6 +432,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Records the read of a row. @param isLookup as for `committed` */
   noteRow(table: string, keyColumn: string, row: KeyValue, seen: SeenRow, isLookup: boolean): void {
     if (isLookup && this.rowBaseline(table, keyColumn, row) !== undefined) return;
+    if (isLookup && this.isolation === "read-committed" && this.#lastReadOf(table) === "not found") return;
     this.reads.rows.add(table, keyColumn, row, seen);
   }
 

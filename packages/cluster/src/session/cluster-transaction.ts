@@ -54,7 +54,7 @@ import { ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tabl
 import { shardBatches } from "./tables/shard-batches.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
-import { type Intent, replacesValue } from "./write-intent.ts";
+import { type Intent, mergeOf, replacesValue } from "./write-intent.ts";
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;
@@ -470,7 +470,9 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       state.checkUsable(state.scope);
       if (isProtected()) return;
       const former = state.writes.get(key);
-      state.setWrite(key, former?.intent ?? { kind: "ensure" }, former?.policy ?? state.policy);
+      // A change of the definition alone conflicts with nothing, so it has no policy to keep.
+      const policy = mergeOf(former?.intent)?.isDefinitionOnly === false ? former!.policy : state.policy;
+      state.setWrite(key, former?.intent ?? { kind: "ensure" }, policy);
       state.writes.get(key)!.isEnsured = true;
     };
     return state.startWrite(this.#scope, () => state.operations.modify(read, apply));

@@ -19,7 +19,7 @@ import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
-import { shardTransactions } from "./shard-transactions.ts";
+import { isResolvable, shardTransactions } from "./shard-transactions.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
 import { type UploadHost, uploadLost } from "./uploads/uploader.ts";
 import { applyIntent } from "./write-intent.ts";
@@ -260,7 +260,8 @@ async function resolveByFunction(tx: ClusterState, refusal: Refusal): Promise<bo
   const { key, committedAt } = refusal;
   const write = tx.writes.get(key);
   if (write?.uploaded !== undefined) return false;
-  if (write === undefined || typeof write.policy.onConflict !== "function") return false;
+  if (write === undefined || typeof write.policy.onConflict !== "function" || !isResolvable(write))
+    return false;
   if (tx.isolation === "serializable" && (write.isReadBack || tx.reads.get(key) !== undefined)) return false;
   const committed = await tx.readNewest(key);
   const mine = applyIntent(write.intent, undefined);

@@ -92,6 +92,11 @@ export function runsOf(buffer: ClientRows, areAlike?: typeof conflictAlike): Pen
   return runs;
 }
 
+export function deletesRows(step: MergeStep, supportsTables: boolean): boolean {
+  const deletes = ({ cells, isNew }: PendingRow) => cells === undefined || (isNew && supportsTables);
+  return step instanceof ClientRows && step.rows.some(deletes);
+}
+
 /**
  * Undefined if a step deletes rows, which only the client can apply, on the whole value.
  *
@@ -102,8 +107,7 @@ export function toMerge(
   supportsTables: boolean,
   isWhole: boolean,
 ): KeyOperation | undefined {
-  const deletes = ({ cells, isNew }: PendingRow) => cells === undefined || (isNew && supportsTables);
-  if (steps.some((step) => step instanceof ClientRows && step.rows.some(deletes))) return undefined;
+  if (steps.some((step) => deletesRows(step, supportsTables))) return undefined;
   const sent = steps.flatMap((step, i): SentStep | SentStep[] => {
     const { keyColumn } = step;
     if ("change" in step) return { ...encodeTableChange(step.change), keyColumn };

@@ -1,7 +1,7 @@
 import type { MaybePromise } from "@khonsu/core";
 import { andThen } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { definitionOf, encodeDefinition, ownKeyOf } from "@khonsu/core/tables";
+import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
 import {
   type Baseline,
@@ -14,12 +14,12 @@ import {
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion } from "./feature-versions.ts";
-import { namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
+import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
 import {
   applyIntent,
   defaultKeyStep,
   intentOf,
-  mergeOf,
+  type MergeStep,
   onlyRowsOf,
   rowStepOf,
   stepsOf,
@@ -134,7 +134,12 @@ function toWholeWrite(
   const own = definitionOf(value);
   // The value must not replace columns or indexes that the transaction has not seen.
   const basis = write.basis === "unread" ? tx.tables.headVersion(write.key) : write.basis;
-  const based = write.inheritsDefinition === true ? failing({ ...write, basis }) : write;
+  const based =
+    write.inheritsDefinition === true
+      ? failing({ ...write, basis })
+      : isResolvable(write)
+        ? write
+        : failing(write);
   return andThen(own !== undefined || tx.tables.keepsDefinitions(write.key), (isKept) =>
     andThen(withBaseline(tx, based, toPut(value), shard), (put) =>
       isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put,
@@ -150,7 +155,9 @@ function toMergeWrite(
 ): MaybePromise<Write> {
   const { intent, key, basis } = given;
   const step = takesRows ? rowStepOf(given) : undefined;
-  if (step !== undefined) {
+  if (step !== undefined && given.isEnsured === true && !tx.tables.hasSeen(key))
+    return tx.tables.peek(key).then(() => toMergeWrite(tx, given, shard, takesRows));
+  if (step !== undefined && !(given.isEnsured === true && keepsKeyAsWhole(tx.tables.seen(key), step))) {
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
     return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
@@ -172,6 +179,14 @@ function toMergeWrite(
   return tx
     .applied(intent, key, true)
     .then((value) => toWholeWrite(tx, mayReplace ? failing(based) : based, value, shard));
+}
+
+/**
+ * Whether a write of the whole table, which `ensure` needs, leaves it the key that the rows would. A merge
+ * gives it no working key, and the put that deletions need removes it.
+ */
+function keepsKeyAsWhole(head: TableMetadata | undefined, step: MergeStep): boolean {
+  return head?.definition !== undefined || (head?.keyColumn === step.keyColumn && !deletesRows(step, true));
 }
 
 function failing(write: WriteIntent): WriteIntent {
@@ -221,9 +236,13 @@ async function withOwnMergeKey(
 }
 
 /** One resolution applies to a write of the whole key. It must not drop an `insert` or a definition. */
-function isResolvable({ intent, ownsDefinition, policy }: WriteIntent): boolean {
+export function isResolvable({ intent, ownsDefinition, policy }: WriteIntent): boolean {
+  if (intent.kind !== "merge") {
+    const keepsOnlyRows = policy.onConflict === "append" || typeof policy.onConflict === "function";
+    return !(keepsOnlyRows && ownsDefinition === true && intent.kind === "put" && definitionOf(intent.value));
+  }
   const mayDrop = policy.onConflict === "ignore" || typeof policy.onConflict === "function";
-  return mergeOf(intent)?.hasInserts !== true && !(mayDrop && ownsDefinition === true);
+  return !intent.hasInserts && !(mayDrop && ownsDefinition === true);
 }
 
 function writeOf({ key, policy, expected }: WriteIntent, operation: KeyOperation, baseline: Baseline): Write {

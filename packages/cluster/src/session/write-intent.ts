@@ -141,11 +141,10 @@ export function replacesRows(intent: Intent): boolean {
 export function rowStepOf({
   expected,
   intent,
-  isEnsured,
   policy,
   uploaded,
 }: WriteIntent): AddedRows | ClientRows | undefined {
-  if (intent.kind !== "merge" || intent.previous !== undefined || isEnsured === true) return undefined;
+  if (intent.kind !== "merge" || intent.previous !== undefined) return undefined;
   if (uploaded !== undefined || expected !== undefined || typeof policy.onConflict === "function")
     return undefined;
   const { step } = intent;

@@ -152,7 +152,7 @@ export class KeyedTable<
     const { table } = open;
     const binding = this.#bind(open);
     const pending = this.#pendingOf(open, binding.cellsOfRow(row, this.#name));
-    if (open.find(pending.key!) !== undefined)
+    if (open.find(pending.key!, true) !== undefined)
       throw constraintViolated(
         this.#name,
         PRIMARY_KEY,

@@ -66,7 +66,7 @@ export function rowsIn(
   const query = builderOf(open, type, index)?.range(range);
   if (query === undefined) return [];
   bindTable(type, open.table);
-  const found = open.select(open.table.indexNumber(index), query);
+  const found = open.select(open.table.indexNumber(index), query, true);
   if (type.mayRoundKeys) checkExactKeys(open, type, found);
   return found;
 }

@@ -35,9 +35,7 @@ export function resolveConflict(
     operation instanceof MergeOperation &&
     operation.onlyRows?.rows.some((row) => row.onConflict === "ignore");
   if (isByRow && operation.seen !== undefined) return resolveByRow(operation, committed);
-  // Dropping the write or passing its rows to a resolver would lose the change of the definition.
-  const isDefining = entry.ownsDefinition && operation.kind === "merge";
-  if (isDefining && (onConflict === "ignore" || typeof onConflict === "function")) return { kind: "abort" };
+  if (entry.ownsDefinition && losesDefinition(entry)) return { kind: "abort" };
   if (typeof onConflict === "function") return resolutionBy(onConflict, entry, committed, committedAt);
   // `WriteValidation` has refused an observed write, since no resolver function may see one either.
   const decision = decideConflict(onConflict, operation.kind, false);
@@ -47,6 +45,14 @@ export function resolveConflict(
   const keyColumn = keyColumnFor(policy, committed, rows);
   if (keyColumn !== undefined) checkUniqueKeys(rows, keyColumn, key, false);
   return write(new MergeOperation(key, { rows, keyColumn }));
+}
+
+/** Whether the policy would drop a change of the definition, or keep only the rows of the write. */
+function losesDefinition({ operation, policy: { onConflict }, inheritsFrom }: Entry): boolean {
+  if (operation.kind === "merge") return onConflict === "ignore" || typeof onConflict === "function";
+  if (operation.kind !== "put" || definitionOf(operation.value) === undefined) return false;
+  // A table that was dropped and created again may be ignored as a whole.
+  return onConflict === "ignore" ? inheritsFrom !== null : onConflict !== "replace";
 }
 
 /** Gives values that were written whole the definition that their key has at the commit (TB-2). */

@@ -51,12 +51,17 @@ export function ensure(state: TransactionState, key: string): void {
   const { writes } = state;
   const former = state.entry(key);
   if (former !== undefined && (former.isEnsured || replacesValue(former))) return;
-  // Rows have their own baselines under read committed, and the read gives one to the whole table.
-  if (former === undefined || (former.operation.kind === "rows" && state.active.isReadCommitted))
+  // A change of the definition alone conflicts with nothing, so it has no policy or baseline to keep.
+  if (former === undefined || stepsOf(former)?.isDefinitionOnly === true) {
     lookUp(state, key, () => readCommitted(state, key));
-  if (former === undefined)
-    writes.set(new WriteEntry<Value, ConflictPolicy>(key, ENSURE, undefined, state.policy));
-  else {
+    const entry: Entry = new WriteEntry(key, former?.operation ?? ENSURE, undefined, state.policy);
+    entry.isEnsured = true;
+    if (former === undefined) writes.set(entry);
+    else setEntry(state, entry, former);
+  } else {
+    // Rows have their own baselines under read committed, and the read gives one to the whole table.
+    if (former.operation.kind === "rows" && state.active.isReadCommitted)
+      lookUp(state, key, () => readCommitted(state, key));
     former.isEnsured = true;
     if (writes.savepoints > 0) writes.onRollback(() => (former.isEnsured = false));
   }

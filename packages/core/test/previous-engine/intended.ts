@@ -25,8 +25,10 @@ export function isIntended({ shape, steps, difference }: Run): boolean {
   // Of a value that is no table by their key, reads of some rows are such lookups too.
   const lookups = [
     "update",
+    "insert",
+    "deleteRange",
     "has",
-    ...(shape.hasWholeWrites ? ["get", "insert", "page", "count", "deleteRange"] : []),
+    ...(shape.hasWholeWrites ? ["get", "page", "count"] : []),
   ];
   const hasLookup = lookups.some((name) => uses(` ${name} `)) && uses("read-committed");
   if (hasLookup && previous === "[]" && (current === "KHONSU_WRITE_CONFLICT" || uses("ignore"))) return true;

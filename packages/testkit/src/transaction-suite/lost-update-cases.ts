@@ -4,7 +4,7 @@ import type { TransactionContext } from "@khonsu/core";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
 import { interleave } from "./interleave.ts";
-import { type Cases, rejectsWith, run, setUp } from "./steps.ts";
+import { type Cases, keysOf, rejectsWith, run, setUp } from "./steps.ts";
 
 type Step<T> = (tx: TransactionContext, n: number) => T | Promise<T>;
 
@@ -35,6 +35,10 @@ const WRITES: Readonly<Record<string, Step<unknown>>> = {
   "has, table.upsert": writeAfter((tx) => tx.has("accounts")),
   "ensure, table.upsert": writeAfter((tx) => tx.ensure("accounts")),
   "describeTable, table.upsert": writeAfter((tx) => tx.describeTable("accounts")),
+  "refused insert, table.upsert": writeAfter((tx) =>
+    assert.rejects(async () => accountsOf(tx).insert(account(1))),
+  ),
+  "deleteRange, table.upsert": writeAfter((tx) => accountsOf(tx).deleteRange({ to: [2] })),
   "count, table.upsert": writeAfter((tx) => accountsOf(tx).count()),
   "get of another row, table.upsert": writeAfter((tx) => accountsOf(tx).get(2)),
   write: (tx, n) => tx.write("accounts", Account.toBatch([account(1, n), account(2)])),
@@ -82,6 +86,18 @@ function lostUpdateCase(read: Step<number>): Cases[string] {
 export const LOST_UPDATE_CASES: Cases = {
   "read committed loses no update after a read of the row": lostUpdateCase(READS.get!),
   "read committed loses no update after a read of the table": lostUpdateCase(READS.read!),
+
+  "under read committed, an update conflicts with the creation of a table that a scan missed": async (
+    stores,
+  ) => {
+    const attempts = await interleave(stores, {
+      before: async (tx) => void (await keysOf(tx, {})),
+      other: async (tx) => void (await upsertRow(tx, 1)),
+      after: async (tx) => void (await update(tx, 2)),
+      options: { isolation: "read-committed" },
+    });
+    assert.equal(attempts, 2);
+  },
 
   "under read committed, an update follows the last read of its row, or needs none": async (stores) => {
     for (const read of [READS.get!, READS.read!, () => 0]) {

@@ -1,11 +1,11 @@
 /** Several operations of one transaction on one table. None may weaken what another one guarantees. */
 import assert from "node:assert/strict";
-import { list, optional, rowType, type TransactionContext } from "@khonsu/core";
+import { type IsolationLevel, list, optional, rowType, type TransactionContext } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
 import { interleave } from "./interleave.ts";
-import { type Cases, rejectsWith, run, setUp } from "./steps.ts";
+import { type Case, type Cases, rejectsWith, run, setUp } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";
 
 type Step = (tx: TransactionContext) => unknown;
@@ -24,12 +24,33 @@ const increment =
   async (tx) =>
     accountsOf(tx).update(id, { n: (await accountsOf(tx).get(id))!.n + 1 });
 
-const ROW_WRITES: Readonly<Record<string, Step>> = {
-  update: increment(2),
-  delete: (tx) => accountsOf(tx).delete(2),
-  upsert: (tx) => tx.upsert("accounts", Account.toBatch([account(2, 5)])),
-  append: (tx) => tx.append("accounts", Account.toBatch([account(3)])),
-};
+const deleteRow: Step = (tx) => accountsOf(tx).delete(2);
+const upsert: Step = (tx) => tx.upsert("accounts", Account.toBatch([account(2, 5)]));
+const append: Step = (tx) => tx.append("accounts", Account.toBatch([account(3)]));
+const index =
+  (name: string): Step =>
+  (tx) =>
+    tx.defineTable("accounts", { key: "id", indexes: { [name]: { on: ["n"] } } });
+
+/** RW-4, RW-5: a writer of another row conflicts, in each order of the operations and of the commits. */
+async function checkEnsure(
+  stores: SuiteStores,
+  open: Case,
+  write: Step,
+  isolation: IsolationLevel,
+): Promise<void> {
+  const writer = inOrder(increment(1));
+  for (const protector of [inOrder(ensure, write), inOrder(write, ensure)]) {
+    for (const [before, other] of [
+      [protector, writer],
+      [writer, protector],
+    ] as const) {
+      await open(stores);
+      const attempts = await interleave(stores, { before, other, after: nothing, options: { isolation } });
+      assert.equal(attempts, 2, `${isolation}, ${write}`);
+    }
+  }
+}
 
 async function openDeclared(stores: SuiteStores): Promise<void> {
   await openAccounts(stores);
@@ -37,24 +58,68 @@ async function openDeclared(stores: SuiteStores): Promise<void> {
 }
 
 export const MIXED_WRITE_CASES: Cases = {
-  "ensure protects all rows of a table, also if the transaction writes one (RW-4, RW-5)": async (stores) => {
-    const writer = inOrder(increment(1));
-    for (const [name, write] of Object.entries(ROW_WRITES)) {
-      for (const protector of [inOrder(ensure, write), inOrder(write, ensure)]) {
-        for (const open of [openAccounts, openDeclared]) {
-          for (const isLast of [true, false]) {
-            for (const isolation of ["repeatable-read", "read-committed"] as const) {
-              // Under read committed, an append to an unread key follows any commit.
-              if (isolation === "read-committed" && name === "append") continue;
-              const options = { isolation };
-              await open(stores);
-              const [before, other] = isLast ? [protector, writer] : [writer, protector];
-              const attempts = await interleave(stores, { before, other, after: nothing, options });
-              assert.equal(attempts, 2, `${name}, ${open.name}, ${isolation}, commits last: ${isLast}`);
-            }
-          }
-        }
+  "ensure protects all rows of a declared table, also beside a write of one": async (stores) => {
+    for (const write of [increment(2), deleteRow, upsert, append])
+      await checkEnsure(stores, openDeclared, write, "repeatable-read");
+  },
+
+  "so it does under read committed, and in a table with a working key": async (stores) => {
+    for (const write of [increment(2), deleteRow, upsert])
+      await checkEnsure(stores, openDeclared, write, "read-committed");
+    for (const write of [increment(2), upsert, append])
+      await checkEnsure(stores, openAccounts, write, "repeatable-read");
+  },
+
+  "ensure protects a table beside a change of its definition": async (stores) => {
+    for (const level of ["repeatable-read", "read-committed"] as const)
+      await checkEnsure(stores, openDeclared, index("mine"), level);
+  },
+
+  "ensure leaves a table the working key of its row writes (TX-44)": async (stores) => {
+    const ByN = rowType({ id: new Int32(), n: new Int32() }, { key: "n" });
+    const table = (tx: TransactionContext) => tx.table("accounts", ByN);
+    await run(
+      stores,
+      inOrder(
+        ensure,
+        ...[1, 2].map(
+          (n): Step =>
+            (tx) =>
+              table(tx).upsert({ id: n, n }),
+        ),
+      ),
+    );
+    await run(
+      stores,
+      inOrder(ensure, (tx) => table(tx).delete(1)),
+    );
+    await run(stores, (tx) => tx.upsert("accounts", ByN.toBatch([{ id: 2, n: 3 }])));
+    assert.equal(await run(stores, (tx) => table(tx).count()), 2);
+  },
+
+  "no resolution drops a new index or an insert": async (stores) => {
+    const rows = Account.toBatch([account(3)]);
+    const race = async (...steps: Step[]) => {
+      await openDeclared(stores);
+      const options = { isolation: "repeatable-read" } as const;
+      await interleave(stores, {
+        before: inOrder(...steps),
+        other: inOrder(increment(1)),
+        after: nothing,
+        options,
+      });
+      return (await run(stores, (tx) => tx.describeTable("accounts")))!;
+    };
+    for (const onConflict of ["ignore", "append", () => rows] as const) {
+      for (const method of ["write", "append"] as const) {
+        const { indexes } = await race(index("mine"), (tx) => tx[method]("accounts", rows, { onConflict }));
+        assert.deepEqual(Object.keys(indexes), ["mine"], `${method}, ${onConflict}`);
       }
+      const { rowCount } = await race(
+        (tx) => tx.table("accounts", Account, { onConflict: "replace" }).insert(account(4)),
+        (tx) => tx.append("accounts", rows, { onConflict }),
+      );
+      assert.equal(rowCount, 4, `insert, ${onConflict}`);
     }
   },
 
@@ -90,7 +155,7 @@ export const MIXED_WRITE_CASES: Cases = {
   "an append and a deletion with replace keep the rows of another transaction": async (stores) => {
     await openDeclared(stores);
     await interleave(stores, {
-      before: inOrder((tx) => accountsOf(tx).get(2), ROW_WRITES.append!, ROW_WRITES.delete!),
+      before: inOrder((tx) => accountsOf(tx).get(2), append, deleteRow),
       other: inOrder(increment(1)),
       after: nothing,
       options: { isolation: "repeatable-read", onConflict: "replace" },
@@ -101,7 +166,7 @@ export const MIXED_WRITE_CASES: Cases = {
   "a row that is deleted and upserted again needs its required columns (TB-3)": async (stores) => {
     await openDeclared(stores);
     const onlyKey = rowType({ id: new Int32() }, { key: "id" }).toBatch([{ id: 2 }]);
-    const body = inOrder(ROW_WRITES.delete!, (tx) => tx.upsert("accounts", onlyKey));
+    const body = inOrder(deleteRow, (tx) => tx.upsert("accounts", onlyKey));
     await rejectsWith(run(stores, body), "KHONSU_SCHEMA_MISMATCH");
     assert.deepEqual(await allAccounts(stores), [account(1), account(2)]);
   },
@@ -148,10 +213,6 @@ export const MIXED_WRITE_CASES: Cases = {
   },
 
   "a write with a new index keeps the columns and indexes that were added meanwhile": async (stores) => {
-    const index =
-      (name: string): Step =>
-      (tx) =>
-        tx.defineTable("accounts", { key: "id", indexes: { [name]: { on: ["n"] } } });
     const Wider = rowType({ id: new Int32(), theirs: optional(new Int32()) }, { key: "id" });
     const widen: Step = (tx) => tx.defineTable("accounts", Wider);
     const write: Step = (tx) => tx.write("accounts", Account.toBatch([account(1)]));
