@@ -74,11 +74,12 @@ export class KeyIndexes {
     if (range === undefined)
       return value.isDecoded || !value.isTable ? undefined : this.#build(value, "table", loading(value, key));
     const build = this.#build(value, `tree ${keyColumn}`, sorting(value, keyColumn, range));
-    if (build !== undefined)
-      this.#sorting.set(
-        key,
-        build.then(() => void this.#sorting.delete(key)),
-      );
+    if (build === undefined) return undefined;
+    // Several versions of the table may be sorted at once.
+    const all: Promise<void> = both(this.#sorting.get(key), build)!.then(() => {
+      if (this.#sorting.get(key) === all) this.#sorting.delete(key);
+    });
+    this.#sorting.set(key, all);
     return build;
   }
 

@@ -467,3 +467,15 @@ test.each([
   expect([replicas.direct.commit(operation), replicas.direct.decide(id)]).toEqual(["busy", "committed"]);
   await replicas.catchUp();
 });
+
+test("many rows that are all ignored commit, even over a value that cannot be decoded", async () => {
+  const replicas = new Replicas();
+  const { direct } = replicas;
+  direct.commit(put(seats(0, 5)));
+  const snapshot = direct.machine.clock;
+  direct.commit({ kind: "put", value: new Uint8Array(16).fill(7) });
+  const rows = MANY as Extract<KeyOperation, { kind: "rows" }>;
+  const steps = rows.steps.map((step) => ({ ...step, onConflict: "ignore", baseline: "snapshot" }) as const);
+  expect(direct.commit({ ...rows, steps }, { snapshot })).toBe("committed");
+  await replicas.catchUp();
+});

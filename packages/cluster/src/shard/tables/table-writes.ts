@@ -224,6 +224,8 @@ export function* precomputingRows(
   changes: readonly RowsChange[],
   key: string,
 ): Steps<void> {
+  // The entry would not decode the value, so a fault in it must not change the verdict (TX-41).
+  if (changes.length === 0) return;
   const before = base && (yield* base.decoding());
   if (before === undefined || precomputed(changes, before, true) !== undefined) return;
   const parts = partsOf(changes);
