@@ -5,16 +5,10 @@ import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import { decodeCursor } from "../table/cursor.ts";
 import { entryColumns } from "../table/definition.ts";
 import { unknownIndex } from "../table/index-errors.ts";
-import {
-  type Bound,
-  compareBounds,
-  decodeCursor,
-  FIRST,
-  type IndexQuery,
-  LAST,
-} from "../table/index-range.ts";
+import { type Bound, compareBounds, FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { plainSortReader, type SortValue } from "../table/sort-value.ts";
 import { checkCount } from "../transaction/options.ts";
 import type { PageOptions, RangeOptions } from "../transaction/table-api.ts";

@@ -5,7 +5,7 @@ import { bindTable } from "../engine/cell-binding.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import { encodeCursor } from "../table/index-range.ts";
+import { encodeCursor } from "../table/cursor.ts";
 import type { Page, PageOptions, RangeOptions } from "../transaction/table-api.ts";
 import {
   checkPageOptions,

@@ -1,5 +1,4 @@
-/** Ranges of an index, and their forms as lock names, cursors and messages. */
-import { bytesKey } from "../arrow/key-value.ts";
+/** Ranges of an index, and their forms as lock names and messages. */
 import { KhonsuError } from "../errors.ts";
 import { comparePrefixes, orderedText, type SortValue } from "./sort-value.ts";
 
@@ -65,64 +64,18 @@ export function orderedName(index: string, values: readonly SortValue[], isAfter
 }
 
 /** A value as JSON, which cannot represent bigints or all numbers. */
-function toJson(value: SortValue): unknown {
+export function toJson(value: SortValue): unknown {
   if (typeof value === "bigint") return { integer: String(value) };
   return typeof value === "number" && !Number.isFinite(value) ? { number: String(value) } : value;
 }
 
 /** @throws TypeError, SyntaxError if the list does not hold results of `toJson` */
-function fromJson(values: unknown): SortValue[] {
+export function fromJson(values: unknown): SortValue[] {
   return (values as unknown[]).map((value) => {
     if (value === null || typeof value !== "object") return value as SortValue;
     const { integer, number } = value as { integer?: string; number?: string };
     return number === undefined ? BigInt(integer!) : Number(number);
   });
-}
-
-/** A cursor holds the entry of the last row, so it stays valid when that row is deleted (TB-9). */
-export function encodeCursor(index: string, entry: readonly SortValue[]): string {
-  if (index !== last.index) last = { index, start: `["${encodeURIComponent(index)}"` };
-  // `JSON.stringify` of the whole list would cost as much as reading several rows.
-  let json = last.start;
-  for (const value of entry) json += `,${Number.isFinite(value) ? value : JSON.stringify(toJson(value))}`;
-  return base64Url(`${json}]`);
-}
-
-/** The index of the last cursor, and the beginning of its JSON. */
-let last = { index: "", start: '[""' };
-
-const DIGITS = new TextEncoder().encode("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_");
-const digits = new Uint8Array(64);
-
-/** Without padding. For a short text, `btoa` alone costs as much as reading several rows. */
-function base64Url(bytes: string): string {
-  const length = Math.ceil((4 * bytes.length) / 3);
-  if (length > digits.length)
-    return btoa(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
-  for (let i = 0, at = 0; i < bytes.length; i += 3, at += 4) {
-    const second = i + 1 < bytes.length ? bytes.charCodeAt(i + 1) : 0;
-    const bits =
-      (bytes.charCodeAt(i) << 16) | (second << 8) | (i + 2 < bytes.length ? bytes.charCodeAt(i + 2) : 0);
-    digits[at] = DIGITS[bits >> 18]!;
-    digits[at + 1] = DIGITS[(bits >> 12) & 63]!;
-    digits[at + 2] = DIGITS[(bits >> 6) & 63]!;
-    digits[at + 3] = DIGITS[bits & 63]!;
-  }
-  return bytesKey(digits, 0, length);
-}
-
-/** @throws KhonsuError `KHONSU_INVALID_RANGE` unless it is a cursor of this index, with `length` values */
-export function decodeCursor(index: string, cursor: string, length: number): SortValue[] {
-  try {
-    const [name, ...values] = JSON.parse(atob(cursor.replaceAll("-", "+").replaceAll("_", "/")));
-    if (name === encodeURIComponent(index) && values.length === length) return fromJson(values);
-  } catch {
-    // Reported below.
-  }
-  throw new KhonsuError(
-    "KHONSU_INVALID_RANGE",
-    "Cannot continue: after or until is not a cursor of this index",
-  );
 }
 
 /** @internal */

@@ -1,10 +1,14 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeCursor, encodeCursor } from "./index-range.ts";
+import { decodeCursor, encodeCursor } from "./cursor.ts";
 
 test("a cursor is the JSON of its index and its entry, in base64url", () => {
   const value = fc.oneof(
     fc.integer(),
+    fc.maxSafeNat(),
+    fc.nat(15).map((power) => 10 ** power),
+    fc.nat(200).map((length) => "x".repeat(length)),
+    fc.nat(255).map((byte) => String.fromCharCode(byte)),
     fc.double({ noNaN: true, noDefaultInfinity: true }),
     fc.boolean(),
     fc.string(),
