@@ -63,6 +63,14 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "tx-39-moved-rows-seem-unchanged",
+    profile: "test/revisions.test.ts",
+    description: "An old range read returns newer rows, which a late decision has moved.",
+    file: source("engine/undo-log.ts"),
+    search: "this.#lastChanges!.fill(this.lastChange);",
+    replace: "",
+  },
+  {
     name: "tx-39-late-rows-not-counted",
     profile: "test/revisions.test.ts",
     description: "The later versions lack the rows of a late decision in their count.",

@@ -75,6 +75,7 @@ function scanIndex(reader: TableReader, index: RowIndex, query: IndexQuery, isCh
 }
 
 function isVisible({ table, snapshot, buffer }: TableReader, rowId: number): boolean {
+  if (buffer === undefined && !table.log.mayHaveChanged(rowId, snapshot)) return true;
   const key = table.primary.keyAt(rowId);
   // A row without a key never changes.
   if (key === null) return rowId < (table.log.stampAfter(snapshot)?.nextRowIdBefore ?? table.rows.nextRowId);

@@ -371,9 +371,11 @@ export class Table {
 
   /** Adds the cells at these positions to the old cells of an update, which lack those that stay. */
   #addCells(before: Cells, rowId: number, positions: readonly number[]): void {
+    const chunk = this.rows.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
     for (let i = 0; i < positions.length; i++) {
       const position = positions[i]!;
-      if (before[position] === undefined) (before as Cell[])[position] = this.rows.cell(rowId, position);
+      if (before[position] === undefined) (before as Cell[])[position] = chunk.columns[position]!.get(slot);
     }
   }
 }

@@ -104,6 +104,8 @@ type Side = "before" | "after" | "either";
 /** Up to this many records are searched one by one. Beyond it they are indexed. */
 const SCANNED_RECORDS_MAX = 96;
 const PRUNED_RECORDS_MIN = 2048;
+/** Several times the rows that concurrent transactions usually change. */
+const ROW_GROUPS = 256;
 
 export class UndoLog implements ExpiringLog {
   /** The timestamp of the newest record; 0 if there is none. */
@@ -116,6 +118,8 @@ export class UndoLog implements ExpiringLog {
   #records: UndoRecord[] = [];
   #first = 0;
   #newestByKey = new RecordsByKey<UndoRecord>();
+  /** At least the timestamp of the newest record, for the rows whose ids have the same lowest bits. */
+  #lastChanges: Float64Array | undefined = undefined;
   #prunedAt = PRUNED_RECORDS_MIN;
   /** Two for each index. */
   #entries: (RecordEntries | undefined)[] | undefined = undefined;
@@ -131,6 +135,8 @@ export class UndoLog implements ExpiringLog {
   add(record: UndoRecord): void {
     this.#records.push(record);
     this.lastChange = record.stamp.timestamp;
+    this.#lastChanges ??= new Float64Array(ROW_GROUPS);
+    this.#lastChanges[record.rowId & (ROW_GROUPS - 1)] = this.lastChange;
     if (record.key === null) return;
     record.older = this.#newestByKey.set(record);
     if (record.older !== undefined) record.older.isNewest = false;
@@ -140,6 +146,11 @@ export class UndoLog implements ExpiringLog {
   committed(tracker: LogOwner): void {
     tracker.expireLater(this);
     if (this.size >= this.#prunedAt) this.#prune(tracker.openSnapshots());
+  }
+
+  /** False if an existing row certainly has no record after the snapshot. That saves reading its key. */
+  mayHaveChanged(rowId: number, snapshot: number): boolean {
+    return this.lastChange > snapshot && this.#lastChanges![rowId & (ROW_GROUPS - 1)]! > snapshot;
   }
 
   /** The newest record of a row, if it is after the snapshot. */
@@ -236,6 +247,7 @@ export class UndoLog implements ExpiringLog {
     const [at, end] = [this.#positionAfter(snapshot), this.#positionAfter(this.lastChange - 1)];
     const { timestamp, timestampBefore, nextRowIdBefore, numRowsBefore } = records[at]!.stamp;
     const moved = records.slice(end);
+    this.#lastChanges!.fill(this.lastChange);
     for (let i = end - 1; i >= at; i--) {
       const record = records[i]!;
       const { stamp } = record;
