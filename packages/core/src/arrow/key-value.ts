@@ -101,20 +101,6 @@ export function bytesKey(bytes: Uint8Array, from: number, to: number): string {
   return shortText(bytes, from, to - from, 256) ?? longerKey(bytes, from, to);
 }
 
-/** The number whose shortest decimal digits these bytes are; -1 if there is none. */
-export function naturalOf(bytes: Uint8Array, from: number, to: number): number {
-  if (from >= to || (bytes[from] === ZERO && to > from + 1)) return -1;
-  let number = 0;
-  for (let at = from; at < to; at++) {
-    const digit = bytes[at]! - ZERO;
-    if (!(digit >= 0 && digit <= 9)) return -1;
-    number = 10 * number + digit;
-  }
-  return number;
-}
-
-const ZERO = 48;
-
 function longerKey(bytes: Uint8Array, from: number, to: number): string {
   if (to - from < shortCodes.length) {
     const codes = shortCodes[to - from]!;

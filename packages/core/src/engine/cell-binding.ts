@@ -333,9 +333,17 @@ function converterOf(type: SomeRowType, number: number, stored: Field | undefine
       return typeof cell === "number" ? cell : toValue(cell);
     };
   }
-  const toCell = isPlain
-    ? toStoredCell
-    : (value: unknown, table: string) => toStoredCell(type.storedValue(number, value), table);
+  if (!isPlain && DataType.isTimestamp(values) && values.unit === TimeUnit.MILLISECOND) {
+    read = (column, slot) => {
+      const cell = column.get(slot);
+      return typeof cell === "number" ? columnType.fromStored(cell) : toValue(cell);
+    };
+  }
+  let toCell = toStoredCell;
+  // V8 inlines a call only if its site has always had the same function.
+  if (!isPlain) toCell = (value, table) => toStoredCell(type.storedValue(number, value), table);
+  else if (direct === TEXT) toCell = (value, table) => TEXT.toCell(value) ?? toStoredCell(value, table);
+  else if (direct === INT32) toCell = (value, table) => INT32.toCell(value) ?? toStoredCell(value, table);
   return { toCell, toValue, read };
 }
 

@@ -2,8 +2,8 @@
  * Composite keys. Where a key column name is expected, a composite key uses the names of its columns joined
  * by a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
  */
-import { type KeyValue, naturalOf } from "../arrow/key-value.ts";
-import { KEY_BYTES_MAX, keyOfBytes } from "./text-key.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { TextKey, useTextKey } from "./text-key.ts";
 
 const SEPARATOR = "\u001f";
 
@@ -42,36 +42,70 @@ export function plainKeyName(keyName: string): string {
   return isInferredKey(keyName) ? keyName.slice(INFERRED.length) : keyName;
 }
 
+/** There are enough for the keys of several open transactions. */
+const JOINED_BITS = 7;
+const joinedKeys = Array.from({ length: 1 << JOINED_BITS }, () => new TextKey());
+
 /**
  * Null if a part is null. Each part is prefixed with its length, so different parts produce different keys.
+ * A recent key is the same string as before, which V8 compares by its address.
+ *
+ * @param parts are kept, so the caller must not change them
  */
 export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
-  let end = 0;
-  for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, end);
-  if (end >= 0) return keyOfBytes(shortKey, end);
+  const key = joinedKeys[quickHashOf(parts) >>> (32 - JOINED_BITS)]!;
+  if (!hasParts(key, parts)) {
+    // Concatenating and flattening strings costs three times as much as bytes.
+    key.hasBytes = false;
+    let end = 0;
+    for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, key.bytes, end);
+    if (end < 0) return joinAsText(parts);
+    key.loadJoined(parts, end);
+  }
+  useTextKey(key);
+  return key.text;
+}
+
+function joinAsText(parts: readonly (KeyValue | null)[]): string | null {
   return parts.includes(null) ? null : parts.map((part) => `${String(part).length}:${part}`).join("");
 }
 
-/** A key that fits is put together here. Concatenating and flattening strings costs three times as much. */
-const shortKey = new Uint8Array(KEY_BYTES_MAX);
+/** It reads only the last character of a text. Keys with equal results merely evict each other. */
+function quickHashOf(parts: readonly (KeyValue | null)[]): number {
+  let hash = 0;
+  for (let i = 0; i < parts.length; i++) {
+    const part = parts[i];
+    if (typeof part === "number") hash ^= part;
+    else if (typeof part === "string" && part.length > 0) hash ^= charCodeAt.call(part, part.length - 1);
+    hash = Math.imul(hash, 0x9e3779b1);
+  }
+  return hash;
+}
+
+function hasParts({ parts: known }: TextKey, parts: readonly (KeyValue | null)[]): boolean {
+  if (known === undefined || known.length !== parts.length) return false;
+  for (let i = parts.length - 1; i >= 0; i--) if (known[i] !== parts[i]) return false;
+  return true;
+}
+
 const { charCodeAt } = String.prototype;
 const [ZERO, COLON] = [48, 58];
 
-/** Returns the end of the part in `shortKey`, or -1 if it does not fit. */
-function writeShortPart(part: KeyValue | null, start: number): number {
+/** Returns the end of the part in `bytes`, or -1 if it does not fit. */
+function writeShortPart(part: KeyValue | null, bytes: Uint8Array, start: number): number {
   if (part === null) return -1;
   const isDigits = typeof part === "number" && part >= 0 && (part | 0) === part;
   const text = isDigits ? "" : typeof part === "string" ? part : String(part);
   const length = isDigits ? digitsOf(part | 0) : text.length;
   const at = start + (length < 10 ? 2 : 3);
-  if (at + length > shortKey.length) return -1;
-  writeDigits(length, start, at - 1);
-  shortKey[at - 1] = COLON;
-  if (isDigits) writeDigits(part | 0, at, at + length);
+  if (at + length > bytes.length) return -1;
+  writeDigits(length, bytes, start, at - 1);
+  bytes[at - 1] = COLON;
+  if (isDigits) writeDigits(part | 0, bytes, at, at + length);
   for (let i = 0; !isDigits && i < length; i++) {
     const code = charCodeAt.call(text, i);
     if (code > 255) return -1;
-    shortKey[at + i] = code;
+    bytes[at + i] = code;
   }
   return at + length;
 }
@@ -82,20 +116,9 @@ function digitsOf(number: number): number {
   return digits;
 }
 
-function writeDigits(number: number, from: number, to: number): void {
+function writeDigits(number: number, bytes: Uint8Array, from: number, to: number): void {
   for (let at = to - 1, rest = number; at >= from; at--, rest = (rest / 10) | 0)
-    shortKey[at] = ZERO + (rest % 10);
-}
-
-/** In the bytes of a short joined key: where the text begins of the part whose length is at `at`. */
-export function partStart(bytes: Uint8Array, at: number): number {
-  return at + (bytes[at + 1] === COLON ? 2 : 3);
-}
-
-/** Where that text ends; -1 if `joinKey` has not written the bytes. */
-export function partEnd(bytes: Uint8Array, at: number, start: number): number {
-  const length = bytes[start - 1] === COLON ? naturalOf(bytes, at, start - 1) : -1;
-  return length < 0 ? -1 : start + length;
+    bytes[at] = ZERO + (rest % 10);
 }
 
 /** The parts of a joined key, as text. */

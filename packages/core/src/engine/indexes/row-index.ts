@@ -4,7 +4,7 @@
  */
 import { DataType } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
-import { joinKey, partEnd, partStart } from "../../row-codec/composite-key.ts";
+import { joinKey } from "../../row-codec/composite-key.ts";
 import { type TextKey, textKeyOf } from "../../row-codec/text-key.ts";
 import type { IndexRange } from "../../table/index-range.ts";
 import { comparePrefixes, compareValues, type SortValue } from "../../table/sort-value.ts";
@@ -137,7 +137,7 @@ export class RowIndex implements KeyedRows, SortedRows {
     const known = textKeyOf(key);
     if (known.foundBy === this.#id && this.#rows.has(known.rowId)) return known.rowId;
     const rowId = this.#hash!.find(key, this);
-    // Comparing with another row calls `keyOfBytes`, which may have given `known` another text.
+    // Comparing with another row calls `joinKey`, which may have given `known` another text.
     if (rowId >= 0 && known.text === key) {
       known.foundBy = this.#id;
       known.rowId = rowId;
@@ -225,24 +225,24 @@ export class RowIndex implements KeyedRows, SortedRows {
     if (this.#isHashExact && typeof key === "number" && (key | 0) === key) return true;
     // A row with the right hash is nearly always the one, and the caller reads it next.
     this.#rows.prefetch(rowId);
-    if (this.#hasPlainParts && typeof key === "string" && this.#hasBytes(rowId, textKeyOf(key))) return true;
+    if (this.#hasPlainParts && typeof key === "string" && this.#hasText(rowId, textKeyOf(key))) return true;
     return isSameKey(this.keyAt(rowId), key);
   }
 
   /** It may return false for an unusual key that the row does have. */
-  #hasBytes(rowId: number, { text, hasBytes, bytes }: TextKey): boolean {
-    if (!hasBytes) return false;
+  #hasText(rowId: number, { text, hasBytes, bytes, parts }: TextKey): boolean {
     const { positions, width } = this.layout;
     const chunk = this.#rows.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
-    if (width === 1) return chunk.columns[positions[0]!]!.hasBytes(slot, bytes, 0, text.length);
-    let end = 0;
-    for (let part = 0; part < width; part++) {
-      const start = partStart(bytes, end);
-      end = partEnd(bytes, end, start);
-      if (end < 0 || !chunk.columns[positions[part]!]!.hasBytes(slot, bytes, start, end)) return false;
+    if (width === 1) return hasBytes && chunk.columns[positions[0]!]!.hasBytes(slot, bytes, text.length);
+    if (parts === undefined || parts.length !== width) return false;
+    for (let i = 0; i < width; i++) {
+      const part = parts[i];
+      const column = chunk.columns[positions[i]!]!;
+      if (typeof part === "string" ? column.compareBytes(slot, part) !== 0 : column.get(slot) !== part)
+        return false;
     }
-    return end === text.length;
+    return true;
   }
 
   entryAt(rowId: number): SortValue[] {

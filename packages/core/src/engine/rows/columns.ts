@@ -8,7 +8,7 @@ import { type Data, DataType, type Dictionary, Type } from "apache-arrow";
 import { copyBits, newBitmap } from "../../arrow/bitmap.ts";
 import { offsetsOf } from "../../arrow/build-column.ts";
 import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
-import { integerKey, naturalOf } from "../../arrow/key-value.ts";
+import { integerKey } from "../../arrow/key-value.ts";
 import { hashOfBytes } from "../../row-codec/text-key.ts";
 import {
   byteString,
@@ -16,6 +16,7 @@ import {
   type Cell,
   compareWithByteString,
   copyByteString,
+  isAscii,
   textOfBytes,
   textOfCell,
 } from "../cells/cell.ts";
@@ -78,8 +79,8 @@ export abstract class Column {
     return undefined;
   }
 
-  /** Whether the cell is known to have these bytes, or to be the number with these digits. */
-  hasBytes(_slot: number, _bytes: Uint8Array, _from: number, _to: number): boolean {
+  /** Whether the cell is known to have the first `length` of these bytes. */
+  hasBytes(_slot: number, _bytes: Uint8Array, _length: number): boolean {
     return false;
   }
 
@@ -184,11 +185,6 @@ abstract class FixedColumn<A extends BufferArray> extends Column {
 class IntegerColumn extends FixedColumn<Int32Array> {
   get(slot: number): Cell {
     return this.isNull(slot) ? null : this.values[slot]!;
-  }
-
-  override hasBytes(slot: number, bytes: Uint8Array, from: number, to: number): boolean {
-    const value = this.values[slot]!;
-    return value >= 0 && value === naturalOf(bytes, from, to) && !this.isNull(slot);
   }
 
   override prefetch(slot: number): number {
@@ -320,18 +316,18 @@ class HeapColumn extends Column {
     return start === LARGE || this.isNull(slot) ? undefined : hashOfBytes(this.#heap, start, this.#end(slot));
   }
 
-  override hasBytes(slot: number, bytes: Uint8Array, from: number, to: number): boolean {
+  override hasBytes(slot: number, bytes: Uint8Array, length: number): boolean {
     const heap = this.#heap;
     const start = this.#start(slot);
-    if (start === LARGE || this.#end(slot) - start !== to - from || this.isNull(slot)) return false;
+    if (start === LARGE || this.#end(slot) - start !== length || this.isNull(slot)) return false;
     let differences = 0;
-    let [at, other] = [start, from];
+    let [at, other] = [start, 0];
     // V8 checks the arrays once in each pass.
-    for (; other + 4 <= to; at += 4, other += 4) {
+    for (; other + 4 <= length; at += 4, other += 4) {
       differences |= (heap[at]! ^ bytes[other]!) | (heap[at + 1]! ^ bytes[other + 1]!);
       differences |= (heap[at + 2]! ^ bytes[other + 2]!) | (heap[at + 3]! ^ bytes[other + 3]!);
     }
-    for (; other < to; at++, other++) differences |= heap[at]! ^ bytes[other]!;
+    for (; other < length; at++, other++) differences |= heap[at]! ^ bytes[other]!;
     return differences === 0;
   }
 
@@ -560,9 +556,15 @@ class DictionaryColumn extends Column {
   /** The first value is null. */
   #values: Cell[] = [null];
   #indexOfValue = new Map<Cell, number>([[null, 0]]);
+  /** Whether each value is its own text. */
+  #isAscii = true;
 
   get(slot: number): Cell {
     return this.#values[this.#indices[slot]!]!;
+  }
+
+  override text(slot: number): string | null {
+    return this.#isAscii ? (this.get(slot) as string | null) : super.text(slot);
   }
 
   override prefetch(slot: number): number {
@@ -593,6 +595,7 @@ class DictionaryColumn extends Column {
     if (index === undefined) {
       index = this.#values.push(cell) - 1;
       this.#indexOfValue.set(cell, index);
+      this.#isAscii &&= typeof cell === "string" && isAscii(cell);
     }
     return index;
   }
