@@ -55,12 +55,10 @@ const joinedKeys = Array.from({ length: 1 << JOINED_BITS }, () => new TextKey())
 export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
   const key = joinedKeys[quickHashOf(parts) >>> (32 - JOINED_BITS)]!;
   if (!hasParts(key, parts)) {
-    // Concatenating and flattening strings costs three times as much as bytes.
-    key.hasBytes = false;
     let end = 0;
-    for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, key.bytes, end);
+    for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, end);
     if (end < 0) return joinAsText(parts);
-    key.loadJoined(parts, end);
+    key.loadJoined(parts, shortKey, end);
   }
   useTextKey(key);
   return key.text;
@@ -88,24 +86,26 @@ function hasParts({ parts: known }: TextKey, parts: readonly (KeyValue | null)[]
   return true;
 }
 
+/** A key that fits is put together here. Concatenating and flattening strings costs three times as much. */
+const shortKey = new Uint8Array(64);
 const { charCodeAt } = String.prototype;
 const [ZERO, COLON] = [48, 58];
 
-/** Returns the end of the part in `bytes`, or -1 if it does not fit. */
-function writeShortPart(part: KeyValue | null, bytes: Uint8Array, start: number): number {
+/** Returns the end of the part in `shortKey`, or -1 if it does not fit. */
+function writeShortPart(part: KeyValue | null, start: number): number {
   if (part === null) return -1;
   const isDigits = typeof part === "number" && part >= 0 && (part | 0) === part;
   const text = isDigits ? "" : typeof part === "string" ? part : String(part);
   const length = isDigits ? digitsOf(part | 0) : text.length;
   const at = start + (length < 10 ? 2 : 3);
-  if (at + length > bytes.length) return -1;
-  writeDigits(length, bytes, start, at - 1);
-  bytes[at - 1] = COLON;
-  if (isDigits) writeDigits(part | 0, bytes, at, at + length);
+  if (at + length > shortKey.length) return -1;
+  writeDigits(length, start, at - 1);
+  shortKey[at - 1] = COLON;
+  if (isDigits) writeDigits(part | 0, at, at + length);
   for (let i = 0; !isDigits && i < length; i++) {
     const code = charCodeAt.call(text, i);
     if (code > 255) return -1;
-    bytes[at + i] = code;
+    shortKey[at + i] = code;
   }
   return at + length;
 }
@@ -116,9 +116,9 @@ function digitsOf(number: number): number {
   return digits;
 }
 
-function writeDigits(number: number, bytes: Uint8Array, from: number, to: number): void {
+function writeDigits(number: number, from: number, to: number): void {
   for (let at = to - 1, rest = number; at >= from; at--, rest = (rest / 10) | 0)
-    bytes[at] = ZERO + (rest % 10);
+    shortKey[at] = ZERO + (rest % 10);
 }
 
 /** The parts of a joined key, as text. */

@@ -16,7 +16,7 @@ export class TextKey {
   /** False if it is not known. */
   isAscii = false;
   /** Whether `bytes` begins with the characters of `text`. */
-  hasBytes = true;
+  hasBytes = false;
   readonly bytes = new Uint8Array(BYTES_MAX);
   /** The parts of a composite key, if they are known. */
   parts: readonly (KeyValue | null)[] | undefined = undefined;
@@ -42,11 +42,10 @@ export class TextKey {
     this.foundBy = 0;
   }
 
-  /** Like `load` of a composite key, which the caller has written to `bytes`. */
-  loadJoined(parts: readonly (KeyValue | null)[], length: number): void {
-    this.text = bytesKey(this.bytes, 0, length);
-    this.hash = hashOfBytes(this.bytes, 0, length);
-    this.hasBytes = true;
+  /** Like `load` of the composite key with these parts and bytes. Only the parts are kept. */
+  loadJoined(parts: readonly (KeyValue | null)[], bytes: Uint8Array, length: number): void {
+    this.text = bytesKey(bytes, 0, length);
+    this.hash = hashOfBytes(bytes, 0, length);
     this.parts = parts;
     this.foundBy = 0;
   }
