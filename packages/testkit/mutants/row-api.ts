@@ -78,6 +78,13 @@ const mutants: readonly Mutant[] = [
     replace: "open.find(wanted)",
   },
   {
+    name: "rw-11-ignore-drops-unchanged-row",
+    description: "Under read committed, ignore drops a row because another one has made its value a table.",
+    file: core("transaction/reads.ts"),
+    search: "value.definition === undefined && timestamp > baseline;",
+    replace: "false;",
+  },
+  {
     name: "rw-4-rows-cancel-ensure",
     description: "A commit of rows forgets that it has protected their table.",
     file: core("isolation/write-set.ts"),

@@ -130,6 +130,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The times of the first and the last read, by the runtime's clock. */
   #firstReadAt: number | undefined = undefined;
   #lastReadAt = 0;
+  /** The keys of which a lookup has seen a newer version than the one that writes are based on. */
+  #outdatedKeys: Set<string> | undefined = undefined;
   #isRenewed = false;
   /** Under read committed, the timestamp of the first read in each shard. */
   #firstReadTimes: Map<number, CommitTimestamp> | undefined = undefined;
@@ -190,6 +192,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const seen = await (this.#ahead?.get(key) ?? this.#fetchKey(key));
     this.followKeys();
     const earlier = isLookup && this.isolation === "read-committed" ? this.#lastReadOf(key) : "unread";
+    if (
+      earlier !== "unread" &&
+      (earlier === "not found" ? seen.value !== undefined : earlier !== seen.version)
+    )
+      this.#outdatedKeys = (this.#outdatedKeys ?? new Set()).add(key);
     // A scan that did not find the key stays the basis only while the key itself is not recorded.
     if (earlier !== "not found")
       this.reads.addKey(key, earlier === "unread" ? seen : { ...seen, version: earlier });
@@ -333,11 +340,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isMixed =
       mergeOf(former?.intent)?.isDefinitionOnly === false &&
       mergeOf(intent)?.mixesPolicies(former!.policy, policy);
+    const isUnsafe =
+      policy.onConflict === "ignore" && mergeOf(intent)?.replacesRows && this.hasUnknownChanges(key);
     const inherits = former?.ownsDefinition === true ? former.inheritsDefinition === true : ownsDefinition;
     this.writes.set({
       key,
       intent,
-      policy: isMixed ? { ...policy, onConflict: "fail" } : policy,
+      policy: isMixed || isUnsafe ? { ...policy, onConflict: "fail" } : policy,
       expected: expected ?? former?.expected,
       basis: isFirst ? this.basisOf(key, intent) : former.basis,
       isReadBack: former?.isReadBack ?? false,
@@ -365,6 +374,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.isolation !== "read-committed" || !replacesRows(intent)) return undefined;
     this.followKeys();
     return this.#lastReadOf(key);
+  }
+
+  /** Whether `ignore` might drop a row whose newest state the program has seen (RW-11). */
+  hasUnknownChanges(key: string): boolean {
+    return this.#outdatedKeys?.has(key) === true;
   }
 
   #lastReadOf(key: string): Basis {

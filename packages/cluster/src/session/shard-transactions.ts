@@ -165,7 +165,8 @@ function toMergeWrite(
       return writeOf(given, toRowsOperation(given, step, baseline, version), undefined);
     });
   }
-  const write = isResolvable(given) ? given : failing(given);
+  // Rows come here only beside an `ensure`, whose conflict their policy does not resolve.
+  const write = step === undefined && isResolvable(given) ? given : failing(given);
   const operation = toMerge(
     stepsOf(intent),
     tx.supportsTables(key),

@@ -307,9 +307,8 @@ export class WriteValidation<V, P> {
     const { operation } = entry;
     if (writtenAt > transaction.snapshotAt) {
       if (operation.kind === "rows") {
-        // Under `ensure` any change counts like a write of the whole table, with which all rows conflict.
-        const isWhole = entry.isEnsured && writtenAt > baselineOf(transaction, entry.key);
-        return resolveRows(transaction, entry, operation, isWhole ? Number.POSITIVE_INFINITY : replacedAt);
+        if (entry.isEnsured && writtenAt > baselineOf(transaction, entry.key)) throw writeConflict(entry.key);
+        return resolveRows(transaction, entry, operation, replacedAt);
       }
       if (writtenAt > (entry.baseline ?? baselineOf(transaction, entry.key)))
         return this.#resolveConflict(transaction, entry, newest);

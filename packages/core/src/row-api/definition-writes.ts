@@ -5,7 +5,7 @@ import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { changesNullability, type TableChange } from "../table/table-change.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
-import { definingValue, noteDefinitionRead } from "../transaction/reads.ts";
+import { definingValue, readTableDefinition } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 
@@ -29,7 +29,7 @@ export function changeDefinition(state: TransactionState, key: string, change: T
       : defining;
   const plan = planOf(before, change, key, snapshot);
   if (plan === undefined) {
-    noteDefinitionRead(state, key);
+    readTableDefinition(state, key);
     return;
   }
   state.host.hasDefinitions = true;

@@ -25,8 +25,15 @@ import { keyMismatch } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import { definingValue, lookUp, readCommitted, tableReadsOf } from "../transaction/reads.ts";
-import { BufferedRows, RowReadTimes, type TransactionState } from "../transaction/transaction-state.ts";
+import {
+  definingValue,
+  hasUnknownChanges,
+  lookUp,
+  readCommitted,
+  readTimesOf,
+  tableReadsOf,
+} from "../transaction/reads.ts";
+import { BufferedRows, type TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 import type { TableAccess } from "./table-access.ts";
 
@@ -123,7 +130,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (this.reads === null) {
       const { state, version } = this;
       if (version === undefined) this.noteWholeRead();
-      else if (state.active.isReadCommitted) this.readTimes().note(this.snapshot);
+      else if (state.active.isReadCommitted) readTimesOf(state, this.table.name).note(this.snapshot);
       this.reads = version === undefined ? undefined : tableReadsOf(state, version);
     }
     return this.reads;
@@ -225,6 +232,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const buffer = this.buffer ?? this.startBuffer(policy);
     if (buffer.keyColumn !== this.keyColumn) buffer.useKey(this.keyColumn, state.writes);
     if (isReadCommitted) row.baselines = this.baselinesOf(row.key, buffer);
+    if (row.onConflict === "ignore" && hasUnknownChanges(state, this.table.name)) row.onConflict = "fail";
     buffer.write(row, state.writes);
     if (this.version === undefined) this.writeWhole(policy, isReadCommitted);
   }
@@ -332,19 +340,11 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
   }
 
   private noteReadTime(key: KeyValue, isLookup: boolean): void {
-    const { byKey } = this.readTimes();
+    const { byKey } = readTimesOf(this.state, this.table.name);
     const earlier = isLookup
       ? (byKey.get(key) ?? baselineOf(this.state.active, this.table.name))
       : ANY_COMMIT;
     byKey.set(key, Math.min(earlier, this.snapshot));
-  }
-
-  private readTimes(): RowReadTimes {
-    const state = this.state;
-    state.rowReadTimes ??= new Map();
-    const times = state.rowReadTimes.get(this.table.name) ?? new RowReadTimes();
-    state.rowReadTimes.set(this.table.name, times);
-    return times;
   }
 
   /** As for keys, a second write of a row replaces the same commits as the first, if the row was read. */

@@ -19,6 +19,7 @@ import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Resolution, WriteOperation } from "../isolation/write-set.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
+import { encodeDefinition } from "../table/definition.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
@@ -61,7 +62,8 @@ export function keepDefinitions(entries: readonly Entry[]): void {
     const entry = entries[i]!;
     const { key, base, result, isDerived, isDropped, ownsDefinition, inheritsFrom } = entry;
     // The value would replace columns or indexes that the transaction has not seen.
-    if (ownsDefinition && !isDropped && inheritsFrom !== null && !isDefinedAlike(inheritsFrom, base))
+    const hasInherited = ownsDefinition && !isDropped && inheritsFrom !== null;
+    if (hasInherited && !isDefinedAlike(inheritsFrom, base) && !isDefinedAlike(result, base))
       throw writeConflict(key);
     if (isDropped || isDerived || ownsDefinition || result === undefined) continue;
     if (definitionOf(base) !== undefined) entry.result = replaceRows(base, result, key);
@@ -70,8 +72,9 @@ export function keepDefinitions(entries: readonly Entry[]): void {
 }
 
 function isDefinedAlike(a: Value | undefined, b: Value | undefined): boolean {
-  const definition = definitionOf(a);
-  return definition === definitionOf(b) && (definition === undefined || sameSchema(a!.schema, b!.schema));
+  const [first, second] = [definitionOf(a), definitionOf(b)];
+  if (first === undefined || second === undefined) return first === second;
+  return encodeDefinition(first) === encodeDefinition(second) && sameSchema(a!.schema, b!.schema);
 }
 
 /**

@@ -12,7 +12,7 @@ import { ANY_COMMIT, baselineOf } from "../isolation/write-set.ts";
 import { checkKey } from "../key.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
-import { BufferedRows, type TransactionState } from "./transaction-state.ts";
+import { BufferedRows, RowReadTimes, type TransactionState } from "./transaction-state.ts";
 
 /** A transaction that reads more tables by turns gets several read sets for each. */
 const SEARCHED_READ_SETS_MAX = 16;
@@ -57,7 +57,9 @@ export function lastReadOf({ active, rowReadTimes }: TransactionState, key: stri
  * on an earlier read, if there is one (RW-11).
  */
 export function lookUp<T>(state: TransactionState, key: string, read: () => T): T {
-  const earlier = state.active.isReadCommitted ? lastReadOf(state, key) : ANY_COMMIT;
+  if (!state.active.isReadCommitted) return read();
+  const earlier = lastReadOf(state, key);
+  readTimesOf(state, key).isLookedUp = true;
   try {
     return read();
   } finally {
@@ -66,10 +68,32 @@ export function lookUp<T>(state: TransactionState, key: string, read: () => T): 
   }
 }
 
+/**
+ * Under read committed, whether a key has changed since its baseline in a way that makes rows conflict which
+ * the program has not seen in an older state. `ignore` must not drop them (RW-11).
+ */
+export function hasUnknownChanges(state: TransactionState, key: string): boolean {
+  const version = state.active.isReadCommitted ? state.visible(key) : undefined;
+  if (version === undefined) return false;
+  const { value, timestamp } = version;
+  const baseline = lastReadOf(state, key);
+  if (state.rowReadTimes?.get(key)?.isLookedUp) return (timestampOf(state, version) ?? timestamp) > baseline;
+  // The first change of a row has made a table of a plain value.
+  return value instanceof Table && value.definition === undefined && timestamp > baseline;
+}
+
+export function readTimesOf(state: TransactionState, key: string): RowReadTimes {
+  state.rowReadTimes ??= new Map();
+  const times = state.rowReadTimes.get(key) ?? new RowReadTimes();
+  state.rowReadTimes.set(key, times);
+  return times;
+}
+
 /** Whether a key exists. Changes of rows cannot remove a table, so they are not read. */
 export function exists(state: TransactionState, scope: number, key: string): boolean {
   const kind = state.entry(key)?.operation.kind;
   const isCommitted = kind === undefined || (kind === "rows" && state.visible(key)?.value !== undefined);
+  if (isCommitted && state.active.isReadCommitted && readTableDefinition(state, key)) return true;
   const read = () => (isCommitted ? readVersion(state, key)?.value : readContents(state, scope, key));
   return lookUp(state, key, read) !== undefined;
 }
@@ -136,9 +160,21 @@ export function definingValue(state: TransactionState, key: string): Value | und
   return operation instanceof MergeOperation ? operation.definedOver(visible, state.snapshot) : visible;
 }
 
-/** Records a read of the columns and the definition. Those of a plain value are read only with its rows. */
-export function noteDefinitionRead(state: TransactionState, key: string): void {
+/** Like `noteDefinitionRead`, for a read on which the program may base a write of the whole table. */
+export function readTableDefinition(state: TransactionState, key: string): boolean {
+  const isTable = noteDefinitionRead(state, key);
+  if (isTable && state.active.isReadCommitted) readTimesOf(state, key).note(state.snapshot);
+  return isTable;
+}
+
+/**
+ * Records a read of the columns and the definition of a committed table, and returns whether there is one.
+ * Those of a plain value are read only with its rows.
+ */
+export function noteDefinitionRead(state: TransactionState, key: string): boolean {
   const kind = state.entry(key)?.operation.kind;
   const version = kind === "put" || kind === "delete" ? undefined : state.visible(key);
-  if (version?.value instanceof Table) tableReadsOf(state, version);
+  if (!(version?.value instanceof Table)) return false;
+  tableReadsOf(state, version);
+  return true;
 }

@@ -51,6 +51,8 @@ export class RowReadTimes {
   readonly byKey = new Map<KeyValue, number>();
   first: number | undefined = undefined;
   last: number | undefined = undefined;
+  /** Whether `lookUp` has read the whole value. */
+  isLookedUp = false;
 
   note(timestamp: number): void {
     this.first ??= timestamp;

@@ -13,7 +13,7 @@ import {
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
-import { definingValue, lastReadOf, lookUp, readCommitted, timestampOf } from "./reads.ts";
+import { definingValue, hasUnknownChanges, lastReadOf, lookUp, readCommitted, timestampOf } from "./reads.ts";
 import type { WriteOptions } from "./transaction-context.ts";
 import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
@@ -103,7 +103,9 @@ export function continueWrite(
   const isStrict =
     operation instanceof MergeOperation &&
     policy.onConflict !== "fail" &&
-    (operation.hasInserts || policiesOf(former).some((each) => operation.mixesPolicies(each, policy)));
+    (operation.hasInserts ||
+      (policy.onConflict === "ignore" && replacesRows && hasUnknownChanges(state, key)) ||
+      policiesOf(former).some((each) => operation.mixesPolicies(each, policy)));
   const entry: Entry = new WriteEntry(
     key,
     operation,

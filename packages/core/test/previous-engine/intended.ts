@@ -44,6 +44,7 @@ export function isIntended({ shape, steps, difference }: Run): boolean {
     // A count of all rows does not conflict with updates.
     if (previous === "KHONSU_SERIALIZATION_FAILURE") return has(/ count \w* {}/);
     // Under read committed, a read of all rows does not read those that the transaction has written.
+    // `has` reads none.
     const wasIgnored = uses("ignore") && previous.startsWith('["') && current.length < previous.length;
     return (
       (previous === "KHONSU_WRITE_CONFLICT" || wasIgnored) &&
@@ -63,7 +64,7 @@ export function isIntended({ shape, steps, difference }: Run): boolean {
   );
 }
 
-const WHOLE_READ = / (read|readTable|rows|scan) ->/;
+const WHOLE_READ = / (read|readTable|rows|scan|has) ->/;
 
 function inAnyOrder(rows: string): string {
   return rows

@@ -112,6 +112,36 @@ export const LOST_UPDATE_CASES: Cases = {
     }
   },
 
+  "under read committed, ignore drops no row that is as the program has seen it": async (stores) => {
+    const has = (tx: TransactionContext) => tx.has("accounts");
+    const drop: Step<unknown> = (tx) => tx.delete("accounts");
+    const count: Step<unknown> = (tx) => accountsOf(tx).count();
+    const another: Step<unknown> = (tx) => accountsOf(tx).upsert(account(2, 1));
+    const histories = [
+      [update, count, update, has],
+      [WRITES.write, READS.get, WRITES.write, READS.get],
+      [WRITES.write, has, another, () => {}],
+      [WRITES.write, READS.read, another, () => {}],
+      [drop, (tx: TransactionContext) => accountsOf(tx).get(1), another, () => {}],
+    ];
+    for (const [i, [prepare, first, change, second]] of histories.entries()) {
+      for (const write of [upsertRow, upsertBatch]) {
+        await openAccounts(stores);
+        await run(stores, async (tx) => void (await prepare!(tx, 0)));
+        await interleave(stores, {
+          before: async (tx) => void (await first!(tx, 0)),
+          other: async (tx) => void (await change!(tx, 1)),
+          after: async (tx) => {
+            await second!(tx, 0);
+            await write(tx, 5);
+          },
+          options: { isolation: "read-committed", onConflict: "ignore" },
+        });
+        assert.deepEqual((await allAccounts(stores))[0], account(1, 5), `history ${i}, ${write.name}`);
+      }
+    }
+  },
+
   "under read committed, tx.upsert does not conflict with a change of another row": async (stores) => {
     await openAccounts(stores);
     const attempts = await interleave(stores, {

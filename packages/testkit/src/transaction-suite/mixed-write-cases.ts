@@ -70,6 +70,13 @@ export const MIXED_WRITE_CASES: Cases = {
       await checkEnsure(stores, openAccounts, write, "repeatable-read");
   },
 
+  "the policy of a row does not resolve the conflict of an ensure": async (stores) => {
+    for (const onConflict of ["ignore", "replace"] as const) {
+      const write: Step = (tx) => tx.table("accounts", Account, { onConflict }).upsert(account(8));
+      await checkEnsure(stores, openDeclared, write, "repeatable-read");
+    }
+  },
+
   "ensure protects a table beside a change of its definition": async (stores) => {
     for (const level of ["repeatable-read", "read-committed"] as const)
       await checkEnsure(stores, openDeclared, index("mine"), level);

@@ -162,6 +162,7 @@ export class ShardTable implements TableAccess {
     if (buffer.keyColumn !== keyColumn) buffer.useKey(keyColumn, state.writes);
     if (isReadCommitted && row.key !== null)
       row.baselines = buffer.find(row.key)?.baselines ?? state.rowBaseline(name, keyColumn, row.key);
+    if (row.onConflict === "ignore" && state.hasUnknownChanges(name)) row.onConflict = "fail";
     buffer.write(row, state.writes);
   }
 
