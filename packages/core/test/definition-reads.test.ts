@@ -41,3 +41,33 @@ test("replace applies to a table that was declared alike meanwhile", async () =>
   await tx.commit();
   expect(await rowsOf(db)).toEqual([{ id: 2, n: 2 }]);
 });
+
+test("the second of two writers that declare a table alike changes only its own rows", async () => {
+  await using db = await Khonsu.open();
+  const [first, second] = [1, 2].map((id) => {
+    const tx = db.begin({ isolation: "read-committed" });
+    tx.defineTable("t", Row);
+    table(tx).upsert({ id, n: 0 });
+    return tx;
+  });
+  await first!.commit();
+  const third = db.begin();
+  table(third).update(1, { n: 1 });
+  await second!.commit();
+  await third.commit();
+  expect(await rowsOf(db)).toEqual([
+    { id: 1, n: 1 },
+    { id: 2, n: 0 },
+  ]);
+});
+
+test("under read committed, a defineTable that changes nothing leaves an append free of conflicts", async () => {
+  await using db = await Khonsu.open();
+  await db.transact((tx) => tx.defineTable("t", Row));
+  const tx = db.begin({ isolation: "read-committed" });
+  tx.defineTable("t", Row);
+  await db.transact((other) => table(other).insert({ id: 1, n: 1 }));
+  tx.append("t", Row.toBatch([{ id: 2, n: 2 }]));
+  await tx.commit();
+  expect(await rowsOf(db)).toHaveLength(2);
+});

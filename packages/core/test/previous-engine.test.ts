@@ -7,13 +7,13 @@ import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import * as current from "../src/index.ts";
-import { isIntended } from "./previous-engine/intended.ts";
+import { reasonOf } from "./previous-engine/intended.ts";
 import { loadPreviousEngine, PREVIOUS_COMMIT } from "./previous-engine/load.ts";
 import { type Run, runProgram } from "./previous-engine/program.ts";
 
 const STEPS = 60;
 
-const hasFault = (run: Run) => run.difference !== undefined && !isIntended(run);
+const hasFault = (run: Run) => run.difference !== undefined && reasonOf(run) === undefined;
 
 test("random programs have the same results as in the previous engine", async ({ skip }) => {
   const previous = await loadPreviousEngine();

@@ -243,7 +243,7 @@ const mutants: readonly Mutant[] = [
     profile: "test/row-schedules.test.ts",
     description: "Under read committed, a row write is not based on the read of that row.",
     file: source("row-api/open-table.ts"),
-    search: "this.noteReadTime(key, isLookup);",
+    search: "noteRowRead(state, table.name, keyColumn, key, isLookup || mayBeOwn);",
     replace: "void key;",
   },
   {

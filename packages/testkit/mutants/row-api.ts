@@ -30,7 +30,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "rw-11-whole-write-ignores-row-reads",
     description: "Under read committed, a write of the whole table is not based on reads of its rows.",
-    file: core("transaction/reads.ts"),
+    file: core("transaction/baselines.ts"),
     search: "rowReadTimes?.get(key)?.first ?? whole",
     replace: "whole",
   },
@@ -80,9 +80,23 @@ const mutants: readonly Mutant[] = [
   {
     name: "rw-11-ignore-drops-unchanged-row",
     description: "Under read committed, ignore drops a row because another one has made its value a table.",
-    file: core("transaction/reads.ts"),
-    search: "value.definition === undefined && timestamp > baseline;",
-    replace: "false;",
+    file: core("transaction/replaced-rows.ts"),
+    search: "table: Math.max(table, timestamp)",
+    replace: "table",
+  },
+  {
+    name: "rw-11-cells-not-compared",
+    description: "A row of a plain value never conflicts with the change that has made the value a table.",
+    file: core("transaction/replaced-rows.ts"),
+    search: "isSameCell(cell, after[i]!)",
+    replace: "true",
+  },
+  {
+    name: "rw-11-other-key-ignored",
+    description: "Under read committed, a row that was read by another key column counts as unread.",
+    file: core("transaction/baselines.ts"),
+    search: "!times?.hasOtherKeyThan(keyColumn)",
+    replace: "true",
   },
   {
     name: "rw-4-rows-cancel-ensure",
@@ -104,6 +118,7 @@ export const rowApiMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(
     5,
+    { root: "core", args: "test/read-committed-rows" },
     { root: "testkit", args: "src/transaction-suite" },
     { root: "cluster", args: "simulated/client-rows", isLong: true },
   ),

@@ -340,8 +340,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isMixed =
       mergeOf(former?.intent)?.isDefinitionOnly === false &&
       mergeOf(intent)?.mixesPolicies(former!.policy, policy);
-    const isUnsafe =
-      policy.onConflict === "ignore" && mergeOf(intent)?.replacesRows && this.hasUnknownChanges(key);
+    const { onConflict } = policy;
+    const isAltered = onConflict === "ignore" || (onConflict === "append" && intent.kind === "put");
+    const isUnsafe = isAltered && this.hasUnknownChanges(key) && replacesRows(intent);
     const inherits = former?.ownsDefinition === true ? former.inheritsDefinition === true : ownsDefinition;
     this.writes.set({
       key,

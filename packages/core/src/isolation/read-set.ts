@@ -17,6 +17,8 @@ export class ReadSet<V> {
   declare absent: VersionChain<V>[] | undefined;
   /** Only under read committed: the last commit at the moment at which each key was last read. */
   declare lastReadAt: Map<string, CommitTimestamp> | undefined;
+  /** Like `lastReadAt`, for the reads that did not return the value. */
+  declare lastLookupAt: Map<string, CommitTimestamp> | undefined;
   declare private members: Set<Version<V>> | undefined;
 
   constructor() {
@@ -24,6 +26,7 @@ export class ReadSet<V> {
     this.ranges = undefined;
     this.absent = undefined;
     this.lastReadAt = undefined;
+    this.lastLookupAt = undefined;
     this.members = undefined;
   }
 

@@ -310,7 +310,7 @@ export class WriteValidation<V, P> {
         if (entry.isEnsured && writtenAt > baselineOf(transaction, entry.key)) throw writeConflict(entry.key);
         return resolveRows(transaction, entry, operation, replacedAt);
       }
-      if (writtenAt > (entry.baseline ?? baselineOf(transaction, entry.key)))
+      if (writtenAt > (entry.baseline ?? baselineAtCommit(transaction, entry)))
         return this.#resolveConflict(transaction, entry, newest);
     }
     applyOperation(entry, operation);
@@ -344,9 +344,7 @@ export class WriteValidation<V, P> {
    */
   #replacedAt(transaction: ActiveTransaction<V>, newest: Version<V>): number {
     if (this.#lastEnsure <= transaction.snapshotAt) return newest.timestamp;
-    const { ensuredAt, ensuredAfter } = newest.chain;
-    // A commit that only protects is not part of any snapshot, so the start order determines concurrency.
-    return transaction.sequence > ensuredAfter ? newest.timestamp : Math.max(newest.timestamp, ensuredAt);
+    return Math.max(newest.timestamp, ensuredAt(transaction, newest.chain));
   }
 
   /** Resolves a conflict, and returns whether the write will be installed. */
@@ -395,6 +393,28 @@ export function baselineOf<V>(transaction: ActiveTransaction<V>, key: string): C
     if (isRead && (readAt === undefined || range.asOf > readAt)) readAt = range.asOf;
   }
   return readAt ?? ANY_COMMIT;
+}
+
+/** A write that replaces no rows cannot lose an update, so a lookup serves as well as a read. */
+function baselineAtCommit<V, P>(
+  transaction: ActiveTransaction<V>,
+  { key, isEnsured }: WriteEntry<V, P>,
+): number {
+  return laterRead(
+    isEnsured ? undefined : transaction.reads?.lastLookupAt?.get(key),
+    baselineOf(transaction, key),
+  );
+}
+
+/** The later of two reads. `ANY_COMMIT` and undefined stand for none. */
+export function laterRead(a: number | undefined, b: number): number {
+  return a === undefined ? b : b === ANY_COMMIT ? a : Math.max(a, b);
+}
+
+/** The last commit that has protected a key, if it was concurrent with `transaction`. */
+export function ensuredAt<V>(transaction: ActiveTransaction<V>, chain: VersionChain<V>): number {
+  // A commit that only protects is not part of any snapshot, so the start order determines concurrency.
+  return transaction.sequence > chain.ensuredAfter ? BEFORE_ANY : chain.ensuredAt;
 }
 
 /** Whether the entry has the newest version already. An absent key may have got another chain. */

@@ -6,9 +6,9 @@ import { differenceAfter } from "../engine/table-difference.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { batchesOfContents, batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
+import { lookUp } from "../transaction/baselines.ts";
 import {
   definingValue,
-  lookUp,
   noteDefinitionRead,
   readCommitted,
   readContents,

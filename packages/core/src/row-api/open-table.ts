@@ -19,20 +19,15 @@ import { TableReads } from "../engine/table-reads.ts";
 import { tableBy, type Value } from "../engine/value.ts";
 import type { DeferredRead } from "../isolation/open-transactions.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import { ANY_COMMIT, baselineOf, WriteEntry } from "../isolation/write-set.ts";
+import { WriteEntry } from "../isolation/write-set.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
 import { keyMismatch } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
+import { lookUp, noteRowRead, readTimesOf, rowBaselines } from "../transaction/baselines.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import {
-  definingValue,
-  hasUnknownChanges,
-  lookUp,
-  readCommitted,
-  readTimesOf,
-  tableReadsOf,
-} from "../transaction/reads.ts";
+import { definingValue, readCommitted, tableReadsOf } from "../transaction/reads.ts";
+import { conflictingRows, pastReplacements } from "../transaction/replaced-rows.ts";
 import { BufferedRows, type TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 import type { TableAccess } from "./table-access.ts";
@@ -130,10 +125,17 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (this.reads === null) {
       const { state, version } = this;
       if (version === undefined) this.noteWholeRead();
-      else if (state.active.isReadCommitted) readTimesOf(state, this.table.name).note(this.snapshot);
+      if (this.needsReadTimes) readTimesOf(state, this.table.name).note(this.snapshot);
       this.reads = version === undefined ? undefined : tableReadsOf(state, version);
     }
     return this.reads;
+  }
+
+  /** False if the transaction has replaced the value, and so reads no committed rows. */
+  private get needsReadTimes(): boolean {
+    if (!this.state.active.isReadCommitted) return false;
+    const kind = this.entry?.operation.kind;
+    return kind !== "put" && kind !== "delete";
   }
 
   private noteWholeRead(): void {
@@ -146,7 +148,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
 
   find(key: KeyValue, isLookup = false): Found | undefined {
     const own = this.buffer?.find(key);
-    if (own !== undefined) return this.readBack(key, own, isLookup);
+    if (own !== undefined) return this.readBack(key, own);
     this.noteKey(key, isLookup);
     return this.table.rowAt(key, this.snapshot);
   }
@@ -156,10 +158,10 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return (own === undefined ? this.table.rowAt(key, this.snapshot) : own.cells) !== undefined;
   }
 
-  private readBack(key: KeyValue, own: PendingRow, isLookup: boolean): Found | undefined {
+  private readBack(key: KeyValue, own: PendingRow): Found | undefined {
     own.isReadBack = true;
     // A row that lacks cells takes them from the committed row.
-    if (this.version === undefined || own.cells?.includes(undefined) === true) this.noteKey(key, isLookup);
+    if (this.version === undefined || own.cells?.includes(undefined) === true) this.noteKey(key, true);
     return own.cells && completeRow(this, own);
   }
 
@@ -168,11 +170,12 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const reads = this.noteRead();
     const key = table.indexes[index]!.exactKeyOf(query);
     const found = selectRows(this, index, query, key);
-    if (reads === undefined || query.limit === 0) return found;
+    if (query.limit === 0) return found;
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
     const isCut = key === null && found.length === query.limit;
-    reads.addRange(isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query);
-    if (this.buffer !== undefined || this.state.active.isReadCommitted) this.noteFound(found, isLookup);
+    reads?.addRange(isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query);
+    if ((reads !== undefined && this.buffer !== undefined) || this.needsReadTimes)
+      this.noteFound(found, isLookup);
     return found;
   }
 
@@ -232,7 +235,6 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const buffer = this.buffer ?? this.startBuffer(policy);
     if (buffer.keyColumn !== this.keyColumn) buffer.useKey(this.keyColumn, state.writes);
     if (isReadCommitted) row.baselines = this.baselinesOf(row.key, buffer);
-    if (row.onConflict === "ignore" && hasUnknownChanges(state, this.table.name)) row.onConflict = "fail";
     buffer.write(row, state.writes);
     if (this.version === undefined) this.writeWhole(policy, isReadCommitted);
   }
@@ -294,7 +296,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const steps = new MergeOperation(this.table.name, buffer, stepsOf(entry));
     const start = entry?.operation.kind === "delete" ? emptyBatchOf(buffer.schema) : startOf(entry);
     if (start !== undefined) return new OwnValue(start, steps);
-    if (steps.previous === undefined) steps.seen = { table: this.table, snapshot: this.snapshot };
+    if (steps.previous === undefined) steps.conflictingRows = () => conflictingRows(this.state, buffer);
     return steps;
   }
 
@@ -333,37 +335,22 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
   }
 
   private recordKey(key: KeyValue, isLookup: boolean): void {
-    const reads = this.noteRead();
-    if (reads === undefined) return;
-    reads.addKey(key);
-    if (this.state.active.isReadCommitted) this.noteReadTime(key, isLookup);
-  }
-
-  private noteReadTime(key: KeyValue, isLookup: boolean): void {
-    const { byKey } = readTimesOf(this.state, this.table.name);
-    const earlier = isLookup
-      ? (byKey.get(key) ?? baselineOf(this.state.active, this.table.name))
-      : ANY_COMMIT;
-    byKey.set(key, Math.min(earlier, this.snapshot));
+    this.noteRead()?.addKey(key);
+    if (!this.needsReadTimes) return;
+    const { state, table, keyColumn } = this;
+    const mayBeOwn = this.version === undefined && this.below !== state.visible(table.name)?.value;
+    noteRowRead(state, table.name, keyColumn, key, isLookup || mayBeOwn);
   }
 
   /** As for keys, a second write of a row replaces the same commits as the first, if the row was read. */
   private baselinesOf(key: KeyValue | null, buffer: RowBuffer): Baselines {
-    const { active, rowReadTimes } = this.state;
+    const { state, version, keyColumn } = this;
     const earlier = key === null ? undefined : buffer.find(key);
-    const times = rowReadTimes?.get(this.table.name);
-    const whole = baselineOf(active, this.table.name);
-    // A read of all rows has returned the transaction's own row in place of the committed one.
-    const row =
-      key === null ? ANY_COMMIT : later(times?.byKey.get(key), earlier === undefined ? whole : ANY_COMMIT);
-    const { row: earlierRow = ANY_COMMIT, table: earlierTable = ANY_COMMIT } = earlier?.baselines ?? {};
-    return { row: Math.min(earlierRow, row), table: Math.min(earlierTable, later(times?.last, whole)) };
+    const read = rowBaselines(state, this.table.name, keyColumn, key, earlier !== undefined);
+    const own = version === undefined ? read : pastReplacements(state, version, keyColumn, key, read);
+    const { row, table } = earlier?.baselines ?? own;
+    return { row: Math.min(row, own.row), table: Math.min(table, own.table) };
   }
-}
-
-/** The later of two reads. `ANY_COMMIT` and undefined stand for none. */
-function later(a: number | undefined, b: number): number {
-  return a === undefined ? b : b === ANY_COMMIT ? a : Math.max(a, b);
 }
 
 /** The key by which the transaction, or else the last commit, has changed rows of the value. */

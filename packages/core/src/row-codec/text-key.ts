@@ -6,6 +6,7 @@ import { bytesKey, type KeyValue } from "../arrow/key-value.ts";
 
 /** The bytes of a longer key are not kept. */
 const BYTES_MAX = 64;
+const NO_BYTES = new Uint8Array(0);
 const FNV_PRIME = 0x01000193;
 /** See `engine/cells/cell.ts`. */
 const { charCodeAt } = String.prototype;
@@ -17,12 +18,17 @@ export class TextKey {
   isAscii = false;
   /** Whether `bytes` begins with the characters of `text`. */
   hasBytes = false;
-  readonly bytes = new Uint8Array(BYTES_MAX);
+  readonly bytes: Uint8Array;
   /** The parts of a composite key, if they are known. */
   parts: readonly (KeyValue | null)[] | undefined = undefined;
   /** The index that has found the key last, as a number that keeps no table in memory, and its result. */
   foundBy = 0;
   rowId = -1;
+
+  /** @param bytes only `load` needs them */
+  constructor(bytes: Uint8Array = NO_BYTES) {
+    this.bytes = bytes;
+  }
 
   load(text: string): void {
     const { bytes } = this;
@@ -58,7 +64,7 @@ export function hashOfBytes(bytes: Uint8Array, from: number, to: number): number
   return hash ^ (hash >>> 15);
 }
 
-const loaded = [new TextKey(), new TextKey()];
+const loaded = [new TextKey(new Uint8Array(BYTES_MAX)), new TextKey(new Uint8Array(BYTES_MAX))];
 /** Each is the one in `loaded`, or a composite key. */
 const recent = [...loaded];
 const newest = { position: 0 };

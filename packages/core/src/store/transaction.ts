@@ -30,16 +30,10 @@ import {
   strictDefineOf,
   type TableOptions,
 } from "../table/table-change.ts";
+import { lookUp } from "../transaction/baselines.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { mergePolicy, upsertPolicy } from "../transaction/options.ts";
-import {
-  definingValue,
-  exists,
-  lookUp,
-  readCommitted,
-  readContents,
-  timestampOf,
-} from "../transaction/reads.ts";
+import { definingValue, exists, readCommitted, readContents, timestampOf } from "../transaction/reads.ts";
 import { scan } from "../transaction/scan.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 import type {

@@ -6,13 +6,10 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
-import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { checkUniqueKeys } from "../engine/batch-rows.ts";
-import { isSameCell } from "../engine/cells/cell.ts";
 import { replaceRows } from "../engine/draft.ts";
-import { isTableBy, Table } from "../engine/table.ts";
-import { cellsOf } from "../engine/table-reader.ts";
+import { Table } from "../engine/table.ts";
 import { batchOfValue, definitionOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";
@@ -32,10 +29,11 @@ export function resolveConflict(
 ): Resolution<Value> {
   const { key, operation, policy } = entry;
   const { onConflict } = policy;
-  const isByRow =
-    operation instanceof MergeOperation &&
-    operation.onlyRows?.rows.some((row) => row.onConflict === "ignore");
-  if (isByRow && operation.seen !== undefined) return resolveByRow(operation, committed);
+  if (operation instanceof MergeOperation && operation.conflictingRows !== undefined) {
+    if (entry.isEnsured) return { kind: "abort" };
+    // Otherwise all rows are kept, and so need no comparison.
+    if (onConflict === "fail" || onConflict === "ignore") return resolveByRow(operation);
+  }
   if (entry.ownsDefinition && losesDefinition(entry)) return { kind: "abort" };
   if (typeof onConflict === "function") return resolutionBy(onConflict, entry, committed, committedAt);
   // `WriteValidation` has refused an observed write, since no resolver function may see one either.
@@ -79,28 +77,12 @@ function isDefinedAlike(a: Value | undefined, b: Value | undefined): boolean {
 
 /**
  * The transaction has changed rows of a value that was not a table yet, so it wrote the whole key (RW-9). The
- * policy still applies to each row: those that conflict differ from the ones that the transaction saw.
+ * policy still applies to each row.
  */
-function resolveByRow(operation: MergeOperation, committed: Value | undefined): Resolution<Value> {
+function resolveByRow(operation: MergeOperation): Resolution<Value> {
   const buffer = operation.onlyRows!;
-  const { table, snapshot } = operation.seen!;
-  // A value that was written whole has replaced every row, as in RW-4.
-  const isByKey = isTableBy(committed, buffer.keyColumn);
-  for (const row of buffer.rows) {
-    if (isByKey && (row.key === null || isSameRow(row.key, table, snapshot, committed))) continue;
-    if (!resolveRow(buffer, row, false)) return { kind: "abort" };
-  }
+  if (!operation.conflictingRows!().every((row) => resolveRow(buffer, row, false))) return { kind: "abort" };
   return buffer.rows.every(({ isIgnored }) => isIgnored) ? { kind: "drop" } : write(operation);
-}
-
-function isSameRow(key: KeyValue, seen: Table, snapshot: number, committed: Table): boolean {
-  const [before, after] = [seen.rowAt(key, snapshot), committed.rowAt(key, NEWEST)];
-  if (before === undefined || after === undefined) return before === after;
-  const cells = cellsOf(committed, after);
-  return (
-    sameSchema(seen.schema, committed.schema) &&
-    cellsOf(seen, before).every((cell, i) => isSameCell(cell, cells[i]!))
-  );
 }
 
 /** The column by which `append` merges (TX-44); undefined if the policy names none and one side lacks it. */

@@ -7,7 +7,7 @@
 import type { RecordBatch } from "apache-arrow";
 import { addsDuplicate, checkUniqueKeys, isBulk } from "../engine/batch-rows.ts";
 import { bufferOf, Draft } from "../engine/draft.ts";
-import { canChangeInPlace, RowBuffer, writeInPlace } from "../engine/row-buffer.ts";
+import { canChangeInPlace, type PendingRow, RowBuffer, writeInPlace } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { NEWEST, type Value } from "../engine/value.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
@@ -62,8 +62,8 @@ export class MergeOperation {
   readonly kind = "merge";
   readonly step: MergeStep;
   readonly previous: MergeOperation | undefined;
-  /** For a first step that changes rows: the table that the transaction saw, and its snapshot. */
-  seen: { readonly table: Table; readonly snapshot: number } | undefined = undefined;
+  /** For a first step that changes rows: those that conflict with the newest commit. */
+  conflictingRows: (() => PendingRow[]) | undefined = undefined;
   prebuilt: PrebuiltIndexes | undefined = undefined;
   /** Whether all steps change the definition. */
   readonly isDefinitionOnly: boolean;
@@ -194,7 +194,8 @@ export class MergeOperation {
 
   applyTo(outcome: WriteResult<Value>): void {
     const { base } = outcome;
-    const buffer = base instanceof Table ? this.asRowsOf(base, NEWEST) : undefined;
+    const buffer =
+      base instanceof Table ? this.#withoutMetDefinition(base).asRowsOf(base, NEWEST) : undefined;
     if (buffer !== undefined) {
       writeInPlace(outcome, base as Table, buffer);
       return;
@@ -227,6 +228,14 @@ export class MergeOperation {
     )
       return undefined;
     return bufferOf(table, batch, step.keyColumn, step.keyColumn !== undefined);
+  }
+
+  /** Concurrent first writers each declare the table. The later ones then only change its rows. */
+  #withoutMetDefinition(table: Table): MergeOperation {
+    const { previous, step } = this;
+    const isMet =
+      step instanceof RowBuffer && previous?.isDefinitionOnly && previous.resultOver(table, NEWEST) === table;
+    return isMet ? new MergeOperation(this.#key, step) : this;
   }
 
   get #revision(): number {

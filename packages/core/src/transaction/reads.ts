@@ -8,11 +8,11 @@ import { TableReads } from "../engine/table-reads.ts";
 import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import { ANY_COMMIT, baselineOf } from "../isolation/write-set.ts";
 import { checkKey } from "../key.ts";
+import { lookUp, noteLookup, readTimesOf } from "./baselines.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
-import { BufferedRows, RowReadTimes, type TransactionState } from "./transaction-state.ts";
+import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
 /** A transaction that reads more tables by turns gets several read sets for each. */
 const SEARCHED_READ_SETS_MAX = 16;
@@ -43,57 +43,14 @@ function readVersion(state: TransactionState, key: string): Version<Value> | und
   return undefined;
 }
 
-/**
- * Under read committed, the commit that a write of the whole key is based on: the last one at its last read,
- * or else at the first read of its rows. `ANY_COMMIT` if nothing of it was read.
- */
-export function lastReadOf({ active, rowReadTimes }: TransactionState, key: string): CommitTimestamp {
-  const whole = baselineOf(active, key);
-  return whole === ANY_COMMIT ? ((rowReadTimes?.get(key)?.first ?? whole) as CommitTimestamp) : whole;
-}
-
-/**
- * Runs a read of a key that does not return its value to the program. A later write is therefore still based
- * on an earlier read, if there is one (RW-11).
- */
-export function lookUp<T>(state: TransactionState, key: string, read: () => T): T {
-  if (!state.active.isReadCommitted) return read();
-  const earlier = lastReadOf(state, key);
-  readTimesOf(state, key).isLookedUp = true;
-  try {
-    return read();
-  } finally {
-    const times = state.active.reads?.lastReadAt;
-    if (earlier !== ANY_COMMIT && times?.has(key)) times.set(key, earlier);
-  }
-}
-
-/**
- * Under read committed, whether a key has changed since its baseline in a way that makes rows conflict which
- * the program has not seen in an older state. `ignore` must not drop them (RW-11).
- */
-export function hasUnknownChanges(state: TransactionState, key: string): boolean {
-  const version = state.active.isReadCommitted ? state.visible(key) : undefined;
-  if (version === undefined) return false;
-  const { value, timestamp } = version;
-  const baseline = lastReadOf(state, key);
-  if (state.rowReadTimes?.get(key)?.isLookedUp) return (timestampOf(state, version) ?? timestamp) > baseline;
-  // The first change of a row has made a table of a plain value.
-  return value instanceof Table && value.definition === undefined && timestamp > baseline;
-}
-
-export function readTimesOf(state: TransactionState, key: string): RowReadTimes {
-  state.rowReadTimes ??= new Map();
-  const times = state.rowReadTimes.get(key) ?? new RowReadTimes();
-  state.rowReadTimes.set(key, times);
-  return times;
-}
-
 /** Whether a key exists. Changes of rows cannot remove a table, so they are not read. */
 export function exists(state: TransactionState, scope: number, key: string): boolean {
   const kind = state.entry(key)?.operation.kind;
   const isCommitted = kind === undefined || (kind === "rows" && state.visible(key)?.value !== undefined);
-  if (isCommitted && state.active.isReadCommitted && readTableDefinition(state, key)) return true;
+  if (isCommitted && state.active.isReadCommitted && noteDefinitionRead(state, key)) {
+    noteLookup(state, key);
+    return true;
+  }
   const read = () => (isCommitted ? readVersion(state, key)?.value : readContents(state, scope, key));
   return lookUp(state, key, read) !== undefined;
 }
@@ -161,10 +118,9 @@ export function definingValue(state: TransactionState, key: string): Value | und
 }
 
 /** Like `noteDefinitionRead`, for a read on which the program may base a write of the whole table. */
-export function readTableDefinition(state: TransactionState, key: string): boolean {
-  const isTable = noteDefinitionRead(state, key);
-  if (isTable && state.active.isReadCommitted) readTimesOf(state, key).note(state.snapshot);
-  return isTable;
+export function readTableDefinition(state: TransactionState, key: string): void {
+  if (noteDefinitionRead(state, key) && state.active.isReadCommitted)
+    readTimesOf(state, key).note(state.snapshot);
 }
 
 /**

@@ -2,7 +2,6 @@
  * The state of a transaction in an embedded store: its snapshot and reads (`active`), its writes and buffered
  * rows, and its store.
  */
-import type { KeyValue } from "../arrow/key-value.ts";
 import { Draft } from "../engine/draft.ts";
 import type { HiddenRuns } from "../engine/hidden-runs.ts";
 import type { RowIndex } from "../engine/indexes/row-index.ts";
@@ -23,6 +22,7 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { type RowCheck, type WriteResult, WriteSet } from "../isolation/write-set.ts";
+import type { RowReadTimes } from "./baselines.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { type ScopedHost, ScopedState } from "./scoped-state.ts";
 
@@ -44,20 +44,6 @@ export interface TransactionHost extends ScopedHost {
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp>;
   noteAge(transaction: ActiveTransaction<Value>): void;
   rolledBack(): void;
-}
-
-/** Under read committed: the last commit at the moments at which rows of one table were read (RW-11). */
-export class RowReadTimes {
-  readonly byKey = new Map<KeyValue, number>();
-  first: number | undefined = undefined;
-  last: number | undefined = undefined;
-  /** Whether `lookUp` has read the whole value. */
-  isLookedUp = false;
-
-  note(timestamp: number): void {
-    this.first ??= timestamp;
-    this.last = timestamp;
-  }
 }
 
 export class TransactionState extends ScopedState<TransactionHost> {

@@ -10,10 +10,11 @@ import {
   WriteEntry,
   type WriteOperation,
 } from "../isolation/write-set.ts";
+import { hasLookedUpSince, lastReadOf } from "./baselines.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
-import { definingValue, hasUnknownChanges, lastReadOf, lookUp, readCommitted, timestampOf } from "./reads.ts";
+import { definingValue, readCommitted, timestampOf } from "./reads.ts";
 import type { WriteOptions } from "./transaction-context.ts";
 import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
@@ -35,14 +36,12 @@ export function put(
     given !== undefined && state.host.hasDefinitions
       ? replaceRows(definingValue(state, key), given, key)
       : given;
-  const entry: Entry = new WriteEntry(
-    key,
-    value === undefined ? DELETE : { kind: "put", value },
-    expected,
-    policy,
-  );
+  const operation = value === undefined ? DELETE : ({ kind: "put", value } as const);
   // An expected version has just been read, so it replaces the baseline of an earlier write.
-  entry.baseline = wholeBaseline(state, key, expected === former?.expected ? former : undefined);
+  const baseline = wholeBaseline(state, key, expected === former?.expected ? former : undefined);
+  const isStrict = mayLoseWrite(state, key, operation, policy, baseline);
+  const entry: Entry = new WriteEntry(key, operation, expected, isStrict ? failing(policy) : policy);
+  entry.baseline = baseline;
   setEntry(state, entry, former);
 }
 
@@ -53,18 +52,24 @@ export function ensure(state: TransactionState, key: string): void {
   if (former !== undefined && (former.isEnsured || replacesValue(former))) return;
   // A change of the definition alone conflicts with nothing, so it has no policy or baseline to keep.
   if (former === undefined || stepsOf(former)?.isDefinitionOnly === true) {
-    lookUp(state, key, () => readCommitted(state, key));
+    readToProtect(state, key);
     const entry: Entry = new WriteEntry(key, former?.operation ?? ENSURE, undefined, state.policy);
     entry.isEnsured = true;
     if (former === undefined) writes.set(entry);
     else setEntry(state, entry, former);
   } else {
     // Rows have their own baselines under read committed, and the read gives one to the whole table.
-    if (former.operation.kind === "rows" && state.active.isReadCommitted)
-      lookUp(state, key, () => readCommitted(state, key));
+    if (state.active.isReadCommitted && former.baseline === undefined) readToProtect(state, key);
     former.isEnsured = true;
     if (writes.savepoints > 0) writes.onRollback(() => (former.isEnsured = false));
   }
+}
+
+/** Under read committed, the protection begins at the baseline that a write of the key would have. */
+function readToProtect(state: TransactionState, key: string): void {
+  const earlier = lastReadOf(state, key);
+  readCommitted(state, key);
+  if (earlier !== ANY_COMMIT) state.active.reads?.lastReadAt?.set(key, earlier);
 }
 
 function replacesValue({ operation: { kind } }: Entry): boolean {
@@ -99,23 +104,39 @@ export function continueWrite(
   replacesRows: boolean,
 ): Entry {
   const former = state.entry(key);
+  const needsBaseline = operation.kind !== "rows" && (replacesRows || former?.operation.kind === "rows");
+  const baseline = needsBaseline ? wholeBaseline(state, key, former) : former?.baseline;
   // In a write of the whole key, one resolution applies to all rows, and none may apply to an `insert`.
   const isStrict =
     operation instanceof MergeOperation &&
     policy.onConflict !== "fail" &&
-    (operation.hasInserts ||
-      (policy.onConflict === "ignore" && replacesRows && hasUnknownChanges(state, key)) ||
-      policiesOf(former).some((each) => operation.mixesPolicies(each, policy)));
+    (operation.hasInserts || policiesOf(former).some((each) => operation.mixesPolicies(each, policy)));
   const entry: Entry = new WriteEntry(
     key,
     operation,
     former?.expected,
-    isStrict ? { ...policy, onConflict: "fail" } : policy,
+    isStrict || mayLoseWrite(state, key, operation, policy, baseline) ? failing(policy) : policy,
   );
-  const needsBaseline = operation.kind !== "rows" && (replacesRows || former?.operation.kind === "rows");
-  entry.baseline = needsBaseline ? wholeBaseline(state, key, former) : former?.baseline;
+  entry.baseline = baseline;
   setEntry(state, entry, former);
   return entry;
+}
+
+/** Whether the policy would drop or merge a write for a change that the program may have seen (RW-11). */
+function mayLoseWrite(
+  state: TransactionState,
+  key: string,
+  { kind }: WriteOperation<Value>,
+  { onConflict }: ConflictPolicy,
+  baseline: CommitTimestamp | undefined,
+): boolean {
+  if (baseline === undefined) return false;
+  const isAltered = onConflict === "ignore" || (onConflict === "append" && kind === "put");
+  return isAltered && hasLookedUpSince(state, key, baseline);
+}
+
+function failing(policy: ConflictPolicy): ConflictPolicy {
+  return { ...policy, onConflict: "fail" };
 }
 
 /** The policies under which a write adds or changes rows of the committed value. */

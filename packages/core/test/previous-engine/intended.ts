@@ -1,70 +1,127 @@
 /** The differences from the previous engine that are intended. A program ends at the first one. */
-import type { Run } from "./program.ts";
+import type { Shape } from "./operations.ts";
+import type { Difference, Run } from "./program.ts";
 
-const CONFLICTS = ["KHONSU_WRITE_CONFLICT", "KHONSU_SERIALIZATION_FAILURE"];
+const WRITE_CONFLICT = "KHONSU_WRITE_CONFLICT";
+const SERIALIZATION_FAILURE = "KHONSU_SERIALIZATION_FAILURE";
+const SCHEMA_MISMATCH = "KHONSU_SCHEMA_MISMATCH";
+const CONFLICTS = [WRITE_CONFLICT, SERIALIZATION_FAILURE];
 
-export function isIntended({ shape, steps, difference }: Run): boolean {
-  const { step, previous, current } = difference!;
-  const has = (pattern: RegExp) => steps.some((each) => pattern.test(each));
-  // A key that a transaction deletes and writes again keeps its first position (RW-8).
-  if (inAnyOrder(previous) === inAnyOrder(current) && !step.includes(" page ")) return has(/ delete/);
-  // Deleting an absent row of a plain value gives it a key for the rest of the transaction.
-  if (current === "KHONSU_KEY_COLUMN_DUPLICATE" && shape.hasWholeWrites) return has(/ delete/);
-  if (shape.isSerial) return false;
-  // Rows that are written to a dropped table keep its columns, and not only those of their row type.
-  if (has(/ drop ->/) && columnsIn(previous) !== columnsIn(current) && [previous, current].every(columnsIn))
-    return true;
-  if (!step.includes("commit") && step !== "watch") return false;
-  // The previous engine missed a committed `ensure` if no other transaction was open.
-  if (has(/ ensure /)) return step !== "watch" || has(/commit -> \["/);
-  if (step === "watch") return false;
-  const transaction = steps.findLast((each) => /^T\d commit/.test(each))?.slice(0, 2) ?? "";
-  const own = steps.slice(steps.findLastIndex((each) => each.startsWith(`${transaction} begin`)));
-  const uses = (word: string) => own.some((each) => each.startsWith(transaction) && each.includes(word));
-  // The previous engine based a write on a lookup that returned no row, and could lose an update (RW-11).
-  // Of a value that is no table by their key, reads of some rows are such lookups too.
-  const lookups = [
-    "update",
-    "insert",
-    "deleteRange",
-    "has",
-    ...(shape.hasWholeWrites ? ["get", "page", "count"] : []),
-  ];
-  const hasLookup = lookups.some((name) => uses(` ${name} `)) && uses("read-committed");
-  if (hasLookup && previous === "[]" && (current === "KHONSU_WRITE_CONFLICT" || uses("ignore"))) return true;
-  // Reading an own row that lacks columns reads the committed row too.
-  if (
-    current === "KHONSU_SERIALIZATION_FAILURE" &&
-    uses(" narrow ") &&
-    uses(" upsert ") &&
-    uses("serializable")
-  )
-    return true;
-  if (!shape.hasFinerConflicts && !shape.hasWholeWrites) {
-    // A count of all rows does not conflict with updates.
-    if (previous === "KHONSU_SERIALIZATION_FAILURE") return has(/ count \w* {}/);
-    // Under read committed, a read of all rows does not read those that the transaction has written.
-    // `has` reads none.
-    const wasIgnored = uses("ignore") && previous.startsWith('["') && current.length < previous.length;
-    return (
-      (previous === "KHONSU_WRITE_CONFLICT" || wasIgnored) &&
-      uses("read-committed") &&
-      own.some((each) => WHOLE_READ.test(each))
-    );
-  }
-  if (CONFLICTS.includes(previous)) return true;
-  // Rows that do not fit are a conflict if the transaction's reads are outdated.
-  if (previous === "KHONSU_SCHEMA_MISMATCH" && current === "KHONSU_SERIALIZATION_FAILURE") return true;
-  // The policy decides for each row where it decided for the whole table, and a deletion cannot append.
-  if (uses("ignore")) return true;
-  if (current !== "KHONSU_WRITE_CONFLICT") return false;
-  // Rows that are written along with a definition write the whole table.
-  return (
-    (uses("append") && uses(" delete")) || (shape.isDeclared && has(/ (define|alter|drop) |"isKeyed":false/))
-  );
+interface Facts extends Difference, Shape {
+  /** Whether a step of the program matches. */
+  has(pattern: RegExp): boolean;
+  /** Whether the steps of the transaction that has committed last match, one in each line. */
+  uses(pattern: RegExp): boolean;
 }
 
-const WHOLE_READ = / (read|readTable|rows|scan|has) ->/;
+type Reasons = Readonly<Record<string, (facts: Facts) => boolean>>;
+
+const IN_ANY_STEP: Reasons = {
+  "a key that is deleted and written again keeps its position (RW-8)": ({ previous, current, step, has }) =>
+    inAnyOrder(previous) === inAnyOrder(current) && !step.includes(" page ") && has(/ delete/),
+  "deleting an absent row of a plain value gives it a key": ({ current, hasWholeWrites, has }) =>
+    current === "KHONSU_KEY_COLUMN_DUPLICATE" && hasWholeWrites && has(/ delete/),
+  "a table that is created again keeps the columns of all row types that wrote to it": ({
+    previous,
+    current,
+    has,
+  }) => has(/ drop ->/) && columnsIn(previous) !== columnsIn(current) && [previous, current].every(columnsIn),
+  "a new unique index is checked against the final rows": ({ previous, current, hasWholeWrites, uses }) =>
+    previous === "KHONSU_CONSTRAINT_VIOLATED" && current === "[]" && hasWholeWrites && uses(ROW_WRITE),
+  "the previous engine missed an ensure that committed alone, or beside a write": ({
+    step,
+    current,
+    isSerial,
+    has,
+  }) =>
+    !isSerial &&
+    has(/ ensure /) &&
+    (step === "watch" ? has(/commit -> \["/) : step.includes("commit") && current !== "[]"),
+};
+
+const IN_A_CONCURRENT_COMMIT: Reasons = {
+  "both engines abort, for different conflicts": ({ previous, current }) =>
+    CONFLICTS.includes(previous) && CONFLICTS.includes(current),
+  "the previous engine based a write on a lookup, and could lose an update (RW-11)": ({
+    previous,
+    current,
+    hasWholeWrites,
+    uses,
+  }) =>
+    uses(/read-committed/) &&
+    (uses(/ (update|insert|deleteRange|has) /) || (hasWholeWrites && uses(/ (get|page|count|describe) /))) &&
+    !isError(previous) &&
+    (current === WRITE_CONFLICT || (uses(/ignore/) && !isError(current))),
+  "reading an own row that lacks columns reads the committed row too": ({ current, uses }) =>
+    current === SERIALIZATION_FAILURE && uses(/serializable.* narrow \w* upsert /s),
+  "the previous engine forgot that a row was read back once it was written again (IS-5)": ({
+    current,
+    uses,
+  }) =>
+    current === WRITE_CONFLICT &&
+    uses(
+      /serializable.* (upsert|update|delete\w*) .* (update|deleteRange|(get|insert|page) .* (upsert|delete)) /s,
+    ),
+  "a count of all rows does not conflict with updates": ({ previous, has }) =>
+    previous === SERIALIZATION_FAILURE && has(/ count \w* {}/),
+  "under read committed, has reads no rows, and a whole read not the own ones": ({
+    previous,
+    current,
+    uses,
+  }) =>
+    (previous === WRITE_CONFLICT || (previous.startsWith('["') && current.length < previous.length)) &&
+    uses(/read-committed.* (read|readTable|rows|scan|has) ->/s),
+};
+
+/** For programs with operations that the previous engine treats as reads or writes of the whole table. */
+const WITH_WHOLE_TABLES: Reasons = {
+  "rows conflict where the whole table did": ({ previous }) => CONFLICTS.includes(previous),
+  "rows that do not fit are a conflict if the reads are outdated": ({ previous, current }) =>
+    previous === SCHEMA_MISMATCH && current === SERIALIZATION_FAILURE,
+  "the default key column gives way to a key that was declared meanwhile (TX-44)": ({
+    previous,
+    isDeclared,
+    uses,
+  }) => previous === SCHEMA_MISMATCH && isDeclared && uses(/ upsert \[/),
+  "ignore decides for each row where it decided for the whole table": ({ uses }) => uses(/ignore/),
+  "a deletion cannot append": ({ current, uses }) =>
+    current === WRITE_CONFLICT && uses(/append/) && uses(/ delete/),
+  "a later policy does not resolve the conflict of a row that was written with fail": ({ current, uses }) =>
+    current === WRITE_CONFLICT && uses(/fail.*(replace|append)|(replace|append).*fail/s),
+  "changes by different key columns conflict (RW-9)": ({ current, has }) =>
+    current === WRITE_CONFLICT && has(/ byOtherKey \w* (insert|upsert|update|delete)/),
+  "rows that are written along with a definition write the whole table": ({ current, isDeclared, has }) =>
+    current === WRITE_CONFLICT && isDeclared && has(/ (define|alter|drop) |"isKeyed":false/),
+};
+
+const ROW_WRITE = / (upsert|update|delete\w*) /;
+
+/** Undefined if the difference is a fault. */
+export function reasonOf({ shape, steps, difference }: Run): string | undefined {
+  const transaction = steps.findLast((each) => /^T\d commit/.test(each))?.slice(0, 2) ?? "";
+  const own = steps
+    .slice(steps.findLastIndex((each) => each.startsWith(`${transaction} begin`)))
+    .filter((each) => each.startsWith(transaction));
+  const facts: Facts = {
+    ...shape,
+    ...difference!,
+    has: (pattern) => steps.some((each) => pattern.test(each)),
+    uses: (pattern) => pattern.test(own.join("\n")),
+  };
+  const isConcurrentCommit = !shape.isSerial && facts.step.includes("commit");
+  const reasons = {
+    ...IN_ANY_STEP,
+    ...(isConcurrentCommit && IN_A_CONCURRENT_COMMIT),
+    ...(isConcurrentCommit && (shape.hasFinerConflicts || shape.hasWholeWrites) && WITH_WHOLE_TABLES),
+  };
+  // An error without a code is shown with its stack.
+  if (facts.current.includes("\n    at ")) return undefined;
+  return Object.keys(reasons).find((reason) => reasons[reason]!(facts));
+}
+
+function isError(outcome: string): boolean {
+  return outcome.startsWith("KHONSU_");
+}
 
 function inAnyOrder(rows: string): string {
   return rows

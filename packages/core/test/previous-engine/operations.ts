@@ -16,6 +16,8 @@ export interface Shape {
   /** Whether it has the operations for which this engine finds fewer conflicts. */
   readonly hasFinerConflicts: boolean;
   readonly hasWholeWrites: boolean;
+  /** Few programs have it, because the previous engine misses many of its conflicts. */
+  readonly hasEnsure: boolean;
   /**
    * Whether one transaction runs at a time. Only then does it mix row types, for which the previous engine
    * writes the whole table.
@@ -31,6 +33,7 @@ export function randomShape(random: Random): Shape {
     keys: random.pick([3, 6, 40]),
     hasFinerConflicts: random.chance(),
     hasWholeWrites: random.chance(),
+    hasEnsure: random.chance(6),
     isSerial: random.chance(5),
   };
 }
@@ -207,8 +210,8 @@ export class Operations {
       ),
       operation("rows", ({ tx, types }) => [...tx.table(table, types.narrow).rows()]),
       operation("scan", ({ tx }) => Array.from(tx.scan(), ([key, batch]) => [key, batch.numRows])),
-      operation("ensure", ({ tx }) => tx.ensure(table)),
     ];
+    if (shape.hasEnsure) choices.push(operation("ensure", ({ tx }) => tx.ensure(table)));
     if (shape.hasFinerConflicts) {
       choices.push(
         operation("has", ({ tx }) => tx.has(table)),

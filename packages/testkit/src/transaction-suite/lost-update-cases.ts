@@ -142,6 +142,38 @@ export const LOST_UPDATE_CASES: Cases = {
     }
   },
 
+  "under read committed, no policy alters a whole write for a change that the program has seen": async (
+    stores,
+  ) => {
+    for (const onConflict of ["ignore", "append"] as const) {
+      for (const read of ["has", "describeTable"] as const) {
+        await run(stores, (tx) => WRITES.write!(tx, 0));
+        await interleave(stores, {
+          before: async (tx) => void (await tx[read]("accounts")),
+          other: async (tx) => void (await WRITES.write!(tx, 1)),
+          after: async (tx) => {
+            await tx[read]("accounts");
+            tx.write("accounts", Account.toBatch([account(1, 5)]));
+          },
+          options: { isolation: "read-committed", onConflict },
+        });
+        assert.deepEqual(await allAccounts(stores), [account(1, 5)], onConflict);
+      }
+    }
+  },
+
+  "the last policy of a row applies in the first change of a table by key": async (stores) => {
+    await run(stores, (tx) => WRITES.write!(tx, 0));
+    const attempts = await interleave(stores, {
+      before: async (tx) => void (await update(tx, 2)),
+      other: async (tx) => void (await update(tx, 1)),
+      after: (tx) => tx.table("accounts", Account, { onConflict: "replace" }).upsert(account(1, 3)),
+      options: { isolation: "repeatable-read" },
+    });
+    assert.equal(attempts, 1);
+    assert.deepEqual(await allAccounts(stores), [account(1, 3), account(2)]);
+  },
+
   "under read committed, tx.upsert does not conflict with a change of another row": async (stores) => {
     await openAccounts(stores);
     const attempts = await interleave(stores, {

@@ -1,0 +1,113 @@
+/**
+ * Under read committed, a write conflicts with the commits after its baseline: the moment of the read on
+ * which the program can have based it (RW-11).
+ */
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { Baselines } from "../engine/row-buffer.ts";
+import type { Value } from "../engine/value.ts";
+import { ReadSet } from "../isolation/read-set.ts";
+import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import type { Version } from "../isolation/version-chain.ts";
+import { ANY_COMMIT, baselineOf, changedAt, laterRead } from "../isolation/write-set.ts";
+import { isSameKeyName } from "../row-codec/composite-key.ts";
+import type { TransactionState } from "./transaction-state.ts";
+
+/** The last commit at the moments at which rows of one value were read. */
+export class RowReadTimes {
+  readonly byKey = new Map<KeyValue, number>();
+  /** That of `byKey`. Null if rows were read by several. */
+  keyColumn: string | null | undefined = undefined;
+  first: number | undefined = undefined;
+  last: number | undefined = undefined;
+  /** The versions that the transaction has read before `newest`. */
+  replaced: { readonly newest: Version<Value>; readonly versions: Version<Value>[] } | undefined = undefined;
+
+  note(timestamp: number): void {
+    this.first ??= timestamp;
+    this.last = timestamp;
+  }
+
+  hasOtherKeyThan(keyColumn: string): boolean {
+    return this.keyColumn === null || !isSameKeyName(this.keyColumn ?? keyColumn, keyColumn);
+  }
+}
+
+export function readTimesOf(state: TransactionState, key: string): RowReadTimes {
+  state.rowReadTimes ??= new Map();
+  const times = state.rowReadTimes.get(key) ?? new RowReadTimes();
+  state.rowReadTimes.set(key, times);
+  return times;
+}
+
+/** @param isLookup whether the program does not get the committed row. An earlier read then still counts. */
+export function noteRowRead(
+  state: TransactionState,
+  name: string,
+  keyColumn: string,
+  key: KeyValue,
+  isLookup: boolean,
+): void {
+  const times = readTimesOf(state, name);
+  const earlier = isLookup ? (times.byKey.get(key) ?? baselineOf(state.active, name)) : ANY_COMMIT;
+  times.byKey.set(key, Math.min(earlier, state.snapshot));
+  times.keyColumn = times.hasOtherKeyThan(keyColumn) ? null : keyColumn;
+}
+
+/** Runs a read of a whole key that does not return its value to the program. */
+export function lookUp<T>(state: TransactionState, key: string, read: () => T): T {
+  const { active } = state;
+  if (!active.isReadCommitted) return read();
+  const earlier = active.reads?.lastReadAt?.get(key);
+  active.reads?.lastReadAt?.delete(key);
+  try {
+    return read();
+  } finally {
+    const times = active.reads?.lastReadAt;
+    // The transaction's own write may have answered the read.
+    if (times?.delete(key)) noteLookup(state, key);
+    if (earlier !== undefined) times!.set(key, earlier);
+  }
+}
+
+export function noteLookup({ active, snapshot }: TransactionState, key: string): void {
+  active.reads ??= new ReadSet();
+  active.reads.lastLookupAt ??= new Map();
+  active.reads.lastLookupAt.set(key, snapshot);
+}
+
+/**
+ * The baseline of a write of the whole key: its last read. Without one, it is the earlier of the first read
+ * of its rows and its last lookup, or `ANY_COMMIT`.
+ */
+export function lastReadOf({ active, rowReadTimes }: TransactionState, key: string): CommitTimestamp {
+  const whole = baselineOf(active, key);
+  if (whole !== ANY_COMMIT) return whole;
+  const lookup = active.reads?.lastLookupAt?.get(key) ?? whole;
+  return Math.min(rowReadTimes?.get(key)?.first ?? whole, lookup) as CommitTimestamp;
+}
+
+/** Whether the program may have seen the part of a value that has changed since a baseline. */
+export function hasLookedUpSince(state: TransactionState, key: string, baseline: number): boolean {
+  return (
+    (state.active.reads?.lastLookupAt?.get(key) ?? 0) > baseline && changedAt(state.visible(key)!) > baseline
+  );
+}
+
+/** @param isWritten whether the transaction has written the row before */
+export function rowBaselines(
+  { active, rowReadTimes }: TransactionState,
+  name: string,
+  keyColumn: string,
+  key: KeyValue | null,
+  isWritten: boolean,
+): Baselines {
+  const times = rowReadTimes?.get(name);
+  const whole = baselineOf(active, name);
+  const table = laterRead(times?.last, laterRead(active.reads?.lastLookupAt?.get(name), whole));
+  if (key === null) return { row: ANY_COMMIT, table };
+  // A read of all rows has returned the transaction's own row in place of the committed one.
+  const ofAll = isWritten ? ANY_COMMIT : whole;
+  if (!times?.hasOtherKeyThan(keyColumn)) return { row: laterRead(times?.byKey.get(key), ofAll), table };
+  // It is unknown which read by another key column has returned this row, if any has.
+  return { row: ofAll === ANY_COMMIT ? times.first! : ofAll, table };
+}
