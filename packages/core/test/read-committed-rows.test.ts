@@ -44,6 +44,7 @@ const LOOKUPS: Record<string, Step> = {
     tx.savepoint("s");
     tx.upsert("t", Row.toBatch([row(1, 7)]));
     table(tx).get(1);
+    tx.read("t");
     tx.rollbackTo("s");
   },
 };
@@ -102,7 +103,7 @@ test.each(CASES)("a row conflicts if it has changed since it was read: %s, %s", 
 
 test.each(CASES)("a row that is read again does not conflict: %s, %s", async (value, policy) => {
   const { "get by code": _, ...reads } = READS;
-  for (const [read, first] of Object.entries(reads)) {
+  for (const [read, first] of Object.entries(READS)) {
     for (const [commit, other] of Object.entries(COMMITS)) {
       for (const [again, second] of Object.entries(reads)) {
         const { outcome } = await outcomeOf(value, policy, first, other, second);
@@ -124,3 +125,32 @@ test.each(["ignore", "append"] as const)(
     await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
   },
 );
+
+test.each(Object.keys(VALUES))("ignore keeps a row that was not read: %s", async (value) => {
+  const { outcome } = await outcomeOf(
+    value,
+    "ignore",
+    (tx) => table(tx).get(2),
+    COMMITS["first row"]!,
+    () => {},
+  );
+  expect(outcome).toBe("written");
+});
+
+test.each(Object.keys(VALUES))("ensure conflicts with a write of any row: %s", async (value) => {
+  for (const isOwn of [true, false]) {
+    await using db = await Khonsu.open();
+    await db.transact(VALUES[value]!);
+    const tx = db.begin({ isolation: "read-committed" });
+    if (isOwn) {
+      table(tx).upsert(row(1, WRITTEN));
+      tx.ensure("t");
+    } else {
+      table(tx).get(1);
+      await db.transact((other) => other.ensure("t"));
+    }
+    await db.transact(COMMITS["second row"]!);
+    if (!isOwn) table(tx).upsert(row(1, WRITTEN));
+    await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
+  }
+});

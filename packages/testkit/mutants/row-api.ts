@@ -95,8 +95,8 @@ const mutants: readonly Mutant[] = [
     name: "rw-11-other-key-ignored",
     description: "Under read committed, a row that was read by another key column counts as unread.",
     file: core("transaction/baselines.ts"),
-    search: "!times?.hasOtherKeyThan(keyColumn)",
-    replace: "true",
+    search: "this.first! : known",
+    replace: "known : known",
   },
   {
     name: "rw-4-rows-cancel-ensure",

@@ -234,7 +234,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const { isReadCommitted } = state.active;
     const buffer = this.buffer ?? this.startBuffer(policy);
     if (buffer.keyColumn !== this.keyColumn) buffer.useKey(this.keyColumn, state.writes);
-    if (isReadCommitted) row.baselines = this.baselinesOf(row.key, buffer);
+    if (isReadCommitted) row.baselines = this.baselinesOf(row, buffer);
     buffer.write(row, state.writes);
     if (this.version === undefined) this.writeWhole(policy, isReadCommitted);
   }
@@ -343,11 +343,12 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
   }
 
   /** As for keys, a second write of a row replaces the same commits as the first, if the row was read. */
-  private baselinesOf(key: KeyValue | null, buffer: RowBuffer): Baselines {
+  private baselinesOf(pending: PendingRow, buffer: RowBuffer): Baselines {
+    const { key } = pending;
     const { state, version, keyColumn } = this;
     const earlier = key === null ? undefined : buffer.find(key);
     const read = rowBaselines(state, this.table.name, keyColumn, key, earlier !== undefined);
-    const own = version === undefined ? read : pastReplacements(state, version, keyColumn, key, read);
+    const own = version === undefined ? read : pastReplacements(state, version, keyColumn, pending, read);
     const { row, table } = earlier?.baselines ?? own;
     return { row: Math.min(row, own.row), table: Math.min(table, own.table) };
   }

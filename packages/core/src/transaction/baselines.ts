@@ -4,31 +4,38 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Baselines } from "../engine/row-buffer.ts";
-import type { Value } from "../engine/value.ts";
 import { ReadSet } from "../isolation/read-set.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import type { Version } from "../isolation/version-chain.ts";
 import { ANY_COMMIT, baselineOf, changedAt, laterRead } from "../isolation/write-set.ts";
-import { isSameKeyName } from "../row-codec/composite-key.ts";
+import { plainKeyName } from "../row-codec/composite-key.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
 /** The last commit at the moments at which rows of one value were read. */
 export class RowReadTimes {
-  readonly byKey = new Map<KeyValue, number>();
-  /** That of `byKey`. Null if rows were read by several. */
-  keyColumn: string | null | undefined = undefined;
   first: number | undefined = undefined;
   last: number | undefined = undefined;
-  /** The versions that the transaction has read before `newest`. */
-  replaced: { readonly newest: Version<Value>; readonly versions: Version<Value>[] } | undefined = undefined;
+  readonly #byKeyColumn = new Map<string, Map<KeyValue, number>>();
 
   note(timestamp: number): void {
     this.first ??= timestamp;
     this.last = timestamp;
   }
 
-  hasOtherKeyThan(keyColumn: string): boolean {
-    return this.keyColumn === null || !isSameKeyName(this.keyColumn ?? keyColumn, keyColumn);
+  byKey(keyColumn: string): Map<KeyValue, number> {
+    const name = plainKeyName(keyColumn);
+    if (!this.#byKeyColumn.has(name)) this.#byKeyColumn.set(name, new Map());
+    return this.#byKeyColumn.get(name)!;
+  }
+
+  get hasSeveralKeyColumns(): boolean {
+    return this.#byKeyColumn.size > 1;
+  }
+
+  /** @param ofAll the last read of all rows */
+  ofRow(keyColumn: string, key: KeyValue, ofAll: number): number {
+    const known = laterRead(this.byKey(keyColumn).get(key), ofAll);
+    // Any read by another key column may have returned this row.
+    return known === ANY_COMMIT && this.hasSeveralKeyColumns ? this.first! : known;
   }
 }
 
@@ -48,9 +55,11 @@ export function noteRowRead(
   isLookup: boolean,
 ): void {
   const times = readTimesOf(state, name);
-  const earlier = isLookup ? (times.byKey.get(key) ?? baselineOf(state.active, name)) : ANY_COMMIT;
-  times.byKey.set(key, Math.min(earlier, state.snapshot));
-  times.keyColumn = times.hasOtherKeyThan(keyColumn) ? null : keyColumn;
+  const byKey = times.byKey(keyColumn);
+  const earlier = isLookup
+    ? (byKey.get(key) ?? times.ofRow(keyColumn, key, baselineOf(state.active, name)))
+    : ANY_COMMIT;
+  byKey.set(key, Math.min(earlier, state.snapshot));
 }
 
 /** Runs a read of a whole key that does not return its value to the program. */
@@ -86,6 +95,14 @@ export function lastReadOf({ active, rowReadTimes }: TransactionState, key: stri
   return Math.min(rowReadTimes?.get(key)?.first ?? whole, lookup) as CommitTimestamp;
 }
 
+/** The result gives the key its present baseline again, if it has one. */
+export function baselineRestorer(state: TransactionState, key: string): () => void {
+  const earlier = lastReadOf(state, key);
+  return () => {
+    if (earlier !== ANY_COMMIT) state.active.reads?.lastReadAt?.set(key, earlier);
+  };
+}
+
 /** Whether the program may have seen the part of a value that has changed since a baseline. */
 export function hasLookedUpSince(state: TransactionState, key: string, baseline: number): boolean {
   return (
@@ -107,7 +124,5 @@ export function rowBaselines(
   if (key === null) return { row: ANY_COMMIT, table };
   // A read of all rows has returned the transaction's own row in place of the committed one.
   const ofAll = isWritten ? ANY_COMMIT : whole;
-  if (!times?.hasOtherKeyThan(keyColumn)) return { row: laterRead(times?.byKey.get(key), ofAll), table };
-  // It is unknown which read by another key column has returned this row, if any has.
-  return { row: ofAll === ANY_COMMIT ? times.first! : ofAll, table };
+  return { row: times?.ofRow(keyColumn, key, ofAll) ?? ofAll, table };
 }

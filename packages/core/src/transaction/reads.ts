@@ -9,7 +9,7 @@ import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { checkKey } from "../key.ts";
-import { lookUp, noteLookup, readTimesOf } from "./baselines.ts";
+import { baselineRestorer, lookUp, noteLookup, readTimesOf } from "./baselines.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { BufferedRows, type TransactionState } from "./transaction-state.ts";
@@ -96,6 +96,9 @@ export function readOwn(state: TransactionState, entry: Entry): Contents | undef
   const { operation } = entry;
   if (operation.kind === "put") return contentsOf(operation.value, state.snapshot);
   if (operation.kind === "delete") return undefined;
+  // Own rows hide committed ones from this read. After a rollback it is no longer known which (RW-11).
+  if (state.active.isReadCommitted && state.writes.savepoints > 0)
+    state.writes.onRollback(baselineRestorer(state, entry.key));
   const base = readCommitted(state, entry.key)?.value;
   if (operation instanceof BufferedRows) return operation.contentsOver(base, state.snapshot);
   const value = (operation as MergeOperation).resultOver(base, state.snapshot);

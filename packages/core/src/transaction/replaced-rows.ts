@@ -4,15 +4,15 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
-import { isSameCell } from "../engine/cells/cell.ts";
+import { type CellRow, isSameCell } from "../engine/cells/cell.ts";
 import type { Baselines, PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { isTableBy, Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import { NEWEST, tableBy, type Value } from "../engine/value.ts";
 import { isKhonsuError } from "../errors.ts";
+import type { RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
-import { ensuredAt } from "../isolation/write-set.ts";
-import { readTimesOf } from "./baselines.ts";
+import { ANY_COMMIT, ensuredAt } from "../isolation/write-set.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
 /** Under read committed, moves the baselines of a row past the versions that have not changed it. */
@@ -20,16 +20,18 @@ export function pastReplacements(
   state: TransactionState,
   newest: Version<Value>,
   keyColumn: string,
-  key: KeyValue | null,
+  { key, onConflict }: PendingRow,
   baselines: Baselines,
 ): Baselines {
   const { row, table } = baselines;
   const { timestamp } = newest;
   const since = Math.min(row, table);
+  if (timestamp <= since || ensuredAt(state.active, newest.chain) > since) return baselines;
   // A table that was replaced after its last read conflicts with all rows (RW-4).
-  if (timestamp <= since || versionsSeen(state, newest, table).some(({ value }) => value instanceof Table))
-    return baselines;
-  if (key !== null && hasChanged(state, newest, keyColumn, key, since)) return baselines;
+  if (timestamp > table && versionSeenAt(state, newest, table)?.value instanceof Table) return baselines;
+  // Any read of a plain value protects all its rows, but no policy applies to one that was not returned.
+  const isChecked = key !== null && (row !== ANY_COMMIT || onConflict === "fail");
+  if (isChecked && hasChanged(state, newest, keyColumn, key, since)) return baselines;
   return { row: Math.max(row, timestamp), table: Math.max(table, timestamp) };
 }
 
@@ -38,8 +40,9 @@ export function conflictingRows(state: TransactionState, buffer: RowBuffer): Pen
   const { rows, keyColumn } = buffer;
   const newest = state.host.manager.store.find(buffer.table.name)!;
   const writtenAt = newest.rowCommits?.writtenAt ?? newest.timestamp;
-  // Cells do not show a write of equal ones, so they decide only where the policies ask for single rows.
-  const isByRow = isTableBy(newest.value, keyColumn) && rows.some(({ onConflict }) => onConflict !== "fail");
+  // Cells do not show a write of equal ones, so they decide only for the sake of `ignore`.
+  const isByRow =
+    isTableBy(newest.value, keyColumn) && rows.some(({ onConflict }) => onConflict === "ignore");
   return rows.filter(({ key, baselines }) => {
     const { row = state.snapshot, table = state.snapshot } = baselines ?? {};
     const since = Math.min(row, table);
@@ -55,30 +58,60 @@ function hasChanged(
   key: KeyValue,
   since: number,
 ): boolean {
-  const seen = versionsSeen(state, newest, since);
+  const seen = versionSeenAt(state, newest, since);
   const isWritten = ({ value, rowCommits }: Version<Value>) =>
     isTableBy(value, keyColumn)
       ? value.log.newestAfter(key, since) !== undefined
       : (rowCommits?.writtenAt ?? 0) > since;
-  if (isWritten(newest) || seen.some(isWritten)) return true;
-  const values = seen.map(({ value }) => value);
-  // A scan records no version of a key that is absent.
-  if ([...seen, newest].every(({ timestamp }) => timestamp > since)) values.push(undefined);
-  return !values.every((value) => hasSameRow(value, newest, keyColumn, key));
+  if (isWritten(newest) || (seen !== undefined && isWritten(seen))) return true;
+  // A read by another key column may have returned the row of a version in between.
+  const isUncertain = state.rowReadTimes?.get(newest.key)?.hasSeveralKeyColumns === true;
+  const isBetween = ({ timestamp }: Version<Value>) => timestamp > since && timestamp < newest.timestamp;
+  if (isUncertain && versionsRead(state, newest.key).some(isBetween)) return true;
+  return !hasSameRow(seen?.value, newest, keyColumn, key);
 }
 
-/** The versions before `newest` that the transaction has seen, and that were replaced after a timestamp. */
-function versionsSeen(state: TransactionState, newest: Version<Value>, since: number): Version<Value>[] {
-  const { active } = state;
-  const times = readTimesOf(state, newest.key);
-  if (times.replaced?.newest !== newest) {
-    const read = new Set([state.visible(newest.key)!, ...(active.reads?.versions ?? [])]);
-    for (let each = active.rowReads; each !== undefined; each = each.next)
-      read.add(each.version as Version<Value>);
-    times.replaced = { newest, versions: [...read].filter(({ key }) => key === newest.key) };
-  }
-  return times.replaced.versions.filter(({ overwrittenAt }) => overwrittenAt > since);
+/** The version of a read at this timestamp. Undefined for a scan that has found no such key. */
+function versionSeenAt(
+  state: TransactionState,
+  newest: Version<Value>,
+  at: number,
+): Version<Value> | undefined {
+  if (newest.timestamp <= at) return newest;
+  if (!state.active.isReadCommitted) return state.visible(newest.key);
+  return versionsRead(state, newest.key).find(
+    ({ timestamp, overwrittenAt }) => timestamp <= at && at < overwrittenAt,
+  );
 }
+
+interface ReadVersions {
+  readonly byKey: Map<string, Version<Value>[]>;
+  /** How far `byKey` covers the reads of keys, and those of rows. */
+  count: number;
+  rowReads: RowReads | undefined;
+}
+
+const readVersions = new WeakMap<TransactionState, ReadVersions>();
+
+function versionsRead(state: TransactionState, key: string): readonly Version<Value>[] {
+  const { reads, rowReads } = state.active;
+  const known: ReadVersions = readVersions.get(state) ?? { byKey: new Map(), count: 0, rowReads: undefined };
+  const added = reads?.versions.slice(known.count) ?? [];
+  known.count += added.length;
+  for (let each = rowReads; each !== known.rowReads; each = each!.next)
+    added.push(each!.version as Version<Value>);
+  known.rowReads = rowReads;
+  for (const version of added) {
+    const versions = known.byKey.get(version.key) ?? [];
+    if (versions.at(-1) !== version) versions.push(version);
+    known.byKey.set(version.key, versions);
+  }
+  readVersions.set(state, known);
+  return known.byKey.get(key) ?? [];
+}
+
+/** The key column that a value lacks, or has duplicates in. Finding that again would read all its rows. */
+const unusableKeys = new WeakMap<Value, string>();
 
 function hasSameRow(
   old: Value | undefined,
@@ -86,20 +119,30 @@ function hasSameRow(
   keyColumn: string,
   key: KeyValue,
 ): boolean {
-  const cellsIn = (value: Value | undefined) => {
-    const table = value && tableBy(value, keyColumn, newest.key, NEWEST);
-    const found = table?.rowAt(key, NEWEST);
-    return found === undefined ? undefined : cellsOf(table!, found);
-  };
+  const [before, after] = [old, newest.value].map(
+    (value) => value && cellsIn(value, newest.key, keyColumn, key),
+  );
+  if (before === "unknown" || after === "unknown") return false;
+  if (before === undefined || after === undefined) return before === after;
+  return (
+    sameSchema(old!.schema, newest.value!.schema) && before.every((cell, i) => isSameCell(cell, after[i]!))
+  );
+}
+
+function cellsIn(
+  value: Value,
+  name: string,
+  keyColumn: string,
+  key: KeyValue,
+): CellRow | "unknown" | undefined {
+  if (unusableKeys.get(value) === keyColumn) return "unknown";
   try {
-    const [before, after] = [cellsIn(old), cellsIn(newest.value)];
-    if (before === undefined || after === undefined) return before === after;
-    return (
-      sameSchema(old!.schema, newest.value!.schema) && before.every((cell, i) => isSameCell(cell, after[i]!))
-    );
+    const table = tableBy(value, keyColumn, name, NEWEST);
+    const found = table.rowAt(key, NEWEST);
+    return found === undefined ? undefined : cellsOf(table, found);
   } catch (error) {
-    // One of the values lacks the key column, or has duplicates in it.
-    if (isKhonsuError(error)) return false;
-    throw error;
+    if (!isKhonsuError(error)) throw error;
+    unusableKeys.set(value, keyColumn);
+    return "unknown";
   }
 }

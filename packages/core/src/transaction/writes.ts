@@ -10,7 +10,7 @@ import {
   WriteEntry,
   type WriteOperation,
 } from "../isolation/write-set.ts";
-import { hasLookedUpSince, lastReadOf } from "./baselines.ts";
+import { baselineRestorer, hasLookedUpSince, lastReadOf } from "./baselines.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
@@ -58,18 +58,20 @@ export function ensure(state: TransactionState, key: string): void {
     if (former === undefined) writes.set(entry);
     else setEntry(state, entry, former);
   } else {
-    // Rows have their own baselines under read committed, and the read gives one to the whole table.
-    if (state.active.isReadCommitted && former.baseline === undefined) readToProtect(state, key);
+    // Under read committed, a write of rows that were not read has left the table without a baseline.
+    const { baseline } = former;
+    if (state.active.isReadCommitted) readToProtect(state, key);
+    if (baseline === ANY_COMMIT) former.baseline = lastReadOf(state, key);
     former.isEnsured = true;
-    if (writes.savepoints > 0) writes.onRollback(() => (former.isEnsured = false));
+    if (writes.savepoints > 0) writes.onRollback(() => Object.assign(former, { isEnsured: false, baseline }));
   }
 }
 
 /** Under read committed, the protection begins at the baseline that a write of the key would have. */
 function readToProtect(state: TransactionState, key: string): void {
-  const earlier = lastReadOf(state, key);
+  const restoreBaseline = baselineRestorer(state, key);
   readCommitted(state, key);
-  if (earlier !== ANY_COMMIT) state.active.reads?.lastReadAt?.set(key, earlier);
+  restoreBaseline();
 }
 
 function replacesValue({ operation: { kind } }: Entry): boolean {
