@@ -1,4 +1,6 @@
 /** Finds a transaction's own changes in a range of an index: one by one if they are few, or else by entry. */
+import type { KeyValue } from "../arrow/key-value.ts";
+import { LargeMap } from "../isolation/large-map.ts";
 import type { IndexRange } from "../table/index-range.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
@@ -19,6 +21,11 @@ export class OwnEntries implements BufferIndex {
   /** What the two lists hold for each position of the buffer. */
   readonly #listed: (readonly (SortValue[] | undefined)[] | undefined)[] = [];
   #stale: number[];
+  /**
+   * At least the keys that the changes have in a unique index, except at the positions `unhashed`. An insert
+   * searches for its own key, and then needs neither list.
+   */
+  #hash: { readonly keys: LargeMap<KeyValue, object>; readonly unhashed: number[] } | undefined = undefined;
 
   private constructor({ table, snapshot, buffer }: TableReader, index: number) {
     this.#table = table;
@@ -38,11 +45,11 @@ export class OwnEntries implements BufferIndex {
     const { rows } = reader.buffer!;
     const found: CellRow[] = [];
     if (rows.length > SCANNED_ROWS_MAX) {
-      OwnEntries.#of(reader, index).#after.scan(
-        range,
-        isReverse,
-        (row) => found.push(completeRow(reader, row)) < limit,
-      );
+      const entries = OwnEntries.#of(reader, index);
+      const key = reader.table.indexes[index]!.exactKeyOf(range);
+      if (key !== null && !entries.#mayHave(reader, key)) return found;
+      entries.#updateLists(reader);
+      entries.#after.scan(range, isReverse, (row) => found.push(completeRow(reader, row)) < limit);
       return found;
     }
     const { layout } = reader.table.indexes[index]!;
@@ -58,6 +65,7 @@ export class OwnEntries implements BufferIndex {
     const { table, snapshot, buffer } = reader;
     if (buffer!.rows.length > SCANNED_ROWS_MAX) {
       const entries = OwnEntries.#of(reader, index);
+      entries.#updateLists(reader);
       return entries.#after.count(range) - entries.#before.count(range);
     }
     const hidden = buffer!.rows.filter(({ key }) => {
@@ -75,26 +83,41 @@ export class OwnEntries implements BufferIndex {
       entries = new OwnEntries(reader, index);
       buffer.entries[index] = entries;
     }
-    entries.#update(reader);
+    entries.#followCommits(reader);
     return entries;
   }
 
   /** Called when the row at a position of the buffer has changed. */
   invalidate(position: number): void {
     this.#stale.push(position);
+    this.#hash?.unhashed.push(position);
   }
 
-  #update(reader: TableReader): void {
-    const { table, snapshot, buffer } = reader;
-    // Under read committed, other commits may have changed the rows below the buffer.
-    if (snapshot > this.#snapshot) {
-      for (const { key } of table.log.recordsAfter(this.#snapshot)) {
-        const own = key === null ? undefined : buffer!.find(key);
-        if (own !== undefined) this.#stale.push(own.position);
-      }
-      this.#snapshot = snapshot;
+  /** Under read committed, other commits may have changed the rows below the buffer. */
+  #followCommits({ table, snapshot, buffer }: TableReader): void {
+    if (snapshot <= this.#snapshot) return;
+    for (const { key } of table.log.recordsAfter(this.#snapshot)) {
+      const own = key === null ? undefined : buffer!.find(key);
+      if (own !== undefined) this.invalidate(own.position);
     }
-    for (const position of this.#stale) this.#list(reader, position, buffer!.rows[position]);
+    this.#snapshot = snapshot;
+  }
+
+  #mayHave(reader: TableReader, key: KeyValue): boolean {
+    const { rows } = reader.buffer!;
+    const { layout } = this.#table.indexes[this.#index]!;
+    this.#hash ??= { keys: new LargeMap(), unhashed: [...rows.keys()] };
+    const { keys, unhashed } = this.#hash;
+    while (unhashed.length > 0) {
+      const row = rows[unhashed.pop()!];
+      const own = row?.cells === undefined ? null : layout.keyOf(completeRow(reader, row));
+      if (own !== null) keys.set(own, this);
+    }
+    return keys.has(key);
+  }
+
+  #updateLists(reader: TableReader): void {
+    for (const position of this.#stale) this.#list(reader, position, reader.buffer!.rows[position]);
     this.#stale = [];
   }
 

@@ -20,11 +20,12 @@ import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
 import type { Cell, CellRow, Cells } from "./cells/cell.ts";
 import type { ChangeRecord, RowChange } from "./change-record.ts";
-import { IndexLayout } from "./indexes/index-layout.ts";
+import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { type Derivation, type HistorySegment, TableHistory } from "./table-history.ts";
+import { tableLayoutOf } from "./table-layout.ts";
 import { CommitStamp, type LogOwner, UndoLog, UndoRecord } from "./undo-log.ts";
 import type { TableWaiters } from "./waiters.ts";
 
@@ -57,6 +58,7 @@ export class Table {
   binding: CellBinding | undefined = undefined;
   /** The unique secondary indexes, by their positions in `indexes`. */
   readonly uniqueIndexes: readonly number[];
+  readonly #layouts: readonly IndexLayout[];
   readonly #noCells: Cells;
   /** The columns of all index entries. */
   readonly #entryPositions: readonly number[];
@@ -71,9 +73,12 @@ export class Table {
     this.keyColumn = keyColumn;
     this.keyColumns = keyColumnIndex(schema, keyColumn, name);
     const key = positionsOf(this.keyColumns).map((position) => schema.fields[position]!.name);
-    const layouts = [{ name: "", on: key, unique: true }, ...(definition?.indexes ?? [])].map(
-      (index) => new IndexLayout(schema, key, index),
-    );
+    const {
+      indexes: layouts,
+      uniqueIndexes,
+      entryPositions,
+      noCells,
+    } = tableLayoutOf(schema, key, definition);
     const violation = (index: RowIndex, cells: Cells) => this.violation(index, cells);
     this.indexes = layouts.map(
       (layout, i) => new RowIndex(layout, rows, violation, i === 0 && definition !== undefined),
@@ -81,9 +86,10 @@ export class Table {
     this.primary = this.indexes[0]!;
     this.log = new UndoLog(layouts);
     this.history = new TableHistory(this);
-    this.uniqueIndexes = layouts.flatMap(({ definition }, i) => (i > 0 && definition.unique ? [i] : []));
-    this.#noCells = schema.fields.map(() => undefined);
-    this.#entryPositions = [...new Set(layouts.flatMap(({ positions }) => positions))];
+    this.uniqueIndexes = uniqueIndexes;
+    this.#layouts = layouts;
+    this.#noCells = noCells;
+    this.#entryPositions = entryPositions;
   }
 
   get numRows(): number {
@@ -109,9 +115,9 @@ export class Table {
 
   /** Whether the cells include a column of a unique secondary index. */
   hasUniqueCell(cells: Cells): boolean {
-    const { indexes, uniqueIndexes } = this;
+    const { uniqueIndexes } = this;
     for (let i = 0; i < uniqueIndexes.length; i++)
-      if (indexes[uniqueIndexes[i]!]!.layout.isAffectedBy(cells)) return true;
+      if (this.#layouts[uniqueIndexes[i]!]!.isAffectedBy(cells)) return true;
     return false;
   }
 
@@ -341,9 +347,10 @@ export class Table {
 
   /** Returns the old cells that have changed, if `needsOld` is set. */
   #update(rowId: number, cells: Cells, segment: HistorySegment, needsOld: boolean): Cells | undefined {
-    const { rows, indexes } = this;
-    for (let i = 1; i < indexes.length; i++)
-      if (indexes[i]!.layout.isAffectedBy(cells)) indexes[i]!.move(rowId, cells);
+    const { rows } = this;
+    const layouts = this.#layouts;
+    for (let i = 1; i < layouts.length; i++)
+      if (layouts[i]!.isAffectedBy(cells)) this.indexes[i]!.move(rowId, cells);
     const chunk = rows.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
     const before = needsOld ? this.noCells() : undefined;

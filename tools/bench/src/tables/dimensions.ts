@@ -87,18 +87,38 @@ function oldReader(measured: "writer" | "reader"): Dimension["open"] {
   };
 }
 
-/** @param used how many of the tables get transactions */
+/**
+ * One model covers all tables, since objects for each would add the cache misses of the benchmark itself.
+ *
+ * @param used how many of the tables get transactions
+ */
 async function manyTables(db: Khonsu, count: number, used: number): Promise<Scenario> {
-  const tables: Loaded[] = [];
-  for (let i = 0; i < count; i++) tables.push(await load(db, ROWS_OF_SMALL_TABLE, `${TABLE}/${i}`));
+  const names = Array.from({ length: count }, (_, i) => `${TABLE}/${i}`);
+  for (const name of names) await load(db, ROWS_OF_SMALL_TABLE, name);
+  const amounts = new Int32Array(count * ROWS_OF_SMALL_TABLE);
+  const pick = pickRows(ROWS_OF_SMALL_TABLE);
+  const transfer = (table: number) => {
+    const from = pick();
+    const to = (from + 1 + (pick() % (ROWS_OF_SMALL_TABLE - 1))) % ROWS_OF_SMALL_TABLE;
+    amounts[table * ROWS_OF_SMALL_TABLE + from]!--;
+    amounts[table * ROWS_OF_SMALL_TABLE + to]!++;
+    return db.transact(async (tx) => {
+      const orders = tx.table(names[table]!, LAYOUT.type);
+      const source = await orders.get(from);
+      const target = await orders.get(to);
+      await orders.update(from, { total: source!.total - 1 });
+      await orders.update(to, { total: target!.total + 1 });
+    });
+  };
   return {
-    run: repeating(1, pickRows(used), (index) => {
-      const { orders, model } = tables[index]!;
-      const from = model.pick();
-      return orders.transferAwaiting(from, model.transferFrom(from));
-    }),
+    run: repeating(1, pickRows(used), transfer),
     check: async () => {
-      for (const { check } of tables) await check();
+      for (const [table, name] of names.entries()) {
+        const model = new Model(LAYOUT, ROWS_OF_SMALL_TABLE);
+        for (let id = 0; id < model.rows; id++)
+          model.add(model.newRow().id, amounts[table * model.rows + id]!);
+        model.check(await db.transact((tx) => [...tx.table(name, LAYOUT.type).rows()]));
+      }
     },
   };
 }

@@ -9,8 +9,10 @@ import { batchOf, type Model, rebuildBatch } from "../../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../../arrow/dictionaries/index-types.ts";
 import { gatherColumns } from "../../arrow/gather.ts";
 import { someType } from "../../arrow/layout.ts";
+import { memoize } from "../../arrow/memoize.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
 import { pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";
+import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
 import { type Cell, type CellRow, type Cells, sizeOfCell } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
@@ -29,6 +31,17 @@ const REPEATED_SCANS_MAX = 8;
 const PREFETCHED_ROWS_MIN = 4096;
 /** So many rows are requested together. */
 export const PREFETCHED_ROWS_MAX = 32;
+
+/** The small tables that are probably in the CPU cache, as numbers that keep none of them in memory. */
+const RECENT_STORES = 32;
+const recentStores = new Int32Array(RECENT_STORES);
+let storeCount = 0;
+/** Scattered, since equal steps lead to each table and would give many the same lowest bits. */
+const nextStoreId = (): number => Math.imul(++storeCount, 0x9e3779b1) >> 8;
+
+const sizedPositionsOf = memoize(({ fields }: Schema) =>
+  fields.flatMap(({ type }, i) => (isNumeric(cellTypeOf(type)) ? [] : [i])),
+);
 
 export class RowStore implements Model {
   /** With the declared index types. A read has wider ones if its rows need them (AV-24). */
@@ -57,12 +70,13 @@ export class RowStore implements Model {
   #repeatedScans = 0;
   #prefetcher: Prefetcher | undefined = undefined;
   #lastPrefetched = -1;
+  readonly #id = nextStoreId();
 
   constructor({ schema, metadata }: Model) {
     this.schema = declaredSchema(schema);
     this.metadata = metadata;
     this.types = this.schema.fields.map(({ type }) => cellTypeOf(type));
-    this.sizedPositions = this.types.flatMap((type, i) => (isNumeric(type) ? [] : [i]));
+    this.sizedPositions = sizedPositionsOf(sharedSchemaOf(this.schema));
     this.#nulls = this.types.map(() => null);
     this.hasDictionaries = hasDictionaries(schema);
     this.#ordered = this.hasDictionaries ? OrderedValues.of([], this.schema) : undefined;
@@ -105,9 +119,13 @@ export class RowStore implements Model {
     return chunk !== undefined && chunk.slotOf(rowId) >= 0;
   }
 
-  /** Loads an existing row into the CPU cache, if the table is large. */
+  /** Loads an existing row into the CPU cache, if the table is large or was not used recently. */
   prefetch(rowId: number): void {
-    if (this.numRows < PREFETCHED_ROWS_MIN || rowId === this.#lastPrefetched) return;
+    if (this.numRows < PREFETCHED_ROWS_MIN) {
+      const at = this.#id & (RECENT_STORES - 1);
+      if (recentStores[at] === this.#id) return;
+      recentStores[at] = this.#id;
+    } else if (rowId === this.#lastPrefetched) return;
     this.#lastPrefetched = rowId;
     this.#prefetcher ??= prefetcherOf(this.schema);
     const chunk = this.chunkOf(rowId);
