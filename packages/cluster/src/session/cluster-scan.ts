@@ -142,6 +142,7 @@ class ShardCursor {
     this.#entries = seen;
     this.#taken = 0;
     this.#state.followKeys();
+    for (const { key } of seen) this.#state.noteOwnRead(key);
     reads.addRange(this.#part, covered);
     this.#rest = isCut ? restOf(range, covered, this.#isReverse) : undefined;
     // Under the weaker isolation levels, a write replaces the version that was read here.

@@ -173,10 +173,19 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.refuseUploaded(key);
     if (replacesValue(given)) return applyIntent(given, undefined);
     const intent = given?.kind === "merge" ? frozen(given, key) : given;
+    this.noteOwnRead(key);
     const { value } = await this.committed(key, isLookup);
     // The key and the definition decide how the rows are merged.
     const mayHaveKey = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
     return applyIntent(intent, mayHaveKey ? await this.tables.withHead(key, value) : value);
+  }
+
+  /** Own rows hide committed ones from a whole read. A rollback forgets which (RW-11). */
+  noteOwnRead(key: string): void {
+    if (this.isolation !== "read-committed" || this.writes.savepoints === 0 || !this.writes.get(key)) return;
+    this.followKeys();
+    const earlier = this.#lastReadOf(key);
+    this.writes.onRollback(() => this.reads.restoreBasis(key, earlier));
   }
 
   /**
@@ -197,9 +206,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
       (earlier === "not found" ? seen.value !== undefined : earlier !== seen.version)
     )
       this.#outdatedKeys = (this.#outdatedKeys ?? new Set()).add(key);
-    // A scan that did not find the key stays the basis only while the key itself is not recorded.
-    if (earlier !== "not found")
-      this.reads.addKey(key, earlier === "unread" ? seen : { ...seen, version: earlier });
+    this.reads.addKey(key, seen);
+    this.reads.restoreBasis(key, earlier);
     return seen;
   }
 
@@ -400,9 +408,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.isolation !== "read-committed") return undefined;
     const whole = this.reads.get(table)?.version;
     const alone = this.reads.rows.get(table, keyColumn, row)?.version;
-    if (whole === undefined && alone === undefined) return undefined;
-    const version = Math.max(whole ?? 0, alone ?? 0) as CommitTimestamp;
-    return { row: version, table: version };
+    // Any read by another key column may have returned this row.
+    const version =
+      (whole ?? alone) === undefined
+        ? this.reads.rows.firstVersionByOtherKey(table, keyColumn)
+        : Math.max(whole ?? 0, alone ?? 0);
+    return version === undefined ? undefined : { row: version, table: version };
   }
 
   /**

@@ -71,6 +71,14 @@ export class ReadLog {
     this.#keys.set(key, hasMoved ? { ...seen, shard: table.shardOf(key) } : seen);
   }
 
+  /** Bases later writes of a key on an earlier read of it, if there was one (RW-11). */
+  restoreBasis(key: string, earlier: Basis): void {
+    const seen = this.#keys.get(key);
+    // A scan that did not find the key is the basis only while the key itself is not recorded.
+    if (earlier === "not found") this.#keys.delete(key);
+    else if (earlier !== "unread" && seen !== undefined) this.#keys.set(key, { ...seen, version: earlier });
+  }
+
   addRange(part: Part, range: KeyRange): void {
     const keys = this.#table;
     const parts = keys === part.keys ? [part] : partitionedBy({ keys }, part);

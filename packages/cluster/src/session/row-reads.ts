@@ -57,6 +57,12 @@ export class RowReads {
     return this.#tables.find((table) => table.key === key)?.firstVersion;
   }
 
+  /** Like `firstVersion`, among the reads by other key columns. */
+  firstVersionByOtherKey(key: string, keyColumn: string): VersionIdentity | undefined {
+    return this.#tables.find((table) => table.key === key && !isSameKeyName(table.keyColumn, keyColumn))
+      ?.firstVersion;
+  }
+
   /** The keys of the tables, possibly with duplicates. */
   keys(): string[] {
     return [...this.#tables, ...this.#queries].map(({ key }) => key);

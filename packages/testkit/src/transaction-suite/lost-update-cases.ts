@@ -1,6 +1,7 @@
 /** No combination of a read and a write loses an update under read committed (RW-11). */
 import assert from "node:assert/strict";
-import type { TransactionContext } from "@khonsu/core";
+import { rowType, type TransactionContext } from "@khonsu/core";
+import { Int32, Utf8 } from "apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
 import { interleave } from "./interleave.ts";
@@ -22,9 +23,18 @@ const writeAfter =
     await upsertRow(tx, n);
   };
 
+/** A read that returns the transaction's own row, which is then rolled back. */
+const undoing = (read: (tx: TransactionContext) => unknown) => async (tx: TransactionContext) => {
+  tx.savepoint("s");
+  await upsertRow(tx, 7);
+  await read(tx);
+  tx.rollbackTo("s");
+};
+
 const READS: Readonly<Record<string, Step<number>>> = {
   get: async (tx) => (await accountsOf(tx).get(1))!.n,
   read: async (tx) => Account.row((await tx.read("accounts"))!).n,
+  page: async (tx) => (await accountsOf(tx).page()).rows[0]!.n,
 };
 
 const WRITES: Readonly<Record<string, Step<unknown>>> = {
@@ -41,6 +51,10 @@ const WRITES: Readonly<Record<string, Step<unknown>>> = {
   "deleteRange, table.upsert": writeAfter((tx) => accountsOf(tx).deleteRange({ to: [2] })),
   "count, table.upsert": writeAfter((tx) => accountsOf(tx).count()),
   "get of another row, table.upsert": writeAfter((tx) => accountsOf(tx).get(2)),
+  "undone write and read, table.upsert": writeAfter(undoing((tx) => tx.read("accounts"))),
+  "undone write and scan, table.upsert": writeAfter(undoing((tx) => keysOf(tx, {}))),
+  "undone write and get, table.upsert": writeAfter(undoing((tx) => accountsOf(tx).get(1))),
+  "undone write and page, table.upsert": writeAfter(undoing((tx) => accountsOf(tx).page())),
   write: (tx, n) => tx.write("accounts", Account.toBatch([account(1, n), account(2)])),
   "append, table.upsert": (tx, n) => [append(tx), upsertRow(tx, n)],
   "append, tx.upsert": (tx, n) => [append(tx), upsertBatch(tx, n)],
@@ -86,6 +100,28 @@ function lostUpdateCase(read: Step<number>): Cases[string] {
 export const LOST_UPDATE_CASES: Cases = {
   "read committed loses no update after a read of the row": lostUpdateCase(READS.get!),
   "read committed loses no update after a read of the table": lostUpdateCase(READS.read!),
+  "read committed loses no update after a read of a page": lostUpdateCase(READS.page!),
+
+  "read committed loses no update after a read by another key column": async (stores) => {
+    const ByNote = rowType({ note: new Utf8(), n: new Int32() }, { key: "note" });
+    const rows = [1, 2].map((id) => ({ ...account(id), note: `note ${id}` }));
+    for (const write of [upsertRow, upsertBatch, update]) {
+      for (const isKeyed of [false, true]) {
+        await run(stores, (tx) => tx.write("accounts", Account.toBatch(rows)));
+        if (isKeyed) await run(stores, (tx) => accountsOf(tx).upsert(rows[0]!));
+        let n = 0;
+        await interleave(stores, {
+          before: async (tx) => {
+            n = (await tx.table("accounts", ByNote).get("note 1"))!.n;
+          },
+          other: async (tx) => void (await accountsOf(tx).update(1, { n: 1 })),
+          after: async (tx) => void (await write(tx, n + 1)),
+          options: { isolation: "read-committed" },
+        });
+        assert.equal((await allAccounts(stores))[0]!.n, 2, `${write.name}, ${isKeyed}`);
+      }
+    }
+  },
 
   "under read committed, an update conflicts with the creation of a table that a scan missed": async (
     stores,
