@@ -79,3 +79,22 @@ test("a row that was read back cannot replace another commit, even if it is writ
   await db.transact((other) => other.table("jobs", Job).update(1, { due: 9 }));
   await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
 });
+
+test("an insert finds its unique value among many own rows, as long as one has it", async () => {
+  const User = rowType(
+    { id: new Int32(), code: new Int32() },
+    { key: "id", indexes: { byCode: { on: ["code"], unique: true } } },
+  );
+  await using db = await Khonsu.open();
+  using tx = db.begin();
+  const users = tx.table("users", User);
+  const insert = (code: number) => () => users.insert({ id: 100 + code, code });
+  for (let id = 0; id < 30; id++) users.insert({ id, code: id });
+  tx.savepoint("s");
+  users.update(20, { code: 50 });
+  for (const code of [0, 29, 50]) expect(insert(code)).toThrow("byCode");
+  expect(insert(20)).not.toThrow();
+  tx.rollbackTo("s");
+  expect(insert(20)).toThrow("byCode");
+  expect(insert(50)).not.toThrow();
+});

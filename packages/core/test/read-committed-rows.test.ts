@@ -87,11 +87,12 @@ const CASES = Object.keys(VALUES).flatMap((value) =>
 );
 
 test.each(CASES)("a row conflicts if it has changed since it was read: %s, %s", async (value, policy) => {
-  const conflict = policy === "fail" ? "KHONSU_WRITE_CONFLICT" : "ignored";
   for (const [read, first] of Object.entries(READS)) {
     for (const [commit, other] of Object.entries(COMMITS)) {
       for (const [lookup, second] of Object.entries(LOOKUPS)) {
         const { hasChanged, outcome } = await outcomeOf(value, policy, first, other, second);
+        const isUncertain = /by code|own row/.test(read + lookup);
+        const conflict = policy === "fail" || isUncertain ? "KHONSU_WRITE_CONFLICT" : "ignored";
         // RW-4: a replacement conflicts with all rows until the program has looked at the new value.
         const isSeen = commit === "second row" || (lookup !== "nothing" && lookup !== "own row");
         if (hasChanged || isSeen)

@@ -406,6 +406,14 @@ const mutants: readonly Mutant[] = [
     search: "!each.unsafe && ",
     replace: "",
   },
+  {
+    name: "tb-6-own-row-not-hashed",
+    profile: "test/hidden-rows.test.ts",
+    description: "An insert misses the unique values of the later rows of a large transaction.",
+    file: source("engine/own-entries.ts"),
+    search: "this.#hash?.unhashed.push(position);",
+    replace: "",
+  },
 ];
 
 export const engineMutants: MutantSuite = {

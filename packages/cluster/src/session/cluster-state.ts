@@ -130,7 +130,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The times of the first and the last read, by the runtime's clock. */
   #firstReadAt: number | undefined = undefined;
   #lastReadAt = 0;
-  /** The keys of which a lookup has seen a newer version than the one that writes are based on. */
+  /** The keys of which the program may have seen a newer version than the one that writes are based on. */
   #outdatedKeys: Set<string> | undefined = undefined;
   #isRenewed = false;
   /** Under read committed, the timestamp of the first read in each shard. */
@@ -185,7 +185,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.isolation !== "read-committed" || this.writes.savepoints === 0 || !this.writes.get(key)) return;
     this.followKeys();
     const earlier = this.#lastReadOf(key);
-    this.writes.onRollback(() => this.reads.restoreBasis(key, earlier));
+    this.writes.onRollback(() => {
+      if (earlier !== "unread" && earlier !== this.#lastReadOf(key)) this.#noteOutdated(key);
+      this.reads.restoreBasis(key, earlier);
+    });
   }
 
   /**
@@ -205,7 +208,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       earlier !== "unread" &&
       (earlier === "not found" ? seen.value !== undefined : earlier !== seen.version)
     )
-      this.#outdatedKeys = (this.#outdatedKeys ?? new Set()).add(key);
+      this.#noteOutdated(key);
     this.reads.addKey(key, seen);
     this.reads.restoreBasis(key, earlier);
     return seen;
@@ -390,6 +393,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return this.#outdatedKeys?.has(key) === true;
   }
 
+  #noteOutdated(key: string): void {
+    this.#outdatedKeys = (this.#outdatedKeys ?? new Set()).add(key);
+  }
+
   #lastReadOf(key: string): Basis {
     const basis = this.reads.basisOf(this.host.shards.placement.shardOf(key), key);
     return basis === "unread" ? (this.reads.rows.firstVersion(key) ?? basis) : basis;
@@ -408,12 +415,19 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.isolation !== "read-committed") return undefined;
     const whole = this.reads.get(table)?.version;
     const alone = this.reads.rows.get(table, keyColumn, row)?.version;
-    // Any read by another key column may have returned this row.
     const version =
       (whole ?? alone) === undefined
-        ? this.reads.rows.firstVersionByOtherKey(table, keyColumn)
+        ? this.#baselineByOtherKey(table, keyColumn)
         : Math.max(whole ?? 0, alone ?? 0);
     return version === undefined ? undefined : { row: version, table: version };
+  }
+
+  /** Any read by another key column may have returned a row. A scan that missed the table is older still. */
+  #baselineByOtherKey(table: string, keyColumn: string): number | undefined {
+    const version = this.reads.rows.firstVersionByOtherKey(table, keyColumn);
+    if (version === undefined) return undefined;
+    this.#noteOutdated(table);
+    return this.#lastReadOf(table) === "not found" ? undefined : version;
   }
 
   /**

@@ -23,7 +23,13 @@ import { WriteEntry } from "../isolation/write-set.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
 import { keyMismatch } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
-import { lookUp, noteRowRead, readTimesOf, rowBaselines } from "../transaction/baselines.ts";
+import {
+  hasUncertainBaselines,
+  lookUp,
+  noteRowRead,
+  readTimesOf,
+  rowBaselines,
+} from "../transaction/baselines.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
 import { definingValue, readCommitted, tableReadsOf } from "../transaction/reads.ts";
@@ -235,6 +241,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const buffer = this.buffer ?? this.startBuffer(policy);
     if (buffer.keyColumn !== this.keyColumn) buffer.useKey(this.keyColumn, state.writes);
     if (isReadCommitted) row.baselines = this.baselinesOf(row, buffer);
+    if (row.onConflict === "ignore" && hasUncertainBaselines(state, this.table.name)) row.onConflict = "fail";
     buffer.write(row, state.writes);
     if (this.version === undefined) this.writeWhole(policy, isReadCommitted);
   }

@@ -14,6 +14,8 @@ import type { TransactionState } from "./transaction-state.ts";
 export class RowReadTimes {
   first: number | undefined = undefined;
   last: number | undefined = undefined;
+  /** Whether the baseline of the whole value is older than its last read. */
+  isRestored = false;
   readonly #byKeyColumn = new Map<string, Map<KeyValue, number>>();
 
   note(timestamp: number): void {
@@ -99,8 +101,17 @@ export function lastReadOf({ active, rowReadTimes }: TransactionState, key: stri
 export function baselineRestorer(state: TransactionState, key: string): () => void {
   const earlier = lastReadOf(state, key);
   return () => {
-    if (earlier !== ANY_COMMIT) state.active.reads?.lastReadAt?.set(key, earlier);
+    const latest = baselineOf(state.active, key);
+    if (latest === ANY_COMMIT || latest <= earlier) return;
+    state.active.reads!.lastReadAt?.set(key, earlier);
+    readTimesOf(state, key).isRestored = true;
   };
+}
+
+/** Whether a row may have been read after its baseline. `ignore` must not drop it then. */
+export function hasUncertainBaselines({ rowReadTimes }: TransactionState, key: string): boolean {
+  const times = rowReadTimes?.get(key);
+  return times !== undefined && (times.isRestored || times.hasSeveralKeyColumns);
 }
 
 /** Whether the program may have seen the part of a value that has changed since a baseline. */

@@ -29,6 +29,7 @@ export function resolveConflict(
 ): Resolution<Value> {
   const { key, operation, policy } = entry;
   const { onConflict } = policy;
+  if (entry.isEnsured && onConflict === "ignore") return { kind: "abort" };
   if (operation instanceof MergeOperation && operation.conflictingRows !== undefined) {
     if (entry.isEnsured) return { kind: "abort" };
     // Otherwise all rows are kept, and so need no comparison.

@@ -79,7 +79,7 @@ function versionSeenAt(
 ): Version<Value> | undefined {
   if (newest.timestamp <= at) return newest;
   if (!state.active.isReadCommitted) return state.visible(newest.key);
-  return versionsRead(state, newest.key).find(
+  return versionsRead(state, newest.key).findLast(
     ({ timestamp, overwrittenAt }) => timestamp <= at && at < overwrittenAt,
   );
 }

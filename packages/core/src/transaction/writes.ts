@@ -10,7 +10,7 @@ import {
   WriteEntry,
   type WriteOperation,
 } from "../isolation/write-set.ts";
-import { baselineRestorer, hasLookedUpSince, lastReadOf } from "./baselines.ts";
+import { baselineRestorer, hasLookedUpSince, hasUncertainBaselines, lastReadOf } from "./baselines.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
@@ -134,7 +134,7 @@ function mayLoseWrite(
 ): boolean {
   if (baseline === undefined) return false;
   const isAltered = onConflict === "ignore" || (onConflict === "append" && kind === "put");
-  return isAltered && hasLookedUpSince(state, key, baseline);
+  return isAltered && (hasLookedUpSince(state, key, baseline) || hasUncertainBaselines(state, key));
 }
 
 function failing(policy: ConflictPolicy): ConflictPolicy {

@@ -26,8 +26,18 @@ const IN_ANY_STEP: Reasons = {
     current,
     has,
   }) => has(/ drop ->/) && columnsIn(previous) !== columnsIn(current) && [previous, current].every(columnsIn),
-  "a new unique index is checked against the final rows": ({ previous, current, hasWholeWrites, uses }) =>
-    previous === "KHONSU_CONSTRAINT_VIOLATED" && current === "[]" && hasWholeWrites && uses(ROW_WRITE),
+  "a unique index is checked against the final rows": ({ previous, current, hasWholeWrites, uses }) =>
+    previous === "KHONSU_CONSTRAINT_VIOLATED" &&
+    current === "[]" &&
+    uses(hasWholeWrites ? ROW_WRITE : / upsert \[.* (upsert|update|delete\w*) /s),
+  "under read committed, ignore drops a row that an update has looked up below the own one": ({
+    step,
+    has,
+  }) =>
+    step === "watch" &&
+    [/^T1 begin .*read-committed/, / narrow \w* upsert /, / narrow \w* update /, /^T1 commit -> \["/].every(
+      has,
+    ),
   "the previous engine missed an ensure that committed alone, or beside a write": ({
     step,
     current,
@@ -62,6 +72,9 @@ const IN_A_CONCURRENT_COMMIT: Reasons = {
     uses(
       /serializable.* (upsert|update|delete\w*) .* (update|deleteRange|(get|insert|page) .* (upsert|delete)) /s,
     ),
+  "a write that was ignored conflicts with no later one": ({ step, previous, has, uses }) =>
+    (previous === WRITE_CONFLICT || (step.startsWith("committed") && uses(/append.* write /s))) &&
+    has(/commit -> \["/),
   "a count of all rows does not conflict with updates": ({ previous, has }) =>
     previous === SERIALIZATION_FAILURE && has(/ count \w* {}/),
   "under read committed, has reads no rows, and a whole read not the own ones": ({

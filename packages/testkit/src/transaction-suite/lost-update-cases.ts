@@ -9,6 +9,9 @@ import { type Cases, keysOf, rejectsWith, run, setUp } from "./steps.ts";
 
 type Step<T> = (tx: TransactionContext, n: number) => T | Promise<T>;
 
+const ByNote = rowType({ note: new Utf8(), n: new Int32() }, { key: "note" });
+const getByNote = (tx: TransactionContext) => tx.table("accounts", ByNote).get("first");
+
 const upsertBatch = (tx: TransactionContext, n: number) =>
   tx.upsert("accounts", Account.toBatch([account(1, n)]));
 const upsertRow = (tx: TransactionContext, n: number) => accountsOf(tx).upsert(account(1, n));
@@ -53,6 +56,9 @@ const WRITES: Readonly<Record<string, Step<unknown>>> = {
   "get of another row, table.upsert": writeAfter((tx) => accountsOf(tx).get(2)),
   "undone write and read, table.upsert": writeAfter(undoing((tx) => tx.read("accounts"))),
   "undone write and scan, table.upsert": writeAfter(undoing((tx) => keysOf(tx, {}))),
+  "undone write and has, table.upsert": writeAfter(
+    undoing(async (tx) => [await accountsOf(tx).get(2), await tx.has("accounts")]),
+  ),
   "undone write and get, table.upsert": writeAfter(undoing((tx) => accountsOf(tx).get(1))),
   "undone write and page, table.upsert": writeAfter(undoing((tx) => accountsOf(tx).page())),
   write: (tx, n) => tx.write("accounts", Account.toBatch([account(1, n), account(2)])),
@@ -103,7 +109,6 @@ export const LOST_UPDATE_CASES: Cases = {
   "read committed loses no update after a read of a page": lostUpdateCase(READS.page!),
 
   "read committed loses no update after a read by another key column": async (stores) => {
-    const ByNote = rowType({ note: new Utf8(), n: new Int32() }, { key: "note" });
     const rows = [1, 2].map((id) => ({ ...account(id), note: `note ${id}` }));
     for (const write of [upsertRow, upsertBatch, update]) {
       for (const isKeyed of [false, true]) {
@@ -126,13 +131,16 @@ export const LOST_UPDATE_CASES: Cases = {
   "under read committed, an update conflicts with the creation of a table that a scan missed": async (
     stores,
   ) => {
-    const attempts = await interleave(stores, {
-      before: async (tx) => void (await keysOf(tx, {})),
-      other: async (tx) => void (await upsertRow(tx, 1)),
-      after: async (tx) => void (await update(tx, 2)),
-      options: { isolation: "read-committed" },
-    });
-    assert.equal(attempts, 2);
+    for (const write of [update, writeAfter(getByNote)]) {
+      await run(stores, (tx) => tx.delete("accounts"));
+      const attempts = await interleave(stores, {
+        before: async (tx) => void (await keysOf(tx, {})),
+        other: async (tx) => void (await upsertRow(tx, 1)),
+        after: async (tx) => void (await write(tx, 2)),
+        options: { isolation: "read-committed" },
+      });
+      assert.equal(attempts, 2);
+    }
   },
 
   "under read committed, an update follows the last read of its row, or needs none": async (stores) => {
@@ -155,6 +163,8 @@ export const LOST_UPDATE_CASES: Cases = {
     const another: Step<unknown> = (tx) => accountsOf(tx).upsert(account(2, 1));
     const histories = [
       [update, count, update, has],
+      [update, getByNote, update, getByNote],
+      [update, READS.read, update, undoing((tx) => tx.read("accounts"))],
       [WRITES.write, READS.get, WRITES.write, READS.get],
       [WRITES.write, has, another, () => {}],
       [WRITES.write, READS.read, another, () => {}],
