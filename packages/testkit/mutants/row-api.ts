@@ -95,7 +95,7 @@ const mutants: readonly Mutant[] = [
     name: "rw-11-other-key-ignored",
     description: "Under read committed, a row that was read by another key column counts as unread.",
     file: core("transaction/baselines.ts"),
-    search: "this.first! : known",
+    search: "(this.first ?? known) : known",
     replace: "known : known",
   },
   {

@@ -37,7 +37,7 @@ export class RowReadTimes {
   ofRow(keyColumn: string, key: KeyValue, ofAll: number): number {
     const known = laterRead(this.byKey(keyColumn).get(key), ofAll);
     // Any read by another key column may have returned this row.
-    return known === ANY_COMMIT && this.hasSeveralKeyColumns ? this.first! : known;
+    return known === ANY_COMMIT && this.hasSeveralKeyColumns ? (this.first ?? known) : known;
   }
 }
 
