@@ -16,8 +16,8 @@ export const ROW_GROUPS: readonly string[] = [...LAYOUTS, "variants", "whole-tab
 /** A smaller table has too few rows for full pages and for 16 open transactions. */
 export const MIN_ROWS = 1000;
 
-/** Quick runs have as many, or they would measure the compiler. */
-const OPERATIONS = 8000;
+/** With fewer, the compiler still runs in the measured rounds, so quick runs have as many. */
+const OPERATIONS = 16_000;
 
 const STORES = [
   ["khonsu serializable", "khonsu"],
@@ -61,7 +61,7 @@ export function summaryOf(group: LayoutName, measured: readonly MeasuredRow[]): 
 }
 
 export async function rows({ quick, progress, only, rows: size }: SuiteOptions): Promise<SuiteResult> {
-  const options = { suite: "rows", rounds: quick ? 3 : 7, progress };
+  const options = { suite: "rows", rounds: quick ? 3 : 9, progress };
   const tableRows = size ?? (quick ? 10_000 : 100_000);
   const layouts = layoutsOf(only);
   const measured: MeasuredRow[] = [];
