@@ -94,7 +94,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "rw-11-other-key-ignored",
     description: "Under read committed, a row that was read by another key column counts as unread.",
-    file: core("transaction/baselines.ts"),
+    file: core("transaction/row-read-times.ts"),
     search: "(this.first ?? known) : known",
     replace: "known : known",
   },

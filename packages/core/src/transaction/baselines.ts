@@ -7,39 +7,8 @@ import type { Baselines } from "../engine/row-buffer.ts";
 import { ReadSet } from "../isolation/read-set.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { ANY_COMMIT, baselineOf, changedAt, laterRead } from "../isolation/write-set.ts";
-import { plainKeyName } from "../row-codec/composite-key.ts";
+import { RowReadTimes } from "./row-read-times.ts";
 import type { TransactionState } from "./transaction-state.ts";
-
-/** The last commit at the moments at which rows of one value were read. */
-export class RowReadTimes {
-  first: number | undefined = undefined;
-  last: number | undefined = undefined;
-  /** Whether the baseline of the whole value is older than its last read. */
-  isRestored = false;
-  readonly #byKeyColumn = new Map<string, Map<KeyValue, number>>();
-
-  note(timestamp: number): void {
-    this.first ??= timestamp;
-    this.last = timestamp;
-  }
-
-  byKey(keyColumn: string): Map<KeyValue, number> {
-    const name = plainKeyName(keyColumn);
-    if (!this.#byKeyColumn.has(name)) this.#byKeyColumn.set(name, new Map());
-    return this.#byKeyColumn.get(name)!;
-  }
-
-  get hasSeveralKeyColumns(): boolean {
-    return this.#byKeyColumn.size > 1;
-  }
-
-  /** @param ofAll the last read of all rows */
-  ofRow(keyColumn: string, key: KeyValue, ofAll: number): number {
-    const known = laterRead(this.byKey(keyColumn).get(key), ofAll);
-    // Any read by another key column may have returned this row.
-    return known === ANY_COMMIT && this.hasSeveralKeyColumns ? (this.first ?? known) : known;
-  }
-}
 
 export function readTimesOf(state: TransactionState, key: string): RowReadTimes {
   state.rowReadTimes ??= new Map();

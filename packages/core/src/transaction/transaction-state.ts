@@ -22,8 +22,8 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { TransactionManager } from "../isolation/transaction-manager.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { type RowCheck, type WriteResult, WriteSet } from "../isolation/write-set.ts";
-import type { RowReadTimes } from "./baselines.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
+import type { RowReadTimes } from "./row-read-times.ts";
 import { type ScopedHost, ScopedState } from "./scoped-state.ts";
 
 export type Manager = TransactionManager<Value, ConflictPolicy>;
