@@ -208,7 +208,7 @@ const writesMutants: readonly Mutant[] = [
     name: "baseline-moves",
     description: "Under read committed, reads after a write change the version that it may replace.",
     file: source("isolation/write-set.ts"),
-    search: "(entry.baseline ?? baselineOf(transaction, entry.key))",
+    search: "(entry.baseline ?? baselineAtCommit(transaction, entry))",
     replace: "baselineOf(transaction, entry.key)",
   },
   {

@@ -91,7 +91,7 @@ const mutants: readonly Mutant[] = [
     profile: "test/row-schedules.test.ts",
     description: "A row that was read does not count as read.",
     file: source("row-api/open-table.ts"),
-    search: "reads.addKey(key);",
+    search: "?.addKey(key)",
     replace: "",
   },
   {
