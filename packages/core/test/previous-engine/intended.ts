@@ -12,6 +12,8 @@ interface Facts extends Difference, Shape {
   has(pattern: RegExp): boolean;
   /** Whether the steps of the transaction that has committed last match, one in each line. */
   uses(pattern: RegExp): boolean;
+  /** Whether that transaction writes a row whose write by a concurrent one was ignored. */
+  readonly followsIgnoredWrite: boolean;
 }
 
 type Reasons = Readonly<Record<string, (facts: Facts) => boolean>>;
@@ -72,9 +74,9 @@ const IN_A_CONCURRENT_COMMIT: Reasons = {
     uses(
       /serializable.* (upsert|update|delete\w*) .* (update|deleteRange|(get|insert|page) .* (upsert|delete)) /s,
     ),
-  "a write that was ignored conflicts with no later one": ({ step, previous, has, uses }) =>
+  "a write that was ignored conflicts with no later one": ({ step, previous, followsIgnoredWrite, uses }) =>
     (previous === WRITE_CONFLICT || (step.startsWith("committed") && uses(/append.* write /s))) &&
-    has(/commit -> \["/),
+    followsIgnoredWrite,
   "a count of all rows does not conflict with updates": ({ previous, has }) =>
     previous === SERIALIZATION_FAILURE && has(/ count \w* {}/),
   "under read committed, has reads no rows, and a whole read not the own ones": ({
@@ -110,16 +112,20 @@ const WITH_WHOLE_TABLES: Reasons = {
 const ROW_WRITE = / (upsert|update|delete\w*) /;
 
 /** Undefined if the difference is a fault. */
-export function reasonOf({ shape, steps, difference }: Run): string | undefined {
-  const transaction = steps.findLast((each) => /^T\d commit/.test(each))?.slice(0, 2) ?? "";
-  const own = steps
-    .slice(steps.findLastIndex((each) => each.startsWith(`${transaction} begin`)))
-    .filter((each) => each.startsWith(transaction));
+export function reasonOf({ shape, steps, difference, hasDuplicates }: Run): string | undefined {
+  const end = steps.findLastIndex((each) => /^T\d commit/.test(each));
+  const { begin, own } = transactionAt(steps, end);
+  const ignored = steps.flatMap((step, i) =>
+    begin < i && i < end && /^T\d commit/.test(step)
+      ? writesIn(transactionAt(steps, i).own).filter(({ table }) => step.includes(`"${table}"`))
+      : [],
+  );
   const facts: Facts = {
     ...shape,
     ...difference!,
     has: (pattern) => steps.some((each) => pattern.test(each)),
     uses: (pattern) => pattern.test(own.join("\n")),
+    followsIgnoredWrite: writesIn(own).some((write) => ignored.some((other) => overlap(write, other))),
   };
   const isConcurrentCommit = !shape.isSerial && facts.step.includes("commit");
   const reasons = {
@@ -128,8 +134,37 @@ export function reasonOf({ shape, steps, difference }: Run): string | undefined 
     ...(isConcurrentCommit && (shape.hasFinerConflicts || shape.hasWholeWrites) && WITH_WHOLE_TABLES),
   };
   // An error without a code is shown with its stack.
-  if (facts.current.includes("\n    at ")) return undefined;
+  if (hasDuplicates || facts.current.includes("\n    at ")) return undefined;
   return Object.keys(reasons).find((reason) => reasons[reason]!(facts));
+}
+
+/** The steps of the transaction that commits in the step `end`, and the number of its first step. */
+function transactionAt(steps: readonly string[], end: number): { begin: number; own: string[] } {
+  const name = steps[end]?.slice(0, 2) ?? "";
+  const begin = steps.findLastIndex((each, i) => i < end && each.startsWith(`${name} begin`));
+  return { begin, own: steps.slice(begin, end + 1).filter((each) => each.startsWith(name)) };
+}
+
+interface Write {
+  readonly table: string;
+  /** Undefined if it may write any row. */
+  readonly id: string | undefined;
+}
+
+function writesIn(steps: readonly string[]): Write[] {
+  return steps
+    .filter((step) =>
+      / (insert|upsert|update|delete\w*|write|drop|define|alter|ensure|append \[\S*) /.test(step),
+    )
+    .map((step) => ({
+      table: step.split(" ")[1]!,
+      // Each kind of key has the id as its only number, and a row has it first.
+      id: step.match(/ (?:full|narrow) \w* (?:insert|upsert|update|delete) \D*(\d+)/)?.[1],
+    }));
+}
+
+function overlap(a: Write, b: Write): boolean {
+  return a.table === b.table && (a.id === undefined || b.id === undefined || a.id === b.id);
 }
 
 function isError(outcome: string): boolean {

@@ -25,6 +25,8 @@ export interface Run {
   readonly shape: Shape;
   readonly steps: readonly string[];
   readonly difference: Difference | undefined;
+  /** Whether the committed rows of this engine violate a unique index when the program ends. */
+  readonly hasDuplicates: boolean;
 }
 
 const LEVELS = ["serializable", "serializable", "repeatable-read", "read-committed"] as const;
@@ -110,6 +112,7 @@ export async function runProgram(
     if (/ (append|upsert|write) [[{]/.test(name)) sessions[1]!.hasUncheckedRows = true;
   }
   for (const { tx } of [...open.values()].flat()) tx.rollback();
+  const hasDuplicates = await violatesUniqueIndex(stores[1]!);
   // A watch that begins now gets its events from the history.
   const events = watches ?? stores.map((db) => db.watch({ fromTimestamp: 0 as never }));
   await Promise.all(stores.map((db) => db.close()));
@@ -120,7 +123,17 @@ export async function runProgram(
     if (showBatch(batch) !== previous)
       difference ??= { step: "old batch", previous, current: showBatch(batch) };
   }
-  return { shape, steps, difference };
+  return { shape, steps, difference, hasDuplicates };
+}
+
+function violatesUniqueIndex(db: Khonsu): Promise<boolean> {
+  return db.transact((tx) =>
+    TABLES.some((table) => {
+      if (tx.describeTable(table)?.indexes.byEmail === undefined) return false;
+      const emails = [...tx.read(table)!.getChild("email")!].filter((email) => email !== null);
+      return new Set(emails).size < emails.length;
+    }),
+  );
 }
 
 /** The engines differ in which call, or the commit, reports rows that do not fit. */
