@@ -133,7 +133,7 @@ const readsMutants: readonly Mutant[] = [
     name: "absent-keys-untracked",
     description: "A read of an absent key is not tracked.",
     file: source("isolation/tracked-reads.ts"),
-    search: "if (transaction.isTracked) this.track(transaction, this.#store.obtain(key).newest);",
+    search: "if (transaction.isTracked) this.track(transaction, this.#store.obtain(key).newest, isLookup);",
     replace: "",
   },
   {

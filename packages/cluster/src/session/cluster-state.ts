@@ -6,7 +6,7 @@
 
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
 import type { Baselines } from "@khonsu/core/engine";
-import { andThen } from "@khonsu/core/internal";
+import { altersWrite, andThen } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tables";
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
@@ -351,9 +351,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isMixed =
       mergeOf(former?.intent)?.isDefinitionOnly === false &&
       mergeOf(intent)?.mixesPolicies(former!.policy, policy);
-    const { onConflict } = policy;
-    const isAltered = onConflict === "ignore" || (onConflict === "append" && intent.kind === "put");
-    const isUnsafe = isAltered && this.hasUnknownChanges(key) && replacesRows(intent);
+    const isUnsafe = this.hasUnknownChanges(key) && replacesRows(intent) && altersWrite(policy, intent.kind);
     const inherits = former?.ownsDefinition === true ? former.inheritsDefinition === true : ownsDefinition;
     this.writes.set({
       key,
@@ -409,25 +407,24 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /**
    * The baseline of a row change under read committed: the version of the table in which the row, or the
-   * whole table, was last read.
+   * whole table, was last read. It also records whether that version is uncertain (`hasUnknownChanges`).
    */
-  rowBaseline(table: string, keyColumn: string, row: KeyValue): Baselines | undefined {
+  takeRowBaseline(table: string, keyColumn: string, row: KeyValue): Baselines | undefined {
     if (this.isolation !== "read-committed") return undefined;
     const whole = this.reads.get(table)?.version;
     const alone = this.reads.rows.get(table, keyColumn, row)?.version;
-    const version =
-      (whole ?? alone) === undefined
-        ? this.#baselineByOtherKey(table, keyColumn)
-        : Math.max(whole ?? 0, alone ?? 0);
-    return version === undefined ? undefined : { row: version, table: version };
-  }
-
-  /** Any read by another key column may have returned a row. A scan that missed the table is older still. */
-  #baselineByOtherKey(table: string, keyColumn: string): number | undefined {
-    const version = this.reads.rows.firstVersionByOtherKey(table, keyColumn);
+    const isRead = (whole ?? alone) !== undefined;
+    // Any read by another key column may have returned the row.
+    const version = isRead
+      ? Math.max(whole ?? 0, alone ?? 0)
+      : this.reads.rows.firstVersionByOtherKey(table, keyColumn);
     if (version === undefined) return undefined;
-    this.#noteOutdated(table);
-    return this.#lastReadOf(table) === "not found" ? undefined : version;
+    if (!isRead) {
+      this.#noteOutdated(table);
+      // A scan that missed the table is older still.
+      if (this.#lastReadOf(table) === "not found") return undefined;
+    }
+    return { row: version, table: version };
   }
 
   /**
@@ -471,7 +468,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Records the read of a row. @param isLookup as for `committed` */
   noteRow(table: string, keyColumn: string, row: KeyValue, seen: SeenRow, isLookup: boolean): void {
-    if (isLookup && this.rowBaseline(table, keyColumn, row) !== undefined) return;
+    if (isLookup && this.takeRowBaseline(table, keyColumn, row) !== undefined) return;
     if (isLookup && this.isolation === "read-committed" && this.#lastReadOf(table) === "not found") return;
     this.reads.rows.add(table, keyColumn, row, seen);
   }

@@ -19,15 +19,15 @@ export class TrackedReads<V> {
   }
 
   /** The version that `transaction` sees of the key whose newest version is `newest`. */
-  read(transaction: ActiveTransaction<V>, newest: Version<V>): Version<V> {
+  read(transaction: ActiveTransaction<V>, newest: Version<V>, isLookup = false): Version<V> {
     const version = this.visible(transaction, newest);
-    this.track(transaction, version);
+    this.track(transaction, version, isLookup);
     return version;
   }
 
   /** Records that `transaction` has read `key`, which has no version. */
-  readAbsent(transaction: ActiveTransaction<V>, key: string): void {
-    if (transaction.isTracked) this.track(transaction, this.#store.obtain(key).newest);
+  readAbsent(transaction: ActiveTransaction<V>, key: string, isLookup = false): void {
+    if (transaction.isTracked) this.track(transaction, this.#store.obtain(key).newest, isLookup);
   }
 
   /** Like `read`, but the version does not count as read. */
@@ -38,19 +38,28 @@ export class TrackedReads<V> {
     return newest.chain.visibleAt(transaction.snapshotAt);
   }
 
-  /** Records that `transaction` has read `version`. */
-  track(transaction: ActiveTransaction<V>, version: Version<V>): void {
+  /**
+   * Records that `transaction` has read `version`.
+   *
+   * @param isLookup whether the program does not get the value, and so cannot base a write on it (RW-11)
+   */
+  track(transaction: ActiveTransaction<V>, version: Version<V>, isLookup = false): void {
     if (!transaction.isTracked) return;
     const reads = readSetOf(transaction);
-    if (transaction.isReadCommitted) {
-      reads.lastReadAt ??= new Map();
-      reads.lastReadAt.set(version.key, this.#transactions.lastCommit);
-    }
+    if (transaction.isReadCommitted) this.noteReadTime(transaction, version.key, isLookup);
     if (reads.add(version) && version.value === undefined) {
       version.chain.pins++;
       reads.absent ??= [];
       reads.absent.push(version.chain);
     }
+  }
+
+  /** Under read committed, the baseline of a later write follows from these times. */
+  noteReadTime(transaction: ActiveTransaction<V>, key: string, isLookup: boolean): void {
+    const reads = readSetOf(transaction);
+    const times = isLookup ? "lastLookupAt" : "lastReadAt";
+    reads[times] ??= new Map();
+    reads[times].set(key, this.#transactions.lastCommit);
   }
 
   /**

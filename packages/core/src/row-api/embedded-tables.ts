@@ -6,7 +6,6 @@ import { differenceAfter } from "../engine/table-difference.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { batchesOfContents, batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
-import { lookUp } from "../transaction/baselines.ts";
 import {
   definingValue,
   noteDefinitionRead,
@@ -44,7 +43,7 @@ export function readHead(state: TransactionState, name: string): TableMetadata |
   const entry = state.entry(name);
   const steps = stepsOf(entry);
   const definition = definitionOf(value);
-  const committed = () => lookUp(state, name, () => readCommitted(state, name))?.value;
+  const committed = () => readCommitted(state, name, true)?.value;
   // Added rows can create a value, or give it a working key.
   if (
     definition === undefined &&

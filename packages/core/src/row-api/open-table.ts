@@ -23,13 +23,7 @@ import { WriteEntry } from "../isolation/write-set.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
 import { keyMismatch } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
-import {
-  hasUncertainBaselines,
-  lookUp,
-  noteRowRead,
-  readTimesOf,
-  rowBaselines,
-} from "../transaction/baselines.ts";
+import { hasUncertainBaselines, noteRowRead, noteRowWrite, readTimesOf } from "../transaction/baselines.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
 import { definingValue, readCommitted, tableReadsOf } from "../transaction/reads.ts";
@@ -148,7 +142,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const { entry, state } = this;
     const { name } = this.table;
     const kind = entry?.operation.kind;
-    if (kind !== "put" && kind !== "delete") lookUp(state, name, () => readCommitted(state, name));
+    if (kind !== "put" && kind !== "delete") readCommitted(state, name, true);
     if (entry !== undefined && kind !== "ensure") entry.isReadBack = true;
   }
 
@@ -354,7 +348,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const { key } = pending;
     const { state, version, keyColumn } = this;
     const earlier = key === null ? undefined : buffer.find(key);
-    const read = rowBaselines(state, this.table.name, keyColumn, key, earlier !== undefined);
+    const read = noteRowWrite(state, this.table.name, keyColumn, key, earlier !== undefined);
     const own = version === undefined ? read : pastReplacements(state, version, keyColumn, pending, read);
     const { row, table } = earlier?.baselines ?? own;
     return { row: Math.min(row, own.row), table: Math.min(table, own.table) };

@@ -30,7 +30,6 @@ import {
   strictDefineOf,
   type TableOptions,
 } from "../table/table-change.ts";
-import { lookUp } from "../transaction/baselines.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { mergePolicy, upsertPolicy } from "../transaction/options.ts";
 import { definingValue, exists, readCommitted, readContents, timestampOf } from "../transaction/reads.ts";
@@ -318,9 +317,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     state.checkUsable(this.#scope);
     const head = readHead(state, key);
     if (head?.keyColumn === undefined)
-      return (
-        head && describeTable(head, lookUp(state, key, () => readContents(state, this.#scope, key))!.numRows)
-      );
+      return head && describeTable(head, readContents(state, this.#scope, key, true)!.numRows);
     const open = OpenTable.of(state, key, head.keyColumn, head.schema);
     return describeTable(head, open.count(0, { index: "", low: FIRST, high: LAST }));
   }

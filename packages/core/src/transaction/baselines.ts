@@ -4,7 +4,6 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Baselines } from "../engine/row-buffer.ts";
-import { ReadSet } from "../isolation/read-set.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { ANY_COMMIT, baselineOf, changedAt, laterRead } from "../isolation/write-set.ts";
 import { RowReadTimes } from "./row-read-times.ts";
@@ -26,33 +25,11 @@ export function noteRowRead(
   isLookup: boolean,
 ): void {
   const times = readTimesOf(state, name);
-  const byKey = times.byKey(keyColumn);
+  const byKey = times.useKeyColumn(keyColumn);
   const earlier = isLookup
     ? (byKey.get(key) ?? times.ofRow(keyColumn, key, baselineOf(state.active, name)))
     : ANY_COMMIT;
   byKey.set(key, Math.min(earlier, state.snapshot));
-}
-
-/** Runs a read of a whole key that does not return its value to the program. */
-export function lookUp<T>(state: TransactionState, key: string, read: () => T): T {
-  const { active } = state;
-  if (!active.isReadCommitted) return read();
-  const earlier = active.reads?.lastReadAt?.get(key);
-  active.reads?.lastReadAt?.delete(key);
-  try {
-    return read();
-  } finally {
-    const times = active.reads?.lastReadAt;
-    // The transaction's own write may have answered the read.
-    if (times?.delete(key)) noteLookup(state, key);
-    if (earlier !== undefined) times!.set(key, earlier);
-  }
-}
-
-export function noteLookup({ active, snapshot }: TransactionState, key: string): void {
-  active.reads ??= new ReadSet();
-  active.reads.lastLookupAt ??= new Map();
-  active.reads.lastLookupAt.set(key, snapshot);
 }
 
 /**
@@ -90,8 +67,12 @@ export function hasLookedUpSince(state: TransactionState, key: string, baseline:
   );
 }
 
-/** @param isWritten whether the transaction has written the row before */
-export function rowBaselines(
+/**
+ * Returns the baselines of the write.
+ *
+ * @param isWritten whether the transaction has written the row before
+ */
+export function noteRowWrite(
   { active, rowReadTimes }: TransactionState,
   name: string,
   keyColumn: string,
@@ -102,6 +83,7 @@ export function rowBaselines(
   const whole = baselineOf(active, name);
   const table = laterRead(times?.last, laterRead(active.reads?.lastLookupAt?.get(name), whole));
   if (key === null) return { row: ANY_COMMIT, table };
+  times?.useKeyColumn(keyColumn);
   // A read of all rows has returned the transaction's own row in place of the committed one.
   const ofAll = isWritten ? ANY_COMMIT : whole;
   return { row: times?.ofRow(keyColumn, key, ofAll) ?? ofAll, table };

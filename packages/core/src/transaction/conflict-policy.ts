@@ -1,7 +1,8 @@
 /** How the conflicts of a write are resolved. */
 
 import type { Value } from "../engine/value.ts";
-import type { WriteEntry } from "../isolation/write-set.ts";
+import { decideConflict } from "../isolation/conflict-decision.ts";
+import type { WriteEntry, WriteOperation } from "../isolation/write-set.ts";
 import type { ConflictResolver } from "./resolver.ts";
 
 export type ConflictResolution = "fail" | "ignore" | "replace" | "append" | ConflictResolver;
@@ -21,3 +22,16 @@ export interface RowPolicy extends ConflictPolicy {
 }
 
 export type Entry = WriteEntry<Value, ConflictPolicy>;
+
+/**
+ * Whether a conflict would drop the write or merge it, without the program's knowledge. That is only right if
+ * the program cannot have seen the other change (RW-11). @internal
+ */
+export function altersWrite(
+  { onConflict }: ConflictPolicy,
+  operation: WriteOperation<Value>["kind"],
+): boolean {
+  if (typeof onConflict === "function") return false;
+  const decision = decideConflict(onConflict, operation, false);
+  return decision === "drop" || decision === "merge";
+}

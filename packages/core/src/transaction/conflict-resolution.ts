@@ -29,12 +29,10 @@ export function resolveConflict(
 ): Resolution<Value> {
   const { key, operation, policy } = entry;
   const { onConflict } = policy;
-  if (entry.isEnsured && onConflict === "ignore") return { kind: "abort" };
-  if (operation instanceof MergeOperation && operation.conflictingRows !== undefined) {
-    if (entry.isEnsured) return { kind: "abort" };
-    // Otherwise all rows are kept, and so need no comparison.
-    if (onConflict === "fail" || onConflict === "ignore") return resolveByRow(operation);
-  }
+  const isByRow = operation instanceof MergeOperation && operation.conflictingRows !== undefined;
+  if (entry.isEnsured && (isByRow || onConflict === "ignore")) return { kind: "abort" };
+  // Other policies keep all rows, which then need no comparison.
+  if (isByRow && (onConflict === "fail" || onConflict === "ignore")) return resolveByRow(operation);
   if (entry.ownsDefinition && losesDefinition(entry)) return { kind: "abort" };
   if (typeof onConflict === "function") return resolutionBy(onConflict, entry, committed, committedAt);
   // `WriteValidation` has refused an observed write, since no resolver function may see one either.

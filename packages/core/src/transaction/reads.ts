@@ -1,6 +1,6 @@
 /**
  * Reads of single keys. A transaction sees its own writes first, and then the committed version that is
- * visible at its isolation level.
+ * visible at its isolation level. `TrackedReads.track` describes `isLookup`.
  */
 
 import { Table } from "../engine/table.ts";
@@ -9,7 +9,7 @@ import { type Contents, contentsOf, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { checkKey } from "../key.ts";
-import { baselineRestorer, lookUp, noteLookup, readTimesOf } from "./baselines.ts";
+import { baselineRestorer, readTimesOf } from "./baselines.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { BufferedRows, type TransactionState } from "./transaction-state.ts";
@@ -18,28 +18,37 @@ import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 const SEARCHED_READ_SETS_MAX = 16;
 
 /** The rows of `key` for the handle of `scope`; undefined if the key is absent. */
-export function readContents(state: TransactionState, scope: number, key: string): Contents | undefined {
+export function readContents(
+  state: TransactionState,
+  scope: number,
+  key: string,
+  isLookup = false,
+): Contents | undefined {
   state.checkUsable(scope);
   const entry = state.writes.entries.length === 0 ? undefined : state.entry(key);
-  if (entry !== undefined && entry.operation.kind !== "ensure") return readOwn(state, entry);
-  const value = readCommitted(state, key)?.value;
+  if (entry !== undefined && entry.operation.kind !== "ensure") return readOwn(state, entry, isLookup);
+  const value = readCommitted(state, key, isLookup)?.value;
   return value && contentsOf(value, state.snapshot);
 }
 
 /** The committed version that the transaction sees. It counts as read, with all rows (RW-6). */
-export function readCommitted(state: TransactionState, key: string): Version<Value> | undefined {
-  const version = readVersion(state, key);
+export function readCommitted(
+  state: TransactionState,
+  key: string,
+  isLookup = false,
+): Version<Value> | undefined {
+  const version = readVersion(state, key, isLookup);
   if (version?.value instanceof Table) noteAllRows(state, version);
   return version;
 }
 
 /** Like `readCommitted`, but changes of a table's rows do not overwrite this read. */
-function readVersion(state: TransactionState, key: string): Version<Value> | undefined {
+function readVersion(state: TransactionState, key: string, isLookup: boolean): Version<Value> | undefined {
   const { manager } = state.host;
   const newest = manager.store.find(key);
-  if (newest !== undefined) return manager.reads.read(state.active, newest);
+  if (newest !== undefined) return manager.reads.read(state.active, newest, isLookup);
   checkKey(key);
-  manager.reads.readAbsent(state.active, key);
+  manager.reads.readAbsent(state.active, key, isLookup);
   return undefined;
 }
 
@@ -48,11 +57,11 @@ export function exists(state: TransactionState, scope: number, key: string): boo
   const kind = state.entry(key)?.operation.kind;
   const isCommitted = kind === undefined || (kind === "rows" && state.visible(key)?.value !== undefined);
   if (isCommitted && state.active.isReadCommitted && noteDefinitionRead(state, key)) {
-    noteLookup(state, key);
+    state.host.manager.reads.noteReadTime(state.active, key, true);
     return true;
   }
-  const read = () => (isCommitted ? readVersion(state, key)?.value : readContents(state, scope, key));
-  return lookUp(state, key, read) !== undefined;
+  const found = isCommitted ? readVersion(state, key, true)?.value : readContents(state, scope, key, true);
+  return found !== undefined;
 }
 
 /** @param version points to a table */
@@ -91,15 +100,15 @@ export function timestampOf(
 }
 
 /** The rows of a key after the transaction's own write. Added rows follow those of the committed version. */
-export function readOwn(state: TransactionState, entry: Entry): Contents | undefined {
+export function readOwn(state: TransactionState, entry: Entry, isLookup = false): Contents | undefined {
   entry.isReadBack = true;
   const { operation } = entry;
   if (operation.kind === "put") return contentsOf(operation.value, state.snapshot);
   if (operation.kind === "delete") return undefined;
   // Own rows hide committed ones from this read. After a rollback it is no longer known which (RW-11).
-  if (state.active.isReadCommitted && state.writes.savepoints > 0)
+  if (state.active.isReadCommitted && !isLookup && state.writes.savepoints > 0)
     state.writes.onRollback(baselineRestorer(state, entry.key));
-  const base = readCommitted(state, entry.key)?.value;
+  const base = readCommitted(state, entry.key, isLookup)?.value;
   if (operation instanceof BufferedRows) return operation.contentsOver(base, state.snapshot);
   const value = (operation as MergeOperation).resultOver(base, state.snapshot);
   // A whole read reports a duplicate in a new unique index, as the commit would.

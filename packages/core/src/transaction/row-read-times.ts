@@ -16,7 +16,8 @@ export class RowReadTimes {
     this.last = timestamp;
   }
 
-  byKey(keyColumn: string): Map<KeyValue, number> {
+  /** Records a read or write by this key column, and returns the read times of its keys. */
+  useKeyColumn(keyColumn: string): Map<KeyValue, number> {
     const name = plainKeyName(keyColumn);
     if (!this.#byKeyColumn.has(name)) this.#byKeyColumn.set(name, new Map());
     return this.#byKeyColumn.get(name)!;
@@ -28,7 +29,7 @@ export class RowReadTimes {
 
   /** @param ofAll the last read of all rows */
   ofRow(keyColumn: string, key: KeyValue, ofAll: number): number {
-    const known = laterRead(this.byKey(keyColumn).get(key), ofAll);
+    const known = laterRead(this.#byKeyColumn.get(plainKeyName(keyColumn))?.get(key), ofAll);
     // Any read by another key column may have returned this row.
     return known === ANY_COMMIT && this.hasSeveralKeyColumns ? (this.first ?? known) : known;
   }

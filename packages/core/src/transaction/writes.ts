@@ -11,7 +11,7 @@ import {
   type WriteOperation,
 } from "../isolation/write-set.ts";
 import { baselineRestorer, hasLookedUpSince, hasUncertainBaselines, lastReadOf } from "./baselines.ts";
-import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
+import { altersWrite, type ConflictPolicy, type Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
 import { definingValue, readCommitted, timestampOf } from "./reads.ts";
@@ -129,12 +129,11 @@ function mayLoseWrite(
   state: TransactionState,
   key: string,
   { kind }: WriteOperation<Value>,
-  { onConflict }: ConflictPolicy,
+  policy: ConflictPolicy,
   baseline: CommitTimestamp | undefined,
 ): boolean {
-  if (baseline === undefined) return false;
-  const isAltered = onConflict === "ignore" || (onConflict === "append" && kind === "put");
-  return isAltered && (hasLookedUpSince(state, key, baseline) || hasUncertainBaselines(state, key));
+  if (baseline === undefined || !altersWrite(policy, kind)) return false;
+  return hasLookedUpSince(state, key, baseline) || hasUncertainBaselines(state, key);
 }
 
 function failing(policy: ConflictPolicy): ConflictPolicy {

@@ -16,7 +16,7 @@ export const ROW_GROUPS: readonly string[] = [...LAYOUTS, "variants", "whole-tab
 /** A smaller table has too few rows for full pages and for 16 open transactions. */
 export const MIN_ROWS = 1000;
 
-/** With fewer, the compiler still runs in the measured rounds, so quick runs have as many. */
+/** The ratios depend on the length of a round, so quick runs have as many. */
 const OPERATIONS = 16_000;
 
 const STORES = [

@@ -161,7 +161,7 @@ export class ShardTable implements TableAccess {
     const buffer = this.buffer!;
     if (buffer.keyColumn !== keyColumn) buffer.useKey(keyColumn, state.writes);
     if (isReadCommitted && row.key !== null)
-      row.baselines = buffer.find(row.key)?.baselines ?? state.rowBaseline(name, keyColumn, row.key);
+      row.baselines = buffer.find(row.key)?.baselines ?? state.takeRowBaseline(name, keyColumn, row.key);
     if (row.onConflict === "ignore" && state.hasUnknownChanges(name)) row.onConflict = "fail";
     buffer.write(row, state.writes);
   }
