@@ -413,17 +413,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.isolation !== "read-committed") return undefined;
     const whole = this.reads.get(table)?.version;
     const alone = this.reads.rows.get(table, keyColumn, row)?.version;
-    const isRead = (whole ?? alone) !== undefined;
     // Any read by another key column may have returned the row.
-    const version = isRead
-      ? Math.max(whole ?? 0, alone ?? 0)
-      : this.reads.rows.firstVersionByOtherKey(table, keyColumn);
-    if (version === undefined) return undefined;
-    if (!isRead) {
-      this.#noteOutdated(table);
-      // A scan that missed the table is older still.
-      if (this.#lastReadOf(table) === "not found") return undefined;
-    }
+    const byOtherKey = this.reads.rows.firstVersionByOtherKey(table, keyColumn);
+    if (byOtherKey !== undefined) this.#noteOutdated(table);
+    const isRead = (whole ?? alone) !== undefined;
+    const version = isRead ? Math.max(whole ?? 0, alone ?? 0) : byOtherKey;
+    // A scan that missed the table is older still.
+    if (version === undefined || (!isRead && this.#lastReadOf(table) === "not found")) return undefined;
     return { row: version, table: version };
   }
 
@@ -468,6 +464,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Records the read of a row. @param isLookup as for `committed` */
   noteRow(table: string, keyColumn: string, row: KeyValue, seen: SeenRow, isLookup: boolean): void {
+    if (this.isolation === "read-committed") this.reads.rows.noteVersion(table, seen.version);
     if (isLookup && this.takeRowBaseline(table, keyColumn, row) !== undefined) return;
     if (isLookup && this.isolation === "read-committed" && this.#lastReadOf(table) === "not found") return;
     this.reads.rows.add(table, keyColumn, row, seen);

@@ -33,6 +33,7 @@ export class RowReads {
   /** The index ranges and the definitions that were read. */
   readonly #queries: RowsRead[] = [];
   #knownQueries: Set<string> | undefined = undefined;
+  #lastVersions: Map<string, number> | undefined = undefined;
 
   /** @param query as in `RowsRead` */
   addQuery(key: string, keyColumn: string, query: string): void {
@@ -61,6 +62,16 @@ export class RowReads {
   firstVersionByOtherKey(key: string, keyColumn: string): VersionIdentity | undefined {
     return this.#tables.find((table) => table.key === key && !isSameKeyName(table.keyColumn, keyColumn))
       ?.firstVersion;
+  }
+
+  /** Under read committed, records that a row of this version was read or looked up. */
+  noteVersion(key: string, version: VersionIdentity): void {
+    if (this.hasReadAfter(key, version)) return;
+    this.#lastVersions = (this.#lastVersions ?? new Map()).set(key, version);
+  }
+
+  hasReadAfter(key: string, version: VersionIdentity): boolean {
+    return (this.#lastVersions?.get(key) ?? 0) > version;
   }
 
   /** The keys of the tables, possibly with duplicates. */

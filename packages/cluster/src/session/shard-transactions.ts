@@ -1,5 +1,5 @@
 import type { MaybePromise } from "@khonsu/core";
-import { andThen } from "@khonsu/core/internal";
+import { altersWrite, andThen } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
@@ -200,9 +200,11 @@ function withBaseline(
   operation: KeyOperation,
   shard: number,
 ): MaybePromise<Write> {
-  return andThen(write.expected ?? baselineOf(tx, write, shard), (baseline) =>
-    writeOf(write, operation, baseline),
-  );
+  return andThen(write.expected ?? baselineOf(tx, write, shard), (baseline) => {
+    const mayHaveSeenChange = typeof baseline === "number" && tx.reads.rows.hasReadAfter(write.key, baseline);
+    const isStrict = mayHaveSeenChange && altersWrite(write.policy, operation.kind);
+    return writeOf(isStrict ? failing(write) : write, operation, baseline);
+  });
 }
 
 /** TX-44: the client chooses the key of an upsert unless the shard has reported that it can. */
@@ -236,12 +238,13 @@ async function withOwnMergeKey(
   return { ...write, mergeBy: { ...by, keyColumn: (await peekOwnKey(tx, key)) ?? by.keyColumn } };
 }
 
-/** One resolution applies to a write of the whole key. It must not drop an `insert` or a definition. */
-export function isResolvable({ intent, ownsDefinition, policy }: WriteIntent): boolean {
+/** One resolution applies to the whole key. It must not drop an `insert`, an `ensure` or a definition. */
+export function isResolvable({ intent, isEnsured, ownsDefinition, policy }: WriteIntent): boolean {
   if (intent.kind !== "merge") {
     const keepsOnlyRows = policy.onConflict === "append" || typeof policy.onConflict === "function";
     return !(keepsOnlyRows && ownsDefinition === true && intent.kind === "put" && definitionOf(intent.value));
   }
+  if (isEnsured === true && policy.onConflict === "ignore") return false;
   const mayDrop = policy.onConflict === "ignore" || typeof policy.onConflict === "function";
   return !intent.hasInserts && !(mayDrop && ownsDefinition === true);
 }

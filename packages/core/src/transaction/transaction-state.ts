@@ -134,12 +134,16 @@ export class BufferedRows extends RowBuffer {
       const row = rows[i]!;
       const { key, baselines } = row;
       const baseline = baselines?.row ?? snapshot;
-      const isReplaced = replacedAt > Math.min(baseline, baselines?.table ?? snapshot);
+      const since = Math.min(baseline, baselines?.table ?? snapshot);
+      const isReplaced = replacedAt > since;
       if (
         !isReplaced &&
         (key === null || !(base instanceof Table) || base.log.newestAfter(key, baseline) === undefined)
       )
         continue;
+      // A commit of only `ensure` lies between two timestamps, so a read at the first one may follow it.
+      const mayFollowEnsure = baselines !== undefined && isReplaced && Math.floor(replacedAt) === since;
+      if (mayFollowEnsure && row.onConflict === "ignore") throw writeConflict(this.table.name);
       if (!resolveRow(this, row, isSerializable && (isReadBack || row.isReadBack)))
         throw writeConflict(this.table.name, isReplaced ? undefined : key!);
       hasReplaced ||= !row.isIgnored;

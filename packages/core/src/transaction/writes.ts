@@ -183,7 +183,9 @@ function expect(state: TransactionState, key: string, options: WriteOptions): Ex
   checkExpectation(options);
   const { ifVersion, ifAbsent } = options;
   if (ifAbsent !== true && ifVersion === undefined) return undefined;
-  const timestamp = timestampOf(state, readCommitted(state, key));
+  // A program that catches the mismatch has not seen the value, so its baseline must not move (RW-11).
+  const timestamp = timestampOf(state, readCommitted(state, key, true));
   if (timestamp !== ifVersion) throw versionMismatch(key, ifVersion, timestamp);
+  readCommitted(state, key);
   return ifVersion === undefined ? { kind: "absent" } : { kind: "version", timestamp: ifVersion };
 }

@@ -208,6 +208,93 @@ export const LOST_UPDATE_CASES: Cases = {
     }
   },
 
+  "under read committed, no policy alters a whole write for a change that a read of rows has seen": async (
+    stores,
+  ) => {
+    const replace = (tx: TransactionContext, n: number) =>
+      tx.write("accounts", Account.toBatch([account(1, n)]));
+    const appended = [account(1, 5), account(2), account(9)];
+    const writes = [
+      ["ignore", replace, [account(1, 5)]],
+      ["append", replace, [account(1, 5)]],
+      ["ignore", WRITES["append, table.upsert"]!, appended],
+      ["ignore", WRITES["table.upsert, append"]!, appended],
+    ] as const;
+    for (const [i, [onConflict, write, expected]] of writes.entries()) {
+      for (const read of [READS.get!, READS.page!]) {
+        for (const [table, [prepare, change]] of Object.entries(TABLES)) {
+          await run(stores, (tx) => tx.delete("accounts"));
+          await openAccounts(stores);
+          await run(stores, (tx) => prepare(tx, 0));
+          await interleave(stores, {
+            before: async (tx) => void (await read(tx, 0)),
+            other: async (tx) => void (await change(tx, 1)),
+            after: async (tx) => void (await write(tx, (await read(tx, 0)) + 4)),
+            options: { isolation: "read-committed", onConflict },
+          });
+          assert.deepEqual(await allAccounts(stores), expected, `${read.name}, write ${i}, ${table}`);
+        }
+      }
+    }
+  },
+
+  "under read committed, ignore keeps a row that was read again by another key column": async (stores) => {
+    for (const first of [READS.get!, READS.read!, getByNote]) {
+      for (const write of [upsertRow, WRITES["append, table.upsert"]!]) {
+        await run(stores, (tx) => tx.write("accounts", Account.toBatch([account(1)])));
+        await run(stores, (tx) => update(tx, 0));
+        await interleave(stores, {
+          before: async (tx) => void (await first(tx, 0)),
+          other: async (tx) => void (await update(tx, 1)),
+          after: async (tx) => void (await write(tx, (await getByNote(tx))!.n + 1)),
+          options: { isolation: "read-committed", onConflict: "ignore" },
+        });
+        assert.equal((await allAccounts(stores))[0]!.n, 2, `${first.name}, ${write.name}`);
+      }
+    }
+  },
+
+  "under read committed, ignore keeps a row that was read after another transaction's ensure": async (
+    stores,
+  ) => {
+    await openAccounts(stores);
+    await interleave(stores, {
+      before: async () => {},
+      other: (tx) => tx.ensure("accounts"),
+      after: async (tx) => void (await upsertRow(tx, (await READS.get!(tx, 0)) + 1)),
+      options: { isolation: "read-committed", onConflict: "ignore" },
+    });
+    assert.deepEqual((await allAccounts(stores))[0], account(1, 1));
+  },
+
+  "read committed loses no update after a refused conditional write": async (stores) => {
+    for (const write of [upsertRow, WRITES.write!]) {
+      await openAccounts(stores);
+      const tx = stores.first.begin({ isolation: "read-committed" });
+      await stores.settle(Promise.resolve(READS.get!(tx, 0)));
+      await run(stores, (other) => update(other, 1));
+      const finish = async () => {
+        // A cluster may report the mismatch only at the commit.
+        await (async () => tx.write("accounts", Account.toBatch([]), { ifAbsent: true }))().catch(() => {});
+        await write(tx, 5);
+        await tx.commit();
+      };
+      await assert.rejects(stores.settle(finish()), { code: /WRITE_CONFLICT|VERSION_MISMATCH/ });
+      assert.equal((await allAccounts(stores))[0]!.n, 1);
+    }
+  },
+
+  "ignore does not drop an append after ensure": async (stores) => {
+    await openAccounts(stores);
+    const attempts = await interleave(stores, {
+      before: async (tx) => void (await tx.ensure("accounts")),
+      other: async (tx) => void (await update(tx, 1)),
+      after: append,
+      options: { isolation: "repeatable-read", onConflict: "ignore" },
+    });
+    assert.equal(attempts, 2);
+  },
+
   "the last policy of a row applies in the first change of a table by key": async (stores) => {
     await run(stores, (tx) => WRITES.write!(tx, 0));
     const attempts = await interleave(stores, {
