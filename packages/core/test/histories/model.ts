@@ -21,6 +21,12 @@ interface Entry {
   readonly expected: number | "absent" | undefined;
   /** For a put or a delete under read committed: the baseline at the time of the write. */
   readonly baseline: number | undefined;
+  /** Whether `ensure` accompanies a merge. */
+  readonly isEnsured?: boolean;
+  /** Whether the key was read after the baseline. */
+  isUncertain?: boolean;
+  /** Whether a function stands for the policy. It is called for each conflict. */
+  readonly hasResolver?: boolean;
   isReadBack: boolean;
 }
 
@@ -31,6 +37,7 @@ export interface Read {
 }
 
 interface Savepoint {
+  readonly ownReads: number;
   /** Undefined: the beginning of a nested transaction. */
   readonly name: string | undefined;
   readonly entries: ReadonlyMap<string, Entry>;
@@ -81,6 +88,10 @@ export class ModelTransaction {
   readonly #sequence: number;
   readonly #store: ModelStore;
   readonly #lastReadAt = new Map<string, number>();
+  /** The keys whose baseline is older than their last read. No policy may drop or merge a later write. */
+  readonly #restored = new Set<string>();
+  /** The baselines before the reads of own merges, which a rollback restores (RW-11). */
+  readonly #beforeOwnReads: [key: string, baseline: number][] = [];
   #entries = new Map<string, Entry>();
   #savepoints: Savepoint[] = [];
 
@@ -95,6 +106,7 @@ export class ModelTransaction {
     const entry = this.#own(key);
     if (entry === undefined) return this.#readCommitted(key);
     entry.isReadBack = true;
+    if (entry.kind === "merge") this.#beforeOwnReads.push([key, this.#baseline(key)]);
     return entry.apply(entry.kind === "merge" ? this.#readCommitted(key) : undefined);
   }
 
@@ -145,35 +157,59 @@ export class ModelTransaction {
     if (former?.kind === "put" || former?.kind === "delete") {
       const merged = merge(former.apply(undefined));
       const baseline = isUpsert && former.baseline === Infinity ? this.#baseline(key) : former.baseline;
-      this.#set(key, { kind: "put", apply: () => merged, expected, baseline, isReadBack: false });
+      this.#set(key, {
+        kind: "put",
+        apply: () => merged,
+        hasResolver: isUpsert,
+        expected,
+        baseline,
+        isReadBack: false,
+      });
     } else {
       const apply = (base: Rows) => merge(former === undefined ? base : former.apply(base));
       // RW-11: an upsert is based on the reads before it, as a put is. An append replaces nothing.
       const isNewlyRead = isUpsert && (former?.baseline ?? Infinity) === Infinity;
       const baseline = isNewlyRead ? this.#baseline(key) : former?.baseline;
-      this.#set(key, { kind: "merge", apply, expected, baseline, isReadBack: false });
+      const isEnsured = former?.kind === "ensure" || former?.isEnsured === true;
+      this.#set(key, {
+        kind: "merge",
+        apply,
+        expected,
+        baseline,
+        isEnsured,
+        hasResolver: isUpsert,
+        isReadBack: false,
+      });
     }
   }
 
   ensure(key: string): void {
-    if (this.#entries.has(key)) return;
+    const former = this.#entries.get(key);
+    if (former !== undefined && (former.kind !== "merge" || former.isEnsured)) return;
     // It returns nothing, so an earlier read stays the baseline (RW-11).
-    const earlier = this.#lastReadAt.get(key);
-    this.#readCommitted(key);
-    if (earlier !== undefined) this.#lastReadAt.set(key, earlier);
+    const earlier = this.#baseline(key);
+    if (former === undefined || this.setup.level === "read-committed") this.#readCommitted(key);
+    this.#restore(key, earlier);
+    if (former !== undefined) {
+      const baseline = former.baseline === Infinity ? this.#baseline(key) : former.baseline;
+      this.#set(key, { ...former, baseline, isEnsured: true });
+      return;
+    }
     const apply = (base: Rows) => base;
     this.#set(key, { kind: "ensure", apply, expected: undefined, baseline: undefined, isReadBack: false });
   }
 
   savepoint(name: string | undefined): void {
-    this.#savepoints.push({ name, entries: new Map(this.#entries) });
+    this.#savepoints.push({ name, entries: new Map(this.#entries), ownReads: this.#beforeOwnReads.length });
   }
 
   /** Whether there is such a savepoint. */
   rollbackTo(name: string | undefined): boolean {
     const index = this.#find(name);
     if (index < 0) return false;
-    this.#entries = new Map(this.#savepoints[index]!.entries);
+    const { entries, ownReads } = this.#savepoints[index]!;
+    this.#entries = new Map(entries);
+    for (const [key, baseline] of this.#beforeOwnReads.splice(ownReads)) this.#restore(key, baseline);
     this.#savepoints.length = index + 1;
     return true;
   }
@@ -240,7 +276,14 @@ export class ModelTransaction {
 
   #set(key: string, entry: Entry): void {
     if (this.#entries.get(key)?.isReadBack === true) entry.isReadBack = true;
+    entry.isUncertain ??= !entry.hasResolver && entry.baseline !== undefined && this.#restored.has(key);
     this.#entries.set(key, entry);
+  }
+
+  #restore(key: string, baseline: number): void {
+    if (this.#baseline(key) <= baseline) return;
+    this.#lastReadAt.set(key, baseline);
+    this.#restored.add(key);
   }
 
   #readCommitted(key: string): Rows {
@@ -281,12 +324,16 @@ function isExpected(expected: number | "absent" | undefined, base: Rows, version
 
 type Resolved = "abort" | "drop" | { readonly rows: Rows };
 
-function resolve(policy: Policy, { kind, apply }: Entry, base: Rows): Resolved {
+function resolve(
+  policy: Policy,
+  { kind, apply, hasResolver, isEnsured, isUncertain }: Entry,
+  base: Rows,
+): Resolved {
   if (policy === "fail") return "abort";
-  if (policy === "ignore") return "drop";
+  if (policy === "ignore") return (isEnsured && !hasResolver) || isUncertain ? "abort" : "drop";
   if (policy === "function") return resolverResponse(kind, base) ?? { rows: apply(undefined) };
   if (policy === "replace" || kind === "merge") return { rows: apply(base) };
-  return kind === "delete" ? "abort" : { rows: upserted(base, apply(undefined)!) };
+  return kind === "delete" || isUncertain ? "abort" : { rows: upserted(base, apply(undefined)!) };
 }
 
 /** The rule of the resolver function that histories use: undefined if the transaction's own rows win. */
