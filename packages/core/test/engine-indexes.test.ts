@@ -47,7 +47,8 @@ test("a tree, its copies and an entry list give the ranges of a sorted array", (
     const entries: SortValue[][] = [];
     const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
     const rows = {
-      entryAt: (rowId: number) => entries[rowId]!,
+      parts: columns.length + 1,
+      valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
       compare: (rowId: number, values: readonly SortValue[]) => comparePrefixes(entries[rowId]!, values),
     };
     const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));

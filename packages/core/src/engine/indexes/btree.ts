@@ -10,7 +10,9 @@ import { prefetched } from "../rows/prefetch.ts";
 
 /** The rows of an index. */
 export interface SortedRows {
-  entryAt(rowId: number): SortValue[];
+  /** The number of values in an entry. */
+  readonly parts: number;
+  valueAt(rowId: number, part: number): SortValue;
   /** Compares the entry of a row with the values, as far as these go. */
   compare(rowId: number, values: readonly SortValue[]): number;
 }
@@ -59,11 +61,9 @@ export class BTree {
     const levels = Math.ceil(Math.log(rowIds.length + 1) / Math.log(FILLED));
     const tree = new BTree(rows, Math.ceil(rowIds.length / (FILLED - 1)) + Math.max(1, levels));
     let [first, count] = [0, rowIds.length];
-    for (let i = 0; i < count; i++) {
-      const node = Math.floor(i / FILLED);
-      tree.#aim(rows.entryAt(rowIds[i]!), true, -1);
-      tree.#push(node, tree.#probe.first, tree.#probe.second, rowIds[i]!, 1);
-      if (i % ROWS_PER_STEP === ROWS_PER_STEP - 1) yield;
+    for (let from = 0; from < count; from += ROWS_PER_STEP) {
+      tree.#fillLeaves(rowIds, from, Math.min(count, from + ROWS_PER_STEP));
+      if (from + ROWS_PER_STEP <= count) yield;
     }
     for (count = Math.ceil(count / FILLED); count > 1; count = Math.ceil(count / FILLED)) {
       for (let child = first; child < first + count; child++) {
@@ -81,6 +81,17 @@ export class BTree {
       tree.#path[++tree.#height] = 0;
     }
     return tree;
+  }
+
+  #fillLeaves(rowIds: Int32Array, from: number, to: number): void {
+    const rows = this.#rows;
+    for (let i = from; i < to; i++) {
+      const rowId = rowIds[i]!;
+      // In index order each value is a cache miss, so only those of the prefixes are read.
+      const first = rows.valueAt(rowId, 0);
+      this.#aim(rows.parts > 1 && isWholePrefix(first) ? [first, rows.valueAt(rowId, 1)] : [first], true, -1);
+      this.#push(Math.floor(i / FILLED), this.#probe.first, this.#probe.second, rowId, 1);
+    }
   }
 
   /** The same tree over other rows with the same entries. */

@@ -64,6 +64,10 @@ export class RowIndex implements KeyedRows, SortedRows {
     return (this.layout.definition.unique ? this.#hash : this.#tree) !== undefined;
   }
 
+  get parts(): number {
+    return this.layout.positions.length;
+  }
+
   get hasTree(): boolean {
     return this.#tree !== undefined;
   }
@@ -248,17 +252,16 @@ export class RowIndex implements KeyedRows, SortedRows {
   entryAt(rowId: number): SortValue[] {
     const { length } = this.layout.positions;
     // Most entries have one column and the key. A literal is much cheaper than the loop.
-    if (length === 2) return [this.#valueAt(rowId, 0), this.#valueAt(rowId, 1)];
+    if (length === 2) return [this.valueAt(rowId, 0), this.valueAt(rowId, 1)];
     const entry = new Array<SortValue>(length);
-    for (let part = 0; part < length; part++) entry[part] = this.#valueAt(rowId, part);
+    for (let part = 0; part < length; part++) entry[part] = this.valueAt(rowId, part);
     return entry;
   }
 
   compare(rowId: number, values: readonly SortValue[]): number {
     for (let part = 0; part < values.length; part++) {
       const value = values[part]!;
-      const order =
-        this.#compareBytes(rowId, part, value) ?? compareValues(this.#valueAt(rowId, part), value);
+      const order = this.#compareBytes(rowId, part, value) ?? compareValues(this.valueAt(rowId, part), value);
       if (order !== 0) return order;
     }
     return 0;
@@ -270,7 +273,7 @@ export class RowIndex implements KeyedRows, SortedRows {
     return chunk.columns[this.layout.positions[part]!]!.compareBytes(chunk.slotOf(rowId), value);
   }
 
-  #valueAt(rowId: number, part: number): SortValue {
+  valueAt(rowId: number, part: number): SortValue {
     return this.layout.sortValueOf(this.#rows.cell(rowId, this.layout.positions[part]!), part);
   }
 
@@ -335,8 +338,8 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   *#buildTree(): Steps<BTree> {
-    const valueAt = (rowId: number, part: number) => this.#valueAt(rowId, part);
-    const order = yield* sortedRowIds(this.#rows.rowIds(), this.layout.positions.length, valueAt);
+    const valueAt = (rowId: number, part: number) => this.valueAt(rowId, part);
+    const order = yield* sortedRowIds(this.#rows.rowIds(), this.parts, valueAt);
     return yield* BTree.build(this, order);
   }
 }
