@@ -81,7 +81,6 @@ export { check, orElse } from "./transaction/composition.ts";
 export type { ConflictResolution } from "./transaction/conflict-policy.ts";
 export type { TransactionOptions, TransactOptions } from "./transaction/options.ts";
 export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";
-export type { TransactionStatus } from "./transaction/scoped-state.ts";
 export type {
   IndexContext,
   NewRow,
@@ -101,4 +100,5 @@ export type {
   TransactionContext,
   WriteOptions,
 } from "./transaction/transaction-context.ts";
+export type { TransactionStatus } from "./transaction/transaction-state.ts";
 export type { Change, ChangedRows, CommitEvent, Watch, WatchOptions } from "./watch/watcher.ts";

@@ -24,6 +24,6 @@ export {
 export { columnsWithLostTypes } from "./ipc/lost-types.ts";
 export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
-export { altersWrite } from "./transaction/conflict-policy.ts";
+export { altersWrite, failOnConflict } from "./transaction/conflict-policy.ts";
 export { silence } from "./transaction/operation-queue.ts";
 export { andThen } from "./transaction/promise.ts";

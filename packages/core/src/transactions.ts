@@ -31,6 +31,8 @@ export {
   upsertPolicy,
 } from "./transaction/options.ts";
 export { callResolver, type ErrorClass } from "./transaction/resolver.ts";
+export { type HandleOf, requestRetry, runNested, runOrElse } from "./transaction/scopes.ts";
+export { type Conflict, type TransactHost, transact } from "./transaction/transact.ts";
 export {
   RETRY,
   type Savepoint,
@@ -39,6 +41,4 @@ export {
   ScopedState,
   type TransactionStatus,
   type UndoableWrites,
-} from "./transaction/scoped-state.ts";
-export { type HandleOf, requestRetry, runNested, runOrElse } from "./transaction/scopes.ts";
-export { type Conflict, type TransactHost, transact } from "./transaction/transact.ts";
+} from "./transaction/transaction-state.ts";

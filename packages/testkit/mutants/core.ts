@@ -415,7 +415,7 @@ const durabilityMutants: readonly Mutant[] = [
   {
     name: "served-after-failure",
     description: "After a storage failure reads continue.",
-    file: source("transaction/scoped-state.ts"),
+    file: source("transaction/transaction-state.ts"),
     search: " || this.host.stopped !== undefined)",
     replace: ")",
   },

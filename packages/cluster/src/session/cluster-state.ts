@@ -6,7 +6,7 @@
 
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
 import type { Baselines } from "@khonsu/core/engine";
-import { altersWrite, andThen } from "@khonsu/core/internal";
+import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tables";
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
@@ -356,7 +356,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.writes.set({
       key,
       intent,
-      policy: isMixed || isUnsafe ? { ...policy, onConflict: "fail" } : policy,
+      policy: isMixed || isUnsafe ? failOnConflict(policy) : policy,
       expected: expected ?? former?.expected,
       basis: isFirst ? this.basisOf(key, intent) : former.basis,
       isReadBack: former?.isReadBack ?? false,

@@ -1,5 +1,5 @@
 import type { MaybePromise } from "@khonsu/core";
-import { altersWrite, andThen } from "@khonsu/core/internal";
+import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
@@ -191,7 +191,7 @@ function keepsKeyAsWhole(head: TableMetadata | undefined, step: MergeStep): bool
 }
 
 function failing(write: WriteIntent): WriteIntent {
-  return { ...write, policy: { ...write.policy, onConflict: "fail" } };
+  return { ...write, policy: failOnConflict(write.policy) };
 }
 
 function withBaseline(

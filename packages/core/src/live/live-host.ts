@@ -2,8 +2,8 @@
 import { KhonsuError } from "../errors.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
 import type { TransactOptions } from "../transaction/options.ts";
-import type { ScopedState } from "../transaction/scoped-state.ts";
 import type { TransactHost } from "../transaction/transact.ts";
+import type { ScopedState } from "../transaction/transaction-state.ts";
 
 export interface LiveHost<S extends ScopedState, T> extends TransactHost<S, T, TransactOptions> {
   /**

@@ -6,8 +6,8 @@
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { AbortScope } from "../transaction/abort-scope.ts";
 import type { TransactOptions } from "../transaction/options.ts";
-import type { ScopedState } from "../transaction/scoped-state.ts";
 import { type AttemptObserver, pause, runAttempts } from "../transaction/transact.ts";
+import type { ScopedState } from "../transaction/transaction-state.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import type { LiveHost } from "./live-host.ts";
 import type { LiveOptions, LiveQuery } from "./live-options.ts";

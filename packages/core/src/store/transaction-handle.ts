@@ -13,10 +13,10 @@ import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { AlterOptions, DefineOptions, TableOptions } from "../table/table-change.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import { isResolverRunning } from "../transaction/resolver.ts";
-import type { ScopedState, TransactionStatus } from "../transaction/scoped-state.ts";
 import { requestRetry, runNested, runOrElse } from "../transaction/scopes.ts";
 import type { RowTableContext, TableDescription } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
+import type { ScopedState, TransactionStatus } from "../transaction/transaction-state.ts";
 
 /**
  * The class has no fields, and gets its state from the subclass. V8 constructs an object several times faster

@@ -61,7 +61,7 @@ export function hasUncertainBaselines({ rowReadTimes }: TransactionState, key: s
 }
 
 /** Whether the program may have seen the part of a value that has changed since a baseline. */
-export function hasLookedUpSince(state: TransactionState, key: string, baseline: number): boolean {
+export function mayHaveSeenChange(state: TransactionState, key: string, baseline: number): boolean {
   const lookup = state.active.reads?.lastLookupAt?.get(key) ?? 0;
   const rowRead = state.rowReadTimes?.get(key)?.last ?? 0;
   if (Math.max(lookup, rowRead) <= baseline) return false;

@@ -35,3 +35,8 @@ export function altersWrite(
   const decision = decideConflict(onConflict, operation, false);
   return decision === "drop" || decision === "merge";
 }
+
+/** The policy of a write whose conflicts cannot be resolved safely. @internal */
+export function failOnConflict(policy: ConflictPolicy): ConflictPolicy {
+  return { ...policy, onConflict: "fail" };
+}

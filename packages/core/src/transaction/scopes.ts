@@ -3,8 +3,8 @@
  * handle. If it throws, the writes of its scope are undone. A synchronous body has a synchronous result.
  */
 import { KhonsuError } from "../errors.ts";
-import { RETRY, type ScopedState } from "./scoped-state.ts";
 import { isPromise } from "./transact.ts";
+import { RETRY, type ScopedState } from "./transaction-state.ts";
 
 /** Makes the handle of a scope. @internal */
 export type HandleOf<T> = (scope: number) => T;

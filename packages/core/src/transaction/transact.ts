@@ -8,7 +8,7 @@ import { type ConflictDetail, KhonsuError } from "../errors.ts";
 import type { Runtime } from "../runtime.ts";
 import { AbortScope } from "./abort-scope.ts";
 import { invalidOption, type TransactOptions } from "./options.ts";
-import { RETRY, type ScopedState } from "./scoped-state.ts";
+import { RETRY, type ScopedState } from "./transaction-state.ts";
 
 /** The cause of a failed attempt that a retry may fix. */
 export interface Conflict extends Error {

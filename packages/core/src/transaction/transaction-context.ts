@@ -12,8 +12,8 @@ import type { RowType } from "../row-codec/row-type.ts";
 import type { AlterOptions, DefineOptions, TableOptions } from "../table/table-change.ts";
 import type { ConflictResolution } from "./conflict-policy.ts";
 import type { MaybePromise } from "./promise.ts";
-import type { TransactionStatus } from "./scoped-state.ts";
 import type { RowTableContext, TableDescription } from "./table-api.ts";
+import type { TransactionStatus } from "./transaction-state.ts";
 
 export type { MaybePromise };
 

@@ -10,8 +10,8 @@ import {
   WriteEntry,
   type WriteOperation,
 } from "../isolation/write-set.ts";
-import { baselineRestorer, hasLookedUpSince, hasUncertainBaselines, lastReadOf } from "./baselines.ts";
-import { altersWrite, type ConflictPolicy, type Entry } from "./conflict-policy.ts";
+import { baselineRestorer, hasUncertainBaselines, lastReadOf, mayHaveSeenChange } from "./baselines.ts";
+import { altersWrite, type ConflictPolicy, type Entry, failOnConflict } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
 import { definingValue, readCommitted, timestampOf } from "./reads.ts";
@@ -40,7 +40,7 @@ export function put(
   // An expected version has just been read, so it replaces the baseline of an earlier write.
   const baseline = wholeBaseline(state, key, expected === former?.expected ? former : undefined);
   const isStrict = mayLoseWrite(state, key, operation, policy, baseline);
-  const entry: Entry = new WriteEntry(key, operation, expected, isStrict ? failing(policy) : policy);
+  const entry: Entry = new WriteEntry(key, operation, expected, isStrict ? failOnConflict(policy) : policy);
   entry.baseline = baseline;
   setEntry(state, entry, former);
 }
@@ -117,7 +117,7 @@ export function continueWrite(
     key,
     operation,
     former?.expected,
-    isStrict || mayLoseWrite(state, key, operation, policy, baseline) ? failing(policy) : policy,
+    isStrict || mayLoseWrite(state, key, operation, policy, baseline) ? failOnConflict(policy) : policy,
   );
   entry.baseline = baseline;
   setEntry(state, entry, former);
@@ -133,11 +133,7 @@ function mayLoseWrite(
   baseline: CommitTimestamp | undefined,
 ): boolean {
   if (baseline === undefined || !altersWrite(policy, kind)) return false;
-  return hasLookedUpSince(state, key, baseline) || hasUncertainBaselines(state, key);
-}
-
-function failing(policy: ConflictPolicy): ConflictPolicy {
-  return { ...policy, onConflict: "fail" };
+  return mayHaveSeenChange(state, key, baseline) || hasUncertainBaselines(state, key);
 }
 
 /** The policies under which a write adds or changes rows of the committed value. */
@@ -186,6 +182,6 @@ function expect(state: TransactionState, key: string, options: WriteOptions): Ex
   // A program that catches the mismatch has not seen the value, so its baseline must not move (RW-11).
   const timestamp = timestampOf(state, readCommitted(state, key, true));
   if (timestamp !== ifVersion) throw versionMismatch(key, ifVersion, timestamp);
-  readCommitted(state, key);
+  if (state.active.isReadCommitted) state.host.manager.reads.noteReadTime(state.active, key, false);
   return ifVersion === undefined ? { kind: "absent" } : { kind: "version", timestamp: ifVersion };
 }
