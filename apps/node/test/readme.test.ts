@@ -22,6 +22,7 @@ const READMES = [
   "docs/functions.md",
   "docs/threads.md",
   "docs/backup.md",
+  "docs/sql.md",
 ];
 
 /** The code blocks of a README. */

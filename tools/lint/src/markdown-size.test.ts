@@ -7,6 +7,7 @@ import { COLUMNS } from "./wide-comments.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const WORDS_MAX = 64_000;
+const MANUAL_WORDS_MAX = 20_000;
 
 const pages = execFileSync("git", ["ls-files", "*.md"], { cwd: ROOT, encoding: "utf8" })
   .trim()
@@ -36,8 +37,11 @@ test(`prose is wrapped at ${COLUMNS} columns`, () => {
   expect(pages.flatMap(({ name, text }) => wideProse(text).map((line) => `${name}:${line}`))).toEqual([]);
 });
 
-test(`all Markdown together has at most ${WORDS_MAX} words`, () => {
-  const words = pages.flatMap(({ text }) => text.match(/\S+/g) ?? []);
-  expect(pages.length).toBeGreaterThan(20);
-  expect(words.length).toBeLessThanOrEqual(WORDS_MAX);
+test.each([
+  ["all Markdown together", WORDS_MAX, /\.md$/],
+  ["the manual", MANUAL_WORDS_MAX, /^docs\/[^/]+$/],
+])("%s has at most %d words", (_, wordsMax, names) => {
+  const counted = pages.filter(({ name }) => names.test(name));
+  expect(counted.length).toBeGreaterThan(20);
+  expect(counted.flatMap(({ text }) => text.match(/\S+/g) ?? []).length).toBeLessThanOrEqual(wordsMax);
 });
