@@ -14,7 +14,7 @@ import {
 } from "../../testkit/src/values/index.ts";
 import { batchOfColumns } from "../src/arrow/batch-of-columns.ts";
 import { CHUNK_ROWS } from "../src/engine/rows/chunk.ts";
-import { ByteReader, ByteWriter, type Cell, RowStore } from "../src/engine.ts";
+import { ByteReader, ByteWriter, type Cell, RowStore } from "../src/internal.ts";
 
 const SOURCE_ROWS = 24;
 

@@ -11,15 +11,15 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 const LISTS = /^export (?:type )?\{([^}]*)\}/gm;
 const DECLARATIONS =
   /^export (?:abstract |async |declare )*(?:class|const|enum|function\*?|interface|type|\* as) (\w+)/gm;
-const WHOLE_MODULES = /^export (?:type )?\* from "(\.[^"]*)"/gm;
+const WHOLE_MODULES = /^export (?:type )?\* from "([^"]*)"/gm;
 
 function exportsOf(file: string): string[] {
   const text = readFileSync(file, "utf8").replaceAll(/\/\*.*?\*\/|^\s*\/\/[^\n]*/gms, "");
   const matches = (pattern: RegExp) => [...text.matchAll(pattern)].map((match) => match[1]!);
+  expect(matches(WHOLE_MODULES), `${file} must list its exports`).toEqual([]);
   return [
     ...matches(LISTS).flatMap((list) => list.split(",").flatMap((item) => /[\w$]+$/.exec(item.trim()) ?? [])),
     ...matches(DECLARATIONS),
-    ...matches(WHOLE_MODULES).flatMap((path) => exportsOf(join(dirname(file), path))),
   ];
 }
 

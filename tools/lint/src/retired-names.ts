@@ -33,7 +33,7 @@ const RETIRED: readonly (readonly [words: string, term: string])[] = [
   ["outlooks?", "planned action"],
   ["tenure", "threshold keeper"],
   ["reception", "inbound handshake"],
-  ["enrolment", "registration"],
+  ["enrol(led|ment)?", "registration"],
   ["leader board", "leader hints"],
   ["credible date", "bounded clock"],
   ["fair cut", "split point"],
@@ -82,7 +82,7 @@ export function retiredNames(source: string): RetiredName[] {
     }
     ts.forEachChild(node, visit);
   };
-  visit(ts.createSourceFile("source.ts", source, ts.ScriptTarget.Latest));
+  visit(ts.createSourceFile("source.ts", source, ts.ScriptTarget.Latest, true));
   return found;
 }
 
@@ -92,6 +92,7 @@ function declaredName(node: ts.Node): string | undefined {
     (ts.isBindingElement(node) || ts.isImportSpecifier(node)) && node.propertyName !== undefined;
   const declares =
     isAlias ||
+    (ts.isBindingElement(node) && ts.isArrayBindingPattern(node.parent)) ||
     ts.isVariableDeclaration(node) ||
     ts.isParameter(node) ||
     ts.isFunctionDeclaration(node) ||

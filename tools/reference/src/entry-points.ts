@@ -28,7 +28,7 @@ interface Manifest {
 const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", "cluster", "files"];
 
 /** These entry points only connect the packages of this project. */
-const INTERNAL = ["@khonsu/core/engine", "@khonsu/core/replication", "@khonsu/cluster/wire"];
+const INTERNAL = ["@khonsu/core/replication", "@khonsu/core/tables", "@khonsu/cluster/wire"];
 
 export function publishedPackages(root: string): readonly PublishedPackage[] {
   const folders = ["packages", "apps"].flatMap((group) =>

@@ -25,11 +25,11 @@ function show(board: Board, proposals: readonly Proposal[]): void {
     row.remove();
     rows.delete(name);
   }
-  for (const [place, { name, votes }] of proposals.entries()) {
+  for (const [position, { name, votes }] of proposals.entries()) {
     const row = rows.get(name) ?? newRow(board, name);
     rows.set(name, row);
     row.querySelector("button")!.textContent = String(votes);
-    if (list.children[place] !== row) list.insertBefore(row, list.children[place] ?? null);
+    if (list.children[position] !== row) list.insertBefore(row, list.children[position] ?? null);
   }
 }
 

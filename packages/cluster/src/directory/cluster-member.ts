@@ -24,7 +24,7 @@ import { handOver } from "./membership/hand-over.ts";
 import { fetchInitialState } from "./membership/initial-state.ts";
 import { LeaderSurvey } from "./membership/leader-survey.ts";
 import { NodeRecordKeeper } from "./membership/node-record.ts";
-import { enrol } from "./membership/registration.ts";
+import { registerNode } from "./membership/registration.ts";
 import { Mover } from "./rebalance/mover.ts";
 import { ReplicaKeeper } from "./replica-keeper.ts";
 import type { DirectoryResponse } from "./request.ts";
@@ -93,7 +93,7 @@ export class ClusterMember {
    *
    * @param address host and port at which the other nodes reach this one, for a caller that knows them only
    *   once it listens. Default: as in the options
-   * @throws ClusterError as thrown by `enrol`; `KHONSU_MEMBER_RETIRED` if the node has left the cluster
+   * @throws ClusterError as `registerNode`; `KHONSU_MEMBER_RETIRED` if the node has left the cluster
    */
   async join(address = this.#self.address): Promise<void> {
     this.#self = { ...this.#self, address };
@@ -102,10 +102,10 @@ export class ClusterMember {
     const isNew = this.record.current.cluster === undefined;
     // A restarting bootstrap member does not use the bootstrap state, because it may have left the cluster
     // since.
-    const enrolled = isNew ? await this.#enrol() : undefined;
+    const registered = isNew ? await this.#register() : undefined;
     const { clusterId, incarnation } = this.record.current.cluster!;
     onCluster?.(clusterId, incarnation);
-    if (enrolled !== undefined) this.directory.learn(enrolled);
+    if (registered !== undefined) this.directory.learn(registered);
     await this.#keeper.start();
     const nodes = [...seeds, ...Object.keys(this.record.current.addresses).map(Number)];
     await fetchInitialState({ ...this.#context, nodes, clusterId });
@@ -241,9 +241,9 @@ export class ClusterMember {
     return serveRequest(context, request, from);
   }
 
-  #enrol(): Promise<DirectoryState> {
+  #register(): Promise<DirectoryState> {
     const { founders, bootstrap = founders, seeds, layout = {} } = this.#options;
-    return enrol({
+    return registerNode({
       ...this.#context,
       self: this.#self,
       founders: bootstrap,

@@ -2,7 +2,7 @@
  * Tests that a replica builds indexes in slices, with the outcomes of one that never pauses (TB-13, TX-41).
  */
 import type { Runtime } from "@khonsu/core";
-import { RowStore } from "@khonsu/core/engine";
+import { RowStore } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeQuery, encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
 import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";

@@ -5,7 +5,7 @@
  */
 
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
-import type { Baselines } from "@khonsu/core/engine";
+import type { Baselines } from "@khonsu/core/internal";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tables";

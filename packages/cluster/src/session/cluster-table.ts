@@ -18,8 +18,7 @@ import {
   type TableValues,
   type Unchecked,
 } from "@khonsu/core";
-import { bindingOf, bindTable } from "@khonsu/core/engine";
-import { silence } from "@khonsu/core/internal";
+import { bindingOf, bindTable, silence } from "@khonsu/core/internal";
 import { type BoundOf, emptyTable, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";

@@ -1,7 +1,7 @@
 /** Write intents as a shard receives them. */
 
 import type { ConflictResolution } from "@khonsu/core";
-import type { AddedRows, PendingRow } from "@khonsu/core/engine";
+import type { AddedRows, PendingRow } from "@khonsu/core/internal";
 import { batchOfProjected, ClientRows, emptyBatchOf, encodeTableChange, RowList } from "@khonsu/core/tables";
 import { decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
 import {

@@ -1,5 +1,5 @@
 /** The individual rows that a transaction has read. Reading a row again returns the same result. */
-import type { CellRow } from "@khonsu/core/engine";
+import type { CellRow } from "@khonsu/core/internal";
 import { isSameKeyName } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";

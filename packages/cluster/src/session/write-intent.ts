@@ -3,7 +3,7 @@
  * embedded store. An intent is replaced and never mutated, except that its last `ClientRows` grow.
  */
 
-import { type AddedRows, isAddition, MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/engine";
+import { type AddedRows, isAddition, MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import { ClientRows, emptyBatchOf, isSameKeyName, type TableChange } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { StoredValue } from "@khonsu/core/values";

@@ -1,6 +1,6 @@
 /** Tests change records in entries (TX-52), and that a replica applies each one once (TX-53). */
 import { rowType } from "@khonsu/core";
-import { Table as EngineTable, RowStore } from "@khonsu/core/engine";
+import { Table as EngineTable, RowStore } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeTableChange, RowList } from "@khonsu/core/tables";
 import { appendRows, decodeBatches, toBatch } from "@khonsu/core/values";

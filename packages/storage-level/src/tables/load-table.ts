@@ -3,7 +3,7 @@
  * ones, except that a chunk already has the changes up to its timestamp (SF-16).
  */
 import type { CommitTimestamp, StoredEntry } from "@khonsu/core";
-import { checkCells, type RowChange, type RowStore, restoreRows, viewOfRows } from "@khonsu/core/engine";
+import { checkCells, type RowChange, type RowStore, restoreRows, viewOfRows } from "@khonsu/core/internal";
 import type { TableChunk } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { StoreContents } from "../contents.ts";

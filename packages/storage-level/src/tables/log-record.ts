@@ -1,5 +1,5 @@
 /** The value of a log record: the change records of one group of commits for one table. */
-import { ByteReader, ByteWriter, decodeChanges, encodeChanges, type RowChange } from "@khonsu/core/engine";
+import { ByteReader, ByteWriter, decodeChanges, encodeChanges, type RowChange } from "@khonsu/core/internal";
 import { Buffer } from "../buffer.ts";
 
 /** The changes of one commit. */

@@ -6,7 +6,7 @@
  * Rows that were never changed are in the key's segments, until chunks cover all their ids.
  */
 import type { CommitTimestamp } from "@khonsu/core";
-import type { TableView } from "@khonsu/core/engine";
+import type { TableView } from "@khonsu/core/internal";
 import type { RowTable } from "@khonsu/core/values";
 import { numberedKey, TAG } from "../key-codec.ts";
 import { encodeMissing, encodeTable, type TableHeader } from "../record.ts";

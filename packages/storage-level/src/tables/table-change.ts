@@ -1,6 +1,6 @@
 /** Decides which changes of a table go to its log, and for which the chunks are written at once. */
 import type { RowsMutation } from "@khonsu/core";
-import { type RowChange, type TableMutation, TableView } from "@khonsu/core/engine";
+import { type RowChange, type TableMutation, TableView } from "@khonsu/core/internal";
 import type { ChangedRowIds, RowTable } from "@khonsu/core/values";
 import type { LogEntry } from "./log-record.ts";
 

@@ -1,6 +1,6 @@
 /** The directory of tables whose rows are changed by key. It decides what a group writes for each of them. */
 import type { RowsMutation } from "@khonsu/core";
-import { storedChunkRowsFor, TableView } from "@khonsu/core/engine";
+import { storedChunkRowsFor, TableView } from "@khonsu/core/internal";
 import type { RowTable } from "@khonsu/core/values";
 import type { TableHeader } from "../record.ts";
 import type { Counted, RecordCounter } from "../record-counter.ts";

@@ -1,5 +1,5 @@
 /** Writes and reads the primitives of log entries. The format never leaves the process. */
-import { ByteReader, ByteWriter } from "@khonsu/core/engine";
+import { ByteReader, ByteWriter } from "@khonsu/core/internal";
 import { ThreadsError } from "../errors.ts";
 import { type Payload, weigh } from "../log/mailbox.ts";
 

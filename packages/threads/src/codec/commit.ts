@@ -2,7 +2,7 @@
  * Writes and reads the body of a commit: its effects after conflicts were resolved. An effect is a change
  * record, a put, a delete, a protection, or the steps of a merge. A merged table is never written (TH-3).
  */
-import { type PlainValue, RowBuffer, type Table, type TableWrite } from "@khonsu/core/engine";
+import { type PlainValue, RowBuffer, type Table, type TableWrite } from "@khonsu/core/internal";
 import {
   type Entry,
   effectOfRecord,

@@ -10,7 +10,7 @@ import {
   RowStore,
   Table,
   TableWrite,
-} from "@khonsu/core/engine";
+} from "@khonsu/core/internal";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";

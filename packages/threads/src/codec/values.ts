@@ -1,5 +1,5 @@
 /** Writes and reads the whole value of a key. A table keeps its key, definition and row ids (TH-13). */
-import { declaredTable, type PlainValue, RowStore, Table, type Value } from "@khonsu/core/engine";
+import { declaredTable, type PlainValue, RowStore, Table, type Value } from "@khonsu/core/internal";
 import { decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
 import { chunksOf, fromChunks } from "@khonsu/core/values";
 import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";

@@ -10,8 +10,8 @@ import {
   type Storage,
   type StoredEntry,
 } from "@khonsu/core";
-import { RowStore, rowsOfTable, viewOfRows } from "@khonsu/core/engine";
 import { messageOf } from "@khonsu/core/errors";
+import { RowStore, rowsOfTable, viewOfRows } from "@khonsu/core/internal";
 import { StorageFailure } from "@khonsu/core/replication";
 import { sharedBatch } from "../codec/batches.ts";
 import { Control, type SharedMemory } from "../log/shared-memory.ts";

@@ -5,7 +5,7 @@ import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import type { CallNode } from "../directory.ts";
 import type { DirectoryResponse } from "../request.ts";
 import { NodeRecordKeeper } from "./node-record.ts";
-import { enrol } from "./registration.ts";
+import { registerNode } from "./registration.ts";
 
 const greeting = (node: number, clusterId?: string): DirectoryResponse => ({
   kind: "greeting",
@@ -14,8 +14,8 @@ const greeting = (node: number, clusterId?: string): DirectoryResponse => ({
   founding: undefined,
 });
 
-/** Node 1 enrols; `responses` gives the other nodes' response to each kind of request. */
-async function enrolling(
+/** Node 1 registers; `responses` gives the other nodes' response to each kind of request. */
+async function registering(
   responses: (node: number, kind: string) => DirectoryResponse | undefined,
   founders?: readonly number[],
 ) {
@@ -31,7 +31,7 @@ async function enrolling(
     if (response === undefined) throw new Error("unreachable");
     return response;
   };
-  const done = enrol({
+  const done = registerNode({
     self: admissionOf(1),
     founders,
     seeds: [2, 3],
@@ -50,7 +50,7 @@ async function enrolling(
 
 test("PL-8: bootstraps only while every bootstrap member reports that it has no cluster", async () => {
   let isThere = false;
-  const { runtime, record, done } = await enrolling(
+  const { runtime, record, done } = await registering(
     (node, kind) => (kind === "hello" && (node === 2 || isThere) ? greeting(node) : undefined),
     [1, 2, 3],
   );
@@ -64,7 +64,7 @@ test("PL-8: bootstraps only while every bootstrap member reports that it has no 
 });
 
 test("PL-8: does not bootstrap if one bootstrap member has a cluster, even if the others are new", async () => {
-  const { runtime, record, done, close } = await enrolling(
+  const { runtime, record, done, close } = await registering(
     (node, kind) => (kind === "hello" ? greeting(node, node === 2 ? "older" : undefined) : undefined),
     [1, 2, 3],
   );
@@ -75,7 +75,7 @@ test("PL-8: does not bootstrap if one bootstrap member has a cluster, even if th
 });
 
 test("members of different clusters are a configuration error", async () => {
-  const { done } = await enrolling((node, kind) =>
+  const { done } = await registering((node, kind) =>
     kind === "hello" ? greeting(node, `cluster-${node}`) : undefined,
   );
   await expect(done).rejects.toMatchObject({ code: "KHONSU_CLUSTER_MISMATCH" });
@@ -83,7 +83,7 @@ test("members of different clusters are a configuration error", async () => {
 
 test("a non-retryable rejection ends the attempt with its code", async () => {
   const refusal = { code: "KHONSU_NODE_ID_TAKEN", message: "taken", retryable: false } as const;
-  const { done } = await enrolling((node, kind) =>
+  const { done } = await registering((node, kind) =>
     kind === "hello" ? greeting(node, "cluster") : { kind: "refused", refusal },
   );
   await expect(done).rejects.toMatchObject({ code: "KHONSU_NODE_ID_TAKEN" });
@@ -93,7 +93,7 @@ test("joins a cluster under the incarnation that the cluster assigns", async () 
   const state = bootstrapped(3, 2);
   const member = { ...admissionOf(1), incarnation: 7, state: "active" as const };
   const joined = { ...state, version: 5, lastIncarnation: 7, members: new Map(state.members).set(1, member) };
-  const { done, record } = await enrolling((node, kind) => {
+  const { done, record } = await registering((node, kind) => {
     if (kind === "hello") return greeting(node, "cluster");
     return kind === "join"
       ? { kind: "outcome", outcome: { kind: "done", version: 5 } }

@@ -34,7 +34,7 @@ const AGAIN_MS = 200;
  * @throws ClusterError `KHONSU_CLUSTER_MISMATCH`, `KHONSU_INVALID_OPTION`, or the code with which the cluster
  * rejected the node
  */
-export async function enrol(options: RegistrationOptions): Promise<DirectoryState> {
+export async function registerNode(options: RegistrationOptions): Promise<DirectoryState> {
   for (;;) {
     const state = await tryOnce(options);
     if (state !== undefined) return state;

@@ -1,6 +1,6 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
-import { MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/engine";
+import { MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
   checkUniqueKeys,
   doRowsFit,

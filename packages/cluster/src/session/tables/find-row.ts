@@ -1,7 +1,6 @@
 /** Finds one row for a transaction on a cluster, among its own writes and the committed rows. */
 import type { MaybePromise } from "@khonsu/core";
-import { type CellRow, convertRows, type PendingRow, withMissingCells } from "@khonsu/core/engine";
-import { andThen } from "@khonsu/core/internal";
+import { andThen, type CellRow, convertRows, type PendingRow, withMissingCells } from "@khonsu/core/internal";
 import { doRowsFit, emptyTable, tableBy } from "@khonsu/core/tables";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";

@@ -1,7 +1,6 @@
 /** The writes of a transaction on a cluster that depend on the definition of their table, or change it. */
 import type { MaybePromise } from "@khonsu/core";
-import { MergeOperation, rowsOfBatch, type Table } from "@khonsu/core/engine";
-import { andThen } from "@khonsu/core/internal";
+import { andThen, MergeOperation, rowsOfBatch, type Table } from "@khonsu/core/internal";
 import {
   applyTableChange,
   ClientRows,

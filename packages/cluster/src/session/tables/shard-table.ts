@@ -4,7 +4,7 @@
  * If the transaction has changed at most rows by that key, the shard supplies single rows and ranges.
  * Otherwise the client reads the whole value, and applies the transaction's writes to it.
  */
-import { type CellRow, type PendingRow, type Table, withOwnRows } from "@khonsu/core/engine";
+import { type CellRow, type PendingRow, type Table, withOwnRows } from "@khonsu/core/internal";
 import {
   ClientRows,
   doRowsFit,

@@ -1,7 +1,7 @@
 /** The committed definitions and index ranges that a transaction on a cluster reads. */
 
 import type { IsolationLevel, MaybePromise } from "@khonsu/core";
-import type { CellRow } from "@khonsu/core/engine";
+import type { CellRow } from "@khonsu/core/internal";
 import { andThen } from "@khonsu/core/internal";
 import {
   decodeDefinition,

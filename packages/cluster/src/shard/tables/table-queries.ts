@@ -1,7 +1,7 @@
 /** Reads the definition of a table and its index ranges, and finds the commits that affect them (TB-8). */
 
 import { isKhonsuError } from "@khonsu/core";
-import type { CellRow } from "@khonsu/core/engine";
+import type { CellRow } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { decodeQuery, differenceSince, hasRowInRange, type IndexRange, tableBy } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";

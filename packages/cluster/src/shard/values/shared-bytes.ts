@@ -2,7 +2,7 @@
  * Bytes that are kept in little memory. A shard keeps the chunk of each recent commit, and most of such a
  * chunk is the table's schema, at the same position as in the chunk before.
  */
-import { byteString, copyByteString } from "@khonsu/core/engine";
+import { byteString, copyByteString } from "@khonsu/core/internal";
 
 /** A longer chunk is mostly rows, and may be a view of a log entry. */
 const LENGTH_MAX = 8192;
