@@ -25,7 +25,7 @@ class Leader {
   configuration = groupOf(1, 2, 3);
   readonly timers = new Set<{ at: number; run: () => void }>();
   readonly sent: (Envelope & { at: number })[] = [];
-  readonly reserves = new DeferredFollowers({
+  readonly followers = new DeferredFollowers({
     self,
     limits: LIMITS,
     delayMs: DELAY_MS,
@@ -54,11 +54,11 @@ class Leader {
   }
 
   tell(message: Message) {
-    for (const to of this.configuration.voters.slice(1)) this.reserves.send({ from: self, to, message });
+    for (const to of this.configuration.voters.slice(1)) this.followers.send({ from: self, to, message });
   }
 
   hear(node: number, message: Message) {
-    this.reserves.onReceived({ from: replicaId(node), to: self, message });
+    this.followers.onReceived({ from: replicaId(node), to: self, message });
   }
 
   hearAccepted(node: number, through: number, round = 1) {

@@ -29,7 +29,7 @@ const RACE_AT = 0.75;
  */
 const SERVING_DELAYS = 100;
 
-export interface ReservesOptions {
+export interface DeferredFollowersOptions {
   readonly self: ReplicaId;
   readonly transport: DriverTransport;
   readonly clock: DriverClock;
@@ -59,7 +59,7 @@ interface Held {
 }
 
 export class DeferredFollowers {
-  private readonly options: ReservesOptions;
+  private readonly options: DeferredFollowersOptions;
   private configuration: Configuration | undefined;
   /** The other voters, in descending order of the highest slot that each has acknowledged. */
   private followers: Follower[] = [];
@@ -68,7 +68,7 @@ export class DeferredFollowers {
   /** The ballot of the last response. */
   private ballot: Ballot | undefined;
 
-  constructor(options: ReservesOptions) {
+  constructor(options: DeferredFollowersOptions) {
     this.options = options;
   }
 

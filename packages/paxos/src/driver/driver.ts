@@ -79,7 +79,7 @@ export class Driver {
   private cancelHope: () => void = () => {};
   private readonly gathering: ProposalBatcher;
   private readonly writes: Writes;
-  private readonly reserves: DeferredFollowers;
+  private readonly followers: DeferredFollowers;
   private readSequence = 0;
   private isTakingCheckpoint = false;
   private readonly checkpointGain: CheckpointGain;
@@ -115,7 +115,7 @@ export class Driver {
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
     const limits = limitsOf(options.replica);
     this.gathering = new ProposalBatcher(limits);
-    this.reserves = new DeferredFollowers({
+    this.followers = new DeferredFollowers({
       self: options.replica.self,
       transport: options.transport,
       clock: options.clock,
@@ -154,7 +154,7 @@ export class Driver {
   receive(envelope: Envelope): void {
     const { from, to, message } = envelope;
     if (this.applying.isFull && addsEntries(message)) return;
-    this.reserves.onReceived(envelope);
+    this.followers.onReceived(envelope);
     this.feed({ kind: "received", from, to, message });
   }
 
@@ -251,7 +251,7 @@ export class Driver {
   async close(): Promise<void> {
     this.closed = true;
     this.ticks.stop();
-    this.reserves.releaseAll();
+    this.followers.releaseAll();
     this.cancelHope();
     await this.writes.stop();
     this.results.rejectAll(CLOSED);
@@ -321,7 +321,7 @@ export class Driver {
     if (this.closed) return;
     this.closed = true;
     this.ticks.stop();
-    this.reserves.releaseAll();
+    this.followers.releaseAll();
     this.cancelHope();
     this.results.rejectAll(error.message);
     this.options.onFenced(error);
@@ -341,7 +341,7 @@ export class Driver {
         break;
       case "send":
         if (!(this.applying.isFull && effect.envelope.message.kind === "fetch"))
-          this.reserves.send(effect.envelope);
+          this.followers.send(effect.envelope);
         break;
       case "decided":
       case "alreadyDecided":
@@ -414,7 +414,7 @@ export class Driver {
 
   private onDurable(effects: readonly PersistEffect[]): void {
     if (this.closed) return;
-    for (const { release } of effects) for (const envelope of release) this.reserves.send(envelope);
+    for (const { release } of effects) for (const envelope of release) this.followers.send(envelope);
     this.feed({ kind: "persisted", write: effects[effects.length - 1]!.write });
     this.feedProposals();
   }
