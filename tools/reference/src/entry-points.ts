@@ -27,8 +27,8 @@ interface Manifest {
 /** The embedded store comes first, followed by the packages that extend it. */
 const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", "cluster", "files"];
 
-/** These entry points only connect the packages of this project. */
-const INTERNAL = ["@khonsu/core/replication", "@khonsu/core/tables", "@khonsu/cluster/wire"];
+/** These only connect the packages of this project. So does `core/tables`, but public types refer to it. */
+const INTERNAL = ["@khonsu/core/replication", "@khonsu/cluster/wire"];
 
 export function publishedPackages(root: string): readonly PublishedPackage[] {
   const folders = ["packages", "apps"].flatMap((group) =>
