@@ -37,7 +37,13 @@ async function swept({ voters = [1, 2, 3], wanted = 1, stopping, newest = state 
     return { kind: "group", isLeader: node === 1, ...view };
   });
   const propose = async (command: DirectoryCommand) => asked.push(command) > 0;
-  const sweep = new GroupSweep({ groups, state: () => newest, wantedLeader: () => wanted, propose });
+  const sweep = new GroupSweep({
+    runtime: { now: () => 0 },
+    groups,
+    state: () => newest,
+    wantedLeader: () => wanted,
+    propose,
+  });
   const isInOrder = await sweep.next(state);
   return { asked, isInOrder };
 }
@@ -63,4 +69,22 @@ test("only a group in its target state counts as in order, which lets later swee
   expect((await swept({})).isInOrder).toBe(true);
   for (const situation of [{ voters: [1, 2] }, { newest: moving }, { wanted: 2 }, { wanted: 2, stopping: 2 }])
     expect((await swept(situation)).isInOrder).toBe(false);
+});
+
+test("a preferred node that was unreachable leads again only ten seconds later", async () => {
+  let now = 0;
+  const transfers = [];
+  const groups = new GroupAccess(async (node, { kind }) => {
+    if (node === 2 && now <= 3000) throw new Error("unreachable");
+    if (kind === "changeGroup") return transfers.push(now) && { kind: "groupChanged" };
+    return { kind: "group", isLeader: node === 1, voters: [1, 2, 3].map(replica), learners: [] };
+  });
+  const sweep = new GroupSweep({
+    runtime: { now: () => now },
+    groups,
+    state: () => state,
+    wantedLeader: () => 2,
+  });
+  for (; now <= 13_000; now += 1000) expect(await sweep.next(state)).toBe(false);
+  expect(transfers).toEqual([13_000]);
 });

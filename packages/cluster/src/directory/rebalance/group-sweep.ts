@@ -2,12 +2,17 @@
  * Checks the groups that have no move in progress, one in each round. It removes replicas that the directory
  * does not list, replaces missing ones, and transfers leadership to the preferred node.
  */
+import type { Runtime } from "@khonsu/core";
 import type { DirectoryCommand } from "../command.ts";
 import { type DirectoryState, type GroupRecord, hasReplica } from "../state.ts";
 import type { GroupAccess, Led } from "./group-access.ts";
 import { missingMembers, strayMembers } from "./next-step.ts";
 
+/** A node that has just returned is the most likely to fail again, and its code is not compiled yet. */
+const RETURN_DELAY_MS = 10_000;
+
 export interface GroupSweepOptions {
+  readonly runtime: Pick<Runtime, "now">;
   readonly groups: GroupAccess;
   /** The newest state of the directory. */
   readonly state: () => DirectoryState | undefined;
@@ -20,6 +25,8 @@ export class GroupSweep {
   readonly #options: GroupSweepOptions;
   /** The group that was checked last. */
   #swept = -1;
+  /** For the nodes that were found unreachable or stopping: the time from which they may lead again. */
+  readonly #eligibleFrom = new Map<number, number>();
 
   constructor(options: GroupSweepOptions) {
     this.#options = options;
@@ -52,11 +59,14 @@ export class GroupSweep {
     { leader, view }: Led,
     wanted: number | undefined,
   ): Promise<boolean> {
-    const { groups } = this.#options;
+    const { groups, runtime } = this.#options;
     const replica = replicas.find(({ node }) => node === wanted);
     if (replica === undefined || replica.node === leader || !hasReplica(view.voters, replica)) return true;
     const itself = await groups.view(replica.node, group);
-    if (itself !== undefined && !itself.isStopping)
+    const now = runtime.now();
+    if (itself === undefined || itself.isStopping)
+      this.#eligibleFrom.set(replica.node, now + RETURN_DELAY_MS);
+    else if (now >= (this.#eligibleFrom.get(replica.node) ?? now))
       await groups.change(group, leader, { kind: "transfer", replica });
     return false;
   }

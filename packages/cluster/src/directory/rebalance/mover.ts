@@ -65,6 +65,7 @@ export class Mover {
     this.#timer = new BackgroundTimer(options.runtime);
     this.#groups = new GroupAccess(options.call);
     this.#sweep = new GroupSweep({
+      runtime: options.runtime,
       groups: this.#groups,
       state: () => options.directory.state,
       wantedLeader: (state, group) => this.#targetOf(state).get(group)?.[0],
