@@ -33,6 +33,7 @@ class World implements DriverClock {
   onSend: (envelope: Envelope) => void = () => {};
   /** This many messages take longer than a tick to send. */
   slowSends = 0;
+  followerDelayMilliseconds = 0;
 
   now(): number {
     return this.time;
@@ -60,6 +61,7 @@ class World implements DriverClock {
       replica: { self, start, seed: self % 97, ...options },
       storage: this.stallable(self, disk.open()),
       clock: this,
+      followerDelayMilliseconds: this.followerDelayMilliseconds,
       transport: { send: (envelope) => this.send(envelope) },
       stateMachine: {
         apply: (_slot, command) => log.push(Buffer.from(command).toString()),
@@ -135,9 +137,9 @@ class World implements DriverClock {
   }
 
   /** Advances tick by tick, processing all consequences of each. */
-  async pass(ticks: number): Promise<void> {
+  async pass(ticks: number, tickMs = 50): Promise<void> {
     for (let i = 0; i < ticks; i++) {
-      this.time += 50;
+      this.time += tickMs;
       const due = this.timers.filter(({ at }) => at <= this.time);
       this.timers = this.timers.filter(({ at }) => at > this.time);
       for (const { callback } of due) callback();
@@ -508,5 +510,69 @@ describe("PX-16 a replica whose apply queue is full", () => {
     await world.stop(IDS[1]!);
     await world.pass(40);
     expect(world.ids[0]).toBe(IDS[0]);
+  });
+});
+
+describe("PX-22 a follower that learns of a decision with further entries", () => {
+  const FIRST = ["1", "2", "3", "4"];
+
+  /** The only follower that is up gets four commands, and then their decision with a fifth one. */
+  async function decided(before = (_world: World, _id: ReplicaId): unknown => undefined) {
+    const world = new World();
+    world.followerDelayMilliseconds = 10;
+    for (const id of IDS) await world.open(id, { kind: "found", configuration: GROUP });
+    await world.pass(40);
+    const [, id, other] = world.ids;
+    await world.stop(other);
+    await world.commit(1);
+    await world.pass(3);
+    const propose = (text: string) =>
+      world.leader.propose({ client: 2, sequence: Number(text), command: Buffer.from(text) });
+    const applied = () => world.logs.get(id)!.slice(1);
+    world.isLost = ({ message }) =>
+      message.kind !== "accepted" && !(message.kind === "accept" && message.entries.length > 0);
+    await Promise.all(FIRST.map(propose));
+    expect(applied()).toEqual([]);
+    before(world, id);
+    const fifth = propose("5");
+    await world.pass(1, 0);
+    return { world, id, applied, fifth };
+  }
+
+  test("votes first, and applies in the next turn", async () => {
+    const { world, applied, fifth } = await decided();
+    await fifth;
+    expect(applied()).toEqual([]);
+    await world.pass(1, 0);
+    expect(applied()).toEqual(FIRST);
+  });
+
+  test("applies at the next tick if its disk stalls", async () => {
+    const { world, applied } = await decided(({ stalls }, id) => stalls.set(id, new Promise(() => {})));
+    await world.pass(1, 0);
+    expect(applied()).toEqual([]);
+    await world.pass(1);
+    expect(applied()).toEqual(FIRST);
+  });
+
+  test("applies at once if a caller of its own waits", async () => {
+    const proposal = { client: 3, sequence: 1, command: Buffer.from("own") };
+    const { applied } = await decided(({ drivers }, id) => drivers.get(id)!.propose(proposal));
+    expect(applied()).toEqual(FIRST);
+  });
+
+  test("applies before it serves a read", async () => {
+    const { world, id, applied } = await decided();
+    world.isLost = () => false;
+    const read = world.drivers.get(id)!.readBarrier().then(applied);
+    await world.pass(3);
+    expect(await read).toEqual([...FIRST, "5"]);
+  });
+
+  test("applies nothing after it was closed", async () => {
+    const { world, id, applied } = await decided();
+    await world.stop(id);
+    await world.pass(1);
+    expect(applied()).toEqual([]);
   });
 });

@@ -22,6 +22,7 @@ import type { BriefStatus, Status } from "../status.ts";
 import { ApplyQueue } from "./apply-queue.ts";
 import { readChunk, restore, takeCheckpoint } from "./checkpoint-data.ts";
 import { CheckpointGain } from "./checkpoint-gain.ts";
+import { DeferredEntries } from "./deferred-entries.ts";
 import { DeferredFollowers } from "./deferred-followers.ts";
 import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts";
 import { overloaded, PendingResults, stopped } from "./pending-results.ts";
@@ -42,7 +43,7 @@ export interface DriverOptions {
   /**
    * How long a busy leader may hold accepts for followers that its quorum does not need, so that it can send
    * them as one message. A command waits that much longer when a needed follower pauses. Keep it below a
-   * tick. Default 0 (disabled).
+   * tick. With a delay, a busy follower also sends its vote before it applies entries. Default 0 (disabled).
    */
   readonly followerDelayMilliseconds?: number;
   /** @deprecated Use `followerDelayMilliseconds`. */
@@ -84,6 +85,7 @@ export class Driver {
   private isTakingCheckpoint = false;
   private readonly checkpointGain: CheckpointGain;
   private readonly results = new PendingResults();
+  private readonly deferred: DeferredEntries;
   private readonly applying: ApplyQueue;
   /** The last slot that the application has. During a pause the replica has delivered later ones. */
   private applied: Slot;
@@ -115,15 +117,25 @@ export class Driver {
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
     const limits = limitsOf(options.replica);
     this.gathering = new ProposalBatcher(limits);
+    const delayMs = options.followerDelayMilliseconds ?? options.reserveDelayMilliseconds ?? 0;
     this.followers = new DeferredFollowers({
       self: options.replica.self,
       transport: options.transport,
       clock: options.clock,
       limits,
-      delayMs: options.followerDelayMilliseconds ?? options.reserveDelayMilliseconds ?? 0,
+      delayMs,
       configuration: () => replica.configuration,
     });
     this.checkpointGain = new CheckpointGain(options.stateMachine);
+    const resume = (work: () => void) => {
+      if (!this.closed) this.run(work);
+    };
+    this.deferred = new DeferredEntries({
+      clock: options.clock,
+      mayDefer: () => delayMs > 0 && this.mayDefer(),
+      deliver: (effect) => this.applying.push(effect),
+      resume,
+    });
     this.applying = new ApplyQueue({
       bytesMax: PAUSED_QUEUES_MAX * limits.queueBytesMax,
       stateMachine: options.stateMachine,
@@ -133,9 +145,7 @@ export class Driver {
         else if (effect.kind === "restore") this.restore(effect);
         else this.results.onEffect(effect);
       },
-      resume: (work) => {
-        if (!this.closed) this.run(work);
-      },
+      resume,
       fail: (error) => this.fail(error),
     });
     this.writes = new Writes(options.storage, {
@@ -249,10 +259,7 @@ export class Driver {
    * Stops feeding the replica, as a crash would, and waits for the write in progress. The storage stays open.
    */
   async close(): Promise<void> {
-    this.closed = true;
-    this.ticks.stop();
-    this.followers.releaseAll();
-    this.cancelHope();
+    this.stop();
     await this.writes.stop();
     this.results.rejectAll(CLOSED);
   }
@@ -299,6 +306,7 @@ export class Driver {
 
   /** A pause comes first, because a waiting input could otherwise make a replaying replica the leader. */
   private nextInput(): Input | undefined {
+    if (this.inputs.length > 0) this.deferred.beforeInput(this.inputs[0]!);
     const { isFull, pausedAt } = this.applying;
     if (this.pausedAt === pausedAt && this.wasFull === isFull) return this.inputs.shift();
     this.pausedAt = pausedAt;
@@ -319,12 +327,17 @@ export class Driver {
 
   private onFenced(error: PaxosError): void {
     if (this.closed) return;
+    this.stop();
+    this.results.rejectAll(error.message);
+    this.options.onFenced(error);
+  }
+
+  private stop(): void {
     this.closed = true;
     this.ticks.stop();
     this.followers.releaseAll();
     this.cancelHope();
-    this.results.rejectAll(error.message);
-    this.options.onFenced(error);
+    this.deferred.clear();
   }
 
   private carryOut(effects: readonly Effect[]): void {
@@ -348,7 +361,7 @@ export class Driver {
       case "readReady":
       case "takeCheckpoint":
       case "restore":
-        this.applying.push(effect);
+        this.deferred.push(effect);
         break;
       case "readChunk":
         this.background(readChunk(this.options.storage, effect));
@@ -416,7 +429,14 @@ export class Driver {
     if (this.closed) return;
     for (const { release } of effects) for (const envelope of release) this.followers.send(envelope);
     this.feed({ kind: "persisted", write: effects[effects.length - 1]!.write });
+    this.deferred.onVoteSent();
     this.feedProposals();
+  }
+
+  /** During a pause, entries must count towards the limit of the queue (PX-20). */
+  private mayDefer(): boolean {
+    const isIdle = this.results.outcomes.isEmpty && this.applying.pausedAt === undefined;
+    return isIdle && this.writes.hasUnflushedVotes && !this.replica.brief().leading;
   }
 
   /**

@@ -25,7 +25,7 @@ import { SharedTimers } from "./shared-timers.ts";
 /** Larger messages are sent separately, so that they do not delay others. */
 const BULK_BYTES = 2 ** 17;
 /** The maximum delay of a commit when the fastest follower pauses. */
-const FOLLOWER_DELAY_MS = 10;
+const FOLLOWER_DELAY_MS = 20;
 
 export interface PaxosGroupsOptions {
   readonly runtime: Runtime;
