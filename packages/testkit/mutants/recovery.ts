@@ -8,6 +8,27 @@ const paxos = (file: string) => `packages/paxos/src/${file}`;
 
 const mutants: readonly Mutant[] = [
   {
+    name: "px-22-stalled",
+    description: "Ticks and elections overtake the entries that a follower has deferred.",
+    file: paxos("driver/deferred-entries.ts"),
+    search: "if (!isReplication) this.release();",
+    replace: "",
+  },
+  {
+    name: "tx-33-same-id",
+    description: "All attempts under one advisory lock have the same random id.",
+    file: cluster("locks/advisory-lock-client.ts"),
+    search: "this.#isTokenUsed = true;",
+    replace: "",
+  },
+  {
+    name: "tx-33-kept",
+    description: "A commit leaves its advisory lock to the client.",
+    file: cluster("replica/certifications.ts"),
+    search: "advisoryLocks?.end(id.random)",
+    replace: "advisoryLocks?.end(id.birth)",
+  },
+  {
     name: "px-23-elected",
     description: "A replica that is replaying may lead.",
     file: paxos("election/eligibility.ts"),
@@ -146,9 +167,9 @@ export const recoveryMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(
     5,
-    { root: "paxos", args: "-t PX-23 test/driver" },
+    { root: "paxos", args: "-t PX-2[23] test/driver" },
     { root: "cluster", args: "rescue claims progress.test sliced-apply" },
-    { root: "cluster", args: "simulated/starvation simulated/large-entries" },
+    { root: "cluster", args: "simulated/starvation simulated/large-entries simulated/advisory-locks" },
   ),
   mutants,
 };

@@ -11,6 +11,7 @@
 
 import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
+import type { AdvisoryLocks } from "../locks/advisory-locks.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
 import type { Refusal } from "../shard/refusal.ts";
@@ -33,6 +34,7 @@ export interface CertificationsOptions {
   /** How long a transaction waits for the holders of its keys, in milliseconds. */
   readonly lockMs: number;
   readonly throttle?: WriteThrottle;
+  readonly advisoryLocks?: AdvisoryLocks;
   readonly memory?: MemoryBudget | undefined;
 }
 
@@ -82,6 +84,8 @@ export class Certifications {
         // A replica that received the command in another way has its result in the state.
         const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
         this.#claims.note(request, status);
+        // TX-33: the next transaction would otherwise wait for a round trip to this one's client.
+        if (status.kind === "committed") this.#options.advisoryLocks?.end(id.random);
         return status;
       },
       (error) => {

@@ -129,6 +129,7 @@ export class ShardReplica {
     this.#certifications = new Certifications({
       ...options,
       throttle: this.throttle,
+      advisoryLocks: this.advisoryLocks,
       lockMs: options.timeouts.lockMs,
     });
     this.#staleReads = new StaleReads({ ...options, advance: (timestamp) => this.comeTo(timestamp) });

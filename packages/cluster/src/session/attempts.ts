@@ -127,6 +127,7 @@ export class ClusterAttempts
     lock: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
+    state.lockToken = lock.tokenForId();
     const timestamp = await this.#host.commit(state, abort);
     lock.end();
     return timestamp;

@@ -112,7 +112,9 @@ export async function commitWrites(
     // The client has stopped waiting, so nothing more is sent.
     if (attempt.isAbandoned) throw new Error("The commit was abandoned");
     const home = homeOf(tx, requests, session);
-    const id: TransactionId = { birth: tx.host.clock.next(), random: session.randomId(), home };
+    const random = tx.lockToken ?? session.randomId();
+    tx.lockToken = undefined;
+    const id: TransactionId = { birth: tx.host.clock.next(), random, home };
     attempt.pending = id;
     let result: CommitResult;
     try {

@@ -67,6 +67,46 @@ describe("transactions that contend for the same keys", () => {
       }
     }));
 
+  test("TX-33 hand a lock over at the commit, without the client's release", () =>
+    inCluster({}, async (cluster) => {
+      await cluster.until(() => cluster.leaderOf(0) !== undefined);
+      const { advisoryLocks } = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
+      const node = cluster.node(1);
+      node.advisoryLocks.add({ written: [EVEN], read: [] });
+      const ask = node.router.ask.bind(node.router);
+      node.router.ask = (shard, sent, ...rest) =>
+        sent.kind === "turn" && sent.request.written.length === 0
+          ? new Promise(() => {})
+          : ask(shard, sent, ...rest);
+      await cluster.runtime.settle(node.session().transact((tx) => tx.write(EVEN, batch(1))));
+      expect([advisoryLocks.held, advisoryLocks.counters]).toEqual([
+        0,
+        { granted: 1, expired: 0, denied: 0 },
+      ]);
+    }));
+
+  test("TX-1 get a new random id for each attempt under one lock", () =>
+    inCluster({}, async (cluster) => {
+      await cluster.until(() => cluster.leaderOf(0) !== undefined);
+      const replica = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
+      const ids: number[] = [];
+      const certify = replica.certify.bind(replica);
+      replica.certify = (request) => {
+        ids.push(request.id.random);
+        return certify(request);
+      };
+      const node = cluster.node(cluster.leaderOf(0)!);
+      let attempts = 0;
+      const overtaken = async (tx: ClusterTransaction) => {
+        await tx.read(EVEN);
+        if (++attempts <= 3)
+          await node.session().transact((other) => other.write(EVEN, batch(0)), { maxRetries: 0 });
+        tx.write(EVEN, batch(1));
+      };
+      await cluster.runtime.settle(node.session().transact(overtaken));
+      expect([attempts, new Set(ids).size]).toEqual([4, 7]);
+    }));
+
   test("keep their locks and their order while the bodies are slower than a lease", () =>
     inCluster({}, async (cluster) => {
       const { runtime } = cluster;
