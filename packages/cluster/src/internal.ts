@@ -169,4 +169,7 @@ export {
   encodeCommitResult,
   encodeCoordinatorRequest,
   encodeKeyLayout,
+  pooledCoordinatorRequest,
+  pooledShardRequest,
+  pooledShardResponse,
 } from "./wire/request-codec.ts";

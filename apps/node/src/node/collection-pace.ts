@@ -21,6 +21,8 @@ const GROWTH_BYTES_MAX = 2 ** 30;
 export function paceCollections(): void {
   if (!process.versions.v8.startsWith(V8_VERSION)) return;
   setFlagsFromString("--external-memory-accounted-in-global-limit");
+  // Requests in flight survive the first small collections, and V8 would then allocate all later ones as old.
+  setFlagsFromString("--no-allocation-site-pretenuring");
   const limitBytes = memoryLimit();
   const adjust = () => {
     const { total_heap_size: heap, external_memory: buffers } = getHeapStatistics();

@@ -63,7 +63,7 @@ export class Router implements ShardAccess {
   readonly #totalMs: number;
   /** The node that responded last, by shard. */
   readonly #preferred = new Map<number, number>();
-  readonly #open = new Set<PendingCall>();
+  #open = new Set<PendingCall>();
   readonly #timer: EarliestTimer;
   /** A leader that did not respond. It is not tried first before `until`, by the runtime's clock. */
   readonly #avoided = new Map<number, { readonly node: number; readonly until: number }>();
@@ -156,10 +156,11 @@ export class Router implements ShardAccess {
   #callNode(node: number, shard: number, request: ShardRequest, timeoutMs: number): Promise<ShardResponse> {
     const { leaderOf, runtime, self, transport } = this.#options;
     const isLeader = node !== self && leaderOf?.(shard) === node;
+    const now = runtime.now();
     return new Promise((resolve) => {
-      const open: PendingCall = { node, shard, isLeader, until: runtime.now() + timeoutMs, resolve };
+      const open: PendingCall = { node, shard, isLeader, until: now + timeoutMs, resolve };
       this.#open.add(open);
-      this.#timer.setFor(runtime.now() + LEADER_POLL_MS);
+      this.#timer.setFor(now + LEADER_POLL_MS);
       const settle = (response: ShardResponse): void => {
         if (this.#open.delete(open)) resolve(response);
       };
@@ -172,6 +173,8 @@ export class Router implements ShardAccess {
 
   /** Stops waiting for nodes that have timed out or that no longer lead. @returns when to check again */
   #giveUp(now: number): number {
+    // V8 keeps the old tables of a long-lived set, and with them the responses, until a full collection.
+    this.#open = new Set(this.#open);
     for (const open of this.#open) {
       const why = this.#reasonToGiveUp(open, now);
       if (why !== undefined && this.#open.delete(open)) open.resolve(without(why));

@@ -46,13 +46,15 @@ const REMEMBERED_BYTES_MAX = 2 ** 16;
 /** A transaction may put and delete rows of several tables. */
 const REMEMBERED_LISTS = 4;
 const recent: { readonly bytes: Uint8Array; readonly list: RowList }[] = [];
+let oldest = 0;
 
 /** The rows of a change. A replica needs them to certify the change, to lock its rows and to apply it. */
 export function listOf(bytes: Uint8Array): RowList {
   for (const each of recent) if (each.bytes === bytes) return each.list;
   const list = new RowList(bytes);
-  if (bytes.length <= REMEMBERED_BYTES_MAX && recent.unshift({ bytes, list }) > REMEMBERED_LISTS)
-    recent.pop();
+  if (bytes.length > REMEMBERED_BYTES_MAX) return list;
+  recent[oldest] = { bytes, list };
+  oldest = (oldest + 1) % REMEMBERED_LISTS;
   return list;
 }
 

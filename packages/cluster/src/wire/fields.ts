@@ -5,6 +5,7 @@
 
 import { KEY_LENGTH_MAX } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
+import { pooledCopy } from "@khonsu/core/internal";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import { type Codec, NO_ITEMS } from "./codec.ts";
 import { WireReader } from "./wire-reader.ts";
@@ -24,6 +25,12 @@ let writer = new WireWriter(4096);
 export function encode<T>(codec: Codec<T>, value: NoInfer<T>, prefix?: Uint8Array): Uint8Array {
   write(codec, value, prefix);
   return writer.length <= KEPT_BYTES_MAX ? writer.copy() : written();
+}
+
+/** Like `encode`, for a message that is dropped once it has been sent. It may share its buffer. */
+export function encodePooled<T>(codec: Codec<T>, value: NoInfer<T>): Uint8Array {
+  const bytes = encodeBriefly(codec, value);
+  return bytes.length <= KEPT_BYTES_MAX ? pooledCopy(bytes) : bytes;
 }
 
 /** Like `encode`, but the next call overwrites the result. A new buffer costs more than encoding. */

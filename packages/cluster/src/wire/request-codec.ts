@@ -8,7 +8,7 @@ import * as shard from "../gen/shard/request.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { CommitResult, CoordinatorRequest } from "../ports/shard-access.ts";
-import { type Codec, decodeSent, encode, malformed } from "./fields.ts";
+import { type Codec, decodeSent, encode, encodePooled, malformed } from "./fields.ts";
 
 /** A step of two-phase commit is sent as a log entry, or as an inquiry, which bypasses the log. */
 const shardRequest: Codec<ShardRequest> = {
@@ -48,6 +48,21 @@ export function encodeShardRequest(request: ShardRequest): Uint8Array {
  */
 export function decodeShardRequest(bytes: Uint8Array): ShardRequest {
   return decodeSent("a shard's request", shardRequest, bytes);
+}
+
+/** Like `encodeShardRequest`, in a buffer that other messages share. @internal */
+export function pooledShardRequest(request: ShardRequest): Uint8Array {
+  return encodePooled(shardRequest, request);
+}
+
+/** Like `encodeShardResponse`, in a buffer that other messages share. @internal */
+export function pooledShardResponse(value: ShardResponse): Uint8Array {
+  return encodePooled(shard.ShardResponse, value);
+}
+
+/** Like `encodeCoordinatorRequest`, in a buffer that other messages share. @internal */
+export function pooledCoordinatorRequest(value: CoordinatorRequest): Uint8Array {
+  return encodePooled(coordinator.CoordinatorRequest, value);
 }
 
 export function encodeShardResponse(value: ShardResponse): Uint8Array {

@@ -43,7 +43,7 @@ export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyV
 
 /** The position of the first key that has occurred before, or -1. A `Set` takes several times as long. */
 export function firstDuplicate(keys: readonly (KeyValue | null)[]): number {
-  if (keys.length < 2) return -1;
+  if (keys.length <= 2) return keys.length === 2 && keys[0] !== null && isSameKey(keys[1], keys[0]!) ? 1 : -1;
   const seen = new HashIndex(keys.length);
   const rows = { hasKey: (row: number, key: KeyValue) => isSameKey(keys[row], key) };
   for (let row = 0; row < keys.length; row++) {

@@ -10,6 +10,7 @@ export interface ChangePart {
     readonly rows: readonly CellRow[] | undefined;
     readonly batch: RecordBatch;
     keys(keyColumn: string, name: string): (KeyValue | null)[];
+    fits(table: Schema): boolean;
   };
   readonly isDeletion: boolean;
 }

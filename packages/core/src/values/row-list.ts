@@ -7,6 +7,8 @@ import { Data, type DataType, type RecordBatch, type Schema } from "apache-arrow
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { memoize } from "../arrow/memoize.ts";
+import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { type Cell, type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import { ByteReader, ByteWriter } from "../engine/cells/cell-codec.ts";
@@ -18,6 +20,7 @@ import { KhonsuError } from "../errors.ts";
 import { flatSchemaOf } from "../ipc/flat-schema.ts";
 import { beginsWith } from "../ipc/flat-stream.ts";
 import { decodeBatches, decodeSchema } from "../ipc/ipc.ts";
+import { pooledCopy } from "../ipc/pooled-bytes.ts";
 import { keyColumnIndex, positionsOf } from "../table/key-column.ts";
 import { fromChunks, toBatch } from "./stored-value.ts";
 
@@ -37,6 +40,7 @@ interface Columns {
   readonly types: readonly CellType[];
   /** By the name of the key. */
   readonly layouts: Map<string, IndexLayout>;
+  readonly fit: (table: Schema) => boolean;
 }
 
 /** The most recently used come first. */
@@ -70,7 +74,9 @@ export class RowList {
       writer,
       rows.map((cells) => ({ rowId: -1, key: undefined, cells })),
     );
-    return writer.length <= RECORD_BYTES_MAX ? writer.bytes.slice(0, writer.length) : undefined;
+    return writer.length <= RECORD_BYTES_MAX
+      ? pooledCopy(writer.bytes.subarray(0, writer.length))
+      : undefined;
   }
 
   static isRecord(bytes: Uint8Array): boolean {
@@ -91,6 +97,11 @@ export class RowList {
 
   get schema(): Schema {
     return (this.#decoded()?.columns ?? this.batch).schema;
+  }
+
+  /** Whether a table with these columns takes the rows without a conversion. */
+  fits(table: Schema): boolean {
+    return this.#decoded()?.columns.fit(table) ?? doRowsFit(table, this.batch.schema);
   }
 
   /** @throws KhonsuError `KHONSU_INVALID_BATCH` */
@@ -160,7 +171,8 @@ function columnsOf(message: Uint8Array): Columns {
   const schema = decodeSchema(message);
   const types = recordTypesOf(schema);
   if (types === undefined) throw new RangeError("its columns are not flat and narrow");
-  return { message: new Uint8Array(message), schema, types, layouts: new Map() };
+  const fit = memoize((table: Schema) => doRowsFit(table, schema));
+  return { message: new Uint8Array(message), schema, types, layouts: new Map(), fit };
 }
 
 const recordTypes = new WeakMap<Schema, readonly CellType[] | undefined>();

@@ -12,7 +12,7 @@ import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { assertRowsFit, doRowsFit } from "../arrow/schema.ts";
+import { assertRowsFit } from "../arrow/schema.ts";
 import { firstDuplicate, keysIn } from "../engine/batch-keys.ts";
 import { isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
@@ -643,8 +643,7 @@ export class Rows implements RowTable {
             if (key !== null) rows.push(new PendingRow(key, undefined, -1, "fail"));
           continue;
         }
-        if (!doRowsFit(schema, list.schema) || (!list.rows && isBulkBatch(list.batch, this.numRows)))
-          return undefined;
+        if (!list.fits(schema) || (!list.rows && isBulkBatch(list.batch, this.numRows))) return undefined;
         for (let row = 0; row < (list.rows?.length ?? list.batch.numRows); row++) {
           const cells = list.rows?.[row] ?? store.cellsOf(list.batch, row);
           rows.push(new PendingRow(primary.layout.keyOf(cells), cells, -1, "fail"));

@@ -13,7 +13,6 @@ import {
   type CommitCoordinator,
   type CommitResult,
   decodeShardResponse,
-  encodeShardRequest,
   type KeyPlacement,
   type ShardAccess,
   type ShardRequest,
@@ -23,8 +22,9 @@ import {
   type CoordinatorRequest,
   changesDefinition,
   decodeCommitResult,
-  encodeCoordinatorRequest,
   pause,
+  pooledCoordinatorRequest,
+  pooledShardRequest,
   type ServedResponse,
   type ShardTransaction,
   uploadApplyMs,
@@ -130,7 +130,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   ): Promise<ServedResponse> {
     const call: ClientRequest = {
       shard,
-      body: encodeShardRequest(request),
+      body: pooledShardRequest(request),
       timeoutMs,
       isWait,
       isSent: false,
@@ -188,7 +188,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
    * @param resendMs how much longer the request is resent. It does not prolong the wait for one node.
    */
   async #coordinate(request: CoordinatorRequest, extraMs = 0, resendMs = 0): Promise<CommitResult> {
-    const body = encodeCoordinatorRequest(request);
+    const body = pooledCoordinatorRequest(request);
     const call: ClientRequest = { shard: undefined, body, timeoutMs: 0, isWait: false, isSent: false };
     const deadline = this.#runtime.now() + this.#timeouts.totalMs + extraMs + resendMs;
     for (let attempt = 0; ; attempt++) {

@@ -73,16 +73,26 @@ test("only a group in its target state counts as in order, which lets later swee
 
 test("a preferred node that was unreachable leads again only ten seconds later", async () => {
   let now = 0;
-  const transfers = [];
+  const transfers: number[] = [];
   const groups = new GroupAccess(async (node, { kind }) => {
     if (node === 2 && now <= 3000) throw new Error("unreachable");
-    if (kind === "changeGroup") return transfers.push(now) && { kind: "groupChanged" };
-    return { kind: "group", isLeader: node === 1, voters: [1, 2, 3].map(replica), learners: [] };
+    if (kind === "changeGroup") {
+      transfers.push(now);
+      return { kind: "groupChanged" };
+    }
+    return {
+      kind: "group",
+      isLeader: node === 1,
+      voters: [1, 2, 3].map(replica),
+      learners: [],
+      isStopping: false,
+    };
   });
   const sweep = new GroupSweep({
     runtime: { now: () => now },
     groups,
     state: () => state,
+    propose: async () => false,
     wantedLeader: () => 2,
   });
   for (; now <= 13_000; now += 1000) expect(await sweep.next(state)).toBe(false);

@@ -12,7 +12,6 @@ import {
   decodeDefinition,
   decodeTableChange,
   definitionOf,
-  doRowsFit,
   emptyBatchOf,
   isInferredKey,
   mergeRows,
@@ -264,7 +263,7 @@ function fitting(
   if (!supportsTables && !isDeclared) return bytes;
   const table = base.decode();
   return wrapRowErrors(() => {
-    if (keyColumn !== undefined && RowList.isRecord(bytes) && doRowsFit(table.schema, listOf(bytes).schema)) {
+    if (keyColumn !== undefined && RowList.isRecord(bytes) && listOf(bytes).fits(table.schema)) {
       checkKeyColumn(table, keyColumn, key);
       return bytes;
     }

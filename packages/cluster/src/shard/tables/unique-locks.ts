@@ -3,7 +3,7 @@
  * such value in common, so they can be applied in any order without a violation (TX-40).
  */
 import { indexNamesOf } from "@khonsu/core/isolation";
-import { type AddedRows, checkKeyColumn, conformRows, doRowsFit, uniqueValuesOf } from "@khonsu/core/tables";
+import { type AddedRows, checkKeyColumn, conformRows, uniqueValuesOf } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { RowsOperation } from "../row-conflicts.ts";
 import { keysOfChange, listOf } from "../rows-change.ts";
@@ -37,6 +37,6 @@ export function completedRows(
   if (put === undefined) return undefined;
   const list = listOf(put);
   checkKeyColumn(table, keyColumn, key);
-  if (list.rows !== undefined && doRowsFit(table.schema, list.schema)) return list.rows;
+  if (list.rows !== undefined && list.fits(table.schema)) return list.rows;
   return conformRows(table, list.batch, keyColumn, key, true, () => isNew === true);
 }

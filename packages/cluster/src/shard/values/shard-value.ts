@@ -366,9 +366,15 @@ export class ShardValue {
       wrapRowErrors(() => withChanges(before, changes, key));
     if (rows === undefined) return undefined;
     let value = base;
-    for (const [i, change] of changes.entries()) {
-      const decoded = i === changes.length - 1 ? rows : undefined;
-      value = ShardValue.following(value, changeChunk(change), decoded, { kind: "change", ...change });
+    for (let i = 0; i < changes.length; i++) {
+      const { keyColumn, put, deleted, origin } = changes[i]!;
+      const chunk = { kind: "change", keyColumn, put, deleted, origin } as const;
+      value = ShardValue.following(
+        value,
+        changeChunk(chunk),
+        i === changes.length - 1 ? rows : undefined,
+        chunk,
+      );
     }
     if (base !== undefined && mode.version < WIDENING_VERSION)
       released.changed(base, value!, changes[0]!, key, mode);

@@ -75,10 +75,10 @@ export function differenceFrom(template: Uint8Array, bytes: Uint8Array): string 
   if (bytes.length > LENGTH_MAX || template.length > LENGTH_MAX) return undefined;
   const length = Math.min(bytes.length, template.length);
   let [start, end] = [0, 0];
-  for (let from = 0, at = 0; at <= length; at++) {
-    if (at < length && bytes[at] === template[at]) continue;
+  for (let at = 0; length - at > end - start; at++) {
+    const from = at;
+    while (at < length && bytes[at] === template[at]) at++;
     if (at - from > end - start) [start, end] = [from, at];
-    from = at + 1;
   }
   const rest = bytes.length - (end - start);
   if (end - start < Math.max(SHARED_MIN, rest / 2) || rest > REST_MAX) return undefined;

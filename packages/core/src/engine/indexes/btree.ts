@@ -13,8 +13,8 @@ export interface SortedRows {
   /** The number of values in an entry. */
   readonly parts: number;
   valueAt(rowId: number, part: number): SortValue;
-  /** Compares the entry of a row with the values, as far as these go. */
-  compare(rowId: number, values: readonly SortValue[]): number;
+  /** Compares the entry of a row with the values, as far as these go. @param from the first part */
+  compare(rowId: number, values: readonly SortValue[], from?: number): number;
 }
 
 const FANOUT_BITS = 5;
@@ -184,7 +184,9 @@ export class BTree {
     if (prefixes[2 * slot + 1] !== second) return prefixes[2 * slot + 1]! < second;
     let target = this.#targets[slot]!;
     for (let below = level; below > 0; below--) target = this.#targets[target << FANOUT_BITS]!;
-    const order = target === this.#rowId ? 0 : this.#rows.compare(target, values);
+    // Only in a leaf are the prefixes those of the entry.
+    const known = level === 0 && values.length > 1 && isWholePrefix(values[0]!) ? 1 : 0;
+    const order = target === this.#rowId ? 0 : this.#rows.compare(target, values, known);
     return order < 0 || (order === 0 && this.#isAfter);
   }
 
@@ -227,7 +229,8 @@ export class BTree {
 
   /** Like `#seek` within a node, from a slot that has the prefixes of the probe. */
   #seekAmongEqual(from: number, to: number, level: number, values: readonly SortValue[]): number {
-    if (level === 0 && this.#targets[from] === this.#rowId) return from + 1;
+    if (level === 0 && this.#rowId >= 0)
+      for (let slot = from; slot < to; slot++) if (this.#targets[slot] === this.#rowId) return slot + 1;
     if (!this.#isBefore(from, level, values)) return from;
     if (from + 1 === to || !this.#isBefore(from + 1, level, values)) return from + 1;
     let low = from + 2;

@@ -6,7 +6,6 @@ import {
   ClusterError,
   type CommitCoordinator,
   decodeShardRequest,
-  encodeShardResponse,
   type ShardAccess,
   type ShardRequest,
 } from "@khonsu/cluster";
@@ -14,6 +13,7 @@ import {
   type CoordinatorRequest,
   decodeCoordinatorRequest,
   encodeCommitResult,
+  pooledShardResponse,
 } from "@khonsu/cluster/internal";
 import { Budget } from "../../flow/budget.ts";
 import type { HeldResponses } from "../../wire/held-responses.ts";
@@ -162,7 +162,7 @@ export class RequestDispatcher {
     const { timeoutMs } = request;
     const timeout = timeoutMs === 0 ? undefined : Math.min(timeoutMs, TIMEOUT_MAX_MS);
     const run = () => shards.ask(shard, decoded, timeout);
-    this.#follow(run, encodeShardResponse, kind, request, mine, onReply);
+    this.#follow(run, pooledShardResponse, kind, request, mine, onReply);
   }
 
   /** Executes a request, replies with the result, and releases its slot. */

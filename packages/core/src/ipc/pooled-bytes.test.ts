@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { pooledCopy } from "./pooled-bytes.ts";
+
+test("copies of any length share buffers, are aligned, and keep their bytes", () => {
+  const source = Buffer.alloc(2100);
+  const copies = Array.from(source, (_, length) => pooledCopy(source.fill(length).subarray(0, length)));
+  const isIntact = (copy: Uint8Array, length: number) =>
+    copy.byteOffset % 8 === 0 && Buffer.alloc(length, length).equals(copy);
+  expect(copies.findIndex((copy, length) => !isIntact(copy, length))).toBe(-1);
+  expect(new Set(copies.map(({ buffer }) => buffer)).size).toBeLessThan(150);
+});
