@@ -44,14 +44,15 @@ const sample = new Table({
   name: vectorFromArray(["é", null], new Utf8()),
 }).batches[0]!;
 
-test("rows of any type keep their values and keys, as a record or as a stream", () => {
+test.each([false, true])("rows of any type keep their values and keys; short schema: %s", (mayShorten) => {
   let records = 0;
   for (let seed = 0; seed < howMany(150, 3000); seed++) {
     const random = new Random(seed);
     const type = randomType(random, seed % 4 === 0 ? 1 : 0);
     const value = makeVector(buildSliced(type, randomModels(type, 3, random), random, []));
     const batch = new Table({ id: vectorFromArray([1, 2, 3], new Int32()), value }).batches[0]!;
-    const list = new RowList(encodeList(batch));
+    const list = new RowList(encodeList(batch, mayShorten));
+    expect(list.schema).toEqual(new RowList(encodeList(batch)).schema);
     if (list.rows !== undefined) records++;
     expect(describeRows(list.batch)).toEqual(describeRows(batch));
     expect(outcome(() => list.keys("value", "t"))).toEqual(outcome(() => keysIn(batch, "value", "t")));
@@ -68,6 +69,37 @@ test("a stored record is read", () => {
     "base64",
   );
   expect(describeRows(new RowList(stored).batch)).toEqual(describeRows(sample));
+});
+
+test("a stored record with a short schema is read, but not under the other mark", () => {
+  const stored = Buffer.from("4b5245530a0702696417046e616d65010200010301020802c3a90000010302020000", "hex");
+  expect(describeRows(new RowList(stored).batch)).toEqual(describeRows(sample));
+  expect(Buffer.from(encodeList(sample, true))).toEqual(stored);
+  expect(outcome(() => new RowList(stored.with(3, 0x43)).rows)).toBe("KHONSU_STORAGE_CORRUPT");
+});
+
+test("the types of a short schema keep their numbers, and each is written short", () => {
+  const typeAt = (position: number) => {
+    const bytes = Uint8Array.of(...Buffer.from("KRES"), 3, 2 * position + 1, 1, 97, 1, 1, 0, 1, 0, 0);
+    const { schema } = new RowList(bytes);
+    expect(RowList.encode(schema, [[null]], true)).toEqual(bytes);
+    return schema.fields[0]!.type;
+  };
+  expect(Array.from({ length: 20 }, (_, position) => outcome(() => typeAt(position))).join(" ")).toBe(
+    "Bool Int8 Int16 Int32 Int64 Uint8 Uint16 Uint32 Uint64 Float32 Float64 Utf8 Binary Date32<DAY> " +
+      "Date64<MILLISECOND> Timestamp<MILLISECOND> Timestamp<MILLISECOND, UTC> Timestamp<MICROSECOND> " +
+      "Timestamp<MICROSECOND, UTC> KHONSU_STORAGE_CORRUPT",
+  );
+});
+
+test("a schema with metadata is not shortened", () => {
+  const metadata = new Map([["unit", "m"]]);
+  const schemas = [
+    new Schema([new Field("a", new Int32(), true, metadata)]),
+    new Schema([new Field("a", new Int32())], metadata),
+  ];
+  for (const schema of schemas)
+    expect(RowList.encode(schema, [[1]], true)).toEqual(RowList.encode(schema, [[1]]));
 });
 
 function recordOf(type: DataType, changes: readonly Partial<RowChange>[]): Uint8Array {
@@ -103,8 +135,8 @@ test.each<[string, DataType, Partial<RowChange>[]]>([
   expect(outcome(() => new RowList(recordOf(type, changes)).rows)).toBe("KHONSU_STORAGE_CORRUPT");
 });
 
-test("TX-52: a damaged record changes a table like its batch, or is refused", () => {
-  const bytes = encodeList(sample);
+test.each([false, true])("TX-52: a damaged record acts like its batch, or is refused (%#)", (mayShorten) => {
+  const bytes = encodeList(sample, mayShorten);
   const table = changeRows(sample, [{ list: new RowList(bytes), isDeletion: false }], "id", "t");
   const random = new Random(1);
   const after = (damaged: Uint8Array) =>

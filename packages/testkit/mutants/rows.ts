@@ -158,7 +158,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-52-record-at-any-version",
     description: "A shard that has nodes of earlier releases applies a change record.",
     file: shard("state-machine.ts"),
-    search: "this.#featureVersion < RECORDS_VERSION",
+    search: "this.#featureVersion < SHORT_SCHEMA_VERSION",
     replace: "this.#featureVersion < 0",
   },
   {

@@ -24,6 +24,7 @@ import {
   RECORDS_VERSION,
   ROWS_VERSION,
   type RowsRead,
+  SHORT_SCHEMA_VERSION,
   TABLES_VERSION,
 } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
@@ -482,8 +483,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const local =
       snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
     if (local === undefined) {
-      const takesRecords = reportedVersion(shards, shard) >= RECORDS_VERSION || undefined;
-      return this.fetchRows({ ...read, takesRecords }).then((found) => withCells(found, this.host));
+      const version = reportedVersion(shards, shard);
+      const takesRecords = version >= RECORDS_VERSION || undefined;
+      const takesShortSchema = version >= SHORT_SCHEMA_VERSION || undefined;
+      return this.fetchRows({ ...read, takesRecords, takesShortSchema }).then((found) =>
+        withCells(found, this.host),
+      );
     }
     this.#noteRead();
     this.reads.requests++;

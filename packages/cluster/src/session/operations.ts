@@ -11,6 +11,7 @@ import {
   RECORDS_VERSION,
   type RowsStep,
   type MergeStep as SentStep,
+  SHORT_SCHEMA_VERSION,
   TABLES_VERSION,
 } from "../shard/transaction.ts";
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
@@ -42,7 +43,9 @@ export function toRowsOperation(
     // A step either puts rows or deletes them.
     const isDeletion = first.cells === undefined;
     const projected = step.project(changes);
-    const record = version >= RECORDS_VERSION ? RowList.encode(projected.schema, projected.rows) : undefined;
+    const mayShorten = version >= SHORT_SCHEMA_VERSION;
+    const record =
+      version >= RECORDS_VERSION ? RowList.encode(projected.schema, projected.rows, mayShorten) : undefined;
     const bytes = record ?? encode(batchOfProjected(projected));
     return {
       put: isDeletion ? undefined : bytes,

@@ -288,7 +288,7 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
   if (query !== undefined && read.changedSince !== undefined)
     return { key, version, since: visible.timestamp, ...findChanges(shard, visible.value, version, read) };
   const cells = read.takesRecords === true ? findCells(visible.value, read) : undefined;
-  const record = cells && RowList.encode(cells.schema, cells.rows);
+  const record = cells && RowList.encode(cells.schema, cells.rows, read.takesShortSchema);
   const { definition, keyColumn: own } = visible.value;
   if (query !== undefined && rows.length === 0) {
     const result = record && { found: record, definition, keyColumn: own, count: cells!.rows.length };

@@ -1,4 +1,6 @@
 /** Tests change records in entries (TX-52), and that a replica applies each one once (TX-53). */
+import { readFileSync } from "node:fs";
+import { brotliDecompressSync } from "node:zlib";
 import { rowType } from "@khonsu/core";
 import { Table as EngineTable, RowStore } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -10,32 +12,38 @@ import { encodeList } from "../../../core/test/row-changes.ts";
 import { change, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
 import { toSeen } from "../session/cluster-state.ts";
 import { changedRows, WatchedTables } from "../watch/watched-tables.ts";
+import { decodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { changesAfter } from "./changes.ts";
 import { readAt, readCellsAt } from "./read.ts";
 import { stateHash } from "./state-hash.ts";
-import type { ShardStateMachine } from "./state-machine.ts";
+import { ShardStateMachine } from "./state-machine.ts";
 import {
   type KeyOperation,
-  NULLABILITY_VERSION,
   RECORDS_VERSION,
   ROWS_VERSION,
   requiredVersion,
+  SHORT_SCHEMA_VERSION,
 } from "./transaction.ts";
 
 const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };
 const Item = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
 const items = (ids: readonly number[], count: number) => Item.toBatch(ids.map((id) => ({ id, count })));
 
-function record(ids: readonly number[], count: number, deleted: readonly number[] = []): KeyOperation {
+function record(
+  ids: readonly number[],
+  count: number,
+  deleted: readonly number[] = [],
+  isShort = true,
+): KeyOperation {
   const step = { onConflict: "fail", baseline: "snapshot", isReadBack: false } as const;
   const steps = [
-    { ...step, put: encodeList(items(ids, count)), deleted: undefined },
-    ...deleted.map((id) => ({ ...step, put: undefined, deleted: encodeList(items([id], 0)) })),
+    { ...step, put: encodeList(items(ids, count), isShort), deleted: undefined },
+    ...deleted.map((id) => ({ ...step, put: undefined, deleted: encodeList(items([id], 0), isShort) })),
   ];
   return { kind: "rows", keyColumn: "id", steps };
 }
 
-function logOf(version = RECORDS_VERSION): TableLog {
+function logOf(version = SHORT_SCHEMA_VERSION): TableLog {
   const log = new TableLog(version, { supportsTables: true });
   log.commit(put(items(range(0, 3), 0)));
   log.commit(change(items([0], 0)));
@@ -55,12 +63,27 @@ function countApplied(): () => number[] {
 
 afterEach(() => void vi.restoreAllMocks());
 
-test("TX-52: a shard below the feature version refuses a record, as the releases do", () => {
-  const log = logOf(NULLABILITY_VERSION);
-  expect(log.commit(record([1], 1))).toBe("KHONSU_STORAGE_CORRUPT");
-  log.apply({ kind: "featureVersion", version: RECORDS_VERSION });
-  const { id } = log.prepare(record([1], 1));
-  expect(requiredVersion(log.machine.preparedAs(id)!.transaction)).toBe(RECORDS_VERSION);
+test.each([RECORDS_VERSION, SHORT_SCHEMA_VERSION])(
+  "TX-52: a record of version %i is refused below it",
+  (version) => {
+    const operation = record([1], 1, [], version === SHORT_SCHEMA_VERSION);
+    for (const below of [3, version - 1])
+      expect(logOf(below).commit(operation)).toBe("KHONSU_STORAGE_CORRUPT");
+    const log = logOf(version - 1);
+    log.apply({ kind: "featureVersion", version });
+    const { id } = log.prepare(operation);
+    expect(requiredVersion(log.machine.preparedAs(id)!.transaction)).toBe(version);
+  },
+);
+
+test("a stored checkpoint of format 6 opens, with records of both forms", () => {
+  const stored = brotliDecompressSync(readFileSync(new URL("../../test/checkpoint-6.br", import.meta.url)));
+  const machine = new ShardStateMachine(0, decodeCheckpoint([stored]));
+  expect([machine.featureVersion, shown(machine, 1), shown(machine)]).toEqual([
+    6,
+    "0:0 1:5 2:0",
+    "1:5 2:6 3:6",
+  ]);
 });
 
 test("TX-52: only a row-level write may be a record", () => {
@@ -180,13 +203,14 @@ test.each([true, false])("TX-53: the undo log ends at the GC threshold; in place
 
 test("TX-52: a read gets a record only if it allows one", () => {
   const { machine } = logOf();
-  const [record, stream] = [true, undefined].map((takesRecords) => {
-    const rows = [{ key: "table", keyColumn: "id", rows: [2, 9, 1], takesRecords }];
+  const [short, record, stream] = [[true, true], [true], []].map(([takesRecords, takesShortSchema]) => {
+    const rows = [{ key: "table", keyColumn: "id", rows: [2, 9, 1], takesRecords, takesShortSchema }];
     const result = readAt(machine, machine.clock, { keys: [], ranges: [], rows });
     return result.kind === "read" ? result.rows![0]!.found! : expect.unreachable();
   });
   expect([record!, stream!].map(RowList.isRecord)).toEqual([true, false]);
-  expect(new RowList(record!).cells).toEqual(new RowList(stream!).cells);
+  expect([short!, record!].map(RowList.hasShortSchema)).toEqual([true, false]);
+  for (const bytes of [short!, record!]) expect(new RowList(bytes).cells).toEqual(new RowList(stream!).cells);
 });
 
 test("TX-18: a client in the replica's process reads at once only what no commit can change any more", () => {

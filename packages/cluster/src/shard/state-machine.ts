@@ -49,7 +49,7 @@ import {
   LATEST_VERSION,
   MERGE_VERSION,
   mergeCommitments,
-  RECORDS_VERSION,
+  SHORT_SCHEMA_VERSION,
   type ShardTransaction,
 } from "./transaction.ts";
 import { type UploadPiece, Uploads } from "./uploads/uploads.ts";
@@ -589,7 +589,7 @@ export class ShardStateMachine {
     const resolved = this.uploads.resolve(transaction);
     if ("kind" in resolved) return { kind: "no", reason: resolved };
     const verdict = certify(
-      this.#featureVersion < RECORDS_VERSION ? withoutRecords(resolved) : resolved,
+      this.#featureVersion < SHORT_SCHEMA_VERSION ? withoutRecords(resolved, this.#featureVersion) : resolved,
       this.#context(),
     );
     if (verdict.kind !== "certified") return { kind: "no", reason: verdict };

@@ -37,6 +37,8 @@ export interface RowsRead {
   readonly changedSince?: number | undefined;
   /** From `RECORDS_VERSION` on, and only in a read: whether the response may be a `RowList`. */
   readonly takesRecords?: boolean | undefined;
+  /** From `SHORT_SCHEMA_VERSION` on: whether that may have a short schema. */
+  readonly takesShortSchema?: boolean | undefined;
 }
 
 /** Rows to add to the value of the key. */
@@ -157,8 +159,11 @@ export const RECORDS_VERSION = HELD_ROWS_VERSION;
 /** The feature version from which a `build` entry announces the indexes of a large table. */
 export const BUILDS_VERSION = HELD_ROWS_VERSION;
 
+/** The feature version from which a change record may have a short schema. */
+export const SHORT_SCHEMA_VERSION = 6;
+
 /** The highest feature version that this code knows. @internal */
-export const LATEST_VERSION = HELD_ROWS_VERSION;
+export const LATEST_VERSION = SHORT_SCHEMA_VERSION;
 
 /** The rules by which rows are combined. */
 export interface ChangeMode {
@@ -193,16 +198,17 @@ export function changesDefinition({ operation }: Write): boolean {
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
   const { writes } = transaction;
-  if (writes.some(hasRecords)) return RECORDS_VERSION;
+  if (writes.some((write) => hasRows(write, RowList.hasShortSchema))) return SHORT_SCHEMA_VERSION;
+  if (writes.some((write) => hasRows(write, RowList.isRecord))) return RECORDS_VERSION;
   if (writes.some(hasStrictChange)) return NULLABILITY_VERSION;
   return writes.some(hasDefaultKey) ? OWN_KEY_VERSION : versionOf(transaction);
 }
 
-export function hasRecords({ operation }: Write): boolean {
-  const isRecord = (bytes: Uint8Array | undefined) => bytes !== undefined && RowList.isRecord(bytes);
+/** Whether it is a row-level write with rows that pass the test. */
+export function hasRows({ operation }: Write, test: (bytes: Uint8Array) => boolean): boolean {
   return (
     operation.kind === "rows" &&
-    operation.steps.some(({ deleted, put }) => isRecord(put) || isRecord(deleted))
+    operation.steps.some(({ deleted, put }) => (put && test(put)) || (deleted && test(deleted)))
   );
 }
 

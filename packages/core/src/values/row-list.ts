@@ -17,15 +17,18 @@ import { type CellType, readNaN, writeNaN } from "../engine/cells/flat-cells.ts"
 import { decodeChanges, encodeChanges } from "../engine/change-record.ts";
 import { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { KhonsuError } from "../errors.ts";
-import { flatSchemaOf } from "../ipc/flat-schema.ts";
+import { type FlatSchema, flatSchemaOf } from "../ipc/flat-schema.ts";
 import { beginsWith } from "../ipc/flat-stream.ts";
 import { decodeBatches, decodeSchema } from "../ipc/ipc.ts";
 import { pooledCopy } from "../ipc/pooled-bytes.ts";
 import { keyColumnIndex, positionsOf } from "../table/key-column.ts";
+import { expandSchema, shortenSchema } from "./short-schema.ts";
 import { fromChunks, toBatch } from "./stored-value.ts";
 
 /** "KREC". No Arrow stream begins like that. */
 const MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x43);
+/** "KRES": the schema has its short form. */
+const SHORT_MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x53);
 /** Larger rows are faster as Arrow buffers. */
 const RECORD_BYTES_MAX = 2 ** 16;
 const RECORD_ROWS_MAX = 256;
@@ -35,7 +38,8 @@ const KNOWN_COLUMNS_MAX = 16;
 
 /** The columns of a record. */
 interface Columns {
-  readonly message: Uint8Array;
+  /** The bytes before the changes. */
+  readonly header: Uint8Array;
   readonly schema: Schema;
   readonly types: readonly CellType[];
   /** By the name of the key. */
@@ -46,6 +50,7 @@ interface Columns {
 /** The most recently used come first. */
 const known: Columns[] = [];
 const writer = new ByteWriter();
+const shortened = memoize((flat: FlatSchema) => ({ short: shortenSchema(flat) }));
 
 /**
  * It decodes the bytes at their first use. The members throw `KHONSU_STORAGE_CORRUPT` if that fails.
@@ -62,14 +67,16 @@ export class RowList {
   }
 
   /** The rows as a change record; undefined if they do not suit one. */
-  static encode(schema: Schema, rows: readonly CellRow[]): Uint8Array | undefined {
+  static encode(schema: Schema, rows: readonly CellRow[], mayShorten = false): Uint8Array | undefined {
     const types = recordTypesOf(schema);
     if (rows.length === 0 || rows.length > RECORD_ROWS_MAX || types === undefined) return undefined;
     if (sizeOfCell(rows) > RECORD_BYTES_MAX || !rows.every((cells) => fits(cells, types, schema)))
       return undefined;
     writer.clear();
-    for (const byte of MARK) writer.byte(byte);
-    writer.blob(flatSchemaOf(schema)!.message);
+    const flat = flatSchemaOf(schema)!;
+    const short = mayShorten ? shortened(flat).short : undefined;
+    for (const byte of short === undefined ? MARK : SHORT_MARK) writer.byte(byte);
+    writer.blob(short ?? flat.message);
     encodeChanges(
       writer,
       rows.map((cells) => ({ rowId: -1, key: undefined, cells })),
@@ -80,7 +87,11 @@ export class RowList {
   }
 
   static isRecord(bytes: Uint8Array): boolean {
-    return beginsWith(bytes, MARK);
+    return RowList.hasShortSchema(bytes) || beginsWith(bytes, MARK);
+  }
+
+  static hasShortSchema(bytes: Uint8Array): boolean {
+    return beginsWith(bytes, SHORT_MARK);
   }
 
   /** The cells of the rows; undefined unless the bytes are a change record. */
@@ -158,21 +169,23 @@ export class RowList {
 
 function columnsAt(reader: ByteReader): Columns {
   const length = reader.count();
-  const message = reader.bytes.subarray(reader.position, reader.position + length);
+  const { bytes, position } = reader;
   reader.position += length;
-  const at = known.findIndex((each) => each.message.length === length && beginsWith(message, each.message));
+  const at = known.findIndex(({ header }) => beginsWith(bytes, header));
   if (at === 0) return known[0]!;
-  known.unshift(at < 0 ? columnsOf(message) : known.splice(at, 1)[0]!);
+  known.unshift(at < 0 ? columnsOf(bytes.subarray(0, reader.position), position) : known.splice(at, 1)[0]!);
   known.length = Math.min(known.length, KNOWN_COLUMNS_MAX);
   return known[0]!;
 }
 
-function columnsOf(message: Uint8Array): Columns {
-  const schema = decodeSchema(message);
+/** @param from the position of the schema */
+function columnsOf(header: Uint8Array, from: number): Columns {
+  const bytes = header.subarray(from);
+  const schema = decodeSchema(RowList.hasShortSchema(header) ? expandSchema(bytes) : bytes);
   const types = recordTypesOf(schema);
   if (types === undefined) throw new RangeError("its columns are not flat and narrow");
   const fit = memoize((table: Schema) => doRowsFit(table, schema));
-  return { message: new Uint8Array(message), schema, types, layouts: new Map(), fit };
+  return { header: new Uint8Array(header), schema, types, layouts: new Map(), fit };
 }
 
 const recordTypes = new WeakMap<Schema, readonly CellType[] | undefined>();

@@ -1,18 +1,20 @@
 /**
  * Before `RECORDS_VERSION`, rows are Arrow streams. A leader of an earlier release may log any bytes, and its
- * replicas refuse a change record like other corrupt rows.
+ * replicas refuse a change record like other corrupt rows. So do those before `SHORT_SCHEMA_VERSION` if its
+ * schema is short.
  */
 
 import { RowList } from "@khonsu/core/tables";
-import { hasRecords, type ShardTransaction } from "../transaction.ts";
+import { hasRows, RECORDS_VERSION, type ShardTransaction } from "../transaction.ts";
 import { mapPayloads } from "../uploads/payloads.ts";
 
 const NO_STREAM = new Uint8Array(0);
 
-export function withoutRecords(transaction: ShardTransaction): ShardTransaction {
-  if (!transaction.writes.some(hasRecords)) return transaction;
+export function withoutRecords(transaction: ShardTransaction, version: number): ShardTransaction {
+  const isUnknown = version < RECORDS_VERSION ? RowList.isRecord : RowList.hasShortSchema;
+  if (!transaction.writes.some((write) => hasRows(write, isUnknown))) return transaction;
   const writes = mapPayloads(transaction.writes, (bytes, _, { operation }) =>
-    operation.kind === "rows" && RowList.isRecord(bytes) ? NO_STREAM : bytes,
+    operation.kind === "rows" && isUnknown(bytes) ? NO_STREAM : bytes,
   );
   return { ...transaction, writes };
 }

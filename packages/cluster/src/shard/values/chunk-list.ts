@@ -4,8 +4,11 @@
  * The beginning of a table's list can be replaced by the rows that it leads to (TX-49). A replica then holds
  * these rows only in its table, and encodes them again for a checkpoint or a key migration.
  */
+
+import { RowList } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { WholeTable } from "../../gen/shard/chunk.ts";
+import type { RowsChange } from "../rows-change.ts";
 import { partsBySize } from "../tables/table-parts.ts";
 import { type PackedBytes, SharedBytes } from "./shared-bytes.ts";
 import { tableChunk } from "./table-chunks.ts";
@@ -24,9 +27,10 @@ export class ChunkList extends SharedBytes {
   /** The earlier chunks, or the rows that stand for them and for the last one. */
   #rest: ChunkList | HeldRows | undefined;
 
-  /** @param isChange whether `last` has changes of rows, like the chunks that will follow it */
-  constructor(before: ChunkList | undefined, last: Uint8Array, count: number, isChange = false) {
-    super(last, isChange, before);
+  /** @param change the content of `last` if it changes rows, like the chunks that will follow it */
+  constructor(before: ChunkList | undefined, last: Uint8Array, count: number, change?: RowsChange) {
+    const isShort = RowList.hasShortSchema(change?.put ?? change?.deleted ?? NO_BYTES);
+    super(last, change !== undefined, before, !isShort);
     this.count = count;
     this.#rest = before;
   }

@@ -124,7 +124,7 @@ export class ShardValue {
   ): ShardValue {
     const count = countWith(before?.chunkCount ?? 0, chunk);
     const value = new ShardValue(
-      new ChunkList(before?.chunkList, last, count, chunk?.kind === "change"),
+      new ChunkList(before?.chunkList, last, count, chunk?.kind === "change" ? chunk : undefined),
       formWith(before === undefined ? undefined : before.#form, chunk),
       hashWith(before?.hash, last, chunk),
       decoded,

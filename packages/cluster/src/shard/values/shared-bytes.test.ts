@@ -22,3 +22,11 @@ test("there is no difference from a template that has too little in common, or f
   expect(differenceFrom(counting(100), counting(500))).toBeUndefined();
   expect(differenceFrom(counting(10_000), counting(10_000))).toBeUndefined();
 });
+
+test("bytes that would be no good template get a difference from any other", () => {
+  fc.assert(
+    fc.property(fc.uint8Array(), fc.uint8Array(), (template, bytes) => {
+      expect(withDifference(template, differenceFrom(template, bytes, false)!)).toEqual(bytes);
+    }),
+  );
+});

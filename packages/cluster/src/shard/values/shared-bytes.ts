@@ -1,5 +1,5 @@
 /**
- * Bytes that are kept in little memory. A shard keeps the chunk of each recent commit, and most of such a
+ * Bytes that are kept in little memory. A shard keeps the chunk of each recent commit, and much of such a
  * chunk is the table's schema, at the same position as in the chunk before.
  */
 import { byteString, copyByteString } from "@khonsu/core/internal";
@@ -30,11 +30,13 @@ export class SharedBytes {
    * @param isRepetitive whether similar bytes are likely to precede and to follow these. They are then
    * copied.
    * @param previous the bytes that precede them
+   * @param mayBeTemplate false if too little of them repeats
    */
-  constructor(bytes: Uint8Array, isRepetitive: boolean, previous?: SharedBytes) {
+  constructor(bytes: Uint8Array, isRepetitive: boolean, previous?: SharedBytes, mayBeTemplate = true) {
     this.length = bytes.length;
     const template = isRepetitive && previous !== undefined ? previous.#shared : undefined;
-    const difference = template instanceof Uint8Array ? differenceFrom(template, bytes) : undefined;
+    const difference =
+      template instanceof Uint8Array ? differenceFrom(template, bytes, mayBeTemplate) : undefined;
     if (difference !== undefined) [this.#shared, this.#own] = [template!, difference];
     else
       [this.#shared, this.#own] = isRepetitive
@@ -71,7 +73,11 @@ export function unpacked(list: PackedBytes, position: number): Uint8Array {
  * The bytes without their longest run that `template` has at the same position. The result begins with
  * the start and the end of that run. Undefined if the run is too short.
  */
-export function differenceFrom(template: Uint8Array, bytes: Uint8Array): string | undefined {
+export function differenceFrom(
+  template: Uint8Array,
+  bytes: Uint8Array,
+  mayBeTemplate = true,
+): string | undefined {
   if (bytes.length > LENGTH_MAX || template.length > LENGTH_MAX) return undefined;
   const length = Math.min(bytes.length, template.length);
   let [start, end] = [0, 0];
@@ -81,7 +87,7 @@ export function differenceFrom(template: Uint8Array, bytes: Uint8Array): string 
     if (at - from > end - start) [start, end] = [from, at];
   }
   const rest = bytes.length - (end - start);
-  if (end - start < Math.max(SHARED_MIN, rest / 2) || rest > REST_MAX) return undefined;
+  if ((mayBeTemplate && end - start < Math.max(SHARED_MIN, rest / 2)) || rest > REST_MAX) return undefined;
   kept.set([start >> 8, start, end >> 8, end]);
   kept.set(bytes.subarray(0, start), HEADER_LENGTH);
   kept.set(bytes.subarray(end), HEADER_LENGTH + start);
