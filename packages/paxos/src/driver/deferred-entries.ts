@@ -55,7 +55,7 @@ export class DeferredEntries {
     this.held = [];
   }
 
-  private release(): void {
+  release(): void {
     const { held } = this;
     if (held.length === 0) return;
     this.clear();

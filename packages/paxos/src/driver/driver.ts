@@ -370,6 +370,7 @@ export class Driver {
         this.background(this.readEntries(effect));
         break;
       case "retired":
+        this.deferred.release();
         this.onFenced(
           new PaxosError("KHONSU_REPLICA_RETIRED", "A decided configuration has removed this replica"),
         );

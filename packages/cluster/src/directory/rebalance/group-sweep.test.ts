@@ -74,7 +74,10 @@ test("only a group in its target state counts as in order, which lets later swee
 test("a preferred node that was unreachable leads again only ten seconds later", async () => {
   let now = 0;
   const transfers: number[] = [];
-  const groups = new GroupAccess(async (node, { kind }) => {
+  const groups = new GroupAccess(async (node, request) => {
+    const { kind } = request;
+    // Its replica of another group stays unreachable.
+    if (node === 2 && "group" in request && request.group !== 0) throw new Error("stopped");
     if (node === 2 && now <= 3000) throw new Error("unreachable");
     if (kind === "changeGroup") {
       transfers.push(now);
@@ -95,6 +98,7 @@ test("a preferred node that was unreachable leads again only ten seconds later",
     propose: async () => false,
     wantedLeader: () => 2,
   });
-  for (; now <= 13_000; now += 1000) expect(await sweep.next(state)).toBe(false);
+  for (; now <= 13_000; now += 1000)
+    for (const _ of state.groups) expect(await sweep.next(state)).toBe(false);
   expect(transfers).toEqual([13_000]);
 });

@@ -25,7 +25,7 @@ export class GroupSweep {
   readonly #options: GroupSweepOptions;
   /** The group that was checked last. */
   #swept = -1;
-  /** For the nodes that were found unreachable or stopping: the time from which they may lead again. */
+  /** By group: when its preferred replica may lead again, after it was found unreachable or stopping. */
   readonly #eligibleFrom = new Map<number, number>();
 
   constructor(options: GroupSweepOptions) {
@@ -64,9 +64,8 @@ export class GroupSweep {
     if (replica === undefined || replica.node === leader || !hasReplica(view.voters, replica)) return true;
     const itself = await groups.view(replica.node, group);
     const now = runtime.now();
-    if (itself === undefined || itself.isStopping)
-      this.#eligibleFrom.set(replica.node, now + RETURN_DELAY_MS);
-    else if (now >= (this.#eligibleFrom.get(replica.node) ?? now))
+    if (itself === undefined || itself.isStopping) this.#eligibleFrom.set(group, now + RETURN_DELAY_MS);
+    else if (now >= (this.#eligibleFrom.get(group) ?? now))
       await groups.change(group, leader, { kind: "transfer", replica });
     return false;
   }
