@@ -167,8 +167,9 @@ export class Replica {
       if (!this.roles.catchUp.onEntriesRead(to, first, entries)) this.roles.checkpoints.offer(to);
     },
     restored: ({ slot, preface }) => {
-      const { learner, replay } = this.roles;
+      const { leadership, learner, proposals, replay } = this.roles;
       if (!learner.endRestore(slot, preface)) return;
+      proposals.onRestored(leadership.known);
       replay.extend(learner.decided);
       this.onConfigured();
     },

@@ -513,6 +513,24 @@ describe("PX-16 a replica whose apply queue is full", () => {
   });
 });
 
+test("PX-15 a follower answers a proposal whose decision reaches it in a checkpoint", async () => {
+  const world = await threeDrivers({ checkpointEntries: 5, retainEntries: 0 });
+  const [, id] = world.ids;
+  world.isLost = ({ to, message }) => to === id && message.kind !== "ping" && message.kind !== "pong";
+  let outcome: unknown;
+  const proposal = { client: 2, sequence: 1, command: Buffer.from("own") };
+  void world.drivers
+    .get(id)!
+    .propose(proposal)
+    .then((answer) => (outcome = answer));
+  await world.commit(8);
+  expect(outcome).toBeUndefined();
+  world.isLost = () => false;
+  await world.pass(8);
+  expect(world.logs.get(id)).toContain("own");
+  expect(outcome).toEqual(await world.leader.propose(proposal));
+});
+
 describe("PX-22 a follower that learns of a decision with further entries", () => {
   const FIRST = ["1", "2", "3", "4"];
 

@@ -39,6 +39,10 @@ export class Forwarding {
     return this.pending.size >= this.context.options.forwardedMax;
   }
 
+  get proposals(): Proposal[] {
+    return Array.from(this.pending.values(), ({ proposal }) => proposal);
+  }
+
   add(proposal: Proposal): void {
     const key = keyOf(proposal);
     if (this.pending.has(key)) return;
@@ -54,7 +58,7 @@ export class Forwarding {
 
   /** Removes and returns all proposals, because this replica now leads. */
   takeAll(): Proposal[] {
-    const proposals = [...this.pending.values()].map(({ proposal }) => proposal);
+    const { proposals } = this;
     this.pending.clear();
     return proposals;
   }

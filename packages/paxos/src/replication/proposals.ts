@@ -40,20 +40,7 @@ export class Proposals {
       this.refuse(proposal, code, known);
       return;
     }
-    const verdict = this.sessions.lookUp(proposal.client, proposal.sequence);
-    if (verdict === "expired") {
-      this.refuse(proposal, "KHONSU_SESSION_EXPIRED", known);
-      return;
-    }
-    if (verdict !== "new") {
-      const { client, sequence } = proposal;
-      this.context.outbox.emit({
-        kind: "alreadyDecided",
-        proposal: { client, sequence },
-        slot: verdict,
-      });
-      return;
-    }
+    if (this.answerIfDecided(proposal, known)) return;
     if (leader !== undefined) {
       if (!leader.take(proposal)) this.refuse(proposal, "KHONSU_OVERLOADED", known);
     } else if (!this.context.options.forward) {
@@ -61,6 +48,16 @@ export class Proposals {
     } else if (this.forwarding.isFull) {
       this.refuse(proposal, "KHONSU_OVERLOADED", known);
     } else this.forwarding.add(proposal);
+  }
+
+  /** @returns false if the sessions do not know the proposal */
+  private answerIfDecided({ client, sequence }: ProposalId, known: ReplicaId | undefined): boolean {
+    const slot = this.sessions.lookUp(client, sequence);
+    if (slot === "new") return false;
+    const proposal = { client, sequence };
+    if (slot === "expired") this.refuse(proposal, "KHONSU_SESSION_EXPIRED", known);
+    else this.context.outbox.emit({ kind: "alreadyDecided", proposal, slot });
+    return true;
   }
 
   private problemWith({ command }: Proposal): RefusalCode | undefined {
@@ -126,6 +123,13 @@ export class Proposals {
     if (!this.context.options.forward || this.forwarding.isFull) {
       this.refuse({ client, sequence }, "KHONSU_OUTCOME_UNKNOWN", undefined);
     } else this.forwarding.add({ client, sequence, command });
+  }
+
+  /** The entries within a checkpoint are never delivered, and the leader ignores their proposals. */
+  onRestored(known: ReplicaId | undefined): void {
+    for (const proposal of this.forwarding.proposals) {
+      if (this.answerIfDecided(proposal, known)) this.forwarding.settle(proposal);
+    }
   }
 
   onDelivered(entries: readonly DecidedEntry[]): void {
