@@ -4,6 +4,7 @@ import {
   type Configuration,
   Driver,
   type DriverClock,
+  type Effect,
   type Envelope,
   type PaxosError,
   type RefusedError,
@@ -31,6 +32,7 @@ class World implements DriverClock {
   private readonly pauses = new Map<ReplicaId, () => void>();
   isLost: (envelope: Envelope) => boolean = () => false;
   onSend: (envelope: Envelope) => void = () => {};
+  onEffect: (self: ReplicaId, effect: Effect) => void = () => {};
   /** This many messages take longer than a tick to send. */
   slowSends = 0;
   followerDelayMilliseconds = 0;
@@ -74,6 +76,7 @@ class World implements DriverClock {
         },
       },
       onFenced: (error) => this.fenced.push(error),
+      onEffect: (effect) => this.onEffect(self, effect),
     });
     this.drivers.set(self, driver);
     return driver;
@@ -585,6 +588,15 @@ describe("PX-22 a follower that learns of a decision with further entries", () =
     const read = world.drivers.get(id)!.readBarrier().then(applied);
     await world.pass(3);
     expect(await read).toEqual([...FIRST, "5"]);
+  });
+
+  test("skips no entry if it is closed in the middle of a step", async () => {
+    const { world, id, applied, fifth } = await decided();
+    await fifth;
+    world.onEffect = (self, { kind }) => self === id && kind === "persist" && world.stop(id);
+    world.leader.propose({ client: 2, sequence: 6, command: Buffer.from("6") }).catch(() => {});
+    for (let turn = 0; turn < 50; turn++) await Promise.resolve();
+    expect(applied()).toEqual([]);
   });
 
   test("applies nothing after it was closed", async () => {

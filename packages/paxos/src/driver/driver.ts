@@ -361,7 +361,8 @@ export class Driver {
       case "readReady":
       case "takeCheckpoint":
       case "restore":
-        this.deferred.push(effect);
+        // Closing drops the deferred entries, and later ones must not follow that gap (PX-7).
+        if (!this.closed) this.deferred.push(effect);
         break;
       case "readChunk":
         this.background(readChunk(this.options.storage, effect));

@@ -40,7 +40,7 @@ export class Proposals {
       this.refuse(proposal, code, known);
       return;
     }
-    if (this.answerIfDecided(proposal, known)) return;
+    if (this.respondIfDecided(proposal, known)) return;
     if (leader !== undefined) {
       if (!leader.take(proposal)) this.refuse(proposal, "KHONSU_OVERLOADED", known);
     } else if (!this.context.options.forward) {
@@ -51,7 +51,7 @@ export class Proposals {
   }
 
   /** @returns false if the sessions do not know the proposal */
-  private answerIfDecided({ client, sequence }: ProposalId, known: ReplicaId | undefined): boolean {
+  private respondIfDecided({ client, sequence }: ProposalId, known: ReplicaId | undefined): boolean {
     const slot = this.sessions.lookUp(client, sequence);
     if (slot === "new") return false;
     const proposal = { client, sequence };
@@ -128,7 +128,7 @@ export class Proposals {
   /** The entries within a checkpoint are never delivered, and the leader ignores their proposals. */
   onRestored(known: ReplicaId | undefined): void {
     for (const proposal of this.forwarding.proposals) {
-      if (this.answerIfDecided(proposal, known)) this.forwarding.settle(proposal);
+      if (this.respondIfDecided(proposal, known)) this.forwarding.settle(proposal);
     }
   }
 
