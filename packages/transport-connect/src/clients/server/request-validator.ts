@@ -124,6 +124,9 @@ export class RequestValidator {
     const { reads, ranges, rows = [], writes, readBack, epoch } = request;
     this.#checkSize(reads.length + writes.length + rowCount(rows), ranges.length);
     this.#checkKeys(shard, epoch, [reads, rows, writes], ranges);
+    // The transaction enters the log as it is, and these fields would stop a replica of an earlier release.
+    if (rows.some((read) => read.takesRecords || read.takesShortSchema))
+      refuse("only a read may choose the format of its response");
     if (readBack.length === 0) return;
     const written = new Set(writes.map(({ key }) => key));
     if (!readBack.every((key) => written.has(key))) refuse("a key was read back and not written");
