@@ -58,7 +58,7 @@ export { Table } from "./engine/table.ts";
 export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
 export type { PlainValue, Value } from "./engine/value.ts";
 export { columnsWithLostTypes } from "./ipc/lost-types.ts";
-export { pooledCopy } from "./ipc/pooled-bytes.ts";
+export { pooledCopy, unpooled } from "./ipc/pooled-bytes.ts";
 export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
 export type { TableMutation } from "./storage/mutation.ts";

@@ -20,3 +20,8 @@ export function pooledCopy(bytes: Uint8Array): Uint8Array {
   used += Math.ceil(length / ALIGNMENT) * ALIGNMENT;
   return copy;
 }
+
+/** The same bytes for a holder that may keep them for long, without their neighbours. */
+export function unpooled(bytes: Uint8Array): Uint8Array {
+  return bytes.buffer.byteLength === POOL_BYTES ? new Uint8Array(bytes) : bytes;
+}

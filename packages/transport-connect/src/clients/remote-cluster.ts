@@ -13,6 +13,7 @@ import {
   type CommitCoordinator,
   type CommitResult,
   decodeShardResponse,
+  encodeShardRequest,
   type KeyPlacement,
   type ShardAccess,
   type ShardRequest,
@@ -130,7 +131,8 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   ): Promise<ServedResponse> {
     const call: ClientRequest = {
       shard,
-      body: pooledShardRequest(request),
+      // A long poll would keep a whole pool in memory.
+      body: isWait ? encodeShardRequest(request) : pooledShardRequest(request),
       timeoutMs,
       isWait,
       isSent: false,

@@ -7,7 +7,7 @@ import { SendQueue } from "./send-queue.ts";
  * A queue of numbers whose size is their value, on a stream that accepts `room` messages before it signals
  * backpressure.
  */
-function open(frameBytes: number) {
+function open(frameBytes: number, keep?: (item: number) => number) {
   const turns: (() => void)[] = [];
   const messages: number[][] = [];
   const stream = {
@@ -21,6 +21,7 @@ function open(frameBytes: number) {
     frameBytes,
     scheduler: { schedule: (run) => turns.push(run), hasLeft() {} },
     write: (items) => stream.write(Uint8Array.from(items)),
+    keep,
   });
   const endTurn = () => {
     for (const run of turns.splice(0)) run();
@@ -80,4 +81,20 @@ test("ending the queue discards queued items and stops sending", () => {
   endTurn();
   expect(messages).toEqual([]);
   expect(queue.bytes).toBe(0);
+});
+
+test("an item that waits for a full stream is replaced by the form to keep, once", () => {
+  const { queue, messages, stream, endTurn } = open(1, (item) => item + 100);
+  stream.room = 1;
+  for (const item of [1, 2, 3]) queue.put(item, 1);
+  endTurn();
+  queue.put(4, 1);
+  queue.resume();
+  queue.put(5, 1);
+  endTurn();
+  stream.room = Number.POSITIVE_INFINITY;
+  queue.resume();
+  queue.put(6, 1);
+  endTurn();
+  expect(messages.flat()).toEqual([1, 102, 103, 104, 105, 6]);
 });

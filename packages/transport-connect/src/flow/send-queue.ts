@@ -11,6 +11,8 @@ export interface SendQueueOptions<T> {
   readonly scheduler: FlushScheduler;
   /** Sends items as one message. Returns false if the stream is full, until `resume`. */
   readonly write: (items: readonly T[]) => boolean;
+  /** Replaces an item that has to wait for the stream, so that it holds no more memory than its size. */
+  readonly keep?: ((item: T) => T) | undefined;
   /** Called after the messages that could be sent. Default: none. */
   readonly onSent?: () => void;
 }
@@ -20,6 +22,8 @@ export class SendQueue<T> {
   #items: T[] = [];
   #sizes: number[] = [];
   #bytes = 0;
+  /** How many of the first items have passed through `keep`. */
+  #keptCount = 0;
   #isScheduled = false;
   /** Whether the stream is full. */
   #isPaused = false;
@@ -44,7 +48,8 @@ export class SendQueue<T> {
     this.#items.push(item);
     this.#sizes.push(bytes);
     this.#bytes += bytes;
-    this.#sendLater();
+    if (this.#isPaused) this.#keepItems();
+    else this.#sendLater();
   }
 
   /** Called when the stream has drained. */
@@ -75,7 +80,16 @@ export class SendQueue<T> {
       scheduler.hasLeft(items.length);
       this.#isPaused = !write(items);
     }
+    this.#keepItems();
     onSent?.();
+  }
+
+  #keepItems(): void {
+    const { keep } = this.#options;
+    if (keep === undefined) return;
+    const items = this.#items;
+    for (; this.#keptCount < items.length; this.#keptCount++)
+      items[this.#keptCount] = keep(items[this.#keptCount]!);
   }
 
   /** As many items as the size of a message allows, and at least one. */
@@ -86,6 +100,7 @@ export class SendQueue<T> {
     let bytes = sizes[0]!;
     while (count < sizes.length && bytes + sizes[count]! <= frameBytes) bytes += sizes[count++]!;
     this.#bytes -= bytes;
+    this.#keptCount = Math.max(0, this.#keptCount - count);
     sizes.splice(0, count);
     return this.#items.splice(0, count);
   }

@@ -35,7 +35,7 @@ import type { ReceivedRequest, ReplyItem } from "../session-codec.ts";
 import { type CallMemory, memoryKey } from "./call-memory.ts";
 import { toConnectError } from "./client-error.ts";
 import { type Authenticator, admissionKey, assertStillAdmitted, type Principal } from "./principal.ts";
-import type { OnReply, RequestDispatcher } from "./request-dispatcher.ts";
+import { type OnReply, type RequestDispatcher, unpooledReply } from "./request-dispatcher.ts";
 
 /** The cluster description that a node sends to clients. */
 export interface Description {
@@ -165,6 +165,7 @@ function replyFrames(
     frameBytes: FRAME_BYTES,
     scheduler: AT_END_OF_TURN,
     write: (items) => frames.push(items),
+    keep: unpooledReply,
     onSent: endIfDone,
   });
   frames.once("close", () => queue.end());

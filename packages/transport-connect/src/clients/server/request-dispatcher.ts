@@ -15,6 +15,7 @@ import {
   encodeCommitResult,
   pooledShardResponse,
 } from "@khonsu/cluster/internal";
+import { unpooled } from "@khonsu/core/internal";
 import { Budget } from "../../flow/budget.ts";
 import type { HeldResponses } from "../../wire/held-responses.ts";
 import { toFailure } from "../failure.ts";
@@ -225,6 +226,11 @@ function reply(number: number, bytes: Uint8Array, onReply: OnReply): void {
   }
   const last = at === 0 ? bytes : bytes.subarray(at);
   onReply({ kind: "answer", number, body: last }, last.length, true);
+}
+
+/** A reply for a slow client. Its limit counts only the reply's own bytes, and not those of a whole pool. */
+export function unpooledReply(item: ReplyItem): ReplyItem {
+  return item.kind === "answer" ? { ...item, body: unpooled(item.body) } : item;
 }
 
 /** A recovery counts as a write, because it aborts a transaction that is not decided yet. */

@@ -23,7 +23,7 @@ import { admit, checkSocketOrigin, type GuardOptions } from "./guard.ts";
 import { IdleTimer } from "./idle-timer.ts";
 import type { LeaderHintFeed } from "./leader-hint-feed.ts";
 import { type Admission, assertStillAdmitted, type Principal } from "./principal.ts";
-import type { ClientAccount, RequestDispatcher } from "./request-dispatcher.ts";
+import { type ClientAccount, type RequestDispatcher, unpooledReply } from "./request-dispatcher.ts";
 
 export interface SessionServiceOptions {
   readonly dispatcher: RequestDispatcher;
@@ -106,6 +106,7 @@ class Session {
       frameBytes: FRAME_BYTES,
       scheduler: new NodeFlushScheduler(),
       write: (items) => stream.write(this.#encode(items)),
+      keep: unpooledReply,
       onSent: () => this.#onSent(),
     });
     this.#idleTimer = new IdleTimer(runtime, limits.silenceMs, () => {
