@@ -50,7 +50,7 @@ export async function openStore(flags: ConnectionFlags, options: OpenOptions = {
  */
 export async function openForLoad(flags: ConnectionFlags): Promise<StoreClient> {
   const store = await openStore(flags, { create: true });
-  (await import("../node/collection-pace.ts")).paceCollections();
+  (await import("../node/v8-flags.ts")).setV8Flags();
   return store;
 }
 

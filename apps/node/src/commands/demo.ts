@@ -71,6 +71,8 @@ async function demo(flags: DemoFlags): Promise<void> {
     import("../demo/print-report.ts"),
     import("../progress.ts"),
   ]);
+  // The clients of the cluster compete with its nodes for the CPU.
+  if (kind === "cluster") (await import("../node/v8-flags.ts")).setV8Flags();
   const progress = createProgress(flags.json === true);
   const report = await runDemo(kind, { ...flags, workers, directory: flags.dir, progress });
   process.stdout.write(flags.json ? `${JSON.stringify(report, undefined, 2)}\n` : printReport(report));

@@ -51,7 +51,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     { statusPage },
     { runUntilStopped },
     { warnOfMisspelt },
-    { paceCollections },
+    { setV8Flags },
     environment,
   ] = await Promise.all([
     import("../node/config/load.ts"),
@@ -59,7 +59,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     import("../page/serve-page.ts"),
     import("../node/run-until-stopped.ts"),
     import("../node/config/misspelt.ts"),
-    import("../node/collection-pace.ts"),
+    import("../node/v8-flags.ts"),
     import("../environment.ts"),
   ]);
   const shorthands = Object.entries(SHORTHANDS).flatMap(([flag, [setting]]) =>
@@ -75,7 +75,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     throw error;
   });
   warnOfMisspelt(config, environment.variablesOf(command.parent!));
-  paceCollections();
+  setV8Flags();
   const node = await startNode(config, { isProcess: true, pages: [statusPage()] });
   await runUntilStopped(node, () => {
     process.stdout.write(`khonsu: node ${node.node} of ${config.cluster} serves at ${node.address}\n`);

@@ -86,16 +86,16 @@ async function start(flags: StartFlags): Promise<void> {
     { addressesHere, announceNode },
     { commandName },
     { welcome },
-    { paceCollections },
+    { setV8Flags },
   ] = await Promise.all([
     import("../start/choose-node.ts"),
     import("../node/run-until-stopped.ts"),
     import("../start/running-nodes.ts"),
     import("../start/command-name.ts"),
     import("../start/welcome.ts"),
-    import("../node/collection-pace.ts"),
+    import("../node/v8-flags.ts"),
   ]);
-  paceCollections();
+  setV8Flags();
   const onWarning = (message: string) => process.stderr.write(`khonsu: ${message}\n`);
   const opened = await openChosenNode({ data, join, host, port, settings, onWarning });
   const { config, folder, node, secret } = opened;

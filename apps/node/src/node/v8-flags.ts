@@ -1,5 +1,5 @@
 /**
- * Sets how often V8 collects the old generation, in a process that runs only a node or a command.
+ * Sets when V8 collects garbage and optimizes code, in a process that runs only a node or a command.
  *
  * The values of a node are array buffers. By default V8 13 (Node 24) marks the whole heap whenever these have
  * grown by 64 MiB, in long steps on the main thread. A write then costs more as the number of keys grows, and
@@ -16,13 +16,19 @@ const LOOK_MS = 1000;
 const PERCENT = { least: 5, most: 200 };
 /** After 2 GiB of new buffers V8 stops the process for a full collection. */
 const GROWTH_BYTES_MAX = 2 ** 30;
+/**
+ * With V8's default of 3,000, hundreds of functions are compiled again in the first seconds of traffic, which
+ * takes a third of the CPU time while a restarted node catches up. Maglev has optimized them by then.
+ */
+const CALLS_BEFORE_TURBOFAN = 30_000;
 
 /** Call it once the modules are loaded: V8 ignores code that was cached under other flags. */
-export function paceCollections(): void {
+export function setV8Flags(): void {
   if (!process.versions.v8.startsWith(V8_VERSION)) return;
   setFlagsFromString("--external-memory-accounted-in-global-limit");
   // Requests in flight survive the first small collections, and V8 would then allocate all later ones as old.
   setFlagsFromString("--no-allocation-site-pretenuring");
+  setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_TURBOFAN}`);
   const limitBytes = memoryLimit();
   const adjust = () => {
     const { total_heap_size: heap, external_memory: buffers } = getHeapStatistics();

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { growthPercent } from "./collection-pace.ts";
+import { growthPercent } from "./v8-flags.ts";
 
 test.each([
   [100, 24_000, 200],
