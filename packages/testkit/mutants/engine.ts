@@ -414,6 +414,14 @@ const mutants: readonly Mutant[] = [
     search: "this.#hash?.unhashed.push(position);",
     replace: "",
   },
+  {
+    name: "tb-6-freed-value-ignored",
+    profile: "test/unique-schedules.test.ts",
+    description: "A transaction with outdated reads takes a unique value that a concurrent commit has freed.",
+    file: source("engine/row-buffer.ts"),
+    search: 'range, "before", snapshot',
+    replace: 'range, "after", snapshot',
+  },
 ];
 
 export const engineMutants: MutantSuite = {

@@ -312,6 +312,23 @@ export class TableWrite implements ChangeRecord, RowWrites {
     return true;
   }
 
+  takesFreedValue(snapshot: number): boolean {
+    const { table, changes } = this;
+    if (table.log.lastChange <= snapshot) return false;
+    return table.uniqueIndexes.some((number) => {
+      const index = table.indexes[number]!;
+      const { layout } = index;
+      return changes.some(({ rowId, cells }) => {
+        if (cells === undefined || !layout.isAffectedBy(cells)) return false;
+        const values = layout.entryOf(cells, rowId < 0 ? cells : index.cellsAt(rowId), layout.width);
+        if (values.includes(null)) return false;
+        const low = { values, isAfter: false };
+        const range = { index: layout.definition.name, low, high: { values, isAfter: true } };
+        return !table.log.scan(number, range, "before", snapshot, false, () => false);
+      });
+    });
+  }
+
   overwrites(rowReads: RowReads): boolean {
     const reads = rowReads as TableReads;
     const { overwrittenKeys, ranges, hasAllRows, hasCount } = reads;

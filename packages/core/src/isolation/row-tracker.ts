@@ -38,6 +38,8 @@ export interface RowWrites {
   /** False if they only delete absent rows. */
   readonly hasEffect: boolean;
   overwrites(reads: RowReads): boolean;
+  /** Whether a row gets a unique value that a commit after the snapshot has taken from another row. */
+  takesFreedValue(snapshot: number): boolean;
   /**
    * @param earliestOut as in `CommitMark`
    * @param tracker given if a snapshot before the commit is open

@@ -239,6 +239,9 @@ export class TransactionManager<V, P> {
   /** Returns `CommitMark.earliestOut`. */
   #certifyWriter(transaction: ActiveTransaction<V>, writes: readonly WriteEntry<V, P>[]): number {
     if (areReadsCurrent(transaction, this.ranges)) return 0;
+    // TB-6: such a write follows a concurrent commit, so the transaction cannot be ordered at its snapshot.
+    if (takesFreedValue(writes, transaction.snapshotAt))
+      throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", firstOutdatedRead(transaction, this.ranges)!);
     const { danger, earliestOut } = dangerAsWriter(transaction, writes, this.ranges, this.rows);
     if (danger !== undefined) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", danger);
     return earliestOut;
@@ -337,4 +340,8 @@ function installRows<V>(
 
 function hasRows<V, P>({ rows }: WriteEntry<V, P>): boolean {
   return rows !== undefined;
+}
+
+function takesFreedValue<V, P>(writes: readonly WriteEntry<V, P>[], snapshot: number): boolean {
+  return writes.some(({ rows }) => rows?.takesFreedValue(snapshot));
 }

@@ -11,6 +11,7 @@ import {
   LEVELS,
   ORDER_COLUMNS,
   Order,
+  type OrderRow,
   openOrders,
   order,
   ordersOf,
@@ -128,6 +129,39 @@ export const CONSTRAINT_CASES: Cases = {
     });
     assert.equal(attempts, 2);
     assert.deepEqual(await allOrders(stores), [order(1), order(2, 1, "x"), order(3, 1, "y")]);
+  },
+
+  "TB-6: a transaction takes a unique value that a concurrent one has freed only with current reads": async (
+    stores,
+  ) => {
+    type Step = (tx: TransactionContext) => unknown;
+    const freeing: Step[] = [(tx) => ordersOf(tx).delete(1), (tx) => ordersOf(tx).update(1, { number: "x" })];
+    const taking = [
+      (tx: TransactionContext, row: OrderRow) => ordersOf(tx).upsert(row),
+      (tx: TransactionContext, row: OrderRow) => tx.upsert("orders", Order.toBatch([row])),
+    ];
+    for (const free of freeing) {
+      for (const take of taking) {
+        await openOrders(stores, [order(1), order(2)]);
+        let wasTaken = false;
+        const attempts = await interleave(stores, {
+          before: async (tx) => {
+            wasTaken = (await ordersOf(tx).get(1))?.number === "n1";
+          },
+          other: async (tx) => void (await free(tx)),
+          after: (tx) => take(tx, order(2, Number(wasTaken), "n1")),
+        });
+        assert.deepEqual([attempts, (await allOrders(stores)).at(-1)], [2, order(2, 0, "n1")]);
+
+        await openOrders(stores, [order(1), order(2), order(3)]);
+        const unaffected = await interleave(stores, {
+          before: async (tx) => void (await ordersOf(tx).get(3)),
+          other: async (tx) => void (await free(tx)),
+          after: (tx) => take(tx, order(2, 0, "n1")),
+        });
+        assert.equal(unaffected, 1);
+      }
+    }
   },
 
   "TB-7: all rows can be deleted and inserted again in one transaction": async (stores) => {

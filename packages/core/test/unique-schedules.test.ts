@@ -1,0 +1,112 @@
+/**
+ * Random schedules on a table with a unique index (TB-6). The commit checks that index against the newest
+ * rows, so a write can depend on a commit that its transaction has not seen. The transactions that commit
+ * must do so, with the same results, when they run one after another in some order.
+ */
+import { howMany } from "@khonsu/properties/how-many";
+import { Int32 } from "apache-arrow";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { Random } from "../../testkit/src/values/index.ts";
+import { isKhonsuError, Khonsu, rowType, type Transaction } from "../src/index.ts";
+
+const Seat = rowType(
+  { id: new Int32(), hall: new Int32(), seat: new Int32(), writer: new Int32() },
+  { key: "id", indexes: { bySeat: { on: ["hall", "seat"], unique: true } } },
+);
+type Row = { id: number; hall: number; seat: number; writer: number };
+const seats = (tx: Transaction) => tx.table("seats", Seat);
+
+const OPERATIONS = {
+  get: (tx, { id }) => seats(tx).get(id),
+  holder: (tx, { hall, seat }) => seats(tx).by("bySeat").get([hall, seat]),
+  upsert: (tx, row) => seats(tx).upsert(row),
+  upsertBatch: (tx, row) => tx.upsert("seats", Seat.toBatch([row])),
+  insert: (tx, row) => seats(tx).insert(row),
+  update: (tx, { id, seat, writer }) => seats(tx).update(id, { seat, writer }),
+  delete: (tx, { id }) => seats(tx).delete(id),
+} satisfies Record<string, (tx: Transaction, row: Row) => unknown>;
+const KINDS = ["get", "upsert", "delete", ...Object.keys(OPERATIONS)] as (keyof typeof OPERATIONS)[];
+
+interface Step {
+  readonly kind: keyof typeof OPERATIONS;
+  readonly row: Row;
+  readonly result: string;
+}
+
+function take(tx: Transaction, { kind, row }: Omit<Step, "result">): string {
+  try {
+    return String(JSON.stringify(OPERATIONS[kind](tx, row)));
+  } catch (error) {
+    if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) return "refused";
+    throw error;
+  }
+}
+
+async function open(): Promise<Khonsu> {
+  const db = await Khonsu.open({ detectLeaks: false });
+  await db.transact((tx) => {
+    tx.defineTable("seats", Seat);
+    for (const id of [0, 1]) seats(tx).insert({ id, hall: 0, seat: id, writer: -1 });
+  });
+  return db;
+}
+
+function commits(tx: Transaction): Promise<boolean> {
+  return tx.commit().then(
+    () => true,
+    (error) => (isKhonsuError(error) ? false : Promise.reject(error)),
+  );
+}
+
+const contentsOf = (db: Khonsu) => db.transact((tx) => JSON.stringify(seats(tx).page().rows));
+
+async function runConcurrently(random: Random): Promise<{ committed: Step[][]; final: string }> {
+  await using db = await open();
+  const committed: Step[][] = [];
+  const running: { tx: Transaction; steps: Step[]; length: number }[] = [];
+  for (let begun = 0, writer = 0; begun < 4 || running.length > 0; writer++) {
+    if (begun < 4 && (running.length === 0 || random.chance())) {
+      running.push({ tx: db.begin(), steps: [], length: 1 + random.below(3) });
+      begun++;
+      continue;
+    }
+    const client = random.pick(running);
+    const { tx, steps } = client;
+    if (steps.length < client.length) {
+      const row = { id: random.below(4), hall: 0, seat: random.below(3), writer };
+      const step = { kind: random.pick(KINDS), row };
+      steps.push({ ...step, result: take(tx, step) });
+      continue;
+    }
+    running.splice(running.indexOf(client), 1);
+    if (await commits(tx)) committed.push(steps);
+  }
+  return { committed, final: await contentsOf(db) };
+}
+
+async function isReproduced(order: readonly Step[][], final: string): Promise<boolean> {
+  await using db = await open();
+  for (const steps of order) {
+    using tx = db.begin();
+    if (!steps.every((step) => take(tx, step) === step.result) || !(await commits(tx))) return false;
+  }
+  return (await contentsOf(db)) === final;
+}
+
+function* ordersOf<T>(items: readonly T[]): Generator<T[]> {
+  if (items.length === 0) yield [];
+  for (const [i, first] of items.entries())
+    for (const rest of ordersOf(items.toSpliced(i, 1))) yield [first, ...rest];
+}
+
+test("transactions that commit on a table with a unique index have a serial order", async () => {
+  const property = fc.asyncProperty(fc.noShrink(fc.noBias(fc.integer())), async (seed) => {
+    const { committed, final } = await runConcurrently(new Random(seed));
+    for (const order of ordersOf(committed)) if (await isReproduced(order, final)) return;
+    expect.fail(
+      `No serial order gives ${final}:\n${committed.map((each) => JSON.stringify(each)).join("\n")}`,
+    );
+  });
+  await fc.assert(property, { numRuns: howMany(400, 8000) });
+});
