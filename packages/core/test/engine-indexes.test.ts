@@ -49,7 +49,8 @@ test("a tree, its copies and an entry list give the ranges of a sorted array", (
     const rows = {
       parts: columns.length + 1,
       valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
-      compare: (rowId: number, values: readonly SortValue[]) => comparePrefixes(entries[rowId]!, values),
+      compare: (rowId: number, values: readonly SortValue[], from = 0) =>
+        comparePrefixes(entries[rowId]!.slice(from), values.slice(from)),
     };
     const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
     const bound = (): Bound => ({
