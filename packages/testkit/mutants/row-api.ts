@@ -112,6 +112,20 @@ const mutants: readonly Mutant[] = [
     search: "mayReplace ? failing(based) : based",
     replace: "based",
   },
+  {
+    name: "is-5-undone-row-forgets-read",
+    description: "A rollback forgets that a row was read through a later write of it.",
+    file: core("engine/row-buffer.ts"),
+    search: "earlier.isReadBack ||= row.isReadBack",
+    replace: "earlier.isReadBack &&= row.isReadBack",
+  },
+  {
+    name: "is-5-undone-write-forgets-read",
+    description: "A rollback forgets that a value was read through a later write of it.",
+    file: core("isolation/write-set.ts"),
+    search: "old.isReadBack ||= entries[index]!.isReadBack;",
+    replace: "",
+  },
 ];
 
 export const rowApiMutants: MutantSuite = {

@@ -188,6 +188,8 @@ export class RowBuffer {
   private undoLater(savepoints: Savepoints, row: PendingRow, earlier: PendingRow | undefined): void {
     savepoints.onRollback(() => {
       this.rollbacks++;
+      // IS-5: a read of the row may have returned cells of the earlier write.
+      if (earlier !== undefined) earlier.isReadBack ||= row.isReadBack;
       if (earlier === undefined) (this.rows as PendingRow[]).pop();
       else (this.rows as PendingRow[])[row.position] = earlier;
       this.inserts += Number(earlier?.origin === "insert") - Number(row.origin === "insert");

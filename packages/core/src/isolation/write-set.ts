@@ -122,7 +122,7 @@ const SEARCHED_MAX = 8;
  * A second write of a key replaces its entry. A savepoint is a position in the list of steps that undo the
  * writes. A small set is an array that is searched linearly.
  */
-export class WriteSet<E extends { readonly key: string }> {
+export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
   /** In the order of the first write of each key. */
   declare entries: readonly E[];
   declare private indexByKey: Map<string, number> | undefined;
@@ -211,6 +211,8 @@ export class WriteSet<E extends { readonly key: string }> {
         const { key } = entries.pop()!;
         this.indexByKey?.delete(key);
       } else {
+        // IS-5: a read of the later write may have returned rows of this one.
+        old.isReadBack ||= entries[index]!.isReadBack;
         entries[index] = old;
       }
     });

@@ -1,7 +1,7 @@
 /** Several operations of one transaction on one table. None may weaken what another one guarantees. */
 import assert from "node:assert/strict";
 import { type IsolationLevel, list, optional, rowType, type TransactionContext } from "@khonsu/core";
-import { Int32 } from "apache-arrow";
+import { Int32, Utf8 } from "apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
 import { interleave } from "./interleave.ts";
@@ -68,6 +68,35 @@ export const MIXED_WRITE_CASES: Cases = {
       await checkEnsure(stores, openDeclared, write, "read-committed");
     for (const write of [increment(2), upsert, append])
       await checkEnsure(stores, openAccounts, write, "repeatable-read");
+  },
+
+  "IS-5: a write stays read back when a later write, through which it was read, is undone": async (
+    stores,
+  ) => {
+    const ignoring = { onConflict: "ignore" } as const;
+    const Note = rowType({ id: new Int32(), note: optional(new Utf8()) }, { key: "id" });
+    const writeRow: Step = (tx) => tx.table("accounts", Account, ignoring).upsert(account(1, 7));
+    const writeAll: Step = (tx) => tx.write("accounts", Account.toBatch([account(1, 7)]), ignoring);
+    const writeNote: Step = (tx) => tx.table("accounts", Note, ignoring).upsert({ id: 1, note: "later" });
+    const getRow: Step = (tx) => accountsOf(tx).get(1);
+    const readAll: Step = (tx) => tx.read("accounts");
+    for (const [first, later, read] of [
+      [writeRow, writeNote, getRow],
+      [writeAll, append, readAll],
+      [writeAll, writeNote, getRow],
+    ] as const) {
+      await openDeclared(stores);
+      const before = inOrder(
+        (tx) => tx.has("other"),
+        first,
+        (tx) => tx.savepoint("s"),
+        later,
+        read,
+        (tx) => tx.rollbackTo("s"),
+      );
+      const attempts = await interleave(stores, { before, other: inOrder(increment(1)), after: nothing });
+      assert.deepEqual([attempts, (await allAccounts(stores))[0]!.n], [2, 7], `${first}, ${later}`);
+    }
   },
 
   "the policy of a row does not resolve the conflict of an ensure": async (stores) => {
