@@ -1,7 +1,8 @@
 /**
  * Random schedules on a table with a unique index (TB-6). The commit checks that index against the newest
  * rows, so a write can depend on a commit that its transaction has not seen. The transactions that commit
- * must do so, with the same results, when they run one after another in some order.
+ * must do so, with the same results, when they run one after another in some order. Writes that `ignore`
+ * has dropped are left out then, so no read may depend on them (IS-5).
  */
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
@@ -16,10 +17,18 @@ const Seat = rowType(
 );
 type Row = { id: number; hall: number; seat: number; writer: number };
 const seats = (tx: Transaction) => tx.table("seats", Seat);
+const ignoring = (tx: Transaction) => tx.table("seats", Seat, { onConflict: "ignore" });
 
 const OPERATIONS = {
   get: (tx, { id }) => seats(tx).get(id),
   holder: (tx, { hall, seat }) => seats(tx).by("bySeat").get([hall, seat]),
+  count: (tx, { hall, seat }) =>
+    seats(tx)
+      .by("bySeat")
+      .count({ from: [hall, seat] }),
+  page: (tx, { id }) => seats(tx).page({ from: [id], limit: 1 }).rows,
+  upsertOrIgnore: (tx, row) => ignoring(tx).upsert(row),
+  deleteOrIgnore: (tx, { id }) => ignoring(tx).delete(id),
   upsert: (tx, row) => seats(tx).upsert(row),
   upsertBatch: (tx, row) => tx.upsert("seats", Seat.toBatch([row])),
   insert: (tx, row) => seats(tx).insert(row),
@@ -28,10 +37,22 @@ const OPERATIONS = {
 } satisfies Record<string, (tx: Transaction, row: Row) => unknown>;
 const KINDS = ["get", "upsert", "delete", ...Object.keys(OPERATIONS)] as (keyof typeof OPERATIONS)[];
 
+const READS: readonly string[] = ["get", "holder", "count", "page"];
+
 interface Step {
   readonly kind: keyof typeof OPERATIONS;
   readonly row: Row;
   readonly result: string;
+}
+
+/** For each committed transaction, the lists of steps that may have taken effect. */
+type Committed = Step[][][];
+
+/** It is not known which of the rows were dropped. */
+function withRowsDropped(steps: Step[]): Step[][] {
+  const isKept = (rows: number) => (step: Step) => READS.includes(step.kind) || (rows >> step.row.id) % 2 > 0;
+  const all = Array.from({ length: 16 }, (_, rows) => steps.filter(isKept(rows)));
+  return [...new Map(all.map((kept) => [JSON.stringify(kept), kept])).values()];
 }
 
 function take(tx: Transaction, { kind, row }: Omit<Step, "result">): string {
@@ -61,9 +82,9 @@ function commits(tx: Transaction): Promise<boolean> {
 
 const contentsOf = (db: Khonsu) => db.transact((tx) => JSON.stringify(seats(tx).page().rows));
 
-async function runConcurrently(random: Random): Promise<{ committed: Step[][]; final: string }> {
+async function runConcurrently(random: Random): Promise<{ committed: Committed; final: string }> {
   await using db = await open();
-  const committed: Step[][] = [];
+  const committed: Committed = [];
   const running: { tx: Transaction; steps: Step[]; length: number }[] = [];
   for (let begun = 0, writer = 0; begun < 4 || running.length > 0; writer++) {
     if (begun < 4 && (running.length === 0 || random.chance())) {
@@ -80,7 +101,7 @@ async function runConcurrently(random: Random): Promise<{ committed: Step[][]; f
       continue;
     }
     running.splice(running.indexOf(client), 1);
-    if (await commits(tx)) committed.push(steps);
+    if (await commits(tx)) committed.push(tx.ignoredKeys.length > 0 ? withRowsDropped(steps) : [steps]);
   }
   return { committed, final: await contentsOf(db) };
 }
@@ -94,10 +115,11 @@ async function isReproduced(order: readonly Step[][], final: string): Promise<bo
   return (await contentsOf(db)) === final;
 }
 
-function* ordersOf<T>(items: readonly T[]): Generator<T[]> {
-  if (items.length === 0) yield [];
-  for (const [i, first] of items.entries())
-    for (const rest of ordersOf(items.toSpliced(i, 1))) yield [first, ...rest];
+function* ordersOf(committed: Committed): Generator<Step[][]> {
+  if (committed.length === 0) yield [];
+  for (const [i, choices] of committed.entries())
+    for (const rest of ordersOf(committed.toSpliced(i, 1)))
+      for (const first of choices) yield [first, ...rest];
 }
 
 test("transactions that commit on a table with a unique index have a serial order", async () => {
@@ -108,5 +130,5 @@ test("transactions that commit on a table with a unique index have a serial orde
       `No serial order gives ${final}:\n${committed.map((each) => JSON.stringify(each)).join("\n")}`,
     );
   });
-  await fc.assert(property, { numRuns: howMany(400, 8000) });
+  await fc.assert(property, { numRuns: howMany(500, 10_000) });
 });

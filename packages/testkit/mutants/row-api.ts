@@ -113,6 +113,13 @@ const mutants: readonly Mutant[] = [
     replace: "based",
   },
   {
+    name: "is-5-hidden-row-not-read",
+    description: "`ignore` drops a deletion although a range was read without its row.",
+    file: core("row-api/read-back.ts"),
+    search: "committed !== undefined && ",
+    replace: "committed === null && ",
+  },
+  {
     name: "is-5-undone-row-forgets-read",
     description: "A rollback forgets that a row was read through a later write of it.",
     file: core("engine/row-buffer.ts"),

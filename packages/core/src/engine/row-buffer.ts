@@ -100,6 +100,10 @@ export class RowBuffer {
   /** Increases with each write that is undone. */
   declare rollbacks: number;
   declare inserts: number;
+  /** Whether a row was written with the policy `ignore`. */
+  declare mayIgnore: boolean;
+  /** Whether a range was read through the buffer. That marks no row as read back until `mayIgnore`. */
+  declare hasRangeReads: boolean;
   /** Whether the resolution of a conflict has dropped one of the rows. */
   declare hasIgnored: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */
@@ -116,6 +120,8 @@ export class RowBuffer {
     this.revision = 0;
     this.rollbacks = 0;
     this.inserts = 0;
+    this.mayIgnore = first !== undefined && first.onConflict === "ignore";
+    this.hasRangeReads = false;
     this.hasIgnored = false;
     this.entries = undefined;
     this.byKey = undefined;
@@ -157,6 +163,7 @@ export class RowBuffer {
       if (earlier.origin === "insert") this.inserts--;
     }
     if (row.origin === "insert") this.countInsert(row);
+    if (row.onConflict === "ignore") this.noteIgnoring(row, earlier);
     this.changed(row.key, row.position, row);
     if (savepoints.savepoints > 0) this.undoLater(savepoints, row, earlier);
   }
@@ -195,6 +202,11 @@ export class RowBuffer {
       this.inserts += Number(earlier?.origin === "insert") - Number(row.origin === "insert");
       this.changed(row.key, row.position, earlier);
     });
+  }
+
+  private noteIgnoring(row: PendingRow, earlier: PendingRow | undefined): void {
+    this.mayIgnore = true;
+    if (this.hasRangeReads && earlier !== undefined && earlier.onConflict !== "ignore") row.isReadBack = true;
   }
 
   private countInsert(row: PendingRow): void {

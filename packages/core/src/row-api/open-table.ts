@@ -30,6 +30,7 @@ import { definingValue, readCommitted, tableReadsOf } from "../transaction/reads
 import { conflictingRows, pastReplacements } from "../transaction/replaced-rows.ts";
 import { BufferedRows, type TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+import { markReadBack } from "./read-back.ts";
 import type { TableAccess } from "./table-access.ts";
 
 export class OpenTable implements TableAccess, TableReader, DeferredRead {
@@ -173,7 +174,11 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (query.limit === 0) return found;
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
     const isCut = key === null && found.length === query.limit;
-    reads?.addRange(isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query);
+    if (reads !== undefined) {
+      const range = isCut ? rangeRead(query, entryOf(table, index, found[found.length - 1]!)) : query;
+      reads.addRange(range);
+      if (this.buffer !== undefined) this.noteOwnRange(this.buffer, index, range);
+    }
     if ((reads !== undefined && this.buffer !== undefined) || this.needsReadTimes)
       this.noteFound(found, isLookup);
     return found;
@@ -195,7 +200,13 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const reads = this.noteRead();
     if (reads !== undefined && range.low === FIRST && range.high === LAST) reads.hasCount = true;
     else reads?.addRange(range);
+    if (reads !== undefined && this.buffer !== undefined) this.noteOwnRange(this.buffer, index, range);
     return countRows(this, index, range);
+  }
+
+  private noteOwnRange(buffer: RowBuffer, index: number, range: IndexRange): void {
+    buffer.hasRangeReads = true;
+    if (buffer.mayIgnore && !markReadBack(this, index, range)) this.entry!.isReadBack = true;
   }
 
   hiddenRunsOf(index: RowIndex): HiddenRuns {

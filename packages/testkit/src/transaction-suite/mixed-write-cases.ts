@@ -78,10 +78,13 @@ export const MIXED_WRITE_CASES: Cases = {
     const writeRow: Step = (tx) => tx.table("accounts", Account, ignoring).upsert(account(1, 7));
     const writeAll: Step = (tx) => tx.write("accounts", Account.toBatch([account(1, 7)]), ignoring);
     const writeNote: Step = (tx) => tx.table("accounts", Note, ignoring).upsert({ id: 1, note: "later" });
+    const writeBatch: Step = (tx) => tx.upsert("accounts", Account.toBatch([account(1, 7)]), ignoring);
+    const writeOther: Step = (tx) => tx.table("accounts", Account, ignoring).upsert(account(5));
     const getRow: Step = (tx) => accountsOf(tx).get(1);
     const readAll: Step = (tx) => tx.read("accounts");
     for (const [first, later, read] of [
       [writeRow, writeNote, getRow],
+      [writeBatch, writeOther, getRow],
       [writeAll, append, readAll],
       [writeAll, writeNote, getRow],
     ] as const) {

@@ -205,5 +205,8 @@ export function writeToContinue(state: ClusterState, key: string, { keyColumn }:
   const { rows, source } = rowsOfBatch(buffer.table, batch, false, "ignore");
   buffer.fill(rows);
   if (source !== undefined) buffer.sources = [source];
+  // A rollback returns to the batch, and what was read of its copy stays read (IS-5).
+  if (state.writes.savepoints > 0)
+    state.writes.onRollback(() => (write!.isReadBack ||= buffer.rows.some(({ isReadBack }) => isReadBack)));
   return new MergeOperation(key, buffer);
 }

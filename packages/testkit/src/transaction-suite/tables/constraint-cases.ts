@@ -164,6 +164,42 @@ export const CONSTRAINT_CASES: Cases = {
     }
   },
 
+  "IS-5: ignore drops no row that a count or a range has read back, or that was hidden from it": async (
+    stores,
+  ) => {
+    type Step = (tx: TransactionContext) => unknown;
+    const ignoring = (tx: TransactionContext) => tx.table("orders", Order, { onConflict: "ignore" });
+    const remove: Step = (tx) => ignoring(tx).delete(1);
+    const move: Step = (tx) => ignoring(tx).upsert(order(1, 5));
+    const ofCustomer = (tx: TransactionContext) => ordersOf(tx).by("byCustomer");
+    const schedules: [write: Step, read: Step, isReadBack: boolean][] = [
+      [remove, (tx) => ordersOf(tx).page(), true],
+      [remove, (tx) => ordersOf(tx).count(), true],
+      [remove, (tx) => ordersOf(tx).by("byNumber").get("n1"), true],
+      [move, (tx) => ofCustomer(tx).count({ prefix: [5] }), true],
+      [move, (tx) => ofCustomer(tx).page({ prefix: [1] }), true],
+      [remove, (tx) => ordersOf(tx).by("byNumber").get("n2"), false],
+      [move, (tx) => ofCustomer(tx).count({ prefix: [2] }), false],
+    ];
+    for (const moreRows of [0, 100]) {
+      for (const [write, read, isReadBack] of schedules) {
+        await openOrders(stores, [order(1), order(2, 2)]);
+        const attempts = await interleave(stores, {
+          before: async (tx) => {
+            await tx.has("other");
+            for (let id = 10; id < 10 + moreRows; id++) ignoring(tx).upsert(order(id, 9));
+            await write(tx);
+            await read(tx);
+          },
+          other: async (tx) => void (await ordersOf(tx).update(1, { note: "changed" })),
+          after: () => {},
+        });
+        // Among many rows, a store may count all as read back.
+        if (isReadBack || moreRows === 0) assert.equal(attempts, isReadBack ? 2 : 1, `${write}, ${read}`);
+      }
+    }
+  },
+
   "TB-7: all rows can be deleted and inserted again in one transaction": async (stores) => {
     await openOrders(stores, [order(1), order(2)]);
     await run(stores, async (tx) => {
