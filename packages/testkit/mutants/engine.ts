@@ -267,7 +267,7 @@ const mutants: readonly Mutant[] = [
     profile: "test/keyed-table.test.ts",
     description: "Rolling back to a savepoint keeps a buffered row.",
     file: source("engine/row-buffer.ts"),
-    search: "this.undoLater(savepoints, row, earlier);",
+    search: "this.undoLater(savepoints, row, earlier, cells?.includes(undefined));",
     replace: "void earlier;",
   },
   {

@@ -130,7 +130,7 @@ const mutants: readonly Mutant[] = [
     name: "is-5-undone-write-forgets-read",
     description: "A rollback forgets that a value was read through a later write of it.",
     file: core("isolation/write-set.ts"),
-    search: "old.isReadBack ||= entries[index]!.isReadBack;",
+    search: "if (isContinued) old.isReadBack ||= entries[index]!.isReadBack;",
     replace: "",
   },
 ];

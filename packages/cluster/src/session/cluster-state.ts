@@ -100,6 +100,13 @@ export interface ClusterStateOptions {
   readonly certifiesReads: boolean;
 }
 
+interface SetWriteOptions {
+  readonly expected?: CommitTimestamp | undefined;
+  readonly ownsDefinition?: boolean;
+  /** False if the write contains nothing of the transaction's earlier write of the key. */
+  readonly isContinued?: boolean;
+}
+
 export class ClusterState extends ScopedState<ClusterHost> {
   readonly id: string;
   readonly isolation: IsolationLevel;
@@ -345,8 +352,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     key: string,
     intent: Intent,
     policy: ConflictPolicy,
-    expected?: CommitTimestamp,
-    ownsDefinition = false,
+    { expected, ownsDefinition = false, isContinued = true }: SetWriteOptions = {},
   ): void {
     this.refuseUploaded(key);
     const former = this.writes.get(key);
@@ -356,7 +362,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       mergeOf(intent)?.mixesPolicies(former!.policy, policy);
     const isUnsafe = this.hasUnknownChanges(key) && replacesRows(intent) && altersWrite(policy, intent.kind);
     const inherits = former?.ownsDefinition === true ? former.inheritsDefinition === true : ownsDefinition;
-    this.writes.set({
+    const write: WriteIntent = {
       key,
       intent,
       policy: isMixed || isUnsafe ? failOnConflict(policy) : policy,
@@ -366,7 +372,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
       ownsDefinition: former?.ownsDefinition === true || intent.kind === "delete" || ownsDefinition,
       inheritsDefinition: inherits && intent.kind !== "delete",
       isEnsured: former?.isEnsured === true,
-    });
+    };
+    this.writes.set(write, isContinued && former?.intent.kind !== "ensure");
   }
 
   /** The client no longer has uploaded rows, so it can neither read nor change them. */

@@ -545,7 +545,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
         key,
         isRedefined ? { kind: "put", value: ownValue(state, key, intent.value) } : intent,
         policy,
-        expected,
+        { expected, isContinued: false },
       );
     });
   }

@@ -153,6 +153,7 @@ export class RowBuffer {
   /** Adds a change, and combines it with an earlier one of the same row. */
   write(row: PendingRow, savepoints: Savepoints): void {
     const { rows } = this;
+    const { cells } = row;
     const earlier = row.key === null || rows.length === 0 ? undefined : this.find(row.key);
     if (earlier === undefined) {
       row.position = rows.length;
@@ -165,7 +166,7 @@ export class RowBuffer {
     if (row.origin === "insert") this.countInsert(row);
     if (row.onConflict === "ignore") this.noteIgnoring(row, earlier);
     this.changed(row.key, row.position, row);
-    if (savepoints.savepoints > 0) this.undoLater(savepoints, row, earlier);
+    if (savepoints.savepoints > 0) this.undoLater(savepoints, row, earlier, cells?.includes(undefined));
   }
 
   /** Like `write` of each row, for an empty buffer and rows with distinct keys. */
@@ -191,12 +192,21 @@ export class RowBuffer {
     if (savepoints.savepoints > 0) savepoints.onRollback(() => (this.sources as RecordBatch[]).pop());
   }
 
-  /** A separate method, because its closure would make each call of `write` allocate a context. */
-  private undoLater(savepoints: Savepoints, row: PendingRow, earlier: PendingRow | undefined): void {
+  /**
+   * A separate method, because its closure would make each call of `write` allocate a context.
+   *
+   * @param isPartial whether the row was written without some cells, which it took from `earlier`
+   */
+  private undoLater(
+    savepoints: Savepoints,
+    row: PendingRow,
+    earlier: PendingRow | undefined,
+    isPartial = false,
+  ): void {
     savepoints.onRollback(() => {
       this.rollbacks++;
-      // IS-5: a read of the row may have returned cells of the earlier write.
-      if (earlier !== undefined) earlier.isReadBack ||= row.isReadBack;
+      // IS-5: a rollback does not undo reads.
+      if (earlier !== undefined && isPartial) earlier.isReadBack ||= row.isReadBack;
       if (earlier === undefined) (this.rows as PendingRow[]).pop();
       else (this.rows as PendingRow[])[row.position] = earlier;
       this.inserts += Number(earlier?.origin === "insert") - Number(row.origin === "insert");

@@ -147,21 +147,22 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
     return index < 0 ? undefined : this.entries[index];
   }
 
-  set(entry: E): void {
+  /** @param isContinued whether a read of the new write also returns rows of the one that it replaces */
+  set(entry: E, isContinued = true): void {
     const index = this.indexOf(entry.key);
     if (index < 0) {
       this.add(entry);
       return;
     }
     this.revision++;
-    if (this.savepoints > 0) this.restoreLater(index);
+    if (this.savepoints > 0) this.restoreLater(index, isContinued);
     (this.entries as E[])[index] = entry;
   }
 
   /** Like `set`, for a key without an entry. */
   add(entry: E): void {
     this.revision++;
-    if (this.savepoints > 0) this.restoreLater(-1);
+    if (this.savepoints > 0) this.restoreLater(-1, false);
     this.entries = appended(this.entries, entry);
     if (this.indexByKey !== undefined || this.entries.length > SEARCHED_MAX) this.indexLast();
   }
@@ -203,7 +204,7 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
   }
 
   /** @param index -1 for an entry that will be added */
-  private restoreLater(index: number): void {
+  private restoreLater(index: number, isContinued: boolean): void {
     const old = this.entries[index];
     this.onRollback(() => {
       const entries = this.entries as E[];
@@ -211,8 +212,8 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
         const { key } = entries.pop()!;
         this.indexByKey?.delete(key);
       } else {
-        // IS-5: a read of the later write may have returned rows of this one.
-        old.isReadBack ||= entries[index]!.isReadBack;
+        // IS-5: a rollback does not undo reads.
+        if (isContinued) old.isReadBack ||= entries[index]!.isReadBack;
         entries[index] = old;
       }
     });

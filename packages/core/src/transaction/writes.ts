@@ -42,7 +42,7 @@ export function put(
   const isStrict = mayLoseWrite(state, key, operation, policy, baseline);
   const entry: Entry = new WriteEntry(key, operation, expected, isStrict ? failOnConflict(policy) : policy);
   entry.baseline = baseline;
-  setEntry(state, entry, former);
+  setEntry(state, entry, former, false);
 }
 
 /** Protects a key from changes by other transactions. A key that this one replaces is protected already. */
@@ -56,7 +56,7 @@ export function ensure(state: TransactionState, key: string): void {
     const entry: Entry = new WriteEntry(key, former?.operation ?? ENSURE, undefined, state.policy);
     entry.isEnsured = true;
     if (former === undefined) writes.set(entry);
-    else setEntry(state, entry, former);
+    else setEntry(state, entry, former, true);
   } else {
     // Under read committed, a write of rows that were not read has left the table without a baseline.
     const { baseline } = former;
@@ -120,7 +120,7 @@ export function continueWrite(
     isStrict || mayLoseWrite(state, key, operation, policy, baseline) ? failOnConflict(policy) : policy,
   );
   entry.baseline = baseline;
-  setEntry(state, entry, former);
+  setEntry(state, entry, former, former?.operation.kind !== "ensure");
   return entry;
 }
 
@@ -143,7 +143,12 @@ function policiesOf(entry: Entry | undefined): readonly Pick<ConflictPolicy, "on
   return operation instanceof MergeOperation && !operation.isDefinitionOnly ? [entry!.policy] : [];
 }
 
-function setEntry(state: TransactionState, entry: Entry, former: Entry | undefined): void {
+function setEntry(
+  state: TransactionState,
+  entry: Entry,
+  former: Entry | undefined,
+  isContinued: boolean,
+): void {
   if (former?.isReadBack === true) entry.isReadBack = true;
   if (former?.ownsDefinition === true || entry.operation.kind === "delete") entry.ownsDefinition = true;
   if (former?.isEnsured === true) entry.isEnsured = !replacesValue(entry);
@@ -152,7 +157,7 @@ function setEntry(state: TransactionState, entry: Entry, former: Entry | undefin
     else entry.inheritsFrom = state.host.hasDefinitions ? state.visible(entry.key)?.value : undefined;
   }
   if (entry.operation.kind !== "rows") state.hasWholeWrites = true;
-  state.writes.set(entry);
+  state.writes.set(entry, isContinued);
 }
 
 /**

@@ -27,6 +27,8 @@ interface Entry {
   isUncertain?: boolean;
   /** Whether a function stands for the policy. It is called for each conflict. */
   readonly hasResolver?: boolean;
+  /** The earlier write whose rows it contains. A read of this one reads that back too. */
+  readonly continued?: Entry | undefined;
   isReadBack: boolean;
 }
 
@@ -105,7 +107,8 @@ export class ModelTransaction {
   read(key: string): Rows {
     const entry = this.#own(key);
     if (entry === undefined) return this.#readCommitted(key);
-    entry.isReadBack = true;
+    for (let each: Entry | undefined = entry; each !== undefined; each = each.continued)
+      each.isReadBack = true;
     if (entry.kind === "merge") this.#beforeOwnReads.push([key, this.#baseline(key)]);
     return entry.apply(entry.kind === "merge" ? this.#readCommitted(key) : undefined);
   }
@@ -161,6 +164,7 @@ export class ModelTransaction {
         kind: "put",
         apply: () => merged,
         hasResolver: isUpsert,
+        continued: former,
         expected,
         baseline,
         isReadBack: false,
@@ -178,6 +182,7 @@ export class ModelTransaction {
         baseline,
         isEnsured,
         hasResolver: isUpsert,
+        continued: this.#own(key),
         isReadBack: false,
       });
     }
@@ -192,7 +197,7 @@ export class ModelTransaction {
     this.#restore(key, earlier);
     if (former !== undefined) {
       const baseline = former.baseline === Infinity ? this.#baseline(key) : former.baseline;
-      this.#set(key, { ...former, baseline, isEnsured: true });
+      this.#set(key, { ...former, baseline, isEnsured: true, continued: former });
       return;
     }
     const apply = (base: Rows) => base;

@@ -82,11 +82,14 @@ export const MIXED_WRITE_CASES: Cases = {
     const writeOther: Step = (tx) => tx.table("accounts", Account, ignoring).upsert(account(5));
     const getRow: Step = (tx) => accountsOf(tx).get(1);
     const readAll: Step = (tx) => tx.read("accounts");
-    for (const [first, later, read] of [
-      [writeRow, writeNote, getRow],
-      [writeBatch, writeOther, getRow],
-      [writeAll, append, readAll],
-      [writeAll, writeNote, getRow],
+    for (const [first, later, read, isReadBack] of [
+      [writeRow, writeNote, getRow, true],
+      [writeBatch, writeOther, getRow, true],
+      [writeAll, append, readAll, true],
+      [writeAll, writeNote, getRow, true],
+      // These replace all of the first write.
+      [writeRow, writeRow, getRow, false],
+      [writeAll, writeAll, readAll, false],
     ] as const) {
       await openDeclared(stores);
       const before = inOrder(
@@ -98,7 +101,11 @@ export const MIXED_WRITE_CASES: Cases = {
         (tx) => tx.rollbackTo("s"),
       );
       const attempts = await interleave(stores, { before, other: inOrder(increment(1)), after: nothing });
-      assert.deepEqual([attempts, (await allAccounts(stores))[0]!.n], [2, 7], `${first}, ${later}`);
+      assert.deepEqual(
+        [attempts, (await allAccounts(stores))[0]!.n],
+        isReadBack ? [2, 7] : [1, 1],
+        `${first}, ${later}`,
+      );
     }
   },
 

@@ -138,7 +138,7 @@ export async function prepareDefinition(
       : new MergeOperation(key, { change: sent }, mergeOf(own));
     // A change of the definition alone applies to whatever rows are committed by then (TB-13).
     const policy = former?.policy ?? { ...state.policy, onConflict: "replace" };
-    state.setWrite(key, intent, policy, undefined, true);
+    state.setWrite(key, intent, policy, { ownsDefinition: true });
   };
 }
 
