@@ -344,11 +344,10 @@ export class TableWrite implements ChangeRecord, RowWrites {
       const { layout } = index;
       return changes.some(({ rowId, cells }) => {
         if (cells === undefined || !layout.isAffectedBy(cells)) return false;
-        const values = layout.entryOf(cells, rowId < 0 ? cells : index.cellsAt(rowId), layout.width);
-        if (values.includes(null)) return false;
-        const low = { values, isAfter: false };
-        const range = { index: layout.definition.name, low, high: { values, isAfter: true } };
-        return !table.log.scan(number, range, "before", snapshot, false, () => false);
+        const lookup = layout.lookupOf(cells, rowId < 0 ? cells : index.cellsAt(rowId));
+        return (
+          lookup !== undefined && !table.log.scan(number, lookup, "before", snapshot, false, () => false)
+        );
       });
     });
   }

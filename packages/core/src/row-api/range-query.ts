@@ -8,7 +8,7 @@ import type { SomeRowType } from "../row-codec/row-type.ts";
 import { decodeCursor } from "../table/cursor.ts";
 import { entryColumns } from "../table/definition.ts";
 import { unknownIndex } from "../table/index-errors.ts";
-import { type Bound, compareBounds, FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
+import { type Bound, compareBounds, FIRST, firstWith, type IndexQuery, LAST } from "../table/index-range.ts";
 import { plainSortReader, type SortValue } from "../table/sort-value.ts";
 import { checkCount } from "../transaction/options.ts";
 import type { PageOptions, RangeOptions } from "../transaction/table-api.ts";
@@ -159,17 +159,6 @@ function checkSameColumns(
     `Cannot use ${what} of ${JSON.stringify(table)}: it is on (${stored.join(", ")}) in the table, and on ` +
       `(${declared.join(", ")}) in the row type. Correct the row type, or define an index with a new name`,
   );
-}
-
-/** The query for the first entry that starts with the values. */
-export function firstWith(index: string, values: readonly SortValue[]): IndexQuery {
-  return {
-    index,
-    low: { values, isAfter: false },
-    high: { values, isAfter: true },
-    isReverse: false,
-    limit: 1,
-  };
 }
 
 /** A column that the row type lacks takes the plain values of its Arrow type. */

@@ -7,13 +7,7 @@ import { cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { encodeCursor } from "../table/cursor.ts";
 import type { Page, PageOptions, RangeOptions } from "../transaction/table-api.ts";
-import {
-  checkPageOptions,
-  checkRangeOptions,
-  firstWith,
-  type QueryBuilder,
-  queryBuilder,
-} from "./range-query.ts";
+import { checkPageOptions, checkRangeOptions, type QueryBuilder, queryBuilder } from "./range-query.ts";
 import type { TableAccess } from "./table-access.ts";
 
 /** @param index "" for the primary key */
@@ -85,9 +79,8 @@ export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, foun
     const { layout } = index;
     if (!layout.isAffectedBy(cells)) continue;
     const others = found === undefined || layout.width === 1 ? cells : cellsOf(table, found);
-    const values = layout.entryOf(cells, others, layout.width);
-    if (layout.width === 1 ? values[0] === null : values.includes(null)) continue;
-    const holder = open.select(number, firstWith(layout.definition.name, values), true)[0];
+    const lookup = layout.lookupOf(cells, others);
+    const holder = lookup && open.select(number, lookup, true)[0];
     if (holder !== undefined && !isSameKey(keyOf(table, holder), key))
       throw table.violation(index, cells, others);
   }

@@ -28,6 +28,17 @@ export const FIRST: Bound = { values: [], isAfter: false };
 /** @internal */
 export const LAST: Bound = { values: [], isAfter: true };
 
+/** The query for the first entry that starts with the values. */
+export function firstWith(index: string, values: readonly SortValue[]): IndexQuery {
+  return {
+    index,
+    low: { values, isAfter: false },
+    high: { values, isAfter: true },
+    isReverse: false,
+    limit: 1,
+  };
+}
+
 export function compareBounds(a: Bound, b: Bound): number {
   const order = comparePrefixes(a.values, b.values);
   if (order !== 0) return order;

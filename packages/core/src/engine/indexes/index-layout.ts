@@ -3,7 +3,7 @@ import type { Schema } from "apache-arrow";
 import type { KeyValue } from "../../arrow/key-value.ts";
 import { joinKey } from "../../row-codec/composite-key.ts";
 import { entryColumns, type IndexDefinition } from "../../table/definition.ts";
-import type { Bound, IndexRange } from "../../table/index-range.ts";
+import { type Bound, firstWith, type IndexQuery, type IndexRange } from "../../table/index-range.ts";
 import { compareValues, type SortValue } from "../../table/sort-value.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
 import { type CellType, cellTypeOf } from "../cells/cell-types.ts";
@@ -83,6 +83,13 @@ export class IndexLayout {
     for (let part = 0; part < parts.length; part++)
       parts[part] = this.keyPartOf(this.#cell(cells, others, part), part);
     return joinKey(parts);
+  }
+
+  /** The query for a row with the same indexed values; undefined if one of them is null. */
+  lookupOf(cells: Cells, others: Cells): IndexQuery | undefined {
+    const values = this.entryOf(cells, others, this.width);
+    const hasNull = this.width === 1 ? values[0] === null : values.includes(null);
+    return hasNull ? undefined : firstWith(this.definition.name, values);
   }
 
   /** The first value of a bound, if it has one and cells compare like their values. */
