@@ -10,6 +10,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { isKhonsuError, Khonsu, rowType, type Transaction } from "../src/index.ts";
+import { randomSchedule } from "./schedules/random-schedule.ts";
 
 const Seat = rowType(
   { id: new Int32(), hall: new Int32(), seat: new Int32(), writer: new Int32() },
@@ -34,15 +35,23 @@ const OPERATIONS = {
   insert: (tx, row) => seats(tx).insert(row),
   update: (tx, { id, seat, writer }) => seats(tx).update(id, { seat, writer }),
   delete: (tx, { id }) => seats(tx).delete(id),
+  savepoint: (tx) => tx.savepoint("s"),
+  rollback: (tx) => tx.rollbackTo("s"),
 } satisfies Record<string, (tx: Transaction, row: Row) => unknown>;
-const KINDS = ["get", "upsert", "delete", ...Object.keys(OPERATIONS)] as (keyof typeof OPERATIONS)[];
+type Kind = keyof typeof OPERATIONS;
+
+const KINDS = ["get", "upsert", "delete", ...Object.keys(OPERATIONS)].filter(
+  (kind) => kind !== "savepoint" && kind !== "rollback",
+) as Kind[];
 
 const READS: readonly string[] = ["get", "holder", "count", "page"];
 
 interface Step {
-  readonly kind: keyof typeof OPERATIONS;
+  readonly kind: Kind;
   readonly row: Row;
   readonly result: string;
+  /** Whether it is one of the steps from a savepoint to its rollback. */
+  readonly isUndone: boolean;
 }
 
 /** For each committed transaction, the lists of steps that may have taken effect. */
@@ -50,12 +59,13 @@ type Committed = Step[][][];
 
 /** It is not known which of the rows were dropped. */
 function withRowsDropped(steps: Step[]): Step[][] {
-  const isKept = (rows: number) => (step: Step) => READS.includes(step.kind) || (rows >> step.row.id) % 2 > 0;
+  const isKept = (rows: number) => (step: Step) =>
+    step.isUndone || READS.includes(step.kind) || (rows >> step.row.id) % 2 > 0;
   const all = Array.from({ length: 16 }, (_, rows) => steps.filter(isKept(rows)));
   return [...new Map(all.map((kept) => [JSON.stringify(kept), kept])).values()];
 }
 
-function take(tx: Transaction, { kind, row }: Omit<Step, "result">): string {
+function take(tx: Transaction, { kind, row }: Pick<Step, "kind" | "row">): string {
   try {
     return String(JSON.stringify(OPERATIONS[kind](tx, row)));
   } catch (error) {
@@ -85,23 +95,22 @@ const contentsOf = (db: Khonsu) => db.transact((tx) => JSON.stringify(seats(tx).
 async function runConcurrently(random: Random): Promise<{ committed: Committed; final: string }> {
   await using db = await open();
   const committed: Committed = [];
-  const running: { tx: Transaction; steps: Step[]; length: number }[] = [];
-  for (let begun = 0, writer = 0; begun < 4 || running.length > 0; writer++) {
-    if (begun < 4 && (running.length === 0 || random.chance())) {
-      running.push({ tx: db.begin(), steps: [], length: 1 + random.below(3) });
-      begun++;
-      continue;
-    }
-    const client = random.pick(running);
-    const { tx, steps } = client;
-    if (steps.length < client.length) {
-      const row = { id: random.below(4), hall: 0, seat: random.below(3), writer };
-      const step = { kind: random.pick(KINDS), row };
-      steps.push({ ...step, result: take(tx, step) });
-      continue;
-    }
-    running.splice(running.indexOf(client), 1);
-    if (await commits(tx)) committed.push(tx.ignoredKeys.length > 0 ? withRowsDropped(steps) : [steps]);
+  const clients: { tx: Transaction; steps: Step[] }[] = [];
+  let writer = 0;
+  for (const [event, number] of randomSchedule(random, 4, 3)) {
+    if (event === "begin") clients.push({ tx: db.begin(), steps: [] });
+    const { tx, steps } = clients[number]!;
+    if (event === "step") {
+      const isUndone = random.below(4) === 0;
+      const first = random.pick(KINDS);
+      for (const kind of isUndone
+        ? (["savepoint", first, random.pick(KINDS), "rollback"] as const)
+        : [first]) {
+        const row = { id: random.below(4), hall: 0, seat: random.below(3), writer: writer++ };
+        steps.push({ kind, row, isUndone, result: take(tx, { kind, row }) });
+      }
+    } else if (event === "commit" && (await commits(tx)))
+      committed.push(tx.ignoredKeys.length > 0 ? withRowsDropped(steps) : [steps]);
   }
   return { committed, final: await contentsOf(db) };
 }

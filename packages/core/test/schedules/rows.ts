@@ -7,6 +7,7 @@ import type { Random } from "../../../testkit/src/values/index.ts";
 import { Khonsu, rowType, type Transaction, type TransactionOptions } from "../../src/index.ts";
 import { valuesIn } from "../batches.ts";
 import { cell } from "./on-store.ts";
+import { randomSchedule } from "./random-schedule.ts";
 
 export const ROWS = [1, 2, 3];
 export const TABLE = "t";
@@ -101,7 +102,6 @@ interface Running {
   readonly seen: string[];
   readonly begunAt: number;
   readonly hasNames: boolean | undefined;
-  left: number;
   endedAt: number;
 }
 
@@ -122,30 +122,19 @@ export async function runRows(random: Random, options: TransactionOptions, count
   const initial = await stateOf(db);
   let hasNames: boolean | undefined = initial.table !== undefined;
   const clients: Running[] = [];
-  const open: Running[] = [];
-  for (let time = 0; clients.length < count || open.length > 0; time++) {
-    if (clients.length < count && (open.length === 0 || random.chance())) {
-      const tx = db.begin(options);
-      const client = {
-        tx,
-        ops: [],
-        seen: [],
-        begunAt: time,
-        hasNames,
-        left: 1 + random.below(3),
-        endedAt: 0,
-      };
-      clients.push(client);
-      open.push(client);
+  let time = 0;
+  for (const [event, number] of randomSchedule(random, count, 3)) {
+    time++;
+    if (event === "begin") {
+      clients.push({ tx: db.begin(options), ops: [], seen: [], begunAt: time, hasNames, endedAt: 0 });
       continue;
     }
-    const client = random.pick(open);
-    if (client.left-- > 0) {
+    const client = clients[number]!;
+    if (event === "step") {
       take(client, { kind: random.pick(KINDS), row: random.pick(ROWS), value: ++value });
       continue;
     }
     client.endedAt = time;
-    open.splice(open.indexOf(client), 1);
     // In memory a commit is decided synchronously, and the status shows its failure.
     client.tx.commit().catch(() => {});
     if (client.tx.status === "committed") {
