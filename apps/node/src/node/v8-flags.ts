@@ -17,8 +17,8 @@ const PERCENT = { least: 5, most: 200 };
 /** After 2 GiB of new buffers V8 stops the process for a full collection. */
 const GROWTH_BYTES_MAX = 2 ** 30;
 /**
- * With V8's default of 3,000, hundreds of functions are compiled again in the first seconds of traffic, which
- * takes a third of the CPU time while a restarted node catches up. Maglev has optimized them by then.
+ * With V8's default of 3,000, its background threads compete with a new node for the CPU in the first seconds
+ * of traffic. Maglev optimizes the code in the meantime.
  */
 const CALLS_BEFORE_TURBOFAN = 30_000;
 

@@ -27,7 +27,7 @@ interface Entry {
   isUncertain?: boolean;
   /** Whether a function stands for the policy. It is called for each conflict. */
   readonly hasResolver?: boolean;
-  /** The earlier write whose rows it contains. A read of this one reads that back too. */
+  /** The entry that an append, an upsert or an `ensure` builds on. A read of this one reads that back too. */
   readonly continued?: Entry | undefined;
   isReadBack: boolean;
 }
