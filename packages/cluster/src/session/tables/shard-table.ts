@@ -100,6 +100,9 @@ export class ShardTable implements TableAccess {
   /** An operation looks up one key only, so later attempts find its result under a fixed name. */
   find(key: KeyValue, isLookup = false): CellRow | undefined {
     const { keyColumn, schema } = this.table;
+    // A written value takes over the unique indexes of the committed one, which no row brings along (TB-2).
+    if (isLookup && this.#written?.intent.kind === "put" && !this.#state.tables.isKnown(this.#name))
+      this.#operation.awaited("head", () => ownHead(this.#state, this.#name));
     const found = this.#operation.awaited("row", () =>
       findRow(this.#state, this.#name, keyColumn, schema, key, isLookup),
     );
