@@ -5,12 +5,12 @@ import { testSubject } from "./test-subject.ts";
 testSubject("a directory with the built command and a second Arrow", () => onDisk(true), {
   seeds: 1,
   length: 80,
-  schemaChanges: 8,
+  schemaChanges: 10,
 });
-testSubject("a store shared by threads", sharedStore, { seeds: 2, length: 80, schemaChanges: 8 });
-testSubject("a simulated cluster", simulatedCluster, { seeds: 2, length: 80, schemaChanges: 4 });
+testSubject("a store shared by threads", sharedStore, { seeds: 3, length: 80, schemaChanges: 10 });
+testSubject("a simulated cluster", simulatedCluster, { seeds: 3, length: 80, schemaChanges: 5 });
 testSubject("one node with Flight and the command line", () => oneNode(true), {
   seeds: 1,
   length: 30,
-  schemaChanges: 4,
+  schemaChanges: 5,
 });

@@ -1,10 +1,21 @@
 /** The seeded programs of the model test. */
 import type { Random } from "@khonsu/testkit/values";
 
-/** `declared` has a definition with the indexes `byN` and the unique `byU`. `plain` has none. */
+/** `declared` has a definition with `INDEXES` and one of `KEYS`. `plain` has none, and is used by `id`. */
 export const TABLES = ["t/declared", "t/plain"] as const;
 
 export type TableName = (typeof TABLES)[number];
+
+export const INDEXES = { byN: { on: ["n"] }, byNU: { on: ["n", "u"] }, byU: { on: ["u"], unique: true } };
+
+export const KEYS = { integer: ["id"], text: ["k"], composite: ["k", "id"] } as const;
+
+export type KeyKind = keyof typeof KEYS;
+
+/** The column `k` of a row. In a composite key, several rows share a value. */
+export function textOf(kind: KeyKind, id: number): string {
+  return `ø${String(kind === "composite" ? id >> 2 : id).padStart(5, "0")}`;
+}
 
 export interface Row {
   readonly id: number;
@@ -12,14 +23,17 @@ export interface Row {
   readonly u: string | null;
 }
 
-/** `stamp` selects the values of the generated columns. Null: the row was added without them. */
+/**
+ * `stamp` selects the values of the generated columns. Null: the row was added without them. Negative: an
+ * `update` has set them, from JavaScript values.
+ */
 export interface WholeRow extends Row {
   readonly stamp: number | null;
 }
 
 export interface Range {
   /** Undefined for the primary key. */
-  readonly index: "byN" | undefined;
+  readonly index: "byN" | "byNU" | undefined;
   readonly from: number;
   readonly to: number;
 }
@@ -29,12 +43,15 @@ export type BatchMode = "write" | "append" | "upsert";
 export type Step = { readonly table: TableName } & (
   | { readonly kind: "get" | "delete"; readonly id: number }
   | { readonly kind: "insert" | "put"; readonly row: Row }
-  | { readonly kind: "update"; readonly id: number; readonly changes: Partial<Omit<Row, "id">> }
+  | { readonly kind: "update"; readonly id: number; readonly changes: Partial<Omit<WholeRow, "id">> }
   | { readonly kind: "find"; readonly u: string }
-  | { readonly kind: "page"; readonly range: Range; readonly reverse: boolean; readonly limit: number }
+  /** A page, and the one after its cursor. */
+  | { readonly kind: "pages"; readonly range: Range; readonly reverse: boolean; readonly limit: number }
   | { readonly kind: "count" | "deleteRange"; readonly range: Range }
   | { readonly kind: BatchMode; readonly rows: readonly WholeRow[] }
   | { readonly kind: "read" | "savepoint" | "rollback" }
+  /** A nested transaction, which a violated constraint also aborts. */
+  | { readonly kind: "nested"; readonly steps: readonly Step[]; readonly isAborted: boolean }
 );
 
 export type BatchStep = Extract<Step, { kind: BatchMode }>;
@@ -46,35 +63,55 @@ export type Action =
       readonly isolation: "serializable" | "repeatable-read" | "read-committed";
       readonly isAborted: boolean;
     }
+  /** Takes a snapshot now, runs the steps on it after some more actions, and then rolls back. */
+  | { readonly kind: "snapshot"; readonly steps: readonly Step[]; readonly actions: number }
+  /** Two open transactions write the same row. The second to commit has the policy. */
+  | {
+      readonly kind: "race";
+      readonly first: Step;
+      readonly second: Step;
+      readonly onConflict: "fail" | "ignore" | "replace";
+    }
+  /** Starts a live query on a range, in place of the last one. Without a range it only ends that. */
+  | { readonly kind: "live"; readonly step: Step | undefined }
   /** SQLite runs the same text. */
   | { readonly kind: "sql"; readonly text: string }
   /** Through Flight or the command line, if the store supports them. */
   | { readonly kind: "load"; readonly step: BatchStep }
   | { readonly kind: "restart" }
-  /** Changes the schema and changes it back, with a restart after each. */
-  | { readonly kind: "alter"; readonly table: TableName; readonly change: SchemaChange };
+  /** Changes the schema, changes rows and changes the schema back, with restarts in between. */
+  | {
+      readonly kind: "alter";
+      readonly table: TableName;
+      readonly change: SchemaChange;
+      readonly steps: readonly Step[];
+    };
 
-const SCHEMA_CHANGES = ["add column", "rename table", "rename column", "nullability"] as const;
+const SCHEMA_CHANGES = [
+  "drop indexes",
+  "add column",
+  "rename table",
+  "rename column",
+  "nullability",
+] as const;
 
 export type SchemaChange = (typeof SCHEMA_CHANGES)[number];
-
-/** The actions with `count` schema changes at even distances. Eight in a row cover each change and table. */
-export function withSchemaChanges(actions: readonly Action[], count: number, seed: number): Action[] {
-  const all = [...actions];
-  for (let i = count; i > 0; i--) {
-    const turn = seed + i;
-    const change = SCHEMA_CHANGES[turn % SCHEMA_CHANGES.length]!;
-    // Only a declared table has a definition to change.
-    const table = change === "nullability" ? "t/declared" : TABLES[(turn >> 2) % 2]!;
-    all.splice(Math.floor((i * actions.length) / (count + 1)), 0, { kind: "alter", table, change });
-  }
-  return all;
-}
 
 const IDS = 40;
 const NS = 8;
 
-export function generateProgram(random: Random, length: number): Action[] {
+export interface ProgramOptions {
+  /** The number of actions, without the schema changes. */
+  readonly length: number;
+  /** They are at even distances. Ten in a row cover each change and table. */
+  readonly schemaChanges: number;
+  readonly keyKind: KeyKind;
+}
+
+export function generateProgram(
+  random: Random,
+  { length, schemaChanges, keyKind }: ProgramOptions,
+): Action[] {
   let nextId = IDS;
   const u = () => `u${random.below(3 * IDS)}`;
   const row = (id = random.below(IDS)): Row => ({
@@ -83,7 +120,8 @@ export function generateProgram(random: Random, length: number): Action[] {
     u: random.chance(3) ? null : u(),
   });
   const range = (table: TableName): Range => {
-    const index = table === "t/declared" && random.chance() ? "byN" : undefined;
+    const index =
+      table === "t/declared" && random.chance() ? random.pick(["byN", "byNU"] as const) : undefined;
     const from = random.below(index === undefined ? IDS : NS);
     return { index, from, to: from + random.below(index === undefined ? IDS / 2 : 3) };
   };
@@ -98,23 +136,33 @@ export function generateProgram(random: Random, length: number): Action[] {
       rows: kind === "write" ? rows.map((each) => ({ ...each, u: `u${each.id}` })) : rows,
     };
   };
-  const step = (table: TableName): Step => {
+  const some = (most: number, make: () => Step) => Array.from({ length: 1 + random.below(most) }, make);
+  /** A store checks the constraints of these at once. */
+  const rowStep = (table: TableName): Step => {
     const id = random.below(IDS);
     return random.pick<() => Step>([
       () => ({ table, kind: "get", id }),
       () => ({ table, kind: "delete", id }),
       () => ({ table, kind: "insert", row: row() }),
-      () => ({ table, kind: "put", row: row() }),
       () => ({ table, kind: "update", id, changes: { n: random.below(NS) } }),
-      () => ({ table, kind: "update", id, changes: { u: u() } }),
+      () => ({ table, kind: "update", id, changes: { u: random.chance(4) ? null : u() } }),
+      () => ({ table, kind: "update", id, changes: { stamp: -1 - random.below(2 ** 30) } }),
+    ])();
+  };
+  const pages = (table: TableName): Step => ({
+    table,
+    kind: "pages",
+    range: range(table),
+    reverse: random.chance(),
+    limit: 1 + random.below(4),
+  });
+  const step = (table: TableName): Step => {
+    if (random.below(7) < 3) return rowStep(table);
+    return random.pick<() => Step>([
+      () => ({ table, kind: "put", row: row() }),
       () => ({ table: "t/declared", kind: "find", u: u() }),
-      () => ({
-        table,
-        kind: "page",
-        range: range(table),
-        reverse: random.chance(),
-        limit: 1 + random.below(6),
-      }),
+      () => pages(table),
+      () => ({ table, kind: "nested", steps: some(3, () => rowStep(table)), isAborted: random.chance() }),
       () => ({ table, kind: random.chance(4) ? "deleteRange" : "count", range: range(table) }),
       () => batch(table, "upsert"),
       () => batch(table, random.chance(3) ? "write" : "append"),
@@ -125,25 +173,56 @@ export function generateProgram(random: Random, length: number): Action[] {
     const { id, n } = row();
     const [name, other] = [`"${table}"`, `"${random.pick(TABLES)}"`];
     return random.pick([
-      () => `insert into ${name} (id, n, u) values (${table === "t/plain" ? nextId++ : id}, ${n}, '${u()}')`,
+      () => {
+        const added = table === "t/plain" ? nextId++ : id;
+        return `insert into ${name} (id, n, u, k) values (${added}, ${n}, '${u()}', '${textOf(keyKind, added)}')`;
+      },
       () => `update ${name} set n = (n + 1) % ${NS} where id between ${id} and ${id + 5}`,
       () => `update ${name} set u = '${u()}' where id = ${id}`,
       () => `delete from ${name} where n = ${n} and id not in (select id from ${other} where u like 'u1%')`,
       () => `select id, n, u from ${name} where n >= ${n} or id = ${id} order by id`,
     ])();
   };
-  return Array.from({ length }, (): Action => {
-    const [table, choice] = [random.pick(TABLES), random.below(40)];
+  const snapshot = (table: TableName): Action => ({
+    kind: "snapshot",
+    steps: [pages(table), ...some(8, () => step(table)), { table, kind: "read" }],
+    actions: 1 + random.below(12),
+  });
+  const race = (table: TableName): Action => {
+    const id = random.below(IDS);
+    const put = (): Step => ({ table, kind: "put", row: { ...row(id), u: null } });
+    return {
+      kind: "race",
+      first: put(),
+      second: put(),
+      onConflict: random.pick(["fail", "ignore", "replace"]),
+    };
+  };
+  const alter = (turn: number): Action => {
+    const change = SCHEMA_CHANGES[turn % SCHEMA_CHANGES.length]!;
+    // Only a declared table has a definition to change.
+    const table = change === "nullability" || change === "drop indexes" ? "t/declared" : TABLES[turn % 2]!;
+    const steps = change.startsWith("rename") ? [] : some(12, () => rowStep(table));
+    return { kind: "alter", table, change, steps };
+  };
+  const fill = TABLES.map((table): Action => ({ kind: "load", step: batch(table, "write") }));
+  const actions = Array.from({ length }, (): Action => {
+    const [table, choice] = [random.pick(TABLES), random.below(48)];
+    if (choice >= 44) return snapshot(table);
+    if (choice >= 42) return race(table);
+    if (choice >= 40) return { kind: "live", step: random.chance(3) ? undefined : pages(table) };
     if (choice === 0) return { kind: "restart" };
     if (choice < 8) return { kind: "sql", text: statement(table) };
     if (choice < 11) return { kind: "load", step: batch(table, random.pick(["write", "append", "upsert"])) };
     return {
       kind: "transaction",
-      steps: Array.from({ length: 1 + random.below(7) }, () =>
-        step(random.chance(5) ? random.pick(TABLES) : table),
-      ),
+      steps: some(7, () => step(random.chance(5) ? random.pick(TABLES) : table)),
       isolation: random.pick(["serializable", "repeatable-read", "read-committed"]),
       isAborted: random.chance(12),
     };
   });
+  const first = random.below(10);
+  for (let i = schemaChanges; i > 0; i--)
+    actions.splice(Math.floor((i * length) / (schemaChanges + 1)), 0, alter(first + i));
+  return [...fill, ...actions];
 }

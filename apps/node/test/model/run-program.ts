@@ -1,44 +1,57 @@
 /** Runs a program on a store, and compares every result, the tables and a watch with the model. */
 import assert from "node:assert/strict";
-import type { TransactionContext } from "@khonsu/core";
+import { isDeepStrictEqual } from "node:util";
+import type { LiveQuery, OpenTransaction, TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
-import { Random } from "@khonsu/testkit/values";
-import { Field, Int32, type RecordBatch, Schema } from "apache-arrow";
+import { Random, type TableGeneratorOptions } from "@khonsu/testkit/values";
+import { Field, Int32, Schema } from "apache-arrow";
 import { Calls } from "./calls.ts";
 import {
   type Action,
   type BatchStep,
   generateProgram,
-  type Range,
+  INDEXES,
+  KEYS,
+  type ProgramOptions,
   type Step,
   TABLES,
+  type TableName,
   type WholeRow,
-  withSchemaChanges,
 } from "./program.ts";
-import { SqliteModel, VIOLATED } from "./sqlite-model.ts";
+import { Steps, violation } from "./run-step.ts";
+import { ABORTED, type Expectation, SqliteModel, VIOLATED } from "./sqlite-model.ts";
 import type { Commit, Events, Subject } from "./subjects.ts";
-import { Narrow, TableValues } from "./table-values.ts";
+import { TableValues } from "./table-values.ts";
 
 /** It shares the shard of the tables, since a watch orders only the commits of one shard. */
 const MARKER = "t/marker";
 const MOVED = "t/moved";
-const ABORTED = "aborted by the program";
+/** A whole read gives the columns another form, so most actions must follow one without it. */
+const ACTIONS_PER_WHOLE_READ = 6;
+
+interface Snapshot {
+  readonly tx: OpenTransaction;
+  readonly expected: Expectation;
+  /** The actions until it is read. */
+  actions: number;
+}
 
 export async function runProgram(
   subject: Subject,
   seed: number,
-  length: number,
-  schemaChanges = 0,
+  options: ProgramOptions & Pick<TableGeneratorOptions, "columns">,
 ): Promise<void> {
-  const run = new Run(subject, seed);
+  const run = new Run(subject, new TableValues(seed, options.keyKind, options));
   try {
     await run.begin();
-    const actions = withSchemaChanges(generateProgram(new Random(seed), length), schemaChanges, seed);
+    const actions = generateProgram(new Random(seed), options);
     for (const [at, action] of actions.entries()) {
-      await run.perform(action).catch((cause) => {
+      const readsWhole = (actions.length - 1 - at) % ACTIONS_PER_WHOLE_READ === 0;
+      await run.perform(action, readsWhole).catch((cause) => {
         throw new Error(`KHONSU_SEED=${seed}, action ${at}: ${JSON.stringify(action)}\n${cause}`, { cause });
       });
     }
+    await run.pause();
   } finally {
     await run.end();
   }
@@ -47,16 +60,20 @@ export async function runProgram(
 class Run {
   readonly #subject: Subject;
   readonly #values: TableValues;
+  readonly #steps: Steps;
   readonly #calls: Calls;
   readonly #model = new SqliteModel();
   /** The tables as a consumer of the watch knows them. */
-  readonly #watched = new Map<string, Map<unknown, WholeRow>>();
+  readonly #watched = new Map<string, Map<number, WholeRow>>();
   #watch: Events | undefined;
+  #snapshots: Snapshot[] = [];
+  #live: { readonly step: Step; readonly query: LiveQuery<unknown>; result?: unknown } | undefined;
 
-  constructor(subject: Subject, seed: number) {
+  constructor(subject: Subject, values: TableValues) {
     this.#subject = subject;
     this.#calls = new Calls(subject);
-    this.#values = new TableValues(seed, subject.blobBytesMax ?? 1000);
+    this.#values = values;
+    this.#steps = new Steps(subject, values);
   }
 
   async begin(): Promise<void> {
@@ -65,29 +82,50 @@ class Run {
       for (const table of TABLES) tx.delete(table);
     });
     await this.#transact(async (tx) => {
-      for (const table of TABLES) tx.write(table, this.#input([]));
-      const indexes = { byN: { on: ["n"] }, byU: { on: ["u"], unique: true } };
-      await tx.defineTable("t/declared", { key: "id", indexes });
+      for (const table of TABLES) tx.write(table, this.#steps.input([]));
+      await tx.defineTable("t/declared", { key: KEYS[this.#values.keyKind], indexes: INDEXES });
     });
   }
 
+  /** Checks and ends all readers, for a restart. */
+  async pause(): Promise<void> {
+    await this.#followWatch();
+    await this.#readSnapshots(() => true);
+    await this.end();
+  }
+
   async end(): Promise<void> {
+    await this.#replaceLive(undefined);
     if (this.#watch !== undefined) await this.#subject.settle(this.#watch.return());
   }
 
-  async perform(action: Action): Promise<void> {
+  async perform(action: Action, readsWhole: boolean): Promise<void> {
     if (action.kind === "transaction") await this.#transaction(action);
+    else if (action.kind === "snapshot") await this.#takeSnapshot(action);
+    else if (action.kind === "race") await this.#race(action);
+    else if (action.kind === "live") await this.#replaceLive(action.step);
     else if (action.kind === "sql") await this.#statement(action.text);
     else if (action.kind === "load") await this.#load(action.step);
     else if (action.kind === "alter") await this.#alter(action);
     else await this.#restart();
     await this.#followWatch();
+    await this.#followLive();
+    await this.#readSnapshots((snapshot) => snapshot.actions-- === 0);
     for (const table of TABLES) {
       const expected = this.#model.rows(table);
-      assert.deepEqual(this.#values.check((await this.#transact((tx) => tx.read(table)))!), expected);
+      if (readsWhole) assert.deepEqual(await this.#readWhole(table), expected);
+      const { rows } = await this.#transact((tx) => tx.table(table, this.#values.narrow[table]).page());
+      assert.deepEqual(
+        rows,
+        expected.map((row) => this.#values.stored(row)),
+      );
       const watched = [...this.#watched.get(table)!.values()].sort((a, b) => a.id - b.id);
       assert.deepEqual(watched, expected, `The watch of ${table} differs`);
     }
+  }
+
+  async #readWhole(table: TableName): Promise<WholeRow[]> {
+    return this.#values.check((await this.#transact((tx) => tx.read(table)))!);
   }
 
   #transact<R>(body: (tx: TransactionContext) => R | Promise<R>, options = {}): Promise<R> {
@@ -95,16 +133,14 @@ class Run {
   }
 
   async #transaction(action: Extract<Action, { kind: "transaction" }>): Promise<void> {
-    const { steps, results, isRefused } = this.#model.transaction(action.steps, action.isAborted);
+    const expected = this.#model.transaction(action.steps, action.isAborted);
+    const { steps, isRefused } = expected;
     const isCall = action.isolation === "serializable" && action.steps.length % 2 === 1;
     const body = async (tx: TransactionContext) => {
       // A savepoint would take a call out of its batch.
       if (!isCall || steps.some(({ kind }) => kind === "rollback")) tx.savepoint("s");
-      for (const [at, step] of steps.entries()) {
-        if (isRefused && at === steps.length - 1) return void (await this.#step(tx, step));
-        assert.deepEqual(await this.#step(tx, step).catch(violation), results[at], `Step ${at} differs`);
-      }
-      if (action.isAborted) throw ABORTED;
+      await this.#steps.compare(tx, expected);
+      if (action.isAborted && !isRefused) throw ABORTED;
     };
     const running = isCall
       ? this.#calls.transact(body)
@@ -113,61 +149,78 @@ class Run {
     assert.equal(outcome, isRefused ? VIOLATED : action.isAborted ? ABORTED : undefined);
   }
 
-  async #step(tx: TransactionContext, step: Step): Promise<unknown> {
-    const table = tx.table(step.table, Narrow);
-    const indexOf = ({ index }: Range) => (index === undefined ? table : table.by(index as never));
-    const plain = (row: object | undefined) => row && { ...row };
-    switch (step.kind) {
-      case "get":
-        return plain(await table.get(step.id));
-      case "find":
-        return plain(await table.by("byU" as never).get(step.u));
-      case "delete":
-        return table.delete(step.id);
-      case "insert":
-        return table.insert(step.row);
-      case "put":
-        return table.upsert(step.row);
-      case "update":
-        return table.update(step.id, step.changes);
-      case "page": {
-        const { range, reverse, limit } = step;
-        return (await indexOf(range).page({ ...boundsOf(range), reverse, limit })).rows.map(plain);
-      }
-      case "count":
-        return indexOf(step.range).count(boundsOf(step.range));
-      case "deleteRange": {
-        const { index } = step.range;
-        const bounds = boundsOf(step.range);
-        return index === undefined ? table.deleteRange(bounds) : table.by(index as never).delete(bounds);
-      }
-      case "read":
-        return this.#values.check((await tx.read(step.table))!);
-      case "savepoint":
-        return void tx.savepoint("s");
-      case "rollback":
-        return void tx.rollbackTo("s");
-      default:
-        return tx[step.kind](step.table, this.#input(step.rows));
+  async #takeSnapshot({ steps, actions }: Extract<Action, { kind: "snapshot" }>): Promise<void> {
+    const expected = this.#model.transaction(steps, true);
+    // Only a commit is certain to refuse such a step.
+    const kept = expected.isRefused ? expected.steps.slice(0, -1) : expected.steps;
+    const tx = await this.#beginSnapshot();
+    this.#snapshots.push({ tx, expected: { ...expected, steps: kept, isRefused: false }, actions });
+  }
+
+  async #beginSnapshot(): Promise<OpenTransaction> {
+    const tx = this.#subject.store.begin({ isolation: "repeatable-read" });
+    // In a cluster, the first read takes the snapshot.
+    await this.#subject.settle(Promise.resolve(tx.has(MARKER)));
+    return tx;
+  }
+
+  async #readSnapshots(isDue: (snapshot: Snapshot) => boolean): Promise<void> {
+    const due = this.#snapshots.filter(isDue);
+    this.#snapshots = this.#snapshots.filter((each) => !due.includes(each));
+    for (const { tx, expected } of due) {
+      tx.savepoint("s");
+      await this.#subject.settle(this.#steps.compare(tx, expected)).catch((cause) => {
+        throw new Error(`On an old snapshot: ${JSON.stringify(expected)}\n${cause}`, { cause });
+      });
+      tx.rollback();
     }
   }
 
-  #input(rows: readonly WholeRow[]): RecordBatch {
-    const batch = this.#values.batch(rows);
-    return this.#subject.convert?.(batch) ?? batch;
+  async #race({ first, second, onConflict }: Extract<Action, { kind: "race" }>): Promise<void> {
+    using late = await this.#beginSnapshot();
+    await this.#subject.settle(this.#steps.run(late, second, { onConflict }));
+    await this.#transact((tx) => this.#steps.run(tx, first));
+    const outcome = await this.#subject.settle(late.commit()).then(
+      () => late.ignoredKeys,
+      (error) => error.code,
+    );
+    assert.deepEqual(
+      outcome,
+      { fail: "KHONSU_WRITE_CONFLICT", ignore: [first.table], replace: [] }[onConflict],
+    );
+    this.#model.transaction(onConflict === "replace" ? [first, second] : [first], false);
   }
 
-  async #alter({ table, change }: Extract<Action, { kind: "alter" }>): Promise<void> {
+  async #replaceLive(step: Step | undefined): Promise<void> {
+    if (this.#live !== undefined) await this.#subject.settle(this.#live.query.return());
+    this.#live = step && { step, query: this.#subject.store.live((tx) => this.#steps.run(tx, step)) };
+  }
+
+  /** A query that has missed a change never returns, so the test runs out of time. */
+  async #followLive(): Promise<void> {
+    const live = this.#live;
+    if (live === undefined) return;
+    const [expected] = this.#model.transaction([live.step], true).results;
+    while (!isDeepStrictEqual(live.result, expected))
+      live.result = (await this.#subject.settle(live.query.next())).value;
+  }
+
+  async #alter({ table, change, steps }: Extract<Action, { kind: "alter" }>): Promise<void> {
     const subject = this.#subject;
+    const key = KEYS[this.#values.keyKind];
     const alter = (name: string, how: string) => () => {
       const text = `alter table "${name}" ${how}`;
       return subject.command?.(text) ?? subject.settle(sql(subject.store, text), true);
     };
     const defineN = (nullable: boolean) => () => {
       const schema = new Schema([new Field("n", new Int32(), nullable)]);
-      return this.#transact((tx) => tx.defineTable(table, { schema, key: "id" }));
+      return this.#transact((tx) => tx.defineTable(table, { schema, key }));
     };
     const [apply, undo] = {
+      "drop indexes": [
+        () => this.#transact((tx) => tx.alterTable(table, { dropIndexes: ["byN", "byNU"] })),
+        () => this.#transact((tx) => tx.defineTable(table, { key, indexes: INDEXES }, { reuseNames: true })),
+      ],
       "add column": [alter(table, "add column extra double default 1.5"), alter(table, "drop column extra")],
       "rename table": [
         alter(table, "rename to moved"),
@@ -176,8 +229,7 @@ class Run {
       "rename column": [alter(table, "rename column n to m"), alter(table, "rename column m to n")],
       nullability: [defineN(true), defineN(false)],
     }[change];
-    await this.#followWatch();
-    await this.end();
+    await this.pause();
     await apply!();
     await subject.restart();
     const changed = (await this.#transact((tx) => tx.read(change === "rename table" ? MOVED : table)))!;
@@ -188,8 +240,10 @@ class Run {
     if (change === "nullability") assert.equal(nullable, true);
     if (change === "add column")
       assert.deepEqual([...changed.getChild("extra")!], Array(changed.numRows).fill(1.5));
+    await this.#transaction({ kind: "transaction", steps, isolation: "repeatable-read", isAborted: false });
     await undo!();
     await subject.restart();
+    this.#watched.set(table, new Map((await this.#readWhole(table)).map((row) => [row.id, row])));
     await this.#startWatch();
   }
 
@@ -200,9 +254,10 @@ class Run {
         : Number(table.getChild("count")!.get(0)),
     );
     const result = await this.#subject.settle(running, true).catch((error) => {
-      // SQL rejects writes of the few types that DuckDB lacks with a specific error, and then changes
-      // nothing.
-      return /^SQL cannot write the \w+ column/.test(error.message) ? undefined : violation(error);
+      // SQL rejects the few types and times that DuckDB lacks with a specific error, and then changes nothing.
+      return /^SQL cannot write the \w+ column|^A time is more than/.test(error.message)
+        ? undefined
+        : violation(error);
     });
     if (result !== undefined) assert.deepEqual(result, this.#model.statement(text));
   }
@@ -211,7 +266,7 @@ class Run {
     const { isRefused } = this.#model.transaction([step], false);
     const loading =
       this.#subject.load?.(step.table, this.#values.batch(step.rows), step.kind) ??
-      this.#transact((tx) => this.#step(tx, step));
+      this.#transact((tx) => this.#steps.run(tx, step));
     assert.equal(await loading.catch(violation), isRefused ? VIOLATED : undefined);
     for (const batch of (await this.#subject.download?.(step.table)) ?? []) {
       assert.deepEqual(this.#values.check(batch), this.#model.rows(step.table));
@@ -219,8 +274,7 @@ class Run {
   }
 
   async #restart(): Promise<void> {
-    await this.#followWatch();
-    await this.end();
+    await this.pause();
     await this.#subject.restart();
     await this.#startWatch();
     await this.#calls.resendAll();
@@ -234,7 +288,7 @@ class Run {
 
   /** Applies the events up to a marker that is committed now. */
   async #followWatch(): Promise<void> {
-    await this.#transact((tx) => tx.write(MARKER, Narrow.toBatch([])));
+    await this.#transact((tx) => tx.write(MARKER, this.#values.narrow["t/plain"].toBatch([])));
     for (;;) {
       const { value } = await this.#subject.settle(this.#watch!.next());
       for (const change of (value as Commit).changes) {
@@ -243,19 +297,14 @@ class Run {
         if (rows === undefined) this.#watched.set(key, new Map());
         const table = this.#watched.get(key)!;
         const put = rows === undefined ? change.batch : rows.put;
-        for (const id of rows?.deletedKeys ?? []) table.delete(id);
+        for (const deleted of rows?.deletedKeys ?? []) {
+          const isDeleted = (id: number) =>
+            isDeepStrictEqual(this.#values.keyOf(key as TableName, id), [deleted].flat());
+          table.delete([...table.keys()].find(isDeleted)!);
+        }
         if (put !== undefined && put.numRows > 0)
           for (const row of this.#values.check(put)) table.set(row.id, row);
       }
     }
   }
-}
-
-const boundsOf = ({ from, to }: Range) => ({ from: [from], to: [to] });
-
-/** Turns an expected failure into a result. */
-function violation(error: unknown): string {
-  if (error === ABORTED) return ABORTED;
-  if ((error as { code?: unknown }).code === VIOLATED) return VIOLATED;
-  throw error;
 }

@@ -3,6 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import type { Range, Row, Step, TableName, WholeRow } from "./program.ts";
 
 export const VIOLATED = "KHONSU_CONSTRAINT_VIOLATED";
+export const ABORTED = "aborted by the program";
 
 /** The steps to run, and their results. */
 export interface Expectation {
@@ -17,8 +18,8 @@ export class SqliteModel {
 
   constructor() {
     this.#db.exec(`
-      create table "t/declared" (id integer primary key, n integer, u text unique, stamp integer);
-      create table "t/plain" (id integer primary key, n integer, u text, stamp integer)`);
+      create table "t/declared" (id integer primary key, n integer, u text unique, k text, stamp integer);
+      create table "t/plain" (id integer primary key, n integer, u text, k text, stamp integer)`);
   }
 
   rows(table: TableName): WholeRow[] {
@@ -38,7 +39,7 @@ export class SqliteModel {
       if (step.kind === "savepoint") this.#db.exec("savepoint s");
       if (step.kind === "rollback") this.#db.exec("rollback to s");
       results.push(this.#atomically(() => this.#step(step)));
-      isRefused = results.at(-1) === VIOLATED && step.kind !== "insert" && step.kind !== "update";
+      isRefused = results.at(-1) === VIOLATED && !["insert", "update", "nested"].includes(step.kind);
       if (isRefused) break;
     }
     this.#db.exec(isAborted || isRefused ? "rollback" : "commit");
@@ -59,14 +60,16 @@ export class SqliteModel {
       case "put":
         return this.#insert(table, step.row, "on conflict (id) do update set n = excluded.n, u = excluded.u");
       case "update": {
-        const [[column, value]] = Object.entries(step.changes) as [[string, number | string]];
+        const [[column, value]] = Object.entries(step.changes) as [[string, number | string | null]];
         return this.#run(`update ${table} set ${column} = ? where id = ?`, value, step.id) === 1;
       }
-      case "page": {
-        const direction = step.reverse ? "desc" : "asc";
-        const order = `${columnOf(step.range)} ${direction}, id ${direction}`;
+      case "pages": {
+        const columns = { "": ["id"], byN: ["n", "id"], byNU: ["n", "u is null", "u", "id"] };
+        const order = columns[step.range.index ?? ""].map(
+          (each) => `${each} ${step.reverse ? "desc" : "asc"}`,
+        );
         return this.#all(
-          `select id, n, u from ${table} ${where(step.range)} order by ${order} limit ${step.limit}`,
+          `select id, n, u from ${table} ${where(step.range)} order by ${order} limit ${2 * step.limit}`,
         );
       }
       case "count":
@@ -84,13 +87,18 @@ export class SqliteModel {
         return undefined;
       case "read":
         return this.rows(step.table);
+      case "nested": {
+        const results = step.steps.map((each) => this.#step(each));
+        if (step.isAborted) throw ABORTED;
+        return results;
+      }
       default:
         return undefined;
     }
   }
 
   #insert(table: string, { id, n, u, stamp = null }: Row & Partial<WholeRow>, clause = ""): undefined {
-    this.#run(`insert into ${table} values (?, ?, ?, ?) ${clause}`, id, n, u, stamp);
+    this.#run(`insert into ${table} (id, n, u, stamp) values (?, ?, ?, ?) ${clause}`, id, n, u, stamp);
   }
 
   #atomically(work: () => unknown): unknown {
@@ -98,9 +106,9 @@ export class SqliteModel {
     try {
       return work();
     } catch (error) {
-      if (!/UNIQUE constraint failed/.test(String(error))) throw error;
+      if (error !== ABORTED && !/UNIQUE constraint failed/.test(String(error))) throw error;
       this.#db.exec("rollback to operation");
-      return VIOLATED;
+      return error === ABORTED ? ABORTED : VIOLATED;
     } finally {
       this.#db.exec("release operation");
     }

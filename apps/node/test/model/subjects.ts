@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { type Change, Khonsu, type Runtime } from "@khonsu/core";
+import { type Change, Khonsu, type LiveStore, type Runtime, type TransactionContext } from "@khonsu/core";
 import { concatWidening, encodeBatches } from "@khonsu/core/values";
 import type { SqlStore } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
@@ -33,8 +33,7 @@ export interface Commit {
 }
 
 export interface Subject {
-  readonly store: SqlStore & { watch(options: { prefix: string }): Events };
-  readonly blobBytesMax?: number;
+  readonly store: SqlStore & LiveStore<TransactionContext> & { watch(options: { prefix: string }): Events };
   /** Default: that of the platform. */
   readonly runtime?: Runtime;
   /** Waits for a promise. `needsRealTime`: it waits for another thread too. */

@@ -1,23 +1,66 @@
-/** The Arrow form of the model's rows: `id`, `n`, `u` and `stamp`, and generated columns of any type. */
+/** The Arrow form of the model's rows: `id`, `n`, `u`, `k` and `stamp`, and generated columns of any type. */
 import assert from "node:assert/strict";
-import { optional, rowType } from "@khonsu/core";
-import { describeRows, TableGenerator } from "@khonsu/testkit/values";
+import { isKhonsuError, optional, type RowType, rowType } from "@khonsu/core";
+import { describeRows, TableGenerator, type TableGeneratorOptions } from "@khonsu/testkit/values";
 import { type Data, Field, Int32, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
-import type { WholeRow } from "./program.ts";
+import { KEYS, type KeyKind, type Row, type TableName, textOf, type WholeRow } from "./program.ts";
 
-/** It lacks `stamp` and the generated columns, so row operations have to keep those. */
-export const Narrow = rowType({ id: new Int32(), n: new Int32(), u: optional(new Utf8()) }, { key: "id" });
+type AnyRow = Record<string, unknown>;
+type AnyType = RowType<AnyRow, string, unknown>;
+
+const NARROW = { id: new Int32(), n: new Int32(), u: optional(new Utf8()), k: new Utf8() };
+const STAMP = Object.keys(NARROW).length;
+/** A null of a union is a null of one of its members. */
+const NULL = /^\[(\d+:)*null\]$/;
+
+const typeOf = (columns: object, key: readonly string[]) =>
+  rowType(columns as never, { key: key.length === 1 ? key[0] : key } as never) as unknown as AnyType;
 
 export class TableValues {
+  readonly keyKind: KeyKind;
   readonly #generator: TableGenerator;
+  /** For each table, a row type with `NARROW`, so row operations have to keep the other columns. */
+  readonly narrow: Readonly<Record<TableName, AnyType>>;
+  /** For each table, a row type with all columns. */
+  readonly wide: Readonly<Record<TableName, AnyType>>;
+  /** For each generated column, a row type with only that and `id`. */
+  readonly #single: readonly AnyType[];
+  readonly #descriptions = new Map<string, readonly string[]>();
 
-  constructor(seed: number, blobBytesMax: number) {
-    this.#generator = new TableGenerator(seed, { blobBytesMax });
+  constructor(seed: number, keyKind: KeyKind, options: TableGeneratorOptions) {
+    this.keyKind = keyKind;
+    this.#generator = new TableGenerator(seed, options);
+    const columns = this.#generator.schema.fields.slice(1).map(({ name, type }) => [name, optional(type)]);
+    const typesOf = (all: object) => ({
+      "t/declared": typeOf(all, KEYS[keyKind]),
+      "t/plain": typeOf(all, ["id"]),
+    });
+    this.narrow = typesOf(NARROW);
+    this.wide = typesOf({ ...NARROW, ...Object.fromEntries(columns) });
+    this.#single = columns
+      .slice(1)
+      .map((each) => typeOf(Object.fromEntries([["id", NARROW.id], each]), ["id"]));
+  }
+
+  /** The values of the primary key. They sort as the ids do. */
+  keyOf(table: TableName, id: number): unknown[] {
+    const row: AnyRow = { id, k: textOf(this.keyKind, id) };
+    return (table === "t/plain" ? ["id"] : KEYS[this.keyKind]).map((name) => row[name]);
+  }
+
+  stored({ id, n, u }: Row): AnyRow {
+    return { id, n, u, k: textOf(this.keyKind, id) };
+  }
+
+  /** The reverse of `stored`. */
+  rowOf({ k, ...row }: AnyRow): Row {
+    assert.equal(k, textOf(this.keyKind, row.id as number));
+    return row as unknown as Row;
   }
 
   batch(rows: readonly WholeRow[]): RecordBatch {
     const generated = this.#generator.batch(rows.map(({ id, stamp }) => ({ id, stamp: stamp! })));
-    const narrow = Narrow.toBatch(rows.map(({ id, n, u }) => ({ id, n, u })));
+    const narrow = this.narrow["t/plain"].toBatch(rows.map((row) => this.stored(row)));
     const fields = generated.schema.fields.slice(1).map(({ name, type }) => new Field(name, type, true));
     return batchOf(
       [...narrow.schema.fields, ...fields],
@@ -25,19 +68,59 @@ export class TableValues {
     );
   }
 
+  /** The generated columns as JavaScript values. Random bits that are not a value of their type are null. */
+  changesOf(id: number, stamp: number): AnyRow {
+    const generated = this.#generator.batch([{ id, stamp }]);
+    const changes = this.#single.map((type, i) => {
+      const { name } = generated.schema.fields[2 + i]!;
+      try {
+        const [row] = type.rows(generated);
+        type.toBatch([row!]);
+        return [name, row![name]];
+      } catch (error) {
+        if (!isKhonsuError(error)) throw error;
+        return [name, null];
+      }
+    });
+    return { stamp, ...Object.fromEntries(changes) };
+  }
+
   /** The rows in the order of their keys. Fails if a generated value differs in any bit. */
   check(batch: RecordBatch): WholeRow[] {
-    const found = describeRows(batchOf(batch.schema.fields.slice(3), batch.data.children.slice(3)));
-    const rows = found.map((values, at) => {
-      const [id, n, u, stamp] = [0, 1, 2, 3].map((column) => batch.getChildAt(column)!.get(at));
-      if (stamp !== null) {
-        const { schema, data } = this.#generator.batch([{ id, stamp }]);
-        assert.equal(values, describeRows(batchOf(schema.fields.slice(1), data.children.slice(1)))[0]);
+    const columns = describeColumns(batch, STAMP + 1);
+    const rows = Array.from({ length: batch.numRows }, (_, at) => {
+      const [id, n, u, k, stamp] = [0, 1, 2, 3, STAMP].map((column) => batch.getChildAt(column)!.get(at));
+      for (const [i, found] of columns.entries()) {
+        const what = `Row ${id} has ${found[at]} in ${batch.schema.fields[STAMP + 1 + i]}`;
+        if (stamp === null) assert.match(found[at]!, NULL, what);
+        else assert.equal(found[at], this.#describe(id, stamp)[i], what);
       }
-      return { id, n, u, stamp };
+      return { ...this.rowOf({ id, n, u, k }), stamp };
     });
     return rows.sort((a, b) => a.id - b.id);
   }
+
+  #describe(id: number, stamp: number): readonly string[] {
+    const known = this.#descriptions.get(`${id} ${stamp}`);
+    if (known !== undefined) return known;
+    const changes = stamp < 0 ? this.changesOf(id, stamp) : undefined;
+    const columns =
+      changes === undefined
+        ? describeColumns(this.#generator.batch([{ id, stamp }]), 2)
+        : this.#single.flatMap((type) => {
+            const { name } = type.schema.fields[1]!;
+            return describeColumns(type.toBatch([{ id, [name]: changes[name] }]), 1);
+          });
+    this.#descriptions.set(`${id} ${stamp}`, columns.flat());
+    return columns.flat();
+  }
+}
+
+/** For each column from a position on, the descriptions of its values. */
+function describeColumns({ schema, data }: RecordBatch, from: number): string[][] {
+  return schema.fields
+    .slice(from)
+    .map((field, i) => describeRows(batchOf([field], [data.children[from + i]!])));
 }
 
 function batchOf(fields: Field[], children: Data[]): RecordBatch {

@@ -1,24 +1,26 @@
 /** Declares the model test of one kind of store. `KHONSU_SEED` sets the first seed. */
+import { TYPE_CASES } from "@khonsu/testkit/values";
 import { test } from "vitest";
+import { KEYS, type KeyKind, type ProgramOptions } from "./program.ts";
 import { runProgram } from "./run-program.ts";
 import type { Subject } from "./subjects.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
+const KEY_KINDS = Object.keys(KEYS) as KeyKind[];
+const EVERY_TYPE = ["ordered", ...TYPE_CASES.map(({ make }) => make)] as const;
 
-interface Size {
-  /** The number of programs. */
+interface Size extends Omit<ProgramOptions, "keyKind"> {
+  /** The number of programs. The first three cover each kind of key, and the third each Arrow type. */
   readonly seeds: number;
-  /** The number of actions in a program, without its schema changes. */
-  readonly length: number;
-  readonly schemaChanges: number;
 }
 
 export function testSubject(name: string, open: (seed: number) => Promise<Subject>, size: Size): void {
   const seeds = Array.from({ length: size.seeds }, (_, at) => FIRST_SEED + at);
   test.each(seeds)(`${name} agrees with SQLite, seed %i`, async (seed) => {
     const subject = await open(seed);
+    const keyKind = KEY_KINDS[seed % KEY_KINDS.length]!;
     try {
-      await runProgram(subject, seed, size.length, size.schemaChanges);
+      await runProgram(subject, seed, { ...size, keyKind, ...(seed % 4 === 3 && { columns: EVERY_TYPE }) });
     } finally {
       await subject.close();
     }

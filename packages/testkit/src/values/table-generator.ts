@@ -55,8 +55,8 @@ export const COLUMN_KINDS = [
 export type ColumnKind = (typeof COLUMN_KINDS)[number];
 
 export interface TableGeneratorOptions {
-  /** The columns after `id` and `stamp`. Default: one to four, chosen by the seed. */
-  readonly columns?: readonly ColumnKind[];
+  /** The columns after `id` and `stamp`: kinds, or makers of types. Default: one to four random kinds. */
+  readonly columns?: readonly (ColumnKind | (() => DataType))[];
   /** The largest value of a `blob` column, in bytes. Most are much smaller. Default 1,000. */
   readonly blobBytesMax?: number;
 }
@@ -81,12 +81,15 @@ export class TableGenerator {
     const kinds = columns ?? random.shuffle(COLUMN_KINDS).slice(0, 1 + random.below(4));
     this.#seed = seed;
     this.#columns = withFixedDictionaryIds(() =>
-      kinds.map((kind, position) => columnOf(kind, position, random, blobBytesMax)),
+      kinds.map((kind, position) =>
+        typeof kind === "string" ? columnOf(kind, position, random, blobBytesMax) : anyOf(kind()),
+      ),
     );
+    const names = kinds.map((kind, i) => `${typeof kind === "string" ? kind : "given"}${i}`);
     this.schema = new Schema([
       new Field("id", new Int32(), false),
       new Field("stamp", new Int32(), false),
-      ...this.#columns.map(({ type }, i) => new Field(`${kinds[i]}${i}`, type, true)),
+      ...this.#columns.map(({ type }, i) => new Field(names[i]!, type, true)),
     ]);
   }
 

@@ -1,0 +1,101 @@
+/** Runs the steps of a program in a transaction of a store. */
+import assert from "node:assert/strict";
+import type { MergeOptions, TransactionContext } from "@khonsu/core";
+import type { RecordBatch } from "apache-arrow";
+import type { Range, Step, WholeRow } from "./program.ts";
+import { ABORTED, type Expectation, VIOLATED } from "./sqlite-model.ts";
+import type { Subject } from "./subjects.ts";
+import type { TableValues } from "./table-values.ts";
+
+export class Steps {
+  readonly #subject: Subject;
+  readonly #values: TableValues;
+
+  constructor(subject: Subject, values: TableValues) {
+    this.#subject = subject;
+    this.#values = values;
+  }
+
+  /** Compares the result of each step. A last one that is refused may throw, or fail the commit. */
+  async compare(tx: TransactionContext, { steps, results, isRefused }: Expectation): Promise<void> {
+    for (const [at, step] of steps.entries()) {
+      if (isRefused && at === steps.length - 1) return void (await this.run(tx, step));
+      const result = await this.run(tx, step).catch(violation);
+      assert.deepEqual(result, results[at], `Step ${at} gives ${JSON.stringify(result)}`);
+    }
+  }
+
+  async run(tx: TransactionContext, step: Step, options?: MergeOptions): Promise<unknown> {
+    const values = this.#values;
+    const table = tx.table(step.table, values.narrow[step.table], options);
+    const indexOf = ({ index }: Range) => (index === undefined ? table : table.by(index));
+    const plain = (row: Record<string, unknown> | undefined) => row && values.rowOf(row);
+    const keyOf = (id: number) => {
+      const key = values.keyOf(step.table, id);
+      return key.length === 1 ? key[0] : key;
+    };
+    const boundsOf = ({ index, from, to }: Range) => {
+      if (index === undefined)
+        return { from: values.keyOf(step.table, from), to: values.keyOf(step.table, to) };
+      return to === from + 1 ? { prefix: [from] } : { from: [from], to: [to] };
+    };
+    switch (step.kind) {
+      case "get":
+        return plain(await table.get(keyOf(step.id)));
+      case "find":
+        return plain(await table.by("byU").get(step.u));
+      case "delete":
+        return table.delete(keyOf(step.id));
+      case "insert":
+        return table.insert(values.stored(step.row));
+      case "put":
+        return table.upsert(values.stored(step.row));
+      case "update":
+        if (!("stamp" in step.changes)) return table.update(keyOf(step.id), step.changes as never);
+        return tx
+          .table(step.table, values.wide[step.table])
+          .update(keyOf(step.id), values.changesOf(step.id, step.changes.stamp!) as never);
+      case "pages": {
+        const { range, reverse, limit } = step;
+        const query = { ...boundsOf(range), reverse, limit };
+        const { rows, cursor: after } = await indexOf(range).page(query);
+        const next = after === undefined ? [] : (await indexOf(range).page({ ...query, after })).rows;
+        return [...rows, ...next].map(plain);
+      }
+      case "count":
+        return indexOf(step.range).count(boundsOf(step.range));
+      case "deleteRange": {
+        const { index } = step.range;
+        const bounds = boundsOf(step.range);
+        return index === undefined ? table.deleteRange(bounds) : table.by(index).delete(bounds);
+      }
+      case "read":
+        return values.check((await tx.read(step.table))!);
+      case "savepoint":
+        return void tx.savepoint("s");
+      case "rollback":
+        return void tx.rollbackTo("s");
+      case "nested":
+        return tx.nested(async (inner) => {
+          const results = [];
+          for (const each of step.steps) results.push(await this.run(inner, each));
+          if (step.isAborted) throw ABORTED;
+          return results;
+        });
+      default:
+        return tx[step.kind](step.table, this.input(step.rows));
+    }
+  }
+
+  input(rows: readonly WholeRow[]): RecordBatch {
+    const batch = this.#values.batch(rows);
+    return this.#subject.convert?.(batch) ?? batch;
+  }
+}
+
+/** Turns an expected failure into a result. */
+export function violation(error: unknown): string {
+  if (error === ABORTED) return ABORTED;
+  if ((error as { code?: unknown }).code === VIOLATED) return VIOLATED;
+  throw error;
+}
