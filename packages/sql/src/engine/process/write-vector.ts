@@ -115,7 +115,10 @@ function writeDictionary(
   if (dictionary === undefined || dictionary.length === 0) return;
   const indices = data.values as ArrayLike<number | bigint>;
   const isText = [Type.Utf8, Type.LargeUtf8].includes(dictionary.type.typeId);
-  const rows = Array.from({ length }, (_, row) => Number(indices[start + row]));
+  // A null row may have any index, such as the -1 of pandas.
+  const rows = Array.from({ length }, (_, row) =>
+    data.getValid(start + row) ? Number(indices[start + row]) : 0,
+  );
   if (isText && dictionary.nullCount === 0) {
     writeChosenBytes(vector, dictionary, rows);
     return;
@@ -126,7 +129,7 @@ function writeDictionary(
   );
   writeVector(vector, logical, plain, 0, length);
   // A row is null if it has no index, and if the value at its index is null.
-  if (plain.nullCount > 0)
+  if (plain.nullCount > 0 && plain.typeId !== Type.Null)
     writeNulls(vector, length, (row) => data.getValid(start + row) && plain.getValid(row));
   nullMembers(vector, logical, length);
 }
