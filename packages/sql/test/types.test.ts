@@ -3,7 +3,9 @@ import { batchOf, columnReaders, type Plain, schemaText } from "@khonsu/files/va
 import { howMany } from "@khonsu/properties/how-many";
 import {
   type Data,
+  Dictionary,
   Field,
+  Int8,
   Int32,
   makeData,
   type RecordBatch,
@@ -11,7 +13,9 @@ import {
   SparseUnion,
   Struct,
   Table,
+  TimeSecond,
   Vector,
+  vectorFromArray,
 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -124,4 +128,26 @@ test("text that a program has written into a UUID column is named if it is no UU
   await db.transact((tx) => tx.table("devices").upsert({ id: 1, u: "pump" }));
   await expect(run("from devices")).rejects.toThrow(/holds "pump", which is not a UUID/);
   expect(await run("delete from devices where id = 1")).toBe(1);
+});
+
+test("the index under a null of a dictionary column moves no other row", async () => {
+  const dictionary = vectorFromArray(Int32Array.of(10, 20));
+  const type = new Dictionary(new Int32(), new Int8());
+  for (const index of [-1, 2, 100]) {
+    const data = Int8Array.of(1, index, 0, 1);
+    await store(
+      makeData({ type, length: 4, nullCount: 1, nullBitmap: Uint8Array.of(0b1101), data, dictionary }),
+    );
+    expect(await run("select x from odd")).toEqual([{ x: 20 }, { x: null }, { x: 10 }, { x: 20 }]);
+  }
+});
+
+test("an internal error of the engine, as for a time far before midnight, fails only its statement", async () => {
+  await store(makeData({ type: new TimeSecond(), data: Int32Array.of(-600_000_000) }));
+  const error = await run("select x::varchar from odd").catch((cause) => cause);
+  expect(error).toMatchObject({
+    code: "KHONSU_SQL_ENGINE_FAILED",
+    message: expect.not.stringContaining("\n"),
+  });
+  expect(await run("select count(x)::int as n from odd")).toEqual([{ n: 1 }]);
 });

@@ -139,8 +139,10 @@ export class Engine {
     const waiting = this.#waiting.get(message.id);
     this.#waiting.delete(message.id);
     if (this.#waiting.size === 0) this.#unref();
-    if ("fault" in message) waiting?.reject(errorOf(message.fault));
-    else {
+    if ("fault" in message) {
+      waiting?.reject(errorOf(message.fault));
+      if (isFatal(message.fault)) void this.close();
+    } else {
       const { result } = (message.response ?? {}) as { readonly result?: number };
       if (result !== undefined) this.#results.add(result);
       waiting?.resolve(message.response as never);
@@ -190,11 +192,20 @@ const CODES: Readonly<Record<string, SqlErrorCode>> = {
   Absent: "KHONSU_SQL_ENGINE_ABSENT",
   Unsupported: "KHONSU_SQL_UNSUPPORTED",
   Fault: "KHONSU_SQL_ENGINE_FAILED",
-  INTERNAL: "KHONSU_SQL_ENGINE_FAILED",
 };
 
+/** After such an error DuckDB refuses all statements, so the next one needs a new process. */
+function isFatal({ type, message }: Fault): boolean {
+  return (
+    type === "INTERNAL" || type === "FATAL" || message.startsWith("Failed: database has been invalidated")
+  );
+}
+
 /** Converts the engine's errors to those of this package. */
-export function errorOf({ type, message, position }: Fault): SqlError {
+export function errorOf(fault: Fault): SqlError {
+  const { type, message, position } = fault;
+  // The other lines are a stack trace.
+  if (isFatal(fault)) return new SqlError("KHONSU_SQL_ENGINE_FAILED", message.split("\n")[0]!);
   if (message.includes(NOT_LOADED)) return new ColumnNotLoaded();
   if (message.startsWith("memory exhausted") || message.startsWith("Max expression depth"))
     return new SqlError("KHONSU_SQL_TOO_LARGE", "The statement is nested too deeply", { position });
