@@ -5,6 +5,7 @@
 
 import { batchForIpc } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
+import { RowStore } from "@khonsu/core/internal";
 import { concatWidening } from "@khonsu/core/values";
 import { type Data, type Dictionary, type RecordBatch, Schema } from "apache-arrow";
 import { arrowWriter } from "../arrow/arrow-write.ts";
@@ -67,7 +68,7 @@ export async function* parquetBytes(
   for await (const batch of rowGroups(batches)) {
     checkStorable(batch.schema);
     const stored = batchForIpc(toStored(batchForIpc(batch)));
-    const file = encode(stored, compression);
+    const file = encodeValues(stored, compression);
     const footer = await readFooter(file);
     const intervals = batch.schema.fields.flatMap(leafFields).map(({ type }) => isMonthDayNano(type));
     if (head === undefined) yield MAGIC;
@@ -114,6 +115,15 @@ async function* rowGroups(batches: AsyncIterable<RecordBatch>): AsyncGenerator<R
     }
   }
   if (gathered.length > 0) yield concatWidening(gathered);
+}
+
+/** The library also checks the bytes under a null, which Arrow leaves open. A copy by row has none. */
+function encodeValues(batch: RecordBatch, compression: ParquetCompression): RandomAccess {
+  try {
+    return encode(batch, compression);
+  } catch {
+    return encode(batchForIpc(RowStore.over(batch).batchFrom(0)), compression);
+  }
 }
 
 function encode(batch: RecordBatch, compression: ParquetCompression): RandomAccess {
