@@ -129,7 +129,9 @@ export function generateProgram(
     const ids = random.shuffle([...Array(IDS).keys()]).slice(0, 1 + random.below(kind === "write" ? 25 : 6));
     // Whether a table without a definition rejects a duplicate depends on how it was last written.
     const isNew = kind === "append" && (table === "t/plain" || !random.chance(4));
-    const rows = ids.map((id) => ({ ...row(isNew ? nextId++ : id), stamp: random.below(2 ** 30) }));
+    const isNarrow = kind !== "upsert" && table === "t/declared" && random.chance(4);
+    const stamp = () => (isNarrow ? null : random.below(2 ** 30));
+    const rows = ids.map((id) => ({ ...row(isNew ? nextId++ : id), stamp: stamp() }));
     return {
       kind,
       table,

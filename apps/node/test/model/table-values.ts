@@ -59,8 +59,9 @@ export class TableValues {
   }
 
   batch(rows: readonly WholeRow[]): RecordBatch {
-    const generated = this.#generator.batch(rows.map(({ id, stamp }) => ({ id, stamp: stamp! })));
     const narrow = this.narrow["t/plain"].toBatch(rows.map((row) => this.stored(row)));
+    if (rows[0]?.stamp === null) return narrow;
+    const generated = this.#generator.batch(rows.map(({ id, stamp }) => ({ id, stamp: stamp! })));
     const fields = generated.schema.fields.slice(1).map(({ name, type }) => new Field(name, type, true));
     return batchOf(
       [...narrow.schema.fields, ...fields],
