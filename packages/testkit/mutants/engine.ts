@@ -419,8 +419,8 @@ const mutants: readonly Mutant[] = [
     profile: "test/unique-schedules.test.ts",
     description: "A transaction with outdated reads takes a unique value that a concurrent commit has freed.",
     file: source("engine/row-buffer.ts"),
-    search: 'range, "before", snapshot',
-    replace: 'range, "after", snapshot',
+    search: 'lookup, "before", snapshot',
+    replace: 'lookup, "after", snapshot',
   },
 ];
 
