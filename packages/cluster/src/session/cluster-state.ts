@@ -39,16 +39,9 @@ import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
+import { valueAfterPut } from "./tables/own-head.ts";
 import { TableReads } from "./tables/table-reads.ts";
-import {
-  applyIntent,
-  frozen,
-  type Intent,
-  mergeOf,
-  replacesRows,
-  replacesValue,
-  type WriteIntent,
-} from "./write-intent.ts";
+import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";
 
 /**
  * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction
@@ -181,7 +174,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The value of `key` after the transaction's own write. */
   async applied(given: Intent | undefined, key: string, isLookup = false): Promise<StoredValue | undefined> {
     this.refuseUploaded(key);
-    if (replacesValue(given)) return applyIntent(given, undefined);
+    if (given?.kind === "delete") return undefined;
+    if (given?.kind === "put") return valueAfterPut(this, key, applyIntent(given, undefined)!);
     const intent = given?.kind === "merge" ? frozen(given, key) : given;
     this.noteOwnRead(key);
     const { value } = await this.committed(key, isLookup);

@@ -48,9 +48,10 @@ import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
 import type { RescueReport } from "./rescue-report.ts";
-import { addRows, queueUpsert } from "./tables/added-rows.ts";
+import { queueRows } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
-import { ownHead, ownValue, prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
+import { ownHead, ownValue } from "./tables/own-head.ts";
+import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
 import { shardBatches } from "./tables/shard-batches.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
@@ -224,8 +225,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const policy = mergePolicy(this.#state.policy, options);
-    const batch = toRecordBatch(rows);
-    this.#state.operations.write(() => addRows(this.#state, key, batch, undefined, policy));
+    queueRows(this.#state, key, toRecordBatch(rows), undefined, policy);
   }
 
   /**
@@ -240,7 +240,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const policy = upsertPolicy(this.#state.policy, options);
-    queueUpsert(this.#state, key, toRecordBatch(rows), policy);
+    queueRows(this.#state, key, toRecordBatch(rows), policy.keyColumn, policy);
   }
 
   /**

@@ -23,6 +23,7 @@ import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
 import { DEFINITION_CASES } from "./tables/definition-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
 import { REDEFINITION_CASES } from "./tables/redefinition-cases.ts";
+import { UNREAD_TABLE_CASES } from "./tables/unread-table-cases.ts";
 
 export type { SuiteStore, SuiteStores };
 
@@ -48,6 +49,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...DEFINITION_CASES,
     ...REDEFINITION_CASES,
     ...CONSTRAINT_CASES,
+    ...UNREAD_TABLE_CASES,
     ...RANGE_CASES,
   })) {
     test(name, async () => {

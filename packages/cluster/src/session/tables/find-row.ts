@@ -7,7 +7,7 @@ import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import type { FoundRow } from "../row-reads.ts";
 import { applyIntent, isByRow, lastRowsOf, mergeOf } from "../write-intent.ts";
-import { ownValue } from "./own-tables.ts";
+import { ownValue } from "./own-head.ts";
 
 /**
  * The row as of this call, whatever the transaction writes while it is fetched. Undefined: there is no table.

@@ -4,7 +4,7 @@ import { rowPolicy } from "@khonsu/core/transactions";
 import { concatWidening } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { findRow } from "./find-row.ts";
-import { certainOwnHead, ownHead } from "./own-tables.ts";
+import { certainOwnHead, ownHead } from "./own-head.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 

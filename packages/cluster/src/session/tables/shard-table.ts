@@ -4,9 +4,10 @@
  * If the transaction has changed at most rows by that key, the shard supplies single rows and ranges.
  * Otherwise the client reads the whole value, and applies the transaction's writes to it.
  */
-import { type CellRow, type PendingRow, type Table, withOwnRows } from "@khonsu/core/internal";
+import { type CellRow, keyMismatch, type PendingRow, type Table, withOwnRows } from "@khonsu/core/internal";
 import {
   ClientRows,
+  columnsOfKey,
   doRowsFit,
   emptyTable,
   encodeQuery,
@@ -26,14 +27,18 @@ import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, onlyRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
-import { certainOwnHead, ownHead, prepareDefinition, writeToContinue } from "./own-tables.ts";
+import { certainOwnHead, fetchDefinition, lacksDefinition, ownHead } from "./own-head.ts";
+import { prepareDefinition, writeToContinue } from "./own-tables.ts";
 import type { TableOperation } from "./table-operation.ts";
 
 /** The heap that this many rows take is not worth a count of their range. */
 const UNCOUNTED_ROWS_MAX = 4096;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
-  open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
+  open(operation, name, keyColumn, schema) {
+    if (operation.state.writes.get(name)?.intent.kind === "put") awaitDefinition(operation, name);
+    return new ShardTable(operation, name, keyColumn, schema);
+  },
   declared(operation, name) {
     const head = operation.awaited("head", () => ownHead(operation.state, name));
     return head?.definition === undefined ? undefined : head;
@@ -100,9 +105,8 @@ export class ShardTable implements TableAccess {
   /** An operation looks up one key only, so later attempts find its result under a fixed name. */
   find(key: KeyValue, isLookup = false): CellRow | undefined {
     const { keyColumn, schema } = this.table;
-    // A written value takes over the unique indexes of the committed one, which no row brings along (TB-2).
-    if (isLookup && this.#written?.intent.kind === "put" && !this.#state.tables.isKnown(this.#name))
-      this.#operation.awaited("head", () => ownHead(this.#state, this.#name));
+    // Only a committed row brings the constraints with it.
+    if (isLookup && this.buffer?.find(key) !== undefined) awaitDefinition(this.#operation, this.#name);
     const found = this.#operation.awaited("row", () =>
       findRow(this.#state, this.#name, keyColumn, schema, key, isLookup),
     );
@@ -172,6 +176,9 @@ export class ShardTable implements TableAccess {
   /** Earlier rows with other columns are converted if the table's are known, and else stay a step apart. */
   #startBuffer(policy: ConflictPolicy): void {
     const { table } = this;
+    const head = certainOwnHead(this.#state, this.#name);
+    if (head?.definition !== undefined && !table.isKeyedBy(head.keyColumn!))
+      throw keyMismatch(this.#name, head.definition.key, columnsOfKey(table.keyColumn));
     const former = writeToContinue(this.#state, this.#name, table);
     const last = lastRowsOf(former, table.keyColumn);
     const continued = last?.hasColumnsOf(table) ? last : this.#isKnown ? last?.convertedTo(table) : undefined;
@@ -243,6 +250,11 @@ export class ShardTable implements TableAccess {
   #expect(schema: Schema): void {
     if (!doRowsFit(this.table.schema, schema)) this.#operation.restartWith(schema);
   }
+}
+
+function awaitDefinition(operation: TableOperation, name: string): void {
+  const { state } = operation;
+  if (lacksDefinition(state, name)) operation.awaited("definition", () => fetchDefinition(state, name));
 }
 
 /** Deletions create no table, so the columns of their row type do not count. */

@@ -18,8 +18,6 @@ import {
   VIOLATED,
 } from "./orders.ts";
 
-const Unindexed = rowType(ORDER_COLUMNS, { key: "id" });
-
 export const CONSTRAINT_CASES: Cases = {
   "TB-6: insert rejects a key or a unique value that is taken, and names it": async (stores) => {
     await openOrders(stores, [order(1)]);
@@ -55,24 +53,6 @@ export const CONSTRAINT_CASES: Cases = {
     const rows = Order.toBatch([order(1, 1, "twice"), order(2, 1, "twice")]);
     const writing = stores.settle(stores.second.transact((tx) => tx.write("orders", rows)));
     await assert.rejects(writing, { code: VIOLATED, index: "byNumber", message: /twice/ });
-  },
-
-  "TB-6: insert and update reject a unique value at once, also after a write of the table": async (
-    stores,
-  ) => {
-    await openOrders(stores);
-    const changes: ((tx: TransactionContext) => unknown)[] = [
-      (tx) => tx.table("orders", Unindexed).insert(order(3, 1, "n1")),
-      (tx) => tx.table("orders", Unindexed).update(2, { number: "n1" }),
-    ];
-    for (const change of changes) {
-      const code = await run(stores, (tx) => {
-        tx.write("orders", Order.toBatch([order(1), order(2)]));
-        return codeOfCall(async () => change(tx));
-      });
-      assert.equal(code, VIOLATED, `${change}`);
-      assert.deepEqual(await allOrders(stores), [order(1), order(2)]);
-    }
   },
 
   "TB-2: write keeps the definition, and delete drops it": async (stores) => {

@@ -1,0 +1,153 @@
+/** The columns and the definition that a table has for a transaction on a cluster, after its own writes. */
+import type { MaybePromise } from "@khonsu/core";
+import { andThen } from "@khonsu/core/internal";
+import {
+  applyTableChange,
+  ClientRows,
+  definitionOf,
+  doRowsFit,
+  emptyBatchOf,
+  headOf,
+  keyNameAfter,
+  replaceRows,
+  type TableMetadata,
+  withDefinition,
+} from "@khonsu/core/tables";
+import type { StoredValue } from "@khonsu/core/values";
+import type { ReadLog } from "../read-log.ts";
+import type { WriteIntent } from "../write-intent.ts";
+import { type Intent, type MergeStep, onlyRowsOf, replacesValue, stepsOf } from "../write-intent.ts";
+import type { TableReads } from "./table-reads.ts";
+
+/** The part of a transaction's state that is used here. */
+interface OwnWrites {
+  readonly writes: { get(key: string): WriteIntent | undefined };
+  readonly reads: ReadLog;
+  readonly tables: TableReads;
+}
+
+const emptyTables = new WeakMap<TableMetadata, StoredValue>();
+
+/** A table without rows. It is the same object for the same head. */
+export function emptyTableOf(head: TableMetadata, key: string): StoredValue {
+  let table = emptyTables.get(head);
+  if (table === undefined) {
+    const rows = emptyBatchOf(head.schema);
+    table = head.definition === undefined ? rows : withDefinition(rows, head.definition, key);
+    emptyTables.set(head, table);
+  }
+  return table;
+}
+
+/** The columns and the definition that the key has for the transaction. */
+export function ownHead(state: OwnWrites, key: string): MaybePromise<TableMetadata | undefined> {
+  const written = state.writes.get(key);
+  const isReplaced = replacesValue(written?.intent) && written!.ownsDefinition === true;
+  const committed = isReplaced ? undefined : state.tables.head(key);
+  return andThen(committed, (head) => headAfter(written?.intent, head, key, state));
+}
+
+/** Whether the transaction's write of a key may inherit a definition that the client does not know (TB-2). */
+export function lacksDefinition({ tables, writes }: OwnWrites, key: string): boolean {
+  const write = writes.get(key);
+  if (write === undefined || write.ownsDefinition === true || tables.isKnown(key)) return false;
+  return !tables.hasSeen(key) || tables.seen(key)?.definition !== undefined;
+}
+
+/** It reads only a declared table. A read of an absent key would give a blind write a baseline. */
+export async function fetchDefinition({ tables }: OwnWrites, key: string): Promise<void> {
+  await tables.peek(key);
+  if (tables.seen(key)?.definition !== undefined) await tables.head(key);
+}
+
+/** Like `knownOwnHead`. Null if it depends on a committed table that has not been read. */
+export function certainOwnHead(state: OwnWrites, key: string): TableMetadata | undefined | null {
+  const isCertain = state.tables.isKnown(key) || replacesValue(state.writes.get(key)?.intent);
+  return isCertain ? knownOwnHead(state, key) : null;
+}
+
+/** Like `ownHead`, as far as earlier reads have shown it. */
+function knownOwnHead(state: OwnWrites, key: string): TableMetadata | undefined {
+  return headAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
+}
+
+/** Like `knownOwnHead`, but also with what `TableReads.peek` has shown. */
+export function seenOwnHead(state: OwnWrites, key: string): TableMetadata | undefined {
+  return headAfter(state.writes.get(key)?.intent, state.tables.seen(key), key, state);
+}
+
+function headAfter(
+  intent: Intent | undefined,
+  committed: TableMetadata | undefined,
+  key: string,
+  state: OwnWrites,
+): TableMetadata | undefined {
+  if (intent?.kind === "delete") return undefined;
+  if (intent?.kind === "put") {
+    const keepsDefinition =
+      state.writes.get(key)!.ownsDefinition !== true && committed?.definition !== undefined;
+    if (keepsDefinition) return committed;
+    return headAfterRows(headOf(intent.value)!, intent.rows?.onlyRows);
+  }
+  const rows = onlyRowsOf(intent);
+  return rows !== undefined && committed !== undefined
+    ? headAfterRows(committed, rows)
+    : stepsOf(intent).reduce((head, step) => headAfterStep(head, step, key), committed);
+}
+
+function headAfterRows(head: TableMetadata, rows: Pick<ClientRows, "keyColumn"> | undefined): TableMetadata {
+  if (rows === undefined || head.definition !== undefined || head.keyColumn === rows.keyColumn) return head;
+  return { ...head, keyColumn: keyNameAfter(head.keyColumn, rows.keyColumn) };
+}
+
+/** Each operation on a row needs the head, and row types are bound to its schema. */
+const headsOfStep = new WeakMap<MergeStep, readonly [TableMetadata | undefined, TableMetadata | undefined]>();
+
+function headAfterStep(
+  before: TableMetadata | undefined,
+  step: MergeStep,
+  key: string,
+): TableMetadata | undefined {
+  if (before !== undefined && !("change" in step)) return before;
+  const known = headsOfStep.get(step);
+  if (known !== undefined && known[0] === before) return known[1];
+  const after =
+    "change" in step
+      ? headOf(applyTableChange(before && emptyTableOf(before, key), step.change, key))
+      : {
+          schema: step instanceof ClientRows ? step.schema : step.rows.schema,
+          definition: undefined,
+          keyColumn: step.keyColumn,
+        };
+  headsOfStep.set(step, [before, after]);
+  return after;
+}
+
+/**
+ * Rows that the transaction writes as a whole table, under the definition that the key is known to have for
+ * it.
+ */
+export function ownValue(state: OwnWrites, key: string, rows: StoredValue): StoredValue {
+  const head = knownOwnHead(state, key);
+  if (head?.definition === undefined || definitionOf(rows) !== undefined) return rows;
+  if (ownValues.get(rows)?.head !== head)
+    ownValues.set(rows, { head, value: replaceRows(emptyTableOf(head, key), rows, key) });
+  return ownValues.get(rows)!.value;
+}
+
+/** The value that a read gets after a put. A declared table gives it its own columns. */
+export async function valueAfterPut(state: OwnWrites, key: string, rows: StoredValue): Promise<StoredValue> {
+  const read = state.reads.get(key);
+  const isAsRead = read !== undefined && doRowsFit(read.value?.schema ?? rows.schema, rows.schema);
+  if (!isAsRead && lacksDefinition(state, key)) await fetchDefinition(state, key);
+  return ownValue(state, key, rows);
+}
+
+/** Each read of a row needs the value, which is indexed once. */
+const ownValues = new WeakMap<StoredValue, { readonly head: TableMetadata; readonly value: StoredValue }>();
+
+/** The transaction's write, in which a whole value has the definition that the key is known to have. */
+export function ownIntent(state: OwnWrites, key: string): Intent | undefined {
+  const intent = state.writes.get(key)?.intent;
+  return intent?.kind === "put" ? { ...intent, value: ownValue(state, key, intent.value) } : intent;
+}
