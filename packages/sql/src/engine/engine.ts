@@ -195,10 +195,8 @@ const CODES: Readonly<Record<string, SqlErrorCode>> = {
 };
 
 /** After such an error DuckDB refuses all statements, so the next one needs a new process. */
-function isFatal({ type, message }: Fault): boolean {
-  return (
-    type === "INTERNAL" || type === "FATAL" || message.startsWith("Failed: database has been invalidated")
-  );
+function isFatal({ type }: Fault): boolean {
+  return type === "INTERNAL" || type === "FATAL";
 }
 
 /** Converts the engine's errors to those of this package. */
