@@ -118,6 +118,8 @@ export class OperationQueue {
     };
     const tail: Promise<void> = both.then(end, end);
     this.#tail = tail;
+    // What the head calls next must not overtake this operation.
+    this.#isApplying = false;
   }
 }
 
