@@ -61,7 +61,6 @@ export { columnsWithLostTypes } from "./ipc/lost-types.ts";
 export { pooledCopy, unpooled } from "./ipc/pooled-bytes.ts";
 export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
-export { haveSameValues } from "./row-codec/recode.ts";
 export type { TableMutation } from "./storage/mutation.ts";
 export { keyMismatch } from "./table/definition.ts";
 export { altersWrite, failOnConflict } from "./transaction/conflict-policy.ts";

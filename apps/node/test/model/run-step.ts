@@ -83,6 +83,8 @@ export class Steps {
           return results;
         });
       default:
+        // A client checks a synchronous write against its earlier ones, until it knows the table's columns.
+        if (step.rows[0]?.stamp === null) await tx.describeTable(step.table);
         return tx[step.kind](step.table, this.input(step.rows));
     }
   }

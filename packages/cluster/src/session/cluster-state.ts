@@ -39,7 +39,7 @@ import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
-import { valueAfterPut } from "./tables/own-head.ts";
+import { ownValue } from "./tables/own-head.ts";
 import { TableReads } from "./tables/table-reads.ts";
 import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";
 
@@ -175,7 +175,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async applied(given: Intent | undefined, key: string, isLookup = false): Promise<StoredValue | undefined> {
     this.refuseUploaded(key);
     if (given?.kind === "delete") return undefined;
-    if (given?.kind === "put") return valueAfterPut(this, key, applyIntent(given, undefined)!);
+    if (given?.kind === "put") return ownValue(this, key, applyIntent(given, undefined)!);
     const intent = given?.kind === "merge" ? frozen(given, key) : given;
     this.noteOwnRead(key);
     const { value } = await this.committed(key, isLookup);

@@ -24,7 +24,7 @@ import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { findRow } from "./tables/find-row.ts";
 import { certainOwnHead, ownHead } from "./tables/own-head.ts";
-import { SHARD_TABLES } from "./tables/shard-table.ts";
+import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";
 
@@ -74,6 +74,8 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
    */
   delete(range: RangeOptions<BoundOf<V>>): Promise<number>;
 }
+
+type Method<A, T> = (table: AnyTable, given: A, operation: TableOperation) => T;
 
 export class ClusterTable<
   R extends object,
@@ -263,7 +265,7 @@ export class ClusterTable<
     };
   }
 
-  #read<A, T>(method: (table: AnyTable, given: A) => T, given: A): Promise<T> {
+  #read<A, T>(method: Method<A, T>, given: A): Promise<T> {
     // Awaiting the result marks a failure as handled, so it does not fail the commit.
     const read = async () => {
       this.#state.checkUsable(this.#scope);
@@ -273,14 +275,14 @@ export class ClusterTable<
   }
 
   /** @param keyIn the key of the row that the method reads */
-  #write<A, T>(
-    method: (table: AnyTable, given: A) => T,
-    given: A,
-    keyIn?: (given: A, type: SomeRowType) => unknown,
-  ): Promise<T> {
+  #write<A, T>(method: Method<A, T>, given: A, keyIn?: (given: A, type: SomeRowType) => unknown): Promise<T> {
     const prefetch = keyIn && ((copy: A) => this.#prefetch(copy, keyIn));
+    const afterDefinition: Method<A, T> = (table, copy, operation) => {
+      if (this.#state.writes.get(this.#name)?.intent.kind === "put") awaitDefinition(operation, this.#name);
+      return method(table, copy, operation);
+    };
     return this.#state.startWrite(this.#scope, () => {
-      const result = this.#start(method, given, prefetch);
+      const result = this.#start(afterDefinition, given, prefetch);
       // `Promise.resolve` would subscribe to the queue's promise, as if the caller had handled its failure.
       return result instanceof Promise ? result : Promise.resolve(result);
     });
@@ -291,11 +293,7 @@ export class ClusterTable<
    *
    * @param beforeQueuing gets the copy of the arguments that the method will get
    */
-  #start<A, T>(
-    method: (table: AnyTable, given: A) => T,
-    given: A,
-    beforeQueuing?: (copy: A) => unknown,
-  ): T | Promise<T> {
+  #start<A, T>(method: Method<A, T>, given: A, beforeQueuing?: (copy: A) => unknown): T | Promise<T> {
     const { operations } = this.#state;
     const operation = new TableOperation(this.#state);
     let first: MissingRead | undefined;
@@ -311,9 +309,9 @@ export class ClusterTable<
     return operations.modify(finish, (result) => result);
   }
 
-  #attempt<A, T>(operation: TableOperation, method: (table: AnyTable, given: A) => T, given: A): T {
+  #attempt<A, T>(operation: TableOperation, method: Method<A, T>, given: A): T {
     try {
-      return method(this.#handleFor(operation), given);
+      return method(this.#handleFor(operation), given, operation);
     } catch (error) {
       const { isolation, tables } = this.#state;
       const isMismatch = isKhonsuError(error) && error.code === "KHONSU_SCHEMA_MISMATCH";

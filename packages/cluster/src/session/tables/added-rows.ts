@@ -1,6 +1,6 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
-import { haveSameValues, isAddition, MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/internal";
+import { MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
   checkUniqueKeys,
   doRowsFit,
@@ -23,48 +23,21 @@ import {
   replacesValue,
   stepsOf,
 } from "../write-intent.ts";
-import { fetchDefinition, lacksDefinition, ownIntent, seenOwnHead } from "./own-head.ts";
+import { ownIntent, seenOwnHead } from "./own-head.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
-/**
- * Adds rows to the transaction, after the operations that were called before it.
- *
- * @param givenKey the column by which rows replace others; undefined to append
- */
-export function queueRows(
+/** Adds an upsert to the transaction, after the operations that were called before it. */
+export function queueUpsert(
   state: ClusterState,
   key: string,
   batch: RecordBatch,
-  givenKey: string | undefined,
   policy: ConflictPolicy,
 ): void {
-  const add = (): void => addRows(state, key, batch, givenKey, policy);
-  const fetch = (): Promise<void> | undefined => {
-    // Only the client applies rows to a put. Other rows need no snapshot, which would make them conflict.
-    if (dependsOnDefinition(state, key, batch))
-      return replacesValue(state.writes.get(key)!.intent)
-        ? fetchDefinition(state, key)
-        : state.tables.peek(key);
-    const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
-    return isDefaultKey && dependsOnHead(state, key, batch, policy) ? state.tables.peek(key) : undefined;
-  };
-  const { operations } = state;
-  const fetching = operations.isIdle ? fetch() : null;
-  if (fetching === undefined) operations.write(add);
-  else void operations.modify(async () => fetching ?? fetch(), add);
-}
-
-/** Whether only a definition could make the rows fit those that the transaction has written before. */
-function dependsOnDefinition(state: ClusterState, key: string, { schema }: RecordBatch): boolean {
-  if (!lacksDefinition(state, key)) return false;
-  const { intent } = state.writes.get(key)!;
-  const step = mergeOf(intent)?.step;
-  const former = intent.kind === "put" ? intent.value : isAddition(step) ? step.rows : undefined;
-  if (former === undefined || doRowsFit(former.schema, schema)) return false;
-  const types = new Map(former.schema.fields.map(({ name, type }) => [name, type]));
-  const shared = schema.fields.filter(({ name }) => types.has(name));
-  return shared.length > 0 && shared.every(({ name, type }) => haveSameValues(types.get(name)!, type));
+  const add = (): void => addRows(state, key, batch, policy.keyColumn, policy);
+  const needsHead = (): boolean => dependsOnHead(state, key, batch, policy);
+  if (policy.isKeyColumnRequired || (state.operations.isIdle && !needsHead())) state.operations.write(add);
+  else void state.operations.modify(async () => needsHead() && state.tables.peek(key), add);
 }
 
 /**
@@ -92,7 +65,8 @@ function dependsOnHead(
   }
 }
 
-function addRows(
+/** @param givenKey the column by which rows replace others; undefined to append */
+export function addRows(
   state: ClusterState,
   key: string,
   batch: RecordBatch,

@@ -5,7 +5,6 @@ import {
   applyTableChange,
   ClientRows,
   definitionOf,
-  doRowsFit,
   emptyBatchOf,
   headOf,
   keyNameAfter,
@@ -14,7 +13,6 @@ import {
   withDefinition,
 } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
-import type { ReadLog } from "../read-log.ts";
 import type { WriteIntent } from "../write-intent.ts";
 import { type Intent, type MergeStep, onlyRowsOf, replacesValue, stepsOf } from "../write-intent.ts";
 import type { TableReads } from "./table-reads.ts";
@@ -22,7 +20,6 @@ import type { TableReads } from "./table-reads.ts";
 /** The part of a transaction's state that is used here. */
 interface OwnWrites {
   readonly writes: { get(key: string): WriteIntent | undefined };
-  readonly reads: ReadLog;
   readonly tables: TableReads;
 }
 
@@ -51,6 +48,7 @@ export function ownHead(state: OwnWrites, key: string): MaybePromise<TableMetada
 export function lacksDefinition({ tables, writes }: OwnWrites, key: string): boolean {
   const write = writes.get(key);
   if (write === undefined || write.ownsDefinition === true || tables.isKnown(key)) return false;
+  if (write.uploaded !== undefined) return false;
   return !tables.hasSeen(key) || tables.seen(key)?.definition !== undefined;
 }
 
@@ -133,14 +131,6 @@ export function ownValue(state: OwnWrites, key: string, rows: StoredValue): Stor
   if (ownValues.get(rows)?.head !== head)
     ownValues.set(rows, { head, value: replaceRows(emptyTableOf(head, key), rows, key) });
   return ownValues.get(rows)!.value;
-}
-
-/** The value that a read gets after a put. A declared table gives it its own columns. */
-export async function valueAfterPut(state: OwnWrites, key: string, rows: StoredValue): Promise<StoredValue> {
-  const read = state.reads.get(key);
-  const isAsRead = read !== undefined && doRowsFit(read.value?.schema ?? rows.schema, rows.schema);
-  if (!isAsRead && lacksDefinition(state, key)) await fetchDefinition(state, key);
-  return ownValue(state, key, rows);
 }
 
 /** Each read of a row needs the value, which is indexed once. */

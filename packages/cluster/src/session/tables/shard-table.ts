@@ -35,10 +35,7 @@ import type { TableOperation } from "./table-operation.ts";
 const UNCOUNTED_ROWS_MAX = 4096;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
-  open(operation, name, keyColumn, schema) {
-    if (operation.state.writes.get(name)?.intent.kind === "put") awaitDefinition(operation, name);
-    return new ShardTable(operation, name, keyColumn, schema);
-  },
+  open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
   declared(operation, name) {
     const head = operation.awaited("head", () => ownHead(operation.state, name));
     return head?.definition === undefined ? undefined : head;
@@ -252,7 +249,8 @@ export class ShardTable implements TableAccess {
   }
 }
 
-function awaitDefinition(operation: TableOperation, name: string): void {
+/** Only for calls that return a promise. The errors of a synchronous one could no longer be caught. */
+export function awaitDefinition(operation: TableOperation, name: string): void {
   const { state } = operation;
   if (lacksDefinition(state, name)) operation.awaited("definition", () => fetchDefinition(state, name));
 }

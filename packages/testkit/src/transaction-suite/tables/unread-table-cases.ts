@@ -41,41 +41,40 @@ export const UNREAD_TABLE_CASES: Cases = {
   },
 
   "TB-2: a table keeps the optional columns that a written batch lacks": async (stores) => {
+    await openOrders(stores);
     const noted = { ...order(2), note: "call first" };
-    const additions: Step[] = [
-      (tx) => rowsOf(tx).insert(noted),
-      (tx) => rowsOf(tx).upsert(noted),
-      (tx) => tx.append("orders", Order.toBatch([noted])),
-      (tx) => tx.upsert("orders", Order.toBatch([noted])),
-    ];
-    for (const first of ["write", "append"] as const) {
-      for (const add of additions) {
-        await openOrders(stores);
-        await run(stores, async (tx) => {
-          tx[first]("orders", short(1));
-          await add(tx);
-        });
-        assert.deepEqual(await allOrders(stores), [order(1), noted], `${first}, ${add}`);
-      }
-    }
     const names = await run(stores, async (tx) => {
       tx.write("orders", short(1));
+      await rowsOf(tx).insert(noted);
+      tx.append("orders", short(3));
+      tx.upsert("orders", short(2));
       return (await tx.read("orders"))!.schema.names;
     });
     assert.deepEqual(names, Object.keys(ORDER_COLUMNS));
+    assert.deepEqual(await allOrders(stores), [order(1), noted, order(3)]);
   },
 
-  "TB-3: a batch may lack optional columns that an earlier one had": async (stores) => {
-    for (const first of ["write", "append", "upsert"] as const) {
-      for (const second of ["append", "upsert"] as const) {
-        await openOrders(stores);
-        await run(stores, (tx) => {
-          tx[first]("orders", whole(1), { keyColumn: "id" });
-          tx[second]("orders", short(2), { keyColumn: "id" });
-        });
-        assert.deepEqual(await allOrders(stores), [order(1), order(2)], `${first}, ${second}`);
-      }
-    }
+  "a synchronous write that does not fit an earlier one throws at once": async (stores) => {
+    await run(stores, (tx) => tx.delete("orders"));
+    await run(stores, (tx) => {
+      tx.write("orders", short(1));
+      const noted = { ...order(2), note: "call first" };
+      assert.throws(() => rowsOf(tx).upsert(noted), { code: "KHONSU_SCHEMA_MISMATCH" });
+      assert.throws(() => tx.append("orders", whole(3)), { code: "KHONSU_SCHEMA_MISMATCH" });
+    });
+    assert.deepEqual(idsOf(await allOrders(stores)), [1]);
+  },
+
+  "IS-14: the calls within the function of an update take effect in their order": async (stores) => {
+    await openOrders(stores);
+    await run(stores, (tx) =>
+      tx.update("other", () => {
+        void rowsOf(tx).insert(order(1));
+        tx.write("orders", whole(2));
+        return undefined;
+      }),
+    );
+    assert.deepEqual(idsOf(await allOrders(stores)), [2]);
   },
 
   "TB-2: a row type with another key cannot change a table that the transaction has written": async (
