@@ -13,8 +13,14 @@ import {
   withDefinition,
 } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
-import type { WriteIntent } from "../write-intent.ts";
-import { type Intent, type MergeStep, onlyRowsOf, replacesValue, stepsOf } from "../write-intent.ts";
+import {
+  type Intent,
+  type MergeStep,
+  onlyRowsOf,
+  replacesValue,
+  stepsOf,
+  type WriteIntent,
+} from "../write-intent.ts";
 import type { TableReads } from "./table-reads.ts";
 
 /** The part of a transaction's state that is used here. */
