@@ -113,6 +113,7 @@ export function generateProgram(
   { length, schemaChanges, keyKind }: ProgramOptions,
 ): Action[] {
   let nextId = IDS;
+  let races = 0;
   const u = () => `u${random.below(3 * IDS)}`;
   const row = (id = random.below(IDS)): Row => ({
     id,
@@ -192,7 +193,8 @@ export function generateProgram(
   });
   const race = (table: TableName): Action => {
     const id = random.below(IDS);
-    const put = (): Step => ({ table, kind: "put", row: { ...row(id), u: null } });
+    // The first write to a plain value conflicts only if it changes the row, so each `u` is new.
+    const put = (): Step => ({ table, kind: "put", row: { ...row(id), u: `r${races++}` } });
     return {
       kind: "race",
       first: put(),
