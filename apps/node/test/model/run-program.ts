@@ -254,7 +254,7 @@ class Run {
         : Number(table.getChild("count")!.get(0)),
     );
     const result = await this.#subject.settle(running, true).catch((error) => {
-      // SQL rejects the few types and times that DuckDB lacks with a specific error, and then changes nothing.
+      // SQL rejects the few types and times that DuckDB lacks with a specific error, and changes nothing.
       return /^SQL cannot write the \w+ column|^A time is more than/.test(error.message)
         ? undefined
         : violation(error);
