@@ -249,7 +249,7 @@ export class ShardTable implements TableAccess {
   }
 }
 
-/** Only for calls that return a promise. The errors of a synchronous one could no longer be caught. */
+/** Only for calls that return a promise. A synchronous one must throw at once, so it cannot wait. */
 export function awaitDefinition(operation: TableOperation, name: string): void {
   const { state } = operation;
   if (lacksDefinition(state, name)) operation.awaited("definition", () => fetchDefinition(state, name));
