@@ -5,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Khonsu } from "@khonsu/core";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { type OutputFormat, readWhole, writeBatches } from "@khonsu/files";
 import { sql } from "@khonsu/sql";
 import {
@@ -24,9 +25,8 @@ import {
   Field,
   Int16,
   makeData,
-  RecordBatch,
+  type RecordBatch,
   Schema,
-  Struct,
   Vector,
 } from "apache-arrow";
 import { afterAll, expect, test } from "vitest";
@@ -54,14 +54,7 @@ const written = (format: OutputFormat) => async (batch: RecordBatch) => {
 const OUTPUTS = [queried, ...(["csv", "json", "parquet", "arrow"] as const).map(written)];
 
 function batchOf(column: Data): RecordBatch {
-  const fields = [new Field("x", column.type, true)];
-  const data = makeData({
-    type: new Struct(fields),
-    length: column.length,
-    nullCount: 0,
-    children: [column],
-  });
-  return new RecordBatch(new Schema(fields), data);
+  return uncheckedBatch(new Schema([new Field("x", column.type, true)]), [column], column.length);
 }
 
 /** Random bits are often not a valid time. The error names the first in the buffer, which may differ. */

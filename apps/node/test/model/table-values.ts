@@ -1,8 +1,9 @@
 /** The Arrow form of the model's rows: `id`, `n`, `u`, `k` and `stamp`, and generated columns of any type. */
 import assert from "node:assert/strict";
 import { isKhonsuError, optional, type RowType, rowType } from "@khonsu/core";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { describeRows, TableGenerator, type TableGeneratorOptions } from "@khonsu/testkit/values";
-import { type Data, Field, Int32, makeData, RecordBatch, Schema, Struct, Utf8 } from "apache-arrow";
+import { type Data, Field, Int32, type RecordBatch, Schema, Utf8 } from "apache-arrow";
 import { KEYS, type KeyKind, type Row, type TableName, textOf, type WholeRow } from "./program.ts";
 
 type AnyRow = Record<string, unknown>;
@@ -125,9 +126,5 @@ function describeColumns({ schema, data }: RecordBatch, from: number): string[][
 }
 
 function batchOf(fields: Field[], children: Data[]): RecordBatch {
-  const { length } = children[0]!;
-  return new RecordBatch(
-    new Schema(fields),
-    makeData({ type: new Struct(fields), length, nullCount: 0, children }),
-  );
+  return uncheckedBatch(new Schema(fields), children, children[0]!.length);
 }

@@ -21,6 +21,7 @@ import {
   stepsOf,
   type WriteIntent,
 } from "../write-intent.ts";
+import type { TableOperation } from "./table-operation.ts";
 import type { TableReads } from "./table-reads.ts";
 
 /** The part of a transaction's state that is used here. */
@@ -50,18 +51,23 @@ export function ownHead(state: OwnWrites, key: string): MaybePromise<TableMetada
   return andThen(committed, (head) => headAfter(written?.intent, head, key, state));
 }
 
-/** Whether the transaction's write of a key may inherit a definition that the client does not know (TB-2). */
-export function lacksDefinition({ tables, writes }: OwnWrites, key: string): boolean {
+/**
+ * Fetches the definition that the transaction's write of a key may inherit, unless it is known (TB-2). Only
+ * for calls that return a promise: a synchronous one must throw at once, so it cannot wait.
+ *
+ * @throws MissingRead
+ */
+export function awaitDefinition(operation: TableOperation, key: string): void {
+  const { tables, writes } = operation.state;
   const write = writes.get(key);
-  if (write === undefined || write.ownsDefinition === true || tables.isKnown(key)) return false;
-  if (write.uploaded !== undefined) return false;
-  return !tables.hasSeen(key) || tables.seen(key)?.definition !== undefined;
-}
-
-/** It reads only a declared table. A read of an absent key would give a blind write a baseline. */
-export async function fetchDefinition({ tables }: OwnWrites, key: string): Promise<void> {
-  await tables.peek(key);
-  if (tables.seen(key)?.definition !== undefined) await tables.head(key);
+  if (write === undefined || write.ownsDefinition === true || write.uploaded !== undefined) return;
+  const isDeclared = () => tables.seen(key)?.definition !== undefined;
+  if (tables.isKnown(key) || (tables.hasSeen(key) && !isDeclared())) return;
+  operation.awaited("definition", async () => {
+    await tables.peek(key);
+    // A read of an absent key would give a blind write a baseline.
+    if (isDeclared()) await tables.head(key);
+  });
 }
 
 /** Like `knownOwnHead`. Null if it depends on a committed table that has not been read. */

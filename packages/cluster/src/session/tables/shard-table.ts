@@ -27,7 +27,7 @@ import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, onlyRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
-import { certainOwnHead, fetchDefinition, lacksDefinition, ownHead } from "./own-head.ts";
+import { awaitDefinition, certainOwnHead, ownHead } from "./own-head.ts";
 import { prepareDefinition, writeToContinue } from "./own-tables.ts";
 import type { TableOperation } from "./table-operation.ts";
 
@@ -247,12 +247,6 @@ export class ShardTable implements TableAccess {
   #expect(schema: Schema): void {
     if (!doRowsFit(this.table.schema, schema)) this.#operation.restartWith(schema);
   }
-}
-
-/** Only for calls that return a promise. A synchronous one must throw at once, so it cannot wait. */
-export function awaitDefinition(operation: TableOperation, name: string): void {
-  const { state } = operation;
-  if (lacksDefinition(state, name)) operation.awaited("definition", () => fetchDefinition(state, name));
 }
 
 /** Deletions create no table, so the columns of their row type do not count. */
