@@ -45,13 +45,20 @@ export async function openStore(flags: ConnectionFlags, options: OpenOptions = {
 }
 
 /**
- * Opens or creates the store for a command that streams files into it. Full collections would otherwise take
- * a third of the CPU time of such a command.
+ * Sets up the process for a command that streams files into a store, before it reads them. Full collections
+ * would otherwise take a third of its CPU time. The store's modules are loaded first, while V8 still accepts
+ * their cached code.
+ *
+ * @returns a function that opens or creates the store
  */
-export async function openForLoad(flags: ConnectionFlags): Promise<StoreClient> {
-  const store = await openStore(flags, { create: true });
+export async function prepareLoad(flags: ConnectionFlags): Promise<() => Promise<StoreClient>> {
+  if (flags.dir === undefined) {
+    await Promise.all([import("./cluster-client.ts"), import("@khonsu/transport-connect")]);
+    // Connect needs it, and Node loads its large module at the first access.
+    void globalThis.Headers;
+  } else await import("./embedded-store.ts");
   (await import("../node/v8-flags.ts")).setV8Flags();
-  return store;
+  return () => openStore(flags, { create: true });
 }
 
 /** The files of LevelDB. If any of them exists, the storage reports the problem. */

@@ -66,12 +66,12 @@ interface Flags extends Omit<ImportFlags, "prefix">, TableFlags {
 }
 
 async function importTable(files: readonly string[], table: string, flags: Flags): Promise<void> {
-  const [{ openForLoad }, { runTableImport }, { createProgress }] = await Promise.all([
+  const [{ prepareLoad }, { runTableImport }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/tables/import-table.ts"),
     import("../progress.ts"),
   ]);
-  const open = () => openForLoad(flags);
+  const open = await prepareLoad(flags);
   const { rows, committed } = await runTableImport(
     open,
     table,
@@ -83,7 +83,7 @@ async function importTable(files: readonly string[], table: string, flags: Flags
 }
 
 async function importFiles(files: readonly string[], flags: ImportFlags): Promise<void> {
-  const [{ openForLoad }, { runImport }, { createProgress }] = await Promise.all([
+  const [{ prepareLoad }, { runImport }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/transfer/run-import.ts"),
     import("../progress.ts"),
@@ -93,7 +93,8 @@ async function importFiles(files: readonly string[], flags: ImportFlags): Promis
       ? `The rows imported so far are kept under ${flags.prefix}`
       : "The rows imported so far are kept, and the same command resumes from there",
   );
-  await using store = await openForLoad(flags);
+  const open = await prepareLoad(flags);
+  await using store = await open();
   const { rows, keys, skipped } = await runImport(store, files, flags, createProgress(flags.quiet === true));
   const resumed = skipped > 0 ? `, ${skipped} of them before it was interrupted` : "";
   process.stderr.write(`${counted(rows, "row")} under ${counted(keys, "key")}${resumed}\n`);

@@ -48,12 +48,12 @@ export function putCommand(): Command {
 }
 
 async function put(key: string, file: string, flags: PutFlags): Promise<void> {
-  const [{ openForLoad }, { loadTable }, { createProgress }] = await Promise.all([
+  const [{ prepareLoad }, { loadTable }, { createProgress }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/tables/load-table.ts"),
     import("../progress.ts"),
   ]);
-  const open = () => openForLoad(flags);
+  const open = await prepareLoad(flags);
   // Scripts that read standard error get one line, as for a small file.
   const progress = createProgress(flags.quiet === true || !process.stderr.isTTY);
   const { rows, committed } = await loadTable(open, key, [file], flags, progress);

@@ -21,14 +21,23 @@ const GROWTH_BYTES_MAX = 2 ** 30;
  * of traffic. Maglev optimizes the code in the meantime.
  */
 const CALLS_BEFORE_TURBOFAN = 30_000;
+/**
+ * Roughly the bytes of code that a function of WebAssembly executes before it is optimized. With V8's default
+ * of 13 million, a load spends more CPU time on optimizing the Parquet decoder than that saves.
+ */
+const WASM_TIERING_BUDGET = 100_000_000;
 
-/** Call it once the modules are loaded: V8 ignores code that was cached under other flags. */
+/**
+ * Call it once the modules are loaded, because V8 ignores code that was cached under other flags, and before
+ * WebAssembly is instantiated.
+ */
 export function setV8Flags(): void {
   if (!process.versions.v8.startsWith(V8_VERSION)) return;
   setFlagsFromString("--external-memory-accounted-in-global-limit");
   // Requests in flight survive the first small collections, and V8 would then allocate all later ones as old.
   setFlagsFromString("--no-allocation-site-pretenuring");
   setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_TURBOFAN}`);
+  setFlagsFromString(`--wasm-tiering-budget=${WASM_TIERING_BUDGET}`);
   const limitBytes = memoryLimit();
   const adjust = () => {
     const { total_heap_size: heap, external_memory: buffers } = getHeapStatistics();
