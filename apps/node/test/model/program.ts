@@ -72,7 +72,7 @@ export type Action =
       readonly second: Step;
       readonly onConflict: "fail" | "ignore" | "replace";
     }
-  /** Starts a live query on a range, in place of the last one. Without a range it only ends that. */
+  /** Follows a range with a live query and with `retry`, in place of the last one, or only ends that. */
   | { readonly kind: "live"; readonly step: Step | undefined }
   /** SQLite runs the same text. */
   | { readonly kind: "sql"; readonly text: string }
@@ -99,6 +99,8 @@ export type SchemaChange = (typeof SCHEMA_CHANGES)[number];
 
 const IDS = 40;
 const NS = 8;
+/** More rows than a chunk holds, with ids above all others. Each batch is small enough to change rows. */
+const MANY = { firstId: 10_000, batches: 2, rows: 2500, actions: 12 };
 
 export interface ProgramOptions {
   /** The number of actions, without the schema changes. */
@@ -106,11 +108,13 @@ export interface ProgramOptions {
   /** They are at even distances. Ten in a row cover each change and table. */
   readonly schemaChanges: number;
   readonly keyKind: KeyKind;
+  /** Whether the declared table has thousands of rows during some of the actions. */
+  readonly hasManyRows?: boolean;
 }
 
 export function generateProgram(
   random: Random,
-  { length, schemaChanges, keyKind }: ProgramOptions,
+  { length, schemaChanges, keyKind, hasManyRows = false }: ProgramOptions,
 ): Action[] {
   let nextId = IDS;
   let races = 0;
@@ -228,5 +232,28 @@ export function generateProgram(
   const first = random.below(10);
   for (let i = schemaChanges; i > 0; i--)
     actions.splice(Math.floor((i * length) / (schemaChanges + 1)), 0, alter(first + i));
-  return [...fill, ...actions];
+  return [...fill, ...(hasManyRows ? withManyRows(random, actions) : actions)];
+}
+
+/** Later rows get ids in another chunk than the earlier ones. */
+function withManyRows(random: Random, actions: readonly Action[]): Action[] {
+  const table = "t/declared";
+  const alone = (step: Step): Action => ({
+    kind: "transaction",
+    steps: [step],
+    isolation: "repeatable-read",
+    isAborted: false,
+  });
+  let id = MANY.firstId;
+  const row = (): WholeRow => ({ id: id++, n: random.below(NS), u: null, stamp: null });
+  const appends = Array.from({ length: MANY.batches }, () =>
+    alone({ table, kind: "append", rows: Array.from({ length: MANY.rows }, row) }),
+  );
+  const deletion = alone({
+    table,
+    kind: "deleteRange",
+    range: { index: undefined, from: MANY.firstId, to: id },
+  });
+  const start = random.below(actions.length >> 1);
+  return actions.toSpliced(start + MANY.actions, 0, deletion).toSpliced(start, 0, ...appends);
 }

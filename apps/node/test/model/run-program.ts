@@ -1,7 +1,7 @@
 /** Runs a program on a store, and compares every result, the tables and a watch with the model. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import type { LiveQuery, OpenTransaction, TransactionContext } from "@khonsu/core";
+import type { OpenTransaction, TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
 import { Random, type TableGeneratorOptions } from "@khonsu/testkit/values";
 import { Field, Int32, Schema } from "apache-arrow";
@@ -18,6 +18,7 @@ import {
   type TableName,
   type WholeRow,
 } from "./program.ts";
+import { type Results, retriedResults } from "./retried-results.ts";
 import { Steps, violation } from "./run-step.ts";
 import { ABORTED, type Expectation, SqliteModel, VIOLATED } from "./sqlite-model.ts";
 import type { Commit, Events, Subject } from "./subjects.ts";
@@ -67,7 +68,7 @@ class Run {
   readonly #watched = new Map<string, Map<number, WholeRow>>();
   #watch: Events | undefined;
   #snapshots: Snapshot[] = [];
-  #live: { readonly step: Step; readonly query: LiveQuery<unknown>; result?: unknown } | undefined;
+  #live: { readonly step: Step; readonly query: Results; result?: unknown }[] = [];
 
   constructor(subject: Subject, values: TableValues) {
     this.#subject = subject;
@@ -192,17 +193,21 @@ class Run {
   }
 
   async #replaceLive(step: Step | undefined): Promise<void> {
-    if (this.#live !== undefined) await this.#subject.settle(this.#live.query.return());
-    this.#live = step && { step, query: this.#subject.store.live((tx) => this.#steps.run(tx, step)) };
+    for (const { query } of this.#live) await this.#subject.settle(query.return());
+    this.#live = [];
+    if (step === undefined) return;
+    const { store } = this.#subject;
+    const body = (tx: TransactionContext) => this.#steps.run(tx, step);
+    this.#live = [store.live(body), retriedResults(store, body)].map((query) => ({ step, query }));
   }
 
   /** A query that has missed a change never returns, so the test runs out of time. */
   async #followLive(): Promise<void> {
-    const live = this.#live;
-    if (live === undefined) return;
-    const [expected] = this.#model.transaction([live.step], true).results;
-    while (!isDeepStrictEqual(live.result, expected))
-      live.result = (await this.#subject.settle(live.query.next())).value;
+    for (const live of this.#live) {
+      const [expected] = this.#model.transaction([live.step], true).results;
+      while (!isDeepStrictEqual(live.result, expected))
+        live.result = (await this.#subject.settle(live.query.next())).value;
+    }
   }
 
   async #alter({ table, change, steps }: Extract<Action, { kind: "alter" }>): Promise<void> {

@@ -10,7 +10,7 @@ const KEY_KINDS = Object.keys(KEYS) as KeyKind[];
 const EVERY_TYPE = ["ordered", ...TYPE_CASES.map(({ make }) => make)] as const;
 
 interface Size extends Omit<ProgramOptions, "keyKind"> {
-  /** The number of programs. The first three cover each kind of key, and the third each Arrow type. */
+  /** The number of programs. The first three cover each kind of key, many rows and each Arrow type. */
   readonly seeds: number;
 }
 
@@ -20,7 +20,12 @@ export function testSubject(name: string, open: (seed: number) => Promise<Subjec
     const subject = await open(seed);
     const keyKind = KEY_KINDS[seed % KEY_KINDS.length]!;
     try {
-      await runProgram(subject, seed, { ...size, keyKind, ...(seed % 4 === 3 && { columns: EVERY_TYPE }) });
+      await runProgram(subject, seed, {
+        ...size,
+        keyKind,
+        hasManyRows: seed % 4 === 2,
+        ...(seed % 4 === 3 && { columns: EVERY_TYPE }),
+      });
     } finally {
       await subject.close();
     }
