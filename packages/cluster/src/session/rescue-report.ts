@@ -1,4 +1,5 @@
 /** TX-48: the commits of which a rescue shows only a part, or may do so. All others are whole or absent. */
+import { compareTransactionIds } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { PreparedSummary, SharedWith } from "../ports/messages.ts";
 import type { AssumedOutcome } from "../shard/rescue.ts";
@@ -51,10 +52,14 @@ export class RescueReport {
     for (const ahead of shards) {
       for (const shared of ahead.shared) this.#compare(ahead, byShard.get(shared.shard)!, shared);
     }
-    // TX-17: a commit is forgotten only after every participant has applied it, as a current replica has.
-    for (const { prepared, shard } of shards.filter(({ hasMajority }) => !hasMajority)) {
-      for (const { isForgotten, keys, timestamp } of prepared)
-        if (isForgotten && keys.length > 0) this.doubtful.push({ shard, timestamp, keys });
+    for (const { hasMajority, prepared, shard } of shards) {
+      for (const each of prepared) {
+        const { id, isForgotten, keys, timestamp } = each;
+        // TX-17: only the home keeps a commit until every participant has applied it.
+        const isUncommitted = hasMajority && byShard.get(id.home)?.hasMajority === true;
+        if (isForgotten && !isUncommitted && keys.length > 0) this.doubtful.push({ shard, timestamp, keys });
+        for (const other of each.participants) this.#compareCompleted(each, shard, byShard.get(other));
+      }
     }
   }
 
@@ -85,6 +90,17 @@ export class RescueReport {
       if (match >= 0) completed.splice(match, 1);
       else this.#notePartial(timestamp, ahead.shard, lagging.shard);
     }
+  }
+
+  /** A shard has no record in `shared` of a commit that the rescue completes there. */
+  #compareCompleted(
+    { committedAt, id }: AssumedOutcome,
+    shard: number,
+    other: RescuedShard | undefined,
+  ): void {
+    if (committedAt === undefined || other === undefined || other.readAt >= committedAt) return;
+    if (!other.prepared.some((each) => compareTransactionIds(each.id, id) === 0))
+      this.#notePartial(committedAt, shard, other.shard);
   }
 
   #notePartial(timestamp: CommitTimestamp, presentIn: number, missingIn: number): void {
