@@ -4,7 +4,9 @@
  * other, so they never request an advisory lock. The leader records a claim for a transaction that is refused
  * or keeps waiting, and holds back its rivals until it commits, or for a bounded time.
  *
- * A retry has a new id. So the claim belongs to its peers: all transactions that use the key as widely.
+ * A retry has a new id. So the claim belongs to its peers: all transactions that use the key as widely. Its
+ * rivals may do so too, with other rows or ranges. Attempts that are refused with the same ones therefore get
+ * a second claim, whose peers are only the transactions with these.
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
@@ -23,6 +25,8 @@ type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
 const HOLD_MAX_MS = 1000;
 /** A hold lasts this long beyond twice the claimant's last attempt, in milliseconds. */
 const SLACK_MS = 50;
+/** This many rows tell transactions apart. */
+const SIGNATURE_ROWS_MAX = 64;
 
 /** How much of a key a transaction reads or writes. An append counts as a part, like an index range. */
 const [NOTHING, ROWS, PART, WHOLE] = [0, 1, 2, 3];
@@ -33,6 +37,8 @@ interface Claim extends Obstacle {
   readonly number: number;
   readonly read: number;
   readonly written: number;
+  /** The result of `#signatureOf` for its peers. Undefined if they only have to be as wide. */
+  readonly signature: string | undefined;
   /** The last attempt, and its locks on the key once they were needed. */
   transaction: ShardTransaction;
   locks: LockTable | undefined;
@@ -58,6 +64,8 @@ export class Claims {
   readonly #log: { readonly machine: ShardStateMachine };
   /** By `indexKeyOf`, so that a transaction passes only over the claims that can concern it. */
   readonly #claims = new Map<string | undefined, Set<Claim>>();
+  /** The signatures of the last refusals, each with a function that cancels its expiry. */
+  readonly #refused = new Map<string, () => void>();
   #count = 0;
 
   constructor(runtime: Runtime, log: { readonly machine: ShardStateMachine }) {
@@ -69,7 +77,7 @@ export class Claims {
   admit({ kind, request }: Certification): Hold | undefined {
     for (const claim of this.#concerning(request)) {
       const isHeld = claim.heldUntil !== undefined;
-      if (isPeer(request, claim)) {
+      if (this.#isPeer(request, claim)) {
         if (!isHeld) continue;
         this.#expireAfter(claim, HOLD_MAX_MS);
         // No later claim holds it back, so two claimants cannot wait for each other.
@@ -89,19 +97,21 @@ export class Claims {
    * @returns how much longer it may wait, in milliseconds
    */
   insist({ id, request }: Certification, { holder, key }: Obstacle): number {
-    const claim = this.#claim(id, request, key);
-    this.#noteHolder(claim, holder);
     const now = this.#runtime.now();
-    if (claim.hasRivals) claim.heldUntil ??= now + HOLD_MAX_MS;
-    this.#expireAfter(claim, HOLD_MAX_MS);
-    return (claim.heldUntil ?? now) - now;
+    const waits = this.#claimsOf(id, request, key, this.#signatureOf(request, key)).map((claim) => {
+      this.#noteHolder(claim, holder);
+      if (claim.hasRivals) claim.heldUntil ??= now + HOLD_MAX_MS;
+      this.#expireAfter(claim, HOLD_MAX_MS);
+      return (claim.heldUntil ?? now) - now;
+    });
+    return Math.max(...waits);
   }
 
   /** Records the result of a certification. */
   note({ id, request }: Certification, status: ShardStatus): void {
     if (status.kind === "committed" || status.kind === "prepared") {
       for (const claim of this.#concerning(request)) {
-        if (!isPeer(request, claim)) continue;
+        if (!this.#isPeer(request, claim)) continue;
         // Another shard may still refuse a prepared claimant, whose next attempt needs the hold here too.
         const isRetried = claim.heldUntil !== undefined && claim.attemptedAt !== undefined;
         if (status.kind === "prepared" && isRetried) this.#noteAttempt(claim);
@@ -114,14 +124,20 @@ export class Claims {
     const { key } = refusal;
     const isPhantom = refusal.kind === "conflict" && refusal.conflict === "phantom";
     const scanned = isPhantom ? request.ranges.find((range) => contains(range, refusal.key)) : undefined;
-    const claim = this.#claim(id, request, scanned ?? key);
-    if (refusal.kind === "conflict") claim.isOnlyLocked = false;
-    const hadRivals = claim.hasRivals;
-    if (refusal.kind === "busy") this.#noteHolder(claim, refusal.holder);
-    // A retry that reads nothing comes soon, so its rivals wait from the first refusal on.
-    if (claim.isOnlyLocked ? claim.hasRivals : hadRivals)
-      claim.heldUntil ??= this.#runtime.now() + HOLD_MAX_MS;
-    this.#noteAttempt(claim);
+    const signature = this.#signatureOf(request, scanned ?? key);
+    for (const claim of this.#claimsOf(id, request, scanned ?? key, signature)) {
+      if (refusal.kind === "conflict") claim.isOnlyLocked = false;
+      const hadRivals = claim.hasRivals;
+      if (refusal.kind === "busy") this.#noteHolder(claim, refusal.holder);
+      // A retry that reads nothing comes soon, so its rivals wait from the first refusal on.
+      if (claim.isOnlyLocked ? claim.hasRivals : hadRivals)
+        claim.heldUntil ??= this.#runtime.now() + HOLD_MAX_MS;
+      this.#noteAttempt(claim);
+    }
+    if (signature === undefined) return;
+    this.#refused.get(signature)?.();
+    const forget = () => this.#refused.delete(signature);
+    this.#refused.set(signature, this.#runtime.schedule(HOLD_MAX_MS, forget));
   }
 
   /** At least the claims of which the transaction is a peer or a rival, the oldest first. */
@@ -136,13 +152,30 @@ export class Claims {
     return [...found].sort((a, b) => a.number - b.number);
   }
 
-  #claim(holder: TransactionId, transaction: ShardTransaction, key: Claim["key"]): Claim {
+  /** Most conflicts do not repeat, and a claim with a signature makes each commit to its table cost more. */
+  #claimsOf(
+    id: TransactionId,
+    transaction: ShardTransaction,
+    key: Claim["key"],
+    signature: string | undefined,
+  ): Claim[] {
+    const signatures =
+      signature !== undefined && this.#refused.has(signature) ? [undefined, signature] : [undefined];
+    return signatures.map((each) => this.#claim(id, transaction, key, each));
+  }
+
+  #claim(
+    holder: TransactionId,
+    transaction: ShardTransaction,
+    key: Claim["key"],
+    signature: string | undefined,
+  ): Claim {
     const [read, written] = [readOf(transaction, key), writtenOf(transaction, key)];
     const indexKey = indexKeyOf({ key, read, written });
     const claims = this.#claims.get(indexKey) ?? new Set();
     for (const claim of claims) {
       const isSame = claim.read === read && claim.written === written && typeof claim.key === typeof key;
-      if (isSame && overlaps(claim.key, key))
+      if (isSame && claim.signature === signature && overlaps(claim.key, key))
         return Object.assign(claim, { holder, key, transaction, locks: undefined });
     }
     const claim: Claim = {
@@ -151,6 +184,7 @@ export class Claims {
       key,
       read,
       written,
+      signature,
       transaction,
       locks: undefined,
       attemptedAt: undefined,
@@ -162,6 +196,30 @@ export class Claims {
     };
     this.#claims.set(indexKey, claims.add(claim));
     return claim;
+  }
+
+  #isPeer(transaction: ShardTransaction, { key, read, written, signature }: Claim): boolean {
+    if (writtenOf(transaction, key) < written || readOf(transaction, key) < read) return false;
+    return signature === undefined || signature === this.#signatureOf(transaction, key);
+  }
+
+  /**
+   * The ranges that a transaction reads of a table, or else the rows that it uses. The rows that it finds in
+   * a range differ between its attempts. Undefined if it uses the whole table.
+   */
+  #signatureOf(transaction: ShardTransaction, key: Claim["key"]): string | undefined {
+    if (Math.max(readOf(transaction, key), writtenOf(transaction, key)) === WHOLE) return undefined;
+    const part = partOn(transaction, key, true);
+    const queries = part.rows!.flatMap(({ query }) => query || []);
+    if (queries.length > 0) return JSON.stringify([key, queries.sort()]);
+    const { rowReads, rowWrites } = this.#footprintOf(part);
+    const names = [rowReads, rowWrites].map((rows) =>
+      rows
+        .slice(0, SIGNATURE_ROWS_MAX)
+        .map(({ name }) => name)
+        .sort(),
+    );
+    return JSON.stringify([key, ...names]);
   }
 
   #isRival(transaction: ShardTransaction, takesLocks: boolean, claim: Claim): boolean {
@@ -181,7 +239,7 @@ export class Claims {
 
   #noteHolder(claim: Claim, holder: TransactionId): void {
     const prepared = this.#log.machine.preparedAs(holder);
-    claim.hasRivals ||= prepared !== undefined && !isPeer(prepared.transaction, claim);
+    claim.hasRivals ||= prepared !== undefined && !this.#isPeer(prepared.transaction, claim);
   }
 
   #noteAttempt(claim: Claim): void {
@@ -210,10 +268,6 @@ export class Claims {
 /** Undefined for a range, and for a key that the claimant does not use, which makes everyone its peer. */
 function indexKeyOf({ key, read, written }: Pick<Claim, "key" | "read" | "written">): string | undefined {
   return typeof key === "string" && read + written !== NOTHING ? key : undefined;
-}
-
-function isPeer(transaction: ShardTransaction, { key, read, written }: Claim): boolean {
-  return writtenOf(transaction, key) >= written && readOf(transaction, key) >= read;
 }
 
 function readOf({ ranges, reads, rows = [] }: ShardTransaction, key: Claim["key"]): number {

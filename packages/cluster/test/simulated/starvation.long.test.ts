@@ -29,6 +29,18 @@ const reading: Stream = async (tx, id) => {
   await tx.table(ODD, Seat).upsert({ id, seat: id });
 };
 
+const lookingUp: Stream = async (tx, id) => {
+  await tx
+    .table(EVEN, Seat)
+    .by("bySeat")
+    .page({ prefix: [id] });
+  await bothWays(tx, id);
+};
+const readingAndWriting: Stream = async (tx, id) => {
+  await tx.table(EVEN, Seat).get(100);
+  await oneWay(tx, id);
+};
+
 const index = (key: string): Body => {
   return (tx) => tx.defineTable(key, { key: "id", indexes: { more: { on: ["seat", "id"] } } });
 };
@@ -52,6 +64,12 @@ const CASES: [string, Stream, Body[], IsolationLevel?][] = [
   ["the deletion of a range", bothWays, [(tx) => seats(tx).deleteRange({ to: [50] })]],
   ["a scan and a write", oneWay, [both(scan, async (tx) => tx.write("other", batch(1)))]],
   ["a write of a row that all read", reading, [async (tx) => seats(tx).update(100, { seat: 1 })]],
+  ["the deletion of a range beside other ranges", lookingUp, [(tx) => seats(tx).deleteRange({ to: [50] })]],
+  [
+    "a write of a row that the table's writers read",
+    readingAndWriting,
+    [async (tx) => seats(tx).update(100, { seat: 1 })],
+  ],
   ["a range under read committed", oneWay, [(tx) => seats(tx).by("bySeat").page()], "read-committed"],
   [
     "a validation",
