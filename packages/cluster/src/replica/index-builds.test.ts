@@ -2,12 +2,14 @@
  * Tests that a commit uses the indexes that were built for it (TB-15), and needs no memory for them (TX-54).
  */
 import { rowType } from "@khonsu/core";
-import { alterOf, defineOf, encodeTableChange, type TableChange } from "@khonsu/core/tables";
+import { alterOf, defineOf, encodeTableChange, type TableChange, tableBy } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import { Int32 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { put, range, TableLog, writeOf } from "../../test/table-log.ts";
+import type { Command } from "../shard/command.ts";
+import type { ShardStatus } from "../shard/state-machine.ts";
 import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { IndexBuilds, writesToBuild } from "./index-builds.ts";
 import { estimateMemory } from "./memory-estimate.ts";
@@ -37,13 +39,18 @@ function transactionOf(change: TableChange): ShardTransaction {
 function loaded() {
   const [runtime, log] = [new ManualRuntime(), new TableLog(LATEST_VERSION)];
   log.commit(put(seats));
+  const builds = new IndexBuilds(runtime);
+  const apply = (command: Extract<Command, { id: unknown }>) => {
+    const status = log.machine.apply(command).status!;
+    builds.note(command.id, status, "request" in command ? command.request.writes : undefined);
+    return status;
+  };
   let birth = 100;
   const commit = (request: ShardTransaction) => {
     const id = { birth: birth++, random: 0, home: 0 };
-    return log.machine.apply({ kind: "commit", id, participants: [0], request, votes: undefined }).status
-      ?.kind;
+    return apply({ kind: "commit", id, participants: [0], request, votes: undefined }).kind;
   };
-  return { runtime, commit, machine: log.machine, builds: new IndexBuilds(runtime) };
+  return { runtime, apply, commit, machine: log.machine, builds };
 }
 
 test.each([
@@ -59,8 +66,47 @@ test.each([
   await runtime.pass(0);
   expect(estimateMemory(transaction, false, shard)).toBeUndefined();
   await builds.offerTo(transaction.writes);
+  using adopting = vi.spyOn(Object.getPrototypeOf(tableBy(seats, "id", "")) as Rows, "adoptingIndexesOf");
   expect([builds.has(write!), commit(transaction), builds.has(write!)]).toEqual([true, "committed", false]);
+  expect(adopting.mock.calls.map(([built]) => built.isIndexed)).toEqual([false]);
 });
+
+test.each(["aborted", "committed"] as const)(
+  "the indexes of a prepared transaction that is %s serve only a retry",
+  async (kind) => {
+    const { apply, builds, machine, runtime } = loaded();
+    const [first, retry] = [0, 1].map(() => transactionOf(defineOf(BY_SEAT))) as [
+      ShardTransaction,
+      ShardTransaction,
+    ];
+    const [write] = writesToBuild(first, machine);
+    builds.start(write!, machine.versions);
+    await runtime.pass(0);
+    await builds.offerTo(first.writes);
+    const id = { birth: 50, random: 0, home: 1 };
+    const vote = apply({ kind: "prepare", id, participants: [0, 1], request: first });
+    const prepared = machine.preparedAs(id)!.installs[0]!.value!.table!;
+    const { value } = vote as Extract<ShardStatus, { kind: "prepared" }>;
+    apply({
+      kind: "decide",
+      id,
+      outcome: kind === "aborted" ? { kind, reason: { kind: "recovery" } } : { kind, value },
+    });
+    expect(builds.has(write!)).toBe(kind === "aborted");
+    await builds.offerTo(retry.writes);
+    apply({
+      kind: "commit",
+      id: { ...id, home: 0 },
+      participants: [0],
+      request: { ...retry, snapshot: machine.clock },
+      votes: undefined,
+    });
+    expect([prepared.isIndexed, machine.versions.newest(write!.key)!.value!.table!.isIndexed]).toEqual([
+      kind === "committed",
+      true,
+    ]);
+  },
+);
 
 test("dropping an index needs no build, and little memory", () => {
   const shard = loaded();

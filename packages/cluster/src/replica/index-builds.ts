@@ -3,11 +3,12 @@
  * the definition in a `build` entry, and each replica indexes a copy of the table in the background. The
  * commit then only corrects the entries of the rows that have changed. No build is part of the state.
  */
+import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { applyTableChange, decodeTableChange, isAlteration, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
-import type { ShardStateMachine } from "../shard/state-machine.ts";
-import { LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
+import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
+import { type BuiltIndexes, LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
 import {
   BUILDS_VERSION,
   changesDefinition,
@@ -20,12 +21,17 @@ import { inSlices } from "../time/slices.ts";
 
 /** How long a finished build is kept for its commit, in milliseconds. */
 const KEPT_MS = 60_000;
+/** A long build is kept for this multiple of its duration, since other shards may build as long. */
+const KEPT_DURATIONS = 10;
 
-interface Build {
+/** Its table is undefined before the end, and if the change is refused or has no effect. */
+interface Build extends BuiltIndexes {
   readonly done: Promise<void>;
-  /** Undefined before the end, and if the change is refused or has no effect. */
-  table: Rows | undefined;
-  endedAt: number | undefined;
+  keptMs: number;
+  /** When it ended, or when the last transaction that had its table was aborted. */
+  idleSince: number | undefined;
+  /** The prepared transaction that has its table. */
+  holder: TransactionId | undefined;
 }
 
 /**
@@ -49,14 +55,14 @@ export class IndexBuilds {
   }
 
   get isBuilding(): boolean {
-    for (const { endedAt } of this.#builds.values()) if (endedAt === undefined) return true;
+    for (const { idleSince } of this.#builds.values()) if (idleSince === undefined) return true;
     return false;
   }
 
-  /** A retry of the transaction finds the build of its first attempt, unless that has taken it. */
+  /** A retry of the transaction finds the build of its first attempt. */
   has(write: Write): boolean {
     const known = this.#builds.get(nameOf(write));
-    return known !== undefined && (known.endedAt === undefined || known.table?.isIndexed === true);
+    return known !== undefined && (known.idleSince === undefined || known.table?.isIndexed === true);
   }
 
   start(write: Write, versions: Versions): void {
@@ -74,12 +80,14 @@ export class IndexBuilds {
       yield* (table as Rows).verifying(write.key);
       build.table = table as Rows;
     }
+    const begun = this.#runtime.now();
     const end = () => {
-      build.endedAt = this.#runtime.now();
+      build.idleSince = this.#runtime.now();
+      build.keptMs = Math.max(KEPT_MS, KEPT_DURATIONS * (build.idleSince - begun));
     };
     // The commit meets the same error, and records it.
     const done = inSlices(this.#runtime, building()).then(end, end);
-    const build: Build = { done, table: undefined, endedAt: undefined };
+    const build: Build = { done, table: undefined, keptMs: KEPT_MS, idleSince: undefined, holder: undefined };
     this.#builds.set(nameOf(write), build);
   }
 
@@ -88,22 +96,34 @@ export class IndexBuilds {
     if (this.#builds.size === 0) return undefined;
     const offers = writes.filter(changesDefinition).flatMap((write) => {
       const build = this.#builds.get(nameOf(write));
-      return build?.done.then(() => build.table && offerIndexes(changesIn(write), build.table)) ?? [];
+      return build?.done.then(() => build.holder ?? offerIndexes(changesIn(write), build)) ?? [];
     });
     return offers.length === 0 ? undefined : Promise.all(offers);
   }
 
-  /** Called once the shard has voted for these writes. */
-  drop(writes: readonly Write[]): void {
+  /**
+   * Called after an entry of a transaction was applied. A committed table keeps its indexes, and those of an
+   * aborted one serve the retry.
+   *
+   * @param writes those in the entry
+   */
+  note(id: TransactionId, { kind }: ShardStatus, writes: readonly Write[] | undefined): void {
     if (this.#builds.size === 0) return;
-    for (const write of writes.filter(changesDefinition)) this.#builds.delete(nameOf(write));
+    const names = kind === "aborted" ? [] : (writes ?? []).filter(changesDefinition).map(nameOf);
+    for (const [name, build] of this.#builds) {
+      const isHolder = build.holder !== undefined && compareTransactionIds(build.holder, id) === 0;
+      if (!isHolder && !names.includes(name)) continue;
+      if (kind === "prepared") build.holder = id;
+      else if (kind !== "aborted") this.#builds.delete(name);
+      else [build.holder, build.idleSince] = [undefined, build.idleSince && this.#runtime.now()];
+    }
   }
 
   /** Called regularly. */
   dropAbandoned(): void {
     const now = this.#runtime.now();
-    for (const [name, { endedAt = now }] of this.#builds)
-      if (now - endedAt > KEPT_MS) this.#builds.delete(name);
+    for (const [name, { idleSince = now, keptMs }] of this.#builds)
+      if (now - idleSince > keptMs) this.#builds.delete(name);
   }
 }
 

@@ -44,16 +44,24 @@ export function precomputed<T>(write: object, base: unknown, isKept = false): T 
   return known.result as T;
 }
 
-const offered = new WeakMap<MergeStep, Rows>();
+/** TB-15: a table with the indexes that a change of the definition needs, from an earlier version. */
+export interface BuiltIndexes {
+  table: Rows | undefined;
+}
 
-/** TB-15: `table` is the result of these changes of the definition on an earlier version. */
-export function offerIndexes(steps: readonly MergeStep[], table: Rows): void {
-  for (const step of steps) offered.set(step, table);
+const offered = new WeakMap<MergeStep, { readonly earlier: Rows; readonly built: BuiltIndexes }>();
+
+/** `built` follows the indexes to the table that takes them, in case that is never committed. */
+export function offerIndexes(steps: readonly MergeStep[], built: BuiltIndexes): void {
+  const earlier = built.table;
+  if (earlier !== undefined) for (const step of steps) offered.set(step, { earlier, built });
 }
 
 /** Gives the result of a change of the definition the indexes that were built for it. */
 export function* takingIndexes(step: MergeStep, table: Rows): Steps<void> {
-  const earlier = offered.get(step);
+  const offer = offered.get(step);
   offered.delete(step);
-  if (earlier !== undefined) yield* table.adoptingIndexesOf(earlier);
+  if (offer === undefined) return;
+  offer.built.table = table;
+  yield* table.adoptingIndexesOf(offer.earlier);
 }
