@@ -5,10 +5,12 @@
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { change, cities, range, writeOf } from "../../test/table-log.ts";
 import type { Command } from "../shard/command.ts";
 import type { ShardTransaction, Write } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { type Certification, Certifications } from "./certifications.ts";
+import { MemoryBudget } from "./memory-estimate.ts";
 import { ShardLog } from "./shard-log.ts";
 
 const LOCK_MS = 100;
@@ -43,7 +45,7 @@ const preparing = (birth: number, key = "k"): Certification => ({
 });
 
 /** A shard whose log applies its proposals when `flush` is called. */
-function setUp() {
+function setUp(memory?: MemoryBudget) {
   const log = new ShardLog(0, () => {});
   const runtime = new ManualRuntime();
   const proposed: { readonly command: Uint8Array; readonly resolve: (applied: unknown) => void }[] = [];
@@ -55,7 +57,7 @@ function setUp() {
     readBarrier: async () => {},
     status: () => ({ isLeader: true, leader: 1, applied: 0 }),
   };
-  const certifications = new Certifications({ log, consensus, runtime, lockMs: LOCK_MS });
+  const certifications = new Certifications({ log, consensus, runtime, lockMs: LOCK_MS, memory });
   let index = 0;
   const apply = (command: Command) => log.apply(++index, encodeCommand(command));
   const flush = async () => {
@@ -93,6 +95,23 @@ test("a request that has been pending for long is proposed again when it is rese
   void certifications.submit(committing(1));
   await runtime.pass(0);
   expect(proposed).toHaveLength(2);
+});
+
+test("a request that waits for memory is not proposed when it is resent, however long it has waited", async () => {
+  const rows = change(cities(range(0, 10_000)));
+  const [first, second] = [1, 2].map((birth) => ({
+    ...committing(birth),
+    request: { ...writing("k"), writes: [writeOf(rows, `t${birth}`)] },
+  }));
+  const { certifications, proposed, runtime } = setUp(
+    new MemoryBudget(({ heapBytes }) => heapBytes < 2 ** 23),
+  );
+  void certifications.submit(first!);
+  void certifications.submit(second!);
+  await runtime.pass(5100);
+  void certifications.submit(second!);
+  await runtime.pass(0);
+  expect(proposed).toHaveLength(1);
 });
 
 test.each([

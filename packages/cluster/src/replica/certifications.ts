@@ -47,7 +47,8 @@ export interface CertificationsOptions {
 const JOINED_MS = 5000;
 
 interface PendingCertification {
-  readonly since: number;
+  /** Infinity while it waits for memory, so that no repeated request overtakes it. */
+  since: number;
   /** Undefined before the request is proposed, and once it has ended. */
   status: Promise<ShardStatus> | undefined;
 }
@@ -68,9 +69,9 @@ export class Certifications {
     const now = this.#options.runtime.now();
     const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
-    // The first proposal has reserved the memory.
-    const proposed = known === undefined ? this.#reserve(request) : this.#build(request);
     const entry: PendingCertification = { since: now, status: undefined };
+    // The first proposal has reserved the memory.
+    const proposed = known === undefined ? this.#reserve(request, entry) : this.#build(request);
     this.#inProgress.set(id, entry);
     const end = () => {
       // V8 keeps the old tables of a long-lived map, with their entries, until its next full collection.
@@ -97,17 +98,20 @@ export class Certifications {
   }
 
   /** TX-54: refuses a transaction that does not fit into the memory. */
-  #reserve(request: Certification): Promise<unknown> {
-    const { log, memory } = this.#options;
+  #reserve(request: Certification, entry: PendingCertification): Promise<unknown> {
+    const { consensus, log, memory, runtime } = this.#options;
     const estimate = memory && estimateMemory(request.request, request.kind === "prepare", log);
     const isNew = () => log.machine.statusOf(request.id).kind === "unknown";
     if (estimate === undefined || !isNew()) return this.#build(request);
+    // A follower does not know the leader's reservations, and gets the requests that wait there for long.
+    if (!consensus.status().isLeader) return Promise.reject(new Error("Another replica leads the shard"));
     const refusal = { kind: "unmergeable", key: estimate.key, code: "KHONSU_STORAGE_FULL" } as const;
-    return memory!.spend(
-      estimate,
-      () => this.#build(request),
-      () => (isNew() ? refused(refusal) : undefined),
-    );
+    const propose = () => {
+      entry.since = runtime.now();
+      return this.#build(request);
+    };
+    entry.since = Number.POSITIVE_INFINITY;
+    return memory!.spend(estimate, propose, () => (isNew() ? refused(refusal) : undefined));
   }
 
   /** TB-15: the transaction is admitted once this replica has built its indexes. */

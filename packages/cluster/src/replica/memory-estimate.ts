@@ -9,13 +9,22 @@ import {
   type IndexDefinition,
   isBulk,
   isHeavy,
+  keyedBy,
+  ownKeyOf,
   RowList,
 } from "@khonsu/core/tables";
 import { decodeBatches, rowCount } from "@khonsu/core/values";
+import type { RowsOperation } from "../shard/row-conflicts.ts";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
-import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
+import {
+  changesDefinition,
+  type MergeStep,
+  type ShardTransaction,
+  type Write,
+} from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 /** The additional memory that a replica needs while it applies an entry, in bytes. */
@@ -100,9 +109,9 @@ function estimateWrite(
   const { key, operation } = write;
   const base = machine.versions.newest(key)?.value;
   const definition = write.definition ?? base?.definition ?? "";
-  const isByKey =
-    operation.kind === "rows" ||
-    (operation.kind === "merge" && operation.steps.some(({ keyColumn }) => keyColumn !== undefined));
+  const keyed =
+    operation.kind === "merge" ? operation.steps.find(hasKey) : operation.kind === "rows" && operation;
+  const isByKey = Boolean(keyed);
   const isRedefined = changesDefinition(write);
   if (!isByKey && !isRedefined && (definition === "" || operation.kind === "delete")) return undefined;
   const table = operation.kind === "put" ? undefined : base?.decode();
@@ -110,8 +119,11 @@ function estimateWrite(
   const oldRowBytes = tableRows === 0 ? 0 : base!.byteLength / tableRows;
   const payloads = payloadsOf(write, transaction, machine);
   const bytes = payloads.reduce((sum, { length }) => sum + length, 0);
+  // TB-16: the first change of a row indexes the key of an undeclared table.
+  const lacksKeyIndex = keyed && table !== undefined && definition === "" && !hasKeyIndex(base!, keyed);
   // Most writes are not worth decoding: a row has at least one byte.
-  if (!isRedefined && bytes * (ROW_BYTES + oldRowBytes) < ESTIMATED_BYTES_MIN) return undefined;
+  if (!isRedefined && bytes * (ROW_BYTES + oldRowBytes) < ESTIMATED_BYTES_MIN)
+    return lacksKeyIndex ? { heapBytes: 0, bufferBytes: tableRows * ENTRY_BYTES } : undefined;
   const batches = payloads
     .filter(({ length }) => length > 0)
     .flatMap((payload) => (RowList.isRecord(payload) ? new RowList(payload).batch : decodeBatches(payload)));
@@ -123,7 +135,9 @@ function estimateWrite(
   const built = isRedefined && isBuilt && rows === 0 ? 0 : indexes.length + 2;
   const entries = isRedefined
     ? (tableRows + rows) * (kept + 1 + built)
-    : (isBulk(rows, tableRows) ? tableRows + rows : rows) * built;
+    : isBulk(rows, tableRows)
+      ? (tableRows + rows) * built
+      : rows * built + (lacksKeyIndex ? tableRows : 0);
   const oldBytes = isByKey ? Math.min(rows, tableRows) * oldRowBytes : 0;
   const bufferBytes = entries * ENTRY_BYTES + oldBytes;
   // A bulk merge passes its rows through the heap in small steps. Other changes keep all old and new cells.
@@ -134,6 +148,15 @@ function estimateWrite(
   const columns = Math.max(table?.schema.fields.length ?? 0, batches[0]?.numCols ?? 0);
   const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES;
   return { heapBytes: bytes + rows * rowBytes + oldBytes, bufferBytes };
+}
+
+function hasKey({ keyColumn }: MergeStep): boolean {
+  return keyColumn !== undefined;
+}
+
+function hasKeyIndex(value: ShardValue, { isDefaultKey, keyColumn }: MergeStep | RowsOperation): boolean {
+  const own = isDefaultKey === true ? ownKeyOf(value) : undefined;
+  return keyedBy(value.decode(), own ?? keyColumn!)?.hasKeyIndex === true;
 }
 
 /** The secondary indexes after a write, and how many of them exist already. */

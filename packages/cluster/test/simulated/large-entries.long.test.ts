@@ -12,13 +12,13 @@ const Seat = rowType({ id: new Int32(), seat: new Int32() }, { key: "id" });
 const ROWS = 30_000;
 const seats = Seat.toBatch(Array.from({ length: ROWS }, (_, id) => ({ id, seat: id })));
 
-const index = (tx: ClusterTransaction) =>
-  tx.defineTable(EVEN, { key: "id", indexes: { bySeat: { on: ["seat"], unique: true } } });
+const index = (tx: ClusterTransaction, key = EVEN) =>
+  tx.defineTable(key, { key: "id", indexes: { bySeat: { on: ["seat"], unique: true } } });
 
-async function loaded(cluster: TestCluster) {
+async function loaded(cluster: TestCluster, key = EVEN) {
   const session = cluster.node(1).session();
-  await cluster.runtime.settle(session.transact((tx) => tx.defineTable(EVEN, Seat)));
-  await cluster.runtime.settle(session.transact(async (tx) => tx.append(EVEN, seats)));
+  await cluster.runtime.settle(session.transact((tx) => tx.defineTable(key, Seat)));
+  await cluster.runtime.settle(session.transact(async (tx) => tx.append(key, seats)));
   return session;
 }
 
@@ -67,6 +67,32 @@ test("a long build is no outage, although another shard frees the locks of its t
     await runtime.settle(built, 120_000);
     expect(runtime.now() - begun).toBeGreaterThan(30_000);
   }));
+
+test.each([
+  [600, [60_000, 20_000, 40_000]],
+  [5000, [40_000, 30_000]],
+])("one transaction indexes tables in several shards, at %i ms a step", (buildStepMs, sizes) =>
+  inCluster({ shards: sizes.length, checkpointEntries: 5000 }, async (cluster) => {
+    const { placement, runtime } = cluster;
+    const session = cluster.node(1).session();
+    const names = Array.from({ length: 64 }, (_, i) => `t${i}`);
+    const keys = sizes.map((_, shard) => names.find((name) => placement.shardOf(name) === shard)!);
+    for (const [shard, key] of keys.entries()) {
+      const rows = Seat.toBatch(Array.from({ length: sizes[shard]! }, (_, id) => ({ id, seat: id })));
+      await runtime.settle(session.transact((tx) => tx.defineTable(key, Seat)));
+      await runtime.settle(session.transact(async (tx) => tx.append(key, rows)));
+    }
+    cluster.buildStepMs = buildStepMs;
+    const indexAll = async (tx: ClusterTransaction) => {
+      for (const key of keys) await index(tx, key);
+    };
+    await runtime.settle(session.transact(indexAll, { maxRetries: sizes.length }), 1_000_000);
+    const counts = session.transact((tx) =>
+      Promise.all(keys.map((key) => tx.table(key).by("bySeat").count())),
+    );
+    expect(await runtime.settle(counts)).toEqual(sizes);
+  }),
+);
 
 test("a shard below feature version 5 gets no build entry", () =>
   inCluster({ featureVersionOf: () => 4 }, async (cluster) => {
@@ -117,5 +143,52 @@ test("large entries that do not fit together are applied one after the other", (
     );
     expect(await cluster.runtime.settle(Promise.all(deletions))).toEqual([12_000, 12_000]);
     expect(estimates.map((bytes) => bytes < 2 ** 23)).toEqual([true, false, true]);
+  });
+});
+
+test("builds that do not fit together wait, although a node without a replica tries each replica in turn", () =>
+  inCluster(
+    { nodes: 4, shards: 1, hasMemoryFor: ({ bufferBytes }) => bufferBytes < 6e6 },
+    async (cluster) => {
+      const { placement, runtime } = cluster;
+      await loaded(cluster);
+      await loaded(cluster, ODD);
+      const leader = cluster.leaderOf(0)!;
+      const session = cluster
+        .node([1, 2, 3, 4].find((node) => !placement.replicasOf(0).includes(node))!)
+        .session();
+      const builds = cluster.node(leader).replicaOf(0)!.log.builds!;
+      const start = builds.start.bind(builds);
+      const overlaps: boolean[] = [];
+      builds.start = (write, versions) => {
+        if (!builds.has(write)) overlaps.push(builds.isBuilding);
+        start(write, versions);
+      };
+      cluster.buildStepMs = 200;
+      await runtime.settle(
+        Promise.all([EVEN, ODD].map((key) => session.transact((tx) => index(tx, key)))),
+        200_000,
+      );
+      expect(overlaps).toEqual([false, false]);
+    },
+  ));
+
+test("the first change of a row is refused if the index of the table's key does not fit", () => {
+  let isFull = false;
+  return inCluster({ hasMemoryFor: () => !isFull }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = cluster.node(1).session();
+    for (let part = 1; part <= 5; part++) {
+      const rows = Seat.toBatch(Array.from({ length: ROWS }, (_, i) => ({ id: i - part * ROWS, seat: i })));
+      await runtime.settle(session.transact((tx) => tx.append(EVEN, rows)));
+    }
+    const change = () =>
+      runtime.settle(session.transact((tx) => tx.table(EVEN, Seat).upsert({ id: 1, seat: 1 })));
+    isFull = true;
+    await expect(change()).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
+    isFull = false;
+    await change();
+    isFull = true;
+    await change();
   });
 });
