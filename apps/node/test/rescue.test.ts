@@ -5,6 +5,7 @@ import { ClusterError } from "@khonsu/cluster";
 import { ReplicatedLog } from "@khonsu/paxos";
 import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
+import { ShardReplica } from "../../../packages/cluster/src/replica/shard-replica.ts";
 import { copyWith } from "../src/client/recovery/available-copy.ts";
 import type { RescueReport, StoreClient } from "../src/client/store-client.ts";
 import { LONG_TIMEOUTS } from "./node/calm.ts";
@@ -13,18 +14,21 @@ import { quickKhonsu } from "./quick-khonsu.ts";
 
 afterEach(() => vi.restoreAllMocks());
 
-test("a copy whose common snapshot is purged starts again as a rescue, and names what is partial", async () => {
+const CAUSES = ["KHONSU_SNAPSHOT_TOO_OLD", "KHONSU_UNAVAILABLE"] as const;
+
+test.each(CAUSES)("a copy starts again as a rescue after %s, and names what is partial", async (code) => {
   const report = {
     shards: [
       { shard: 0, ageMs: 0, hasMajority: true },
       { shard: 1, ageMs: 7_200_000, hasMajority: false },
     ],
     partial: [{ timestamp: 2048, presentIn: new Set([0]), missingIn: new Set([1]), keys: new Set(["a"]) }],
+    migrated: [{ owner: 2, shard: 1 }, { owner: 3 }],
     doubtful: [{ shard: 1, timestamp: 2048, keys: ["b"] }],
     unchecked: [{ shard: 1, other: 0, after: 2048, upTo: 4096 }],
   } as unknown as RescueReport;
   const transact: StoreClient["transact"] = async (_, { isRescue, onAge } = {}) => {
-    if (!isRescue) throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", "purged");
+    if (!isRescue) throw new ClusterError(code, "no common state");
     return onAge!(7_200_000, report) as never;
   };
   const written = vi.spyOn(process.stderr, "write").mockReturnValue(true);
@@ -36,12 +40,57 @@ test("a copy whose common snapshot is purged starts again as a rescue, and names
       /newest state of each/,
       /^shard 0 is current/,
       /^shard 1 is as of 7200.0 s ago: commits after \S+ may be missing\n/,
+      /^MIGRATING: keys that move to shard 2 are read from a copy in shard 1.* after their handover/,
+      /^MISSING: keys that have moved to shard 3/,
       /^PARTIAL: .*00.001Z is in shard 0, but not in shard 1.*"a"/,
       /^IN DOUBT: the writes to "b" that shard 1/,
       /^UNCHECKED: shard 0 .*00.001Z to .*00.002Z whose part in shard 1/,
       /^no other commit/,
     ].map((line) => expect.stringMatching(line)),
   );
+});
+
+test("an unreachable shard is reported as such if the node knows no rescue", async () => {
+  const transact: StoreClient["transact"] = async (_, { isRescue } = {}) => {
+    throw new ClusterError(isRescue ? "KHONSU_REQUEST_MALFORMED" : "KHONSU_UNAVAILABLE", "refused");
+  };
+  const copy = (store: StoreClient) => store.transact(() => {});
+  await expect(
+    copyWith({ transact } as StoreClient, { consistency: "available" }, copy),
+  ).rejects.toMatchObject({
+    code: "KHONSU_UNAVAILABLE",
+  });
+});
+
+test("SH-23: both kinds of backup have all keys if a split stops after the handover", async () => {
+  const options = { ...LONG_TIMEOUTS, placement: { shards: 1 }, log: { level: "silent" } } as const;
+  const cluster = await LocalCluster.open(1, options);
+  try {
+    await cluster.node(1).transact((tx) => {
+      for (let n = 0; n < 20; n++) tx.write(`k${n}`, tableFromArrays({ n: Int32Array.of(n) }));
+    });
+    const { promise: handedOver, resolve } = Promise.withResolvers<void>();
+    const { migrate } = ShardReplica.prototype;
+    vi.spyOn(ShardReplica.prototype, "migrate").mockImplementation(async function (
+      this: ShardReplica,
+      command,
+    ) {
+      if (command.kind !== "take") return migrate.call(this, command);
+      resolve();
+      throw new Error("The target has no majority");
+    });
+    const { address } = cluster.node(1);
+    await quickKhonsu({}, "shards", "split", "0", "--no-wait", "--address", address);
+    await handedOver;
+    const { data } = cluster.configs[0]!;
+    const whole = { status: 0, stderr: expect.stringMatching(/MIGRATING: .*20 keys/s) };
+    const live = ["--consistency", "available", "--address", address];
+    expect(await quickKhonsu({}, "backup", join(data, "live.khonsu"), ...live)).toMatchObject(whole);
+    await cluster.stop(1);
+    expect(await quickKhonsu({}, "backup", join(data, "stopped.khonsu"), "--dir", data)).toMatchObject(whole);
+  } finally {
+    await cluster.close();
+  }
 });
 
 test("a node that is replaying is not ready and serves no stale read or backup, until it has finished", async () => {

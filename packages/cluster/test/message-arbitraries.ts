@@ -63,13 +63,17 @@ const few = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 2 });
 
 const assumed = fc.record({ id, committedAt: timestamp.map((each) => each || undefined) });
 
-const rescueFacts = fc.record({
-  clock: timestamp,
-  hasMajority: fc.boolean(),
-  prepared: few(fc.record({ id, timestamp, participants: few(shard), keys: few(key) })),
-  outcomes: few(fc.record({ id, kind: fc.constantFrom("committed", "aborted", "expired"), timestamp })),
-  shared: few(fc.record({ shard, knownFrom: timestamp, commits: few(timestamp) })),
-});
+const rescueFacts = fc.record(
+  {
+    clock: timestamp,
+    hasMajority: fc.boolean(),
+    prepared: few(fc.record({ id, timestamp, participants: few(shard), keys: few(key) })),
+    outcomes: few(fc.record({ id, kind: fc.constantFrom("committed", "aborted", "expired"), timestamp })),
+    shared: few(fc.record({ shard, knownFrom: timestamp, commits: few(timestamp) })),
+    held: fc.record({ epoch: shard, given: few(shard), incoming: shard, incomingUpTo: timestamp }),
+  },
+  { requiredKeys: ["clock", "hasMajority", "prepared", "outcomes", "shared"] },
+);
 
 export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
   fc.record({ kind: fc.constant("commit" as const), request: commitRequest }),
@@ -98,6 +102,17 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     }),
     epoch,
   }),
+  fc.record({
+    kind: fc.constant("read" as const),
+    time: fc.record({ kind: fc.constant("exact" as const), timestamp }),
+    isFresh: fc.constant(false),
+    request: fc.record({
+      keys: few(key),
+      ranges: few(rangeRequest),
+      keptOf: fc.integer({ min: 1, max: 99 }),
+    }),
+    epoch,
+  }),
   fc.record({ kind: fc.constant("identities" as const), keys: fc.array(key, { maxLength: 3 }), epoch }),
   fc.record({
     kind: fc.constant("changes" as const),
@@ -112,7 +127,9 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
     kind: fc.constant("reach" as const),
     since: timestamp,
     cut: fc.array(timestamp, { maxLength: 3 }),
-    rescue: fc.option(fc.record({ ids: few(id) }), { nil: undefined }),
+    rescue: fc.option(fc.record({ ids: few(id), epochMin: shard }, { requiredKeys: ["ids"] }), {
+      nil: undefined,
+    }),
     epoch,
   }),
   fc.record({

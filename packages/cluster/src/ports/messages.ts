@@ -35,6 +35,8 @@ export type ShardEpoch = number | undefined;
 export interface RescueRequest {
   /** The transactions whose outcomes are wanted. */
   readonly ids: readonly TransactionId[];
+  /** SH-23: accepts a replica whose epoch is behind, down to this one, and requests `held`. */
+  readonly epochMin?: number | undefined;
 }
 
 export interface RescueFacts {
@@ -46,6 +48,18 @@ export interface RescueFacts {
   readonly outcomes: readonly KnownOutcome[];
   /** For each shard that is read at a lower timestamp than this one. */
   readonly shared: readonly SharedWith[];
+  /** Which keys the replica has. Only if it was requested. */
+  readonly held?:
+    | {
+        readonly epoch: number;
+        /** The migrations whose keys it has handed over and still retains. */
+        readonly given: readonly number[];
+        /** The migration whose keys it has received but not taken over. 0: it has no readable copy. */
+        readonly incoming: number;
+        /** That copy is complete up to this timestamp. */
+        readonly incomingUpTo: CommitTimestamp;
+      }
+    | undefined;
 }
 
 export interface PreparedSummary {

@@ -1,13 +1,13 @@
 /** What a replica tells a rescue about the commits that it shares with other shards (TX-47, TX-48). */
-import type { TransactionId } from "@khonsu/2pc";
-import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { KnownOutcome, RescueFacts, SharedWith } from "../ports/messages.ts";
+import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
+import type { KnownOutcome, RescueFacts, RescueRequest, SharedWith } from "../ports/messages.ts";
+import { migrationOf } from "../shard/shard-migration.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 /** @param cut the timestamps at which the shards are read; empty until they are chosen */
 export function rescueFacts(
   log: ShardLog,
-  ids: readonly TransactionId[],
+  { epochMin, ids }: RescueRequest,
   cut: readonly CommitTimestamp[],
   hasMajority: boolean,
 ): RescueFacts {
@@ -24,7 +24,17 @@ export function rescueFacts(
     if (status.kind !== "aborted" && status.kind !== "expired") return [];
     return [{ id, kind: status.kind, timestamp: 0 as CommitTimestamp }];
   });
-  return { clock: machine.clock, hasMajority, prepared, outcomes, shared: sharedAbove(log, cut) };
+  const facts = { clock: machine.clock, hasMajority, prepared, outcomes, shared: sharedAbove(log, cut) };
+  // Clients that do not ask for the field would refuse it.
+  return epochMin === undefined ? facts : { ...facts, held: heldKeys(log) };
+}
+
+function heldKeys({ machine: { migration, versions } }: ShardLog): RescueFacts["held"] {
+  const { given, incoming } = migration.state;
+  const incomingUpTo = incoming?.upTo ?? BEFORE_ANY;
+  const isReadable = incoming !== undefined && incomingUpTo > 0 && incomingUpTo >= versions.gcThreshold;
+  const number = isReadable ? migrationOf(incoming).number : 0;
+  return { epoch: migration.epoch, given, incoming: number, incomingUpTo };
 }
 
 function sharedAbove(log: ShardLog, cut: readonly CommitTimestamp[]): SharedWith[] {

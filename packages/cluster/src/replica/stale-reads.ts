@@ -57,9 +57,11 @@ export class StaleReads {
     const { machine, shared, takenUpTo } = log;
     const refusal = machine.migration.refuse(epoch);
     if (refusal?.kind === "moved") return refusal;
-    if (refusal !== undefined)
+    if (machine.migration.epoch < (rescue?.epochMin ?? epoch))
       return { kind: "unavailable", message: "this replica has not applied a key migration yet" };
-    const age = this.#age();
+    // SH-23: the target of a split has no clock before it takes over its keys.
+    const age =
+      this.#age() ?? (refusal && clock.since(machine.migration.state.incoming?.upTo ?? machine.clock));
     if (age === undefined) return { kind: "unavailable", message: "this replica has received nothing yet" };
     let upTo = machine.watermark;
     for (const [shard, readAt] of cut.entries()) {
@@ -69,7 +71,7 @@ export class StaleReads {
     const hiddenAbove = upTo < machine.versions.lastInstalled ? upTo : machine.watermark;
     const ageMs = hiddenAbove < machine.clock ? Math.max(age, clock.since(hiddenAbove)) : age;
     const hasMajority = this.#completeAt !== undefined && !this.#isAlone;
-    const facts = rescue && rescueFacts(log, rescue.ids, cut, hasMajority);
+    const facts = rescue && rescueFacts(log, rescue, cut, hasMajority);
     return { kind: "reach", upTo, ageMs: Math.ceil(ageMs), takenUpTo, rescue: facts };
   }
 

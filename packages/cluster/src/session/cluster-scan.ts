@@ -9,7 +9,7 @@ import type { RecordBatch } from "apache-arrow";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
-import { holds, type Part, partitionedBy, partsOf } from "./parts.ts";
+import { holds, type Part, partsOf } from "./parts.ts";
 
 /** The maximum number of keys that a scan fetches from a shard at a time. */
 const PAGE_KEYS = 256;
@@ -119,7 +119,7 @@ class ShardCursor {
     } catch (error) {
       if (!(error instanceof KeysMoved)) throw error;
     }
-    const parts = partitionedBy(this.#state.host.shards.placement, this.#part);
+    const parts = this.#state.partsReplacing(this.#part);
     const next = parts.map(
       (part) => new ShardCursor(this.#state, part, this.#rest, this.#isReverse, this.#page),
     );

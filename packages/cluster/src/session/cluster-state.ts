@@ -32,13 +32,14 @@ import type { HybridClock } from "../time/hybrid-clock.ts";
 import { reportedVersion, versionOfOwner } from "./feature-versions.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
-import { type Part, partOf } from "./parts.ts";
+import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
+import { partsWithin } from "./rescue-parts.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./rescue-snapshot.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
-import { type StaleSnapshot, takeStaleSnapshot, timeIn } from "./stale-snapshot.ts";
+import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./stale-snapshot.ts";
 import { ownValue } from "./tables/own-head.ts";
 import { TableReads } from "./tables/table-reads.ts";
 import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";
@@ -244,7 +245,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     for (;;) {
       const { keys } = placement;
       try {
-        return await call(partOf(keys, (keys ?? placement).shardOf(key), undefined));
+        const part = partOf(keys, (keys ?? placement).shardOf(key), undefined);
+        const rescued = this.rescue?.held?.parts;
+        const found = rescued === undefined ? part : rescued.find((each) => holds(each, key));
+        if (found === undefined) throw unavailable(`shard ${part.shard} with the key`);
+        return await call(found);
       } catch (error) {
         if (!(error instanceof KeysMoved)) throw error;
       }
@@ -267,6 +272,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
     // If all first reads failed before this one, it takes a snapshot of its own.
     this.snapshot ??= (await first.snapshot) ?? response.at;
     return standsAt(response, this.snapshot) ? response : this.#call(part, request);
+  }
+
+  /** The parts to read after `KeysMoved`. */
+  partsReplacing(part: Part): Part[] {
+    const held = this.rescue?.held;
+    return held === undefined ? partitionedBy(this.host.shards.placement, part) : partsWithin(held, part);
   }
 
   /** Regroups the reads by the current key map, which it returns. */
@@ -293,16 +304,24 @@ export class ClusterState extends ScopedState<ClusterHost> {
       ? this.#takeRescue()
       : takeStaleSnapshot(this.host.shards, this.host.seen, this.#options.maxAgeMs);
     this.cut = await this.#taking;
+    const { rescue } = this;
+    const { epoch = 0, origin } = part;
     // The client may have learned of a key migration while it took the snapshot.
-    if ((part.epoch ?? 0) < (this.cut.keys?.epochOf(part.shard) ?? 0)) throw new KeysMoved();
+    const isOutdated = rescue?.held !== undefined || epoch < (this.cut.keys?.epochOf(part.shard) ?? 0);
+    if (origin === undefined && isOutdated) throw new KeysMoved();
     try {
-      const time = { kind: "exact", timestamp: timeIn(this.cut, part) } as const;
-      const { rescue } = this;
+      const time = { kind: "exact", timestamp: origin?.timestamp ?? timeIn(this.cut, part) } as const;
       if (rescue === undefined) return await this.#call(part, request, time);
-      const response = await this.#call(part, { ...request, assumed: rescue.assumed.get(part.shard) }, time);
+      const keptOf = origin?.keptOf;
+      const how = keptOf === undefined ? { assumed: rescue.assumed.get(part.shard) } : { keptOf };
+      const response = await this.#call(part, { ...request, ...how }, time);
       rescue.report.noteResponse(part.shard, response);
       return response;
     } catch (error) {
+      if (error instanceof KeysMoved && origin !== undefined) {
+        const message = "Cannot read: a replica has applied a key migration since the snapshot was taken";
+        throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
+      }
       // The keys may be in a shard that the snapshot does not cover. If nothing has been read yet, a new
       // snapshot is taken.
       if (error instanceof KeysMoved && this.reads.shards().length === 0) this.#taking = undefined;
@@ -315,7 +334,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const { runtime, shards } = this.host;
     this.rescue = await takeRescueSnapshot(shards, this.#options.maxAgeMs);
     const only = this.rescue.report.shards.filter((each) => each.hasMajority).map(({ shard }) => shard);
-    renewLease({ shards, runtime, only, snapshot: this.rescue.latest, lastReadAt: () => this.#readingAt() });
+    const { held, latest: snapshot } = this.rescue;
+    const epochs = new Map(held?.parts.map(({ epoch, shard }) => [shard, epoch]));
+    renewLease({ shards, runtime, only, epochs, snapshot, lastReadAt: () => this.#readingAt() });
     return this.rescue;
   }
 

@@ -10,8 +10,8 @@ export async function readNothing(
   shards: ShardAccess,
   shard: number,
   time: ReadTime,
+  epoch = shards.placement.keys?.epochOf(shard),
 ): Promise<ServedResponse> {
-  const epoch = shards.placement.keys?.epochOf(shard);
   let response = await shards.ask(shard, { kind: "identities", keys: [], epoch });
   if (response.kind !== "moved") {
     response = await shards.ask(shard, {

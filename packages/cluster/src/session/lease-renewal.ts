@@ -28,18 +28,20 @@ export interface RenewalOptions {
   readonly snapshot: CommitTimestamp;
   /** The shards that get the lease. Default: all. */
   readonly only?: readonly number[];
+  /** By shard, the epochs at which they are read (SH-23). Default: those of the key map. */
+  readonly epochs?: ReadonlyMap<number, number | undefined>;
   /** The time of the last read, by the runtime's clock; undefined once the transaction has ended. */
   readonly lastReadAt: () => number | undefined;
 }
 
 /** Renews the lease until the transaction has ended or a shard has lost the snapshot. */
-export function renewLease({ lastReadAt, only, runtime, shards, snapshot }: RenewalOptions): void {
+export function renewLease({ epochs, lastReadAt, only, runtime, shards, snapshot }: RenewalOptions): void {
   let isLost = false;
   const renew = (): void => {
     const readAt = lastReadAt();
     if (isLost || readAt === undefined || runtime.now() - readAt > IDLE_MS) return;
     for (const shard of only ?? shardsWithKeys(shards.placement)) {
-      tell(shards, shard, snapshot).then((isKept) => {
+      tell(shards, shard, snapshot, epochs?.get(shard)).then((isKept) => {
         isLost ||= !isKept;
       });
     }
@@ -52,10 +54,15 @@ export function renewLease({ lastReadAt, only, runtime, shards, snapshot }: Rene
  * Resolves with whether the shard still has the snapshot. A shard that does not respond is tried again next
  * time.
  */
-async function tell(shards: ShardAccess, shard: number, timestamp: CommitTimestamp): Promise<boolean> {
+async function tell(
+  shards: ShardAccess,
+  shard: number,
+  timestamp: CommitTimestamp,
+  epoch?: number,
+): Promise<boolean> {
   const { keys } = shards.placement;
   try {
-    const response = await readNothing(shards, shard, { kind: "exact", timestamp });
+    const response = await readNothing(shards, shard, { kind: "exact", timestamp }, epoch);
     if (response.kind === "moved") {
       const heirs = partitionedBy(shards.placement, partOf(keys, shard, undefined));
       const kept = await Promise.all(heirs.map((heir) => tell(shards, heir.shard, timestamp)));

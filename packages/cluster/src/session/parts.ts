@@ -3,7 +3,7 @@
  * migrated from that shard since the client learned of it, new parts replace it and together cover exactly
  * the same keys.
  */
-import type { KeyRange } from "@khonsu/core/isolation";
+import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { isWithin } from "../placement/span-table.ts";
 import type { Span } from "../ports/key-layout.ts";
 import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
@@ -16,6 +16,15 @@ export interface Part {
   readonly spans: readonly Span[] | undefined;
   /** The key map at that time. Undefined: keys never change their shard. */
   readonly keys: KeyTable | undefined;
+  /** Only if a rescue has chosen the shard and the epoch (SH-23). */
+  readonly origin?: Origin;
+}
+
+/** How a rescue reads a part. Both fields are undefined if the replica owns the keys. */
+export interface Origin {
+  /** The migration for which the replica keeps the keys. */
+  readonly keptOf?: number | undefined;
+  readonly timestamp?: CommitTimestamp | undefined;
 }
 
 export function partsOf(placement: KeyPlacement, range: KeyRange): Part[] {

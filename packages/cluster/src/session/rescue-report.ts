@@ -4,6 +4,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { PreparedSummary, SharedWith } from "../ports/messages.ts";
 import type { AssumedOutcome } from "../shard/rescue.ts";
 import type { ReadResponse } from "./first-reads.ts";
+import { isReadIn, type MigratedKeys, type RescueParts } from "./rescue-parts.ts";
 
 export interface RescuedShard {
   readonly shard: number;
@@ -44,10 +45,13 @@ export class RescueReport {
   readonly shards: readonly Pick<RescuedShard, "shard" | "ageMs" | "hasMajority">[];
   readonly unchecked: UncheckedPeriod[] = [];
   readonly doubtful: DoubtfulWrites[] = [];
+  readonly migrated: readonly MigratedKeys[];
   readonly #partial = new Map<CommitTimestamp, PartialCommit>();
 
-  constructor(shards: readonly RescuedShard[]) {
-    this.shards = shards;
+  /** @param held undefined if every shard is read at its epoch in the layout */
+  constructor(shards: readonly RescuedShard[], held?: RescueParts) {
+    this.shards = shards.filter(({ shard }) => isReadIn(held, shard));
+    this.migrated = held?.migrated ?? [];
     const byShard = new Map(shards.map((each) => [each.shard, each]));
     for (const ahead of shards) {
       for (const shared of ahead.shared) this.#compare(ahead, byShard.get(shared.shard)!, shared);

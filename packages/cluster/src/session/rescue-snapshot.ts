@@ -9,6 +9,7 @@ import type { KnownOutcome, PreparedSummary, RescueFacts } from "../ports/messag
 import type { ShardAccess } from "../ports/shard-access.ts";
 import type { AssumedOutcome } from "../shard/rescue.ts";
 import { shardsWithKeys } from "./parts.ts";
+import { isReadIn, type RescueParts, rescueParts } from "./rescue-parts.ts";
 import { type RescuedShard, RescueReport } from "./rescue-report.ts";
 import { checkedAge, fetchSafeTimestamp, type StaleSnapshot } from "./stale-snapshot.ts";
 
@@ -17,6 +18,8 @@ export interface RescueSnapshot extends StaleSnapshot {
   readonly latest: CommitTimestamp;
   /** By shard. */
   readonly assumed: ReadonlyMap<number, readonly AssumedOutcome[]>;
+  /** Where the keys are read. Undefined: at their owners in the layout. */
+  readonly held: RescueParts | undefined;
   readonly report: RescueReport;
 }
 
@@ -30,8 +33,8 @@ const ADVANCES_MAX = 8;
  */
 export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number): Promise<RescueSnapshot> {
   const { keys, shardCount } = shards.placement;
-  let responses = await call(shards, shardsWithKeys(shards.placement), BEFORE_ANY, []);
-  const reached = () => responses.map(({ shard }) => shard);
+  let responses = await firstResponses(shards);
+  const reached = () => responses.map(({ held, shard }) => ({ shard, epochMin: held?.epoch }));
   const latest = Math.max(0, ...responses.map(({ clock }) => clock)) as CommitTimestamp;
   const isLagging = ({ clock, hasMajority }: ShardFacts) => hasMajority && clock < latest;
   for (let round = 0; round < ADVANCES_MAX && responses.some(isLagging); round++)
@@ -45,7 +48,14 @@ export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number)
   const cut = times.map((time) => time ?? TIMESTAMP_MAX);
   const details = await call(shards, reached(), latest, cut, responses.flatMap(undecided));
   if (shards.placement.keys !== keys) return takeRescueSnapshot(shards, maxAgeMs);
-  const ageMs = checkedAge(responses, maxAgeMs);
+  const replicas = new Map(
+    responses.flatMap(({ held, shard }) =>
+      held ? [[shard, { ...held, readAt: times[shard]! }] as const] : [],
+    ),
+  );
+  const held = keys === undefined || replicas.size === 0 ? undefined : rescueParts(keys, replicas);
+  const isRead = ({ shard }: ShardFacts) => isReadIn(held, shard);
+  const ageMs = checkedAge(responses.filter(isRead), maxAgeMs);
   if (details.length < responses.length || details.some(({ clock, shard }) => clock < times[shard]!)) {
     const message = "Cannot read: a replica stopped responding while the snapshot was taken";
     throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
@@ -66,7 +76,26 @@ export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number)
     }),
   );
   const assumed = new Map(rescued.map(({ shard, prepared }) => [shard, prepared]));
-  return { times, ageMs, keys, latest, assumed, report: new RescueReport(rescued) };
+  return { times, ageMs, keys, latest, assumed, held, report: new RescueReport(rescued, held) };
+}
+
+/**
+ * SH-23: if an owner has no replica at its epoch, any replica of it and of the former owners may have its
+ * keys. Only then do the requests have a field that older nodes refuse.
+ */
+async function firstResponses(shards: ShardAccess): Promise<ShardFacts[]> {
+  const { keys, shardCount } = shards.placement;
+  const owners = shardsWithKeys(shards.placement).map((shard) => ({ shard }));
+  const current = await call(shards, owners, BEFORE_ANY, []);
+  if (current.length === owners.length || keys === undefined || keys.migrations.length === 0) return current;
+  const all = Array.from({ length: shardCount }, (_, shard) => ({
+    shard,
+    epochMin: current.some((each) => each.shard === shard) ? keys.epochOf(shard) : 0,
+  }));
+  return call(shards, all, BEFORE_ANY, []).catch((error: unknown) => {
+    if (error instanceof ClusterError && error.code === "KHONSU_REQUEST_MALFORMED") return current;
+    throw error;
+  });
 }
 
 /** A participant that remembers the outcome outranks one that has forgotten it. */
@@ -80,16 +109,16 @@ function bestOutcomes(responses: readonly ShardFacts[]): TransactionMap<KnownOut
 /** The responses of those `called` that can be reached, in order. */
 async function call(
   shards: ShardAccess,
-  called: readonly number[],
+  called: readonly { readonly shard: number; readonly epochMin?: number | undefined }[],
   since: CommitTimestamp,
   cut: readonly CommitTimestamp[],
   undecided: readonly PreparedSummary[] = [],
 ): Promise<ShardFacts[]> {
-  const responses = called.map(async (shard) => {
+  const responses = called.map(async ({ epochMin, shard }) => {
     const ids: TransactionId[] = undecided
       .filter((each) => each.participants.includes(shard))
       .map(({ id }) => id);
-    const response = await fetchSafeTimestamp(shards, shard, { since, cut, rescue: { ids } });
+    const response = await fetchSafeTimestamp(shards, shard, { since, cut, rescue: { ids, epochMin } });
     return response?.rescue === undefined ? [] : [{ ...response.rescue, shard, ageMs: response.ageMs }];
   });
   return (await Promise.all(responses)).flat();

@@ -25,7 +25,8 @@ export class RowRequests {
 
   async read(part: Part, read: RowsRead): Promise<FoundRows> {
     const open = this.#collected.findLast(
-      (each) => each.part.shard === part.shard && each.part.keys === part.keys,
+      ({ part: { keys, origin, shard } }) =>
+        shard === part.shard && keys === part.keys && origin === part.origin,
     );
     const request = open === undefined || open.rows.length === READS_MAX ? this.#start(part) : open;
     const position = request.rows.push(read) - 1;

@@ -152,7 +152,7 @@ function tooOld(why: string, detail: Readonly<Record<string, number>>): ClusterE
   return new ClusterError("KHONSU_DATA_TOO_OLD", message, { detail });
 }
 
-function unavailable(what: string): ClusterError {
+export function unavailable(what: string): ClusterError {
   return new ClusterError("KHONSU_UNAVAILABLE", `Cannot read: no replica of ${what} can be reached`, {
     retryable: true,
   });

@@ -29,6 +29,8 @@ export interface ReadRequest {
   readonly rows?: readonly RowsRead[] | undefined;
   /** TX-47: for keys and ranges at an exact timestamp, the prepared transactions that do not block. */
   readonly assumed?: readonly AssumedOutcome[] | undefined;
+  /** SH-23: at an exact timestamp, reads the keys that the shard keeps for this migration, not its own. */
+  readonly keptOf?: number | undefined;
 }
 
 /** Why a state cannot serve a request for keys (SH-1). */
@@ -99,6 +101,12 @@ export function readAt(
 ): ReadResult {
   const { versions, clock } = shard;
   if (timestamp < versions.gcThreshold) return { kind: "snapshot-too-old", floor: versions.gcThreshold };
+  if (request.keptOf !== undefined) {
+    // The source's log has fixed these versions, so neither this clock nor a prepared transaction matters.
+    if (shard.migration.keeps(request.keptOf, timestamp))
+      return readVisible(shard, timestamp, request, () => false);
+    return { kind: "snapshot-too-old", floor: versions.gcThreshold };
+  }
   if (clock < timestamp) return { kind: "behind", clock };
   const refusal = refuseEpoch(shard, request, epoch);
   if (refusal !== undefined) return refusal;
@@ -219,11 +227,11 @@ function refuseEpoch(
 function readVisible(
   shard: ShardStateMachine,
   at: CommitTimestamp,
-  { keys, ranges, rows }: ReadRequest,
+  { keys, keptOf, ranges, rows }: ReadRequest,
   counts: (prepared: Prepared) => boolean,
   assumed?: AssumedOutcomes,
 ): ReadResult {
-  const read = ranges.map((range) => readRange(shard, range, at, assumed));
+  const read = ranges.map((range) => readRange(shard, range, at, assumed, keptOf !== undefined));
   const covered = read.map((result) => result.covered);
   const entries = keys.map((key) => assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, at)));
   const holders = preparedOn(shard, { reads: entries, ranges: covered, rows }, counts);
@@ -237,18 +245,19 @@ function readRange(
   { range, isReverse, limit, bytesMax, summariesFrom }: RangeRequest,
   timestamp: CommitTimestamp,
   assumed: AssumedOutcomes | undefined,
+  isKept: boolean,
 ): RangeResult {
   if (!(limit >= 1)) throw new RangeError(`A limit must be 1 or more, but is ${limit}`);
   if (summariesFrom !== undefined) {
     const all = { range, isReverse, limit, bytesMax: Number.POSITIVE_INFINITY };
-    const { entries, covered, isCut } = readRange(shard, all, timestamp, assumed);
+    const { entries, covered, isCut } = readRange(shard, all, timestamp, assumed, isKept);
     const listed = entries.filter(({ value }) => isListed(value!, summariesFrom));
     const summaries = listed.map(({ key, value }) => ({ key, ...summaryOf(value!) }));
     return { entries: [], covered, isCut, summaries };
   }
   const entries: ReadEntry[] = [];
   let bytes = 0;
-  const stored = shard.versions.chainsIn(range, isReverse);
+  const stored = isKept ? shard.versions.keptIn(range, isReverse) : shard.versions.chainsIn(range, isReverse);
   for (const { key } of assumed?.keysIn(stored, range, isReverse) ?? stored) {
     const entry = assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, timestamp));
     if (entry.value === undefined) continue;

@@ -120,6 +120,13 @@ export class ShardMigration {
     return epoch > this.#epoch || layout === undefined ? { kind: "early" } : { kind: "moved", layout };
   }
 
+  /** Whether the shard has the keys of a migration without owning them, with all versions up to `upTo`. */
+  keeps(migration: number, upTo: CommitTimestamp): boolean {
+    const { given, incoming } = this.#state;
+    if (given.includes(migration)) return true;
+    return incoming !== undefined && migrationOf(incoming).number === migration && incoming.upTo >= upTo;
+  }
+
   /** False after a merge has moved all keys away. */
   get hasKeys(): boolean {
     return this.#hasKeys;

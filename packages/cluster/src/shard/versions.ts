@@ -141,6 +141,13 @@ export class Versions {
     }
   }
 
+  /** Like `chainsIn`, for the keys that the shard keeps for a migration. */
+  *keptIn(range: KeyRange, isReverse: boolean): Generator<VersionChain<ShardValue>> {
+    for (const chain of this.#allIn(range, isReverse)) {
+      if (this.#ownershipOf?.(chain.key) === "kept") yield chain;
+    }
+  }
+
   /** The recent changes may still have versions of a key that was migrated away and removed. */
   #isOwn({ isForgotten, key }: VersionChain<ShardValue>): boolean {
     return !isForgotten && (this.#ownershipOf === undefined || this.#ownershipOf(key) === "own");

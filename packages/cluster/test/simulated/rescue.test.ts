@@ -1,9 +1,10 @@
 /** Tests rescues long after some shards have lost their majority, and stale reads during a replay. */
 import type { ClusterTransaction } from "@khonsu/cluster";
+import { openStoppedNode } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { batch, inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { batch, inCluster, numberIn } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Row = rowType({ id: new Int32() }, { key: "id" });
@@ -155,6 +156,135 @@ describe("TX-47, TX-48: a rescue after the others have collected garbage", () =>
       });
       expect([...found.keys()]).toEqual(keys.toSorted());
     }));
+});
+
+describe("SH-23: a rescue after the majority was lost around a key migration", () => {
+  const KEYS = Array.from({ length: 40 }, (_, n) => `k${n}`).sort();
+  const SPLIT = { kind: "split", shard: 0 } as const;
+  const MERGE = { kind: "merge", shard: 1, into: 0 } as const;
+  const stateAt = (cluster: TestCluster, node: number, shard: number) =>
+    cluster.node(node).replicaOf(shard)?.log.machine.migration;
+
+  async function writeAll(cluster: TestCluster, value: number): Promise<void> {
+    const write = (tx: ClusterTransaction) => {
+      for (const key of KEYS) tx.write(key, batch(value));
+    };
+    await cluster.runtime.settle(cluster.node(1).session().transact(write));
+    await cluster.runtime.elapse(500);
+  }
+
+  /** The rescued value of each key, on which a scan, single reads and the list of tables must agree. */
+  async function rescueAlone(cluster: TestCluster, survivor: number) {
+    for (const node of cluster.ids) if (node !== survivor) cluster.crash(node);
+    await cluster.runtime.elapse(3000);
+    const body = async (tx: ClusterTransaction) => {
+      const found: [string, number][] = [];
+      for await (const [key, rows] of tx.scan()) found.push([key, numberIn(rows)]);
+      for (const [key, value] of found) expect(numberIn(await tx.read(key))).toBe(value);
+      expect((await tx.listTables()).map(({ key }) => key)).toEqual(found.map(([key]) => key));
+      return { found, report: tx.rescueReport! };
+    };
+    const session = cluster.node(survivor).session();
+    return cluster.runtime.settle(session.transact(body, { consistency: "available", isRescue: true }));
+  }
+
+  /** A follower of `shard` that receives no entries of it from the moment at which `isDue` is true. */
+  function lagging(cluster: TestCluster, shard: number, isDue = (_node: number) => true): number {
+    const node = cluster.ids.find((id) => [0, 1].every((each) => id !== cluster.leaderOf(each)))!;
+    const log = cluster.logOf(node, shard)!;
+    const receive = log.receive.bind(log);
+    log.receive = (...message) => (isDue(node) ? undefined : receive(...message));
+    return node;
+  }
+
+  /** Resolves with the leader of `source` as soon as it has handed over the keys. */
+  async function handedOver(cluster: TestCluster, change: typeof SPLIT | typeof MERGE, source: number) {
+    const leader = cluster.leaderOf(source)!;
+    cluster.members[0]!.changeShards(change).catch(() => {});
+    while (stateAt(cluster, leader, source)!.epoch === 0) await cluster.runtime.elapse(0.5);
+    return leader;
+  }
+
+  const learned = (cluster: TestCluster, node: number) =>
+    cluster.until(() => cluster.node(node).router.placement.keys!.migrations.length > 0);
+
+  test.each([
+    [SPLIT, 1, 0, 1],
+    [MERGE, 2, 1, 0],
+  ])("reads the keys that the source retains after the handover: %o", (change, shards, source, target) =>
+    inCluster({ shards }, async (cluster) => {
+      await writeAll(cluster, 1);
+      const survivor = await handedOver(cluster, change, source);
+      const { found, report } = await rescueAlone(cluster, survivor);
+      expect(stateAt(cluster, survivor, target)!.epoch).toBe(0);
+      expect(found).toEqual(KEYS.map((key) => [key, 1]));
+      expect(report.migrated).toEqual([{ owner: target, shard: source, upTo: undefined }]);
+    }),
+  );
+
+  test.each([true, false])(
+    "a stopped node has the keys that it handed over (with a target: %s)",
+    (hasTarget) =>
+      inCluster({ shards: 1 }, async (cluster) => {
+        const { runtime } = cluster;
+        await writeAll(cluster, 1);
+        const node = await handedOver(cluster, SPLIT, 0);
+        const record = (await cluster
+          .disk(node)
+          .record(undefined as never)
+          .load())!;
+        const saved = [0, 1].map((shard) =>
+          Buffer.concat([...cluster.node(node).replicaOf(shard)!.log.save()]),
+        );
+        const opening = openStoppedNode({
+          record,
+          runtime,
+          wallClock: () => Date.now(),
+          replay: async (group, application) => {
+            if (group === 1 && !hasTarget) throw new Error("The log is damaged");
+            if (group in saved) application.restore(saved[group]!);
+          },
+        });
+        const stopped = await runtime.settle(opening);
+        expect(stopped.missingShards).toEqual([]);
+        const reading = stopped.session.transact(idsIn, { consistency: "available", isRescue: true });
+        expect([...(await runtime.settle(reading)).keys()]).toEqual(KEYS);
+        stopped.close();
+      }),
+  );
+
+  test("prefers the target to a source that has missed the split", () =>
+    inCluster({ shards: 1 }, async (cluster) => {
+      await writeAll(cluster, 1);
+      const survivor = lagging(cluster, 0);
+      await writeAll(cluster, 2);
+      cluster.members[0]!.changeShards(SPLIT).catch(() => {});
+      await learned(cluster, survivor);
+      const { found, report } = await rescueAlone(cluster, survivor);
+      const { placement } = cluster.node(survivor).router;
+      expect(found).toEqual(KEYS.map((key) => [key, placement.shardOf(key) === 1 ? 2 : 1]));
+      expect(report).toMatchObject({ migrated: [], unchecked: [{ shard: 0, other: 1 }] });
+    }));
+
+  test.each([true, false])(
+    "finds keys that the source has deleted in the target's copy, if any: %s",
+    (hasCopy) =>
+      inCluster({ shards: 2 }, async (cluster) => {
+        await writeAll(cluster, 1);
+        const staying = KEYS.filter((key) => cluster.placement.shardOf(key) === 0);
+        const isCopied = (node: number) => (stateAt(cluster, node, 0)!.state.incoming?.upTo ?? 0) > 0;
+        const survivor = lagging(cluster, 0, (node) => !hasCopy || isCopied(node));
+        cluster.members[0]!.changeShards(MERGE).catch(() => {});
+        await learned(cluster, survivor);
+        await cluster.until(() => stateAt(cluster, survivor, 1)!.state.given.length === 0);
+        const { found, report } = await rescueAlone(cluster, survivor);
+        expect(found).toEqual((hasCopy ? KEYS : staying).map((key) => [key, 1]));
+        const origin = hasCopy
+          ? { shard: 0, upTo: expect.any(Number) }
+          : { shard: undefined, upTo: undefined };
+        expect(report.migrated).toEqual([{ owner: 0, ...origin }]);
+      }),
+  );
 });
 
 test("TX-46: a restarted survivor serves no stale read before it has replayed its log", () =>

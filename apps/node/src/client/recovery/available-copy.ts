@@ -28,12 +28,18 @@ export async function copyWith<R>(
   // `settled` needs a majority.
   const { settled: _, ...rest } = store;
   const transact: StoreClient["transact"] = async (body, options) => {
+    let unavailable: unknown;
     for (let attempt = 1; ; attempt++) {
       const isRescue = attempt > 1 || reports.length > 0;
       try {
         return await store.transact(body, { ...options, consistency: "available", maxAge, onAge, isRescue });
       } catch (error) {
-        if (codeOf(error) !== "KHONSU_SNAPSHOT_TOO_OLD" || attempt === ATTEMPTS_MAX) throw error;
+        const code = codeOf(error);
+        // SH-23: only a rescue reads a replica that has missed a key migration.
+        if (code === "KHONSU_UNAVAILABLE" && !isRescue) unavailable = error;
+        // A node that knows no rescue refuses it, which says nothing about the shard.
+        else if (code === "KHONSU_REQUEST_MALFORMED") throw unavailable ?? error;
+        else if (code !== "KHONSU_SNAPSHOT_TOO_OLD" || attempt === ATTEMPTS_MAX) throw error;
       }
     }
   };

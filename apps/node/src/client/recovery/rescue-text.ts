@@ -13,7 +13,7 @@ export function missingText(ageMs: number, began: number): string {
 export function rescueLines(reports: readonly RescueReport[], began: number): string[] {
   const findings = [...new Set(reports.flatMap(findingsOf))];
   return [
-    "the last state that all shards share is no longer kept, so this is the newest state of each",
+    "no state that all shards share can be read, so this is the newest state of each",
     ...reports[0]!.shards.map(({ ageMs, hasMajority, shard }) =>
       hasMajority ? `shard ${shard} is current` : `shard ${shard} is ${missingText(ageMs, began)}`,
     ),
@@ -22,8 +22,14 @@ export function rescueLines(reports: readonly RescueReport[], began: number): st
   ];
 }
 
-function findingsOf({ doubtful, partial, unchecked }: RescueReport): string[] {
+function findingsOf({ doubtful, migrated, partial, unchecked }: RescueReport): string[] {
   return [
+    ...migrated.map(({ owner, shard, upTo }) => {
+      if (shard === undefined)
+        return `MISSING: keys that have moved to shard ${owner} are in no reachable replica`;
+      const time = upTo === undefined ? "their handover" : timeOf(upTo);
+      return `MIGRATING: keys that move to shard ${owner} are read from a copy in shard ${shard}. Their commits after ${time} may be missing or partial`;
+    }),
     ...partial.map(({ keys, missingIn, presentIn, timestamp }) => {
       const wrote = keys.size === 0 ? "" : `. Keys with its timestamp: ${quoted(keys)}`;
       return `PARTIAL: the commit at ${timeOf(timestamp)} is in ${shardList(presentIn)}, but not in ${shardList(missingIn)}${wrote}`;

@@ -171,6 +171,7 @@ type ReadRequestMessage = {
   readonly epoch?: number | undefined;
   readonly rows?: readonly RowsRead[] | undefined;
   readonly assumed?: readonly AssumedOutcome[] | undefined;
+  readonly keptOf?: number | undefined;
 };
 export type ReadRequest = ReturnType<typeof hooks.toReadRequest>;
 export const ReadRequest: wire.Codec<ReadRequest> = {
@@ -184,6 +185,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     if (value.epoch) writer.presentUint(6, value.epoch);
     for (const item of value.rows ?? wire.NO_ITEMS) wire.writeNested(writer, 7, RowsRead, item);
     for (const item of value.assumed ?? wire.NO_ITEMS) wire.writeNested(writer, 8, AssumedOutcome, item);
+    if (value.keptOf) writer.presentUint(9, value.keptOf);
   },
   read(reader) {
     let $time: ReadRequestMessage["time"] | undefined;
@@ -194,6 +196,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     let $epoch: ReadRequestMessage["epoch"] | undefined;
     let $rows: ReadRequestMessage["rows"] | undefined;
     let $assumed: ReadRequestMessage["assumed"] | undefined;
+    let $keptOf: ReadRequestMessage["keptOf"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -205,11 +208,12 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
         case 6: seen = wire.once(reader, seen, 32, "ReadRequest.epoch"); $epoch = (reader.uint32()) || undefined; break;
         case 7: $rows = wire.append($rows ?? wire.NO_ITEMS, reader.nested(RowsRead.read)); break;
         case 8: $assumed = wire.append($assumed ?? wire.NO_ITEMS, reader.nested(AssumedOutcome.read)); break;
+        case 9: seen = wire.once(reader, seen, 256, "ReadRequest.keptOf"); $keptOf = (reader.uint32()) || undefined; break;
         default: throw reader.unsupported(`ReadRequest has field ${field}`);
       }
     }
     if ($time === undefined) throw reader.malformed("ReadRequest has no time");
-    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed };
+    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed, keptOf: $keptOf };
     return hooks.toReadRequest(value);
   },
 };
@@ -317,20 +321,26 @@ export const ReachRequest: wire.Codec<ReachRequest> = {
 
 export type RescueRequest = {
   readonly ids: readonly TransactionId[];
+  readonly epochMin?: number | undefined;
 };
 export const RescueRequest: wire.Codec<RescueRequest> = {
   write(writer, value) {
     for (const item of value.ids) wire.writeNested(writer, 1, TransactionId, item);
+    if (value.epochMin !== undefined) writer.presentUint(2, value.epochMin);
   },
   read(reader) {
     let $ids: RescueRequest["ids"] = wire.NO_ITEMS;
+    let $epochMin: RescueRequest["epochMin"] | undefined;
+    let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: $ids = wire.append($ids, reader.nested(TransactionId.read)); break;
+        case 2: seen = wire.once(reader, seen, 2, "RescueRequest.epochMin"); $epochMin = reader.uint32(); break;
         default: throw reader.unsupported(`RescueRequest has field ${field}`);
       }
     }
     const value: wire.Mutable<RescueRequest> = { ids: $ids };
+    if ($epochMin !== undefined) value.epochMin = $epochMin;
     return value;
   },
 };
@@ -673,6 +683,7 @@ export type RescueFacts = {
   readonly prepared: readonly PreparedSummary[];
   readonly outcomes: readonly KnownOutcome[];
   readonly shared: readonly SharedWith[];
+  readonly held?: HeldKeys | undefined;
 };
 export const RescueFacts: wire.Codec<RescueFacts> = {
   write(writer, value) {
@@ -681,6 +692,7 @@ export const RescueFacts: wire.Codec<RescueFacts> = {
     for (const item of value.prepared) wire.writeNested(writer, 3, PreparedSummary, item);
     for (const item of value.outcomes) wire.writeNested(writer, 4, KnownOutcome, item);
     for (const item of value.shared) wire.writeNested(writer, 5, SharedWith, item);
+    if (value.held !== undefined) wire.writeNested(writer, 6, HeldKeys, value.held);
   },
   read(reader) {
     let $clock: RescueFacts["clock"] = 0 as wire.CommitTimestamp;
@@ -688,6 +700,7 @@ export const RescueFacts: wire.Codec<RescueFacts> = {
     let $prepared: RescueFacts["prepared"] = wire.NO_ITEMS;
     let $outcomes: RescueFacts["outcomes"] = wire.NO_ITEMS;
     let $shared: RescueFacts["shared"] = wire.NO_ITEMS;
+    let $held: RescueFacts["held"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -696,10 +709,45 @@ export const RescueFacts: wire.Codec<RescueFacts> = {
         case 3: $prepared = wire.append($prepared, reader.nested(PreparedSummary.read)); break;
         case 4: $outcomes = wire.append($outcomes, reader.nested(KnownOutcome.read)); break;
         case 5: $shared = wire.append($shared, reader.nested(SharedWith.read)); break;
+        case 6: seen = wire.once(reader, seen, 32, "RescueFacts.held"); $held = reader.nested(HeldKeys.read); break;
         default: throw reader.unsupported(`RescueFacts has field ${field}`);
       }
     }
     const value: wire.Mutable<RescueFacts> = { clock: $clock, hasMajority: $hasMajority, prepared: $prepared, outcomes: $outcomes, shared: $shared };
+    if ($held !== undefined) value.held = $held;
+    return value;
+  },
+};
+
+export type HeldKeys = {
+  readonly epoch: number;
+  readonly given: readonly number[];
+  readonly incoming: number;
+  readonly incomingUpTo: wire.CommitTimestamp;
+};
+export const HeldKeys: wire.Codec<HeldKeys> = {
+  write(writer, value) {
+    if (value.epoch !== 0) writer.presentUint(1, value.epoch);
+    wire.writePacked(writer, 2, value.given);
+    if (value.incoming !== 0) writer.presentUint(3, value.incoming);
+    if (value.incomingUpTo !== 0) writer.presentUint(4, value.incomingUpTo);
+  },
+  read(reader) {
+    let $epoch: HeldKeys["epoch"] = 0;
+    let $given: HeldKeys["given"] = wire.NO_ITEMS;
+    let $incoming: HeldKeys["incoming"] = 0;
+    let $incomingUpTo: HeldKeys["incomingUpTo"] = 0 as wire.CommitTimestamp;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "HeldKeys.epoch"); $epoch = reader.uint32(); break;
+        case 2: $given = wire.readUint32s(reader, $given); break;
+        case 3: seen = wire.once(reader, seen, 4, "HeldKeys.incoming"); $incoming = reader.uint32(); break;
+        case 4: seen = wire.once(reader, seen, 8, "HeldKeys.incomingUpTo"); $incomingUpTo = reader.uint() as wire.CommitTimestamp; break;
+        default: throw reader.unsupported(`HeldKeys has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<HeldKeys> = { epoch: $epoch, given: $given, incoming: $incoming, incomingUpTo: $incomingUpTo };
     return value;
   },
 };

@@ -9,7 +9,7 @@ import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
 import { reportedVersion, versionOfShard } from "../feature-versions.ts";
-import { holds, type Part, partitionedBy, partsOf } from "../parts.ts";
+import { holds, type Part, partsOf } from "../parts.ts";
 
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;
@@ -42,7 +42,7 @@ export async function listTables(state: ClusterState, options: ListOptions): Pro
       }
     } catch (error) {
       if (!(error instanceof KeysMoved)) throw error;
-      for (const heir of partitionedBy(placement, part)) pending.push({ part: heir, range });
+      for (const heir of state.partsReplacing(part)) pending.push({ part: heir, range });
     }
   }
   return tables.sort((a, b) => byCodeUnits(a.key, b.key));

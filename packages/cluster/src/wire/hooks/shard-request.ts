@@ -15,16 +15,20 @@ interface ReadMessage extends ReadRequest, Pick<Read, "kind" | "isFresh" | "epoc
 }
 
 export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): ReadMessage {
-  const { keys, ranges, rows, assumed } = request;
-  return { kind, time: time.kind, timestamp: time.timestamp, isFresh, keys, ranges, epoch, rows, assumed };
+  const { keys, ranges, rows, assumed, keptOf } = request;
+  const { kind: timeKind, timestamp } = time;
+  return { kind, time: timeKind, timestamp, isFresh, keys, ranges, epoch, rows, assumed, keptOf };
 }
 
 export function toReadRequest(message: ReadMessage): Read {
-  const { kind, time, timestamp, isFresh, keys, ranges, epoch, rows, assumed } = message;
+  const { kind, time, timestamp, isFresh, keys, ranges, epoch, rows, assumed, keptOf } = message;
   if (assumed !== undefined && (time !== "exact" || rows !== undefined))
     throw malformed("only keys and ranges at an exact timestamp can be read with assumed outcomes");
+  if (keptOf !== undefined && (time !== "exact" || isFresh))
+    throw malformed("the keys of a migration can be read only at an exact timestamp, without a read index");
   const plain = rows === undefined ? { keys, ranges } : { keys, ranges, rows };
-  const request = assumed === undefined ? plain : { keys, ranges, assumed };
+  const own = assumed === undefined ? plain : { keys, ranges, assumed };
+  const request = keptOf === undefined ? own : { ...plain, keptOf };
   const read = { kind, time: { kind: time, timestamp }, isFresh, request };
   return epoch === undefined ? read : { ...read, epoch };
 }

@@ -1,6 +1,12 @@
 /** Tests the limit on the requests of all clients together (CL-5). */
-import type { CommitResult } from "@khonsu/cluster";
-import { encodeCoordinatorRequest, KeyMap, type ShardTransaction } from "@khonsu/cluster/internal";
+import type { CommitResult, ShardAccess } from "@khonsu/cluster";
+import {
+  encodeCoordinatorRequest,
+  KeyMap,
+  LiveKeyMap,
+  pooledShardRequest,
+  type ShardTransaction,
+} from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
@@ -28,14 +34,14 @@ const commit = (random: number) =>
   });
 
 /** A dispatcher whose coordinator responds when the test tells it to. */
-function deskWith(limits: Partial<DispatcherLimits>) {
-  const placement = new KeyMap({ shardCount: 1 });
+function deskWith(limits: Partial<DispatcherLimits>, given?: ShardAccess) {
+  const placement = given?.placement ?? new KeyMap({ shardCount: 1 });
   const waiting: ((result: CommitResult) => void)[] = [];
   const coordinator = {
     commit: () => new Promise<CommitResult>((resolve) => waiting.push(resolve)),
     recover: () => Promise.reject(new Error("not asked")),
   };
-  const shards = { placement, ask: () => Promise.reject(new Error("not asked")) };
+  const shards = given ?? { placement, ask: () => Promise.reject(new Error("not asked")) };
   const validator = new RequestValidator(placement, DEFAULT_REQUEST_LIMITS);
   const held = new HeldResponses({ runtime: systemRuntime });
   const all = { ...DEFAULT_DISPATCHER_LIMITS, ...limits };
@@ -81,4 +87,15 @@ test("CL-5: the total bytes of all clients' requests are bounded, but a single r
     { number: 3, kind: "answer" },
   ]);
   expect(dispatcher.inFlight).toEqual({ calls: 0, waits: 0 });
+});
+
+test("SH-23: a node learns the layout that it forwards to a stale reader", async () => {
+  const placement = new LiveKeyMap({ shardCount: 1 });
+  const migrations = [{ number: 1, source: 0, target: 1, spans: [{ from: 0, to: 2 ** 31 }] }];
+  const moved = { kind: "moved", layout: { shardCount: 1, delimiter: undefined, migrations } } as const;
+  const { dispatcher } = deskWith({}, { placement, ask: async () => moved });
+  const body = pooledShardRequest({ kind: "reach", since: NONE, cut: [] });
+  const account = dispatcher.openAccount(() => Number.POSITIVE_INFINITY);
+  await new Promise((resolve) => account.serve({ number: 1, shard: 0, body, timeoutMs: 0 }, resolve));
+  expect(placement.keys.shards).toEqual([0, 1]);
 });

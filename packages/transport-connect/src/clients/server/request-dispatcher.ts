@@ -163,7 +163,20 @@ export class RequestDispatcher {
     const { timeoutMs } = request;
     const timeout = timeoutMs === 0 ? undefined : Math.min(timeoutMs, TIMEOUT_MAX_MS);
     const run = () => shards.ask(shard, decoded, timeout);
-    this.#follow(run, pooledShardResponse, kind, request, mine, onReply);
+    // SH-23: without a majority the directory may never publish the layout that the client will use next.
+    const runLearning = async () => {
+      const response = await run();
+      if (response.kind === "moved") shards.placement.learn?.(response.layout);
+      return response;
+    };
+    this.#follow(
+      decoded.kind === "reach" ? runLearning : run,
+      pooledShardResponse,
+      kind,
+      request,
+      mine,
+      onReply,
+    );
   }
 
   /** Executes a request, replies with the result, and releases its slot. */

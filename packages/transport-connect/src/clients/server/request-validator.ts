@@ -134,7 +134,7 @@ export class RequestValidator {
 
   #checkRead(
     shard: number,
-    { assumed = [], keys, ranges, rows = [] }: Extract<ShardRequest, { kind: "read" }>["request"],
+    { assumed = [], keptOf, keys, ranges, rows = [] }: Extract<ShardRequest, { kind: "read" }>["request"],
     epoch: number | undefined,
   ): void {
     const { readKeysMax, readRangesMax, pageKeysMax, pageBytesMax } = this.#limits;
@@ -143,12 +143,14 @@ export class RequestValidator {
     atMost("transactions", assumed.length, this.#limits.transactionKeysMax);
     // Each duplicate would add another copy of the value to the response.
     if (keys.length > 1 && new Set(keys).size < keys.length) refuse("it reads a key twice");
-    this.#checkKeys(
-      shard,
-      epoch,
-      [keys, rows],
-      ranges.map(({ range }) => range),
-    );
+    // SH-23: the keys that a shard keeps for a migration belong to another one.
+    if (keptOf === undefined)
+      this.#checkKeys(
+        shard,
+        epoch,
+        [keys, rows],
+        ranges.map(({ range }) => range),
+      );
     for (const { limit, bytesMax } of ranges) {
       atMost("keys of a page", limit, pageKeysMax);
       atMost("bytes of a page", bytesMax, pageBytesMax);
