@@ -166,8 +166,8 @@ export class ClusterAttempts
   /** Whether the attempts have failed for too long solely because of unavailable shards. */
   #isOutage({ code, detail }: ClusterError): boolean {
     // TB-15: recovery also aborts an attempt that waits for an index. The next one finds the index built.
-    const isUnanswered = code === "KHONSU_UNAVAILABLE" && detail.reason !== "recovery";
-    this.#unavailableSince = isUnanswered ? (this.#unavailableSince ?? this.#begunAt) : undefined;
+    const isUnavailable = code === "KHONSU_UNAVAILABLE" && detail.reason !== "recovery";
+    this.#unavailableSince = isUnavailable ? (this.#unavailableSince ?? this.#begunAt) : undefined;
     if (this.#unavailableSince === undefined || !this.#endsInOutage) return false;
     return this.runtime.now() - this.#unavailableSince >= OUTAGE_MAX_MS;
   }

@@ -23,8 +23,8 @@ import { type BoundOf, emptyTable, rowTypeOf, type SomeRowType } from "@khonsu/c
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { findRow } from "./tables/find-row.ts";
-import { awaitDefinition, certainOwnHead, ownHead } from "./tables/own-head.ts";
-import { SHARD_TABLES } from "./tables/shard-table.ts";
+import { certainOwnHead, ownHead } from "./tables/own-head.ts";
+import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";
 

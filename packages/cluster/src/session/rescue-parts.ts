@@ -27,7 +27,7 @@ export interface RescueParts {
 
 export type Replica = NonNullable<RescueFacts["held"]> & { readonly readAt: CommitTimestamp };
 
-interface Place extends Origin {
+interface Location extends Origin {
   readonly shard: number;
   readonly epoch: number;
   /** Undefined if they are the current keys of their owner. */
@@ -47,13 +47,13 @@ export function rescueParts(keys: KeyTable, replicas: ReadonlyMap<number, Replic
     const history = keys.migrations.filter(({ spans }) => isWithin(spans, from));
     for (const [owner, spans] of keys.ownersOf([{ from, to }])) {
       if (!scanned.includes(owner)) continue;
-      const place = placeOf(replicas, owner, history, undefined);
-      const isLost = place === undefined && replicas.has(owner);
-      const gap = isLost ? { shard: undefined, upTo: undefined } : place?.gap;
+      const location = locate(replicas, owner, history, undefined);
+      const isLost = location === undefined && replicas.has(owner);
+      const gap = isLost ? { shard: undefined, upTo: undefined } : location?.gap;
       if (gap !== undefined) migrated.set(`${owner} ${gap.shard} ${gap.upTo}`, { owner, ...gap });
       if (isLost) continue;
       // An owner that cannot be reached keeps its part, so that reading it fails.
-      const { shard = owner, epoch, keptOf, timestamp } = place ?? ({} as Partial<Place>);
+      const { shard = owner, epoch, keptOf, timestamp } = location ?? ({} as Partial<Location>);
       const name = `${shard} ${keptOf}`;
       if (!parts.has(name)) parts.set(name, { shard, epoch, spans: [], keys, origin: { keptOf, timestamp } });
       parts.get(name)!.spans.push(...spans);
@@ -68,12 +68,12 @@ export function rescueParts(keys: KeyTable, replicas: ReadonlyMap<number, Replic
  * @param history the migrations of the keys up to their arrival in `shard`
  * @param left the migration that took them from `shard`, if any
  */
-function placeOf(
+function locate(
   replicas: ReadonlyMap<number, Replica>,
   shard: number,
   history: readonly KeyMigration[],
   left: KeyMigration | undefined,
-): Place | undefined {
+): Location | undefined {
   const came = history.at(-1);
   const replica = replicas.get(shard);
   if (replica !== undefined && replica.epoch >= (came?.number ?? 0)) {
@@ -84,7 +84,7 @@ function placeOf(
       return { shard, epoch, keptOf: left.number, timestamp: readAt, gap: { shard, upTo: undefined } };
   }
   if (came === undefined) return undefined;
-  const earlier = placeOf(replicas, came.source, history.slice(0, -1), came);
+  const earlier = locate(replicas, came.source, history.slice(0, -1), came);
   if (replica?.incoming !== came.number) return earlier;
   const { epoch, incomingUpTo: upTo } = replica;
   // Only the source can be ahead of the copy that it has sent.

@@ -21,7 +21,6 @@ import {
   stepsOf,
   type WriteIntent,
 } from "../write-intent.ts";
-import type { TableOperation } from "./table-operation.ts";
 import type { TableReads } from "./table-reads.ts";
 
 /** The part of a transaction's state that is used here. */
@@ -49,25 +48,6 @@ export function ownHead(state: OwnWrites, key: string): MaybePromise<TableMetada
   const isReplaced = replacesValue(written?.intent) && written!.ownsDefinition === true;
   const committed = isReplaced ? undefined : state.tables.head(key);
   return andThen(committed, (head) => headAfter(written?.intent, head, key, state));
-}
-
-/**
- * Fetches the definition that the transaction's write of a key may inherit, unless it is known (TB-2). Only
- * for calls that return a promise: a synchronous one must throw at once, so it cannot wait.
- *
- * @throws MissingRead
- */
-export function awaitDefinition(operation: TableOperation, key: string): void {
-  const { tables, writes } = operation.state;
-  const write = writes.get(key);
-  if (write === undefined || write.ownsDefinition === true || write.uploaded !== undefined) return;
-  const isDeclared = () => tables.seen(key)?.definition !== undefined;
-  if (tables.isKnown(key) || (tables.hasSeen(key) && !isDeclared())) return;
-  operation.awaited("definition", async () => {
-    await tables.peek(key);
-    // A read of an absent key would give a blind write a baseline.
-    if (isDeclared()) await tables.head(key);
-  });
 }
 
 /** Like `knownOwnHead`. Null if it depends on a committed table that has not been read. */

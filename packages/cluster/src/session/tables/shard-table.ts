@@ -27,7 +27,7 @@ import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, onlyRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
-import { awaitDefinition, certainOwnHead, ownHead } from "./own-head.ts";
+import { certainOwnHead, ownHead } from "./own-head.ts";
 import { prepareDefinition, writeToContinue } from "./own-tables.ts";
 import type { TableOperation } from "./table-operation.ts";
 
@@ -247,6 +247,25 @@ export class ShardTable implements TableAccess {
   #expect(schema: Schema): void {
     if (!doRowsFit(this.table.schema, schema)) this.#operation.restartWith(schema);
   }
+}
+
+/**
+ * Fetches the definition that the transaction's write of a key may inherit, unless it is known (TB-2). Only
+ * for calls that return a promise: a synchronous one must throw at once, so it cannot wait.
+ *
+ * @throws MissingRead
+ */
+export function awaitDefinition(operation: TableOperation, key: string): void {
+  const { tables, writes } = operation.state;
+  const write = writes.get(key);
+  if (write === undefined || write.ownsDefinition === true || write.uploaded !== undefined) return;
+  const isDeclared = () => tables.seen(key)?.definition !== undefined;
+  if (tables.isKnown(key) || (tables.hasSeen(key) && !isDeclared())) return;
+  operation.awaited("definition", async () => {
+    await tables.peek(key);
+    // A read of an absent key would give a blind write a baseline.
+    if (isDeclared()) await tables.head(key);
+  });
 }
 
 /** Deletions create no table, so the columns of their row type do not count. */
