@@ -4,10 +4,12 @@ import { encodeBatches } from "@khonsu/core/values";
 import { expect, test } from "vitest";
 import { inferredKey } from "../../../../core/src/row-codec/composite-key.ts";
 import { byRow, type Logins, logins, loginsIn } from "../../../test/logins.ts";
-import { put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
+import { change, cities, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
+import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../state-hash.ts";
 import {
   type KeyOperation,
+  LATEST_VERSION,
   OWN_KEY_VERSION,
   requiredVersion,
   type ShardTransaction,
@@ -92,4 +94,20 @@ test.each([
   expect(loginsIn(log)).toEqual(expected);
   const request: Partial<ShardTransaction> = { supportsTables: true, writes };
   expect(requiredVersion(request as ShardTransaction)).toBe(isDefaultKey ? OWN_KEY_VERSION : TABLES_VERSION);
+});
+
+test("a prepared upsert keeps its inferred key if a program names the column meanwhile, also in a restore", () => {
+  const upsert = (id: number) => ({
+    ...change(cities([id])),
+    keyColumn: inferredKey("id"),
+    isDefaultKey: true,
+  });
+  const log = logAfter(upsert(1), LATEST_VERSION);
+  log.commit(upsert(2));
+  const { id } = log.prepare(upsert(3));
+  expect(log.commit(change(cities([4])))).toBe("committed");
+  const other = restored(log.machine);
+  log.decide(id);
+  other.apply(decodeCommand(log.entries.at(-1)!));
+  expect(stateHash(other)).toBe(stateHash(log.machine));
 });

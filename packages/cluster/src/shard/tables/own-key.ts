@@ -1,5 +1,5 @@
 /** Chooses the key column of a write that names none (TX-44). */
-import { ownKeyOf } from "@khonsu/core/tables";
+import { isSameKeyName, ownKeyOf } from "@khonsu/core/tables";
 import type { Write } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 
@@ -10,6 +10,8 @@ import type { Versions } from "../versions.ts";
 export function withOwnKey(write: Write, versions: Versions): Write {
   const { key, operation } = write;
   if (operation.kind !== "rows" || operation.isDefaultKey !== true) return write;
-  const keyColumn = ownKeyOf(versions.newest(key)?.value) ?? operation.keyColumn;
+  const keyColumn = ownKeyOf(versions.newest(key)?.value);
+  // A change of other rows can give an inferred key its plain name, without locking the table.
+  if (keyColumn === undefined || isSameKeyName(keyColumn, operation.keyColumn)) return write;
   return { ...write, operation: { ...operation, keyColumn } };
 }
