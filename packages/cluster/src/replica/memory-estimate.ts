@@ -13,7 +13,7 @@ import {
   ownKeyOf,
   RowList,
 } from "@khonsu/core/tables";
-import { decodeBatches, rowCount } from "@khonsu/core/values";
+import { decodeBatches, hasDictionaries, rowCount } from "@khonsu/core/values";
 import type { RowsOperation } from "../shard/row-conflicts.ts";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
@@ -39,6 +39,8 @@ type Shard = Pick<ShardLog, "builds" | "machine">;
 
 /** The objects that describe a changed row, each of its cells, and each of its locks. */
 const [ROW_BYTES, CELL_BYTES, LOCK_BYTES] = [400, 40, 500];
+/** A batch of one row, and each of its columns. `keptSteps` makes these if there are dictionaries. */
+const [SLICE_BYTES, SLICED_CELL_BYTES] = [3000, 450];
 /** An entry of an index, or a row while it is sorted. */
 const ENTRY_BYTES = 40;
 /** Less is never refused, so that a full node can still delete rows. */
@@ -146,7 +148,11 @@ function estimateWrite(
     return { heapBytes: 0, bufferBytes };
   const locks = takesLocks ? 1 + 2 * indexes.filter(({ unique }) => unique).length : 0;
   const columns = Math.max(table?.schema.fields.length ?? 0, batches[0]?.numCols ?? 0);
-  const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES;
+  const mayIgnore =
+    operation.kind === "rows" && operation.steps.some(({ onConflict }) => onConflict === "ignore");
+  const isSliced = mayIgnore && batches.some(({ schema }) => hasDictionaries(schema));
+  const sliceBytes = isSliced ? SLICE_BYTES + columns * SLICED_CELL_BYTES : 0;
+  const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES + sliceBytes;
   return { heapBytes: bytes + rows * rowBytes + oldBytes, bufferBytes };
 }
 

@@ -1,7 +1,13 @@
 /** Tests which rows `ignore` drops after a concurrent write of the whole table (TX-45). */
-import { expect, test } from "vitest";
+import { encodeBatches, fromChunks, toBatch } from "@khonsu/core/values";
+import { howMany } from "@khonsu/properties/how-many";
+import { RecordBatch } from "apache-arrow";
+import { expect, test, vi } from "vitest";
+import { TableGenerator, TYPE_CASES } from "../../../testkit/src/values/index.ts";
 import { byRow, type Logins, logins, loginsIn } from "../../test/logins.ts";
-import { cities, merge, put, restored, TableLog } from "../../test/table-log.ts";
+import { cities, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
+import { keptSteps } from "./row-conflicts.ts";
+import { changedRows } from "./rows-change.ts";
 import { stateHash } from "./state-hash.ts";
 import { APPENDED_KEYS_VERSION, type KeyOperation, TABLES_VERSION } from "./transaction.ts";
 
@@ -84,4 +90,38 @@ test("an append still conflicts with all rows that do not ignore it", () => {
   const snapshot = log.machine.clock;
   log.commit(appended);
   expect(log.commit(byRow({ c: 9 }), { snapshot })).toBe("conflict");
+});
+
+function withoutRows(bytes: Uint8Array, rows: readonly number[]): Uint8Array | undefined {
+  const step = {
+    put: bytes,
+    deleted: undefined,
+    onConflict: "ignore",
+    baseline: "snapshot",
+    isReadBack: false,
+  } as const;
+  return keptSteps("t", { kind: "rows", keyColumn: "id", steps: [step] }, [{ key: "t", step: 0, rows }])[0]
+    ?.put;
+}
+
+test.each([2, howMany(80, 600)])(
+  "of %i rows, those that are kept have the bytes that every release hashes",
+  (count) => {
+    for (const { make } of TYPE_CASES) {
+      const rows = range(0, count).map((id) => ({ id, stamp: id }));
+      const bytes = encodeBatches([new TableGenerator(1, { columns: [make] }).batch(rows)]);
+      const isDropped = (row: number) => row % 7 === 0;
+      const kept = range(0, count).flatMap((row) =>
+        isDropped(row) ? [] : [changedRows(bytes).slice(row, row + 1)],
+      );
+      const expected = encodeBatches([toBatch(fromChunks(kept))]);
+      expect(Buffer.compare(withoutRows(bytes, range(0, count).filter(isDropped))!, expected)).toBe(0);
+    }
+  },
+);
+
+test("dropping a row makes no batch for each of the others", () => {
+  using slice = vi.spyOn(RecordBatch.prototype, "slice");
+  expect(changedRows(withoutRows(encodeBatches([logins({ a: 1, b: 2, c: 3, d: 4 })]), [1])!).numRows).toBe(3);
+  expect(slice).not.toHaveBeenCalled();
 });

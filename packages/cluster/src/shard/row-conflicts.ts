@@ -6,7 +6,14 @@
 import { isKhonsuError } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp, type Version } from "@khonsu/core/isolation";
 import { isSameKeyName, RowList } from "@khonsu/core/tables";
-import { encodeBatches, fromChunks, type KeyValue, toBatch } from "@khonsu/core/values";
+import {
+  encodeBatches,
+  fromChunks,
+  gatherRows,
+  hasDictionaries,
+  type KeyValue,
+  toBatch,
+} from "@khonsu/core/values";
 import { chunksAfterCompaction } from "./legacy/compaction.ts";
 import { firstChangedSince } from "./legacy/first-change.ts";
 import { wrapRowErrors } from "./row-error.ts";
@@ -251,7 +258,11 @@ function without(rows: Uint8Array, positions: readonly number[], first: number):
   const gone = new Set(positions);
   const kept = Array.from({ length: batch.numRows }, (_, row) => row).filter((row) => !gone.has(first + row));
   if (kept.length === 0) return undefined;
-  return encodeBatches([toBatch(fromChunks(kept.map((row) => batch.slice(row, row + 1))))]);
+  // Replicas of all releases hash these bytes, and a dictionary's order depends on how rows are combined.
+  if (kept.length === 1 || hasDictionaries(batch.schema))
+    return encodeBatches([toBatch(fromChunks(kept.map((row) => batch.slice(row, row + 1))))]);
+  const ranges = kept.map((start) => ({ source: 0, start, length: 1 }));
+  return encodeBatches([gatherRows(batch, [batch], ranges)]);
 }
 
 function keysOf(rows: Uint8Array | undefined, keyColumn: string): (KeyValue | null)[] {

@@ -3,7 +3,7 @@
 
 import type { ClusterTransaction, MemoryEstimate } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
-import { Int32 } from "apache-arrow";
+import { Dictionary, Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
@@ -192,3 +192,18 @@ test("the first change of a row is refused if the index of the table's key does 
     await change();
   });
 });
+
+test("rows with a dictionary need more memory if `ignore` may drop some of them", () =>
+  inCluster({ hasMemoryFor: () => false }, async (cluster) => {
+    const Named = rowType({ id: new Int32(), name: new Dictionary(new Utf8(), new Int32()) }, { key: "id" });
+    const session = cluster.node(1).session();
+    const upsert = (onConflict: "fail" | "ignore") =>
+      session.transact((tx) => {
+        for (let id = 0; id < 2000; id++)
+          tx.table(EVEN, Named, { onConflict }).upsert({ id, name: "some name" });
+      });
+    await cluster.runtime.settle(upsert("fail"));
+    await expect(cluster.runtime.settle(upsert("ignore"))).rejects.toMatchObject({
+      code: "KHONSU_STORAGE_FULL",
+    });
+  }));
