@@ -5,7 +5,7 @@
  * or keeps waiting, and holds back its rivals until it commits, or for a bounded time.
  *
  * A retry has a new id. So the claim belongs to its peers: all transactions that use the key as widely. Its
- * rivals may do so too, with other rows or ranges. Attempts that are refused with the same ones therefore get
+ * rivals may do so too, with other rows or ranges. Attempts that meet locks with the same ones therefore get
  * a second claim, whose peers are only the transactions with these.
  */
 import type { TransactionId } from "@khonsu/2pc";
@@ -124,7 +124,8 @@ export class Claims {
     const { key } = refusal;
     const isPhantom = refusal.kind === "conflict" && refusal.conflict === "phantom";
     const scanned = isPhantom ? request.ranges.find((range) => contains(range, refusal.key)) : undefined;
-    const signature = this.#signatureOf(request, scanned ?? key);
+    // Writers of one row conflict too, and their retries may use other rows. Advisory locks order those.
+    const signature = refusal.kind === "busy" ? this.#signatureOf(request, key) : undefined;
     for (const claim of this.#claimsOf(id, request, scanned ?? key, signature)) {
       if (refusal.kind === "conflict") claim.isOnlyLocked = false;
       const hadRivals = claim.hasRivals;

@@ -55,7 +55,8 @@ const scan: Body = async (tx) => {
   for await (const _ of tx.scan({ from: EVEN, to: `${EVEN}0` }));
 };
 
-const CASES: [string, Stream, Body[], IsolationLevel?][] = [
+/** The number limits the attempts. Beside equally wide rivals, only those that meet locks make a claim. */
+const CASES: [string, Stream, Body[], IsolationLevel?, number?][] = [
   ["an index", oneWay, [index(EVEN)]],
   ["a write of the whole table", oneWay, [replace]],
   ["a write of the whole table at a snapshot", bothWays, [both((tx) => tx.read("other"), replace)]],
@@ -64,7 +65,13 @@ const CASES: [string, Stream, Body[], IsolationLevel?][] = [
   ["the deletion of a range", bothWays, [(tx) => seats(tx).deleteRange({ to: [50] })]],
   ["a scan and a write", oneWay, [both(scan, async (tx) => tx.write("other", batch(1)))]],
   ["a write of a row that all read", reading, [async (tx) => seats(tx).update(100, { seat: 1 })]],
-  ["the deletion of a range beside other ranges", lookingUp, [(tx) => seats(tx).deleteRange({ to: [50] })]],
+  [
+    "the deletion of a range beside other ranges",
+    lookingUp,
+    [(tx) => seats(tx).deleteRange({ to: [50] })],
+    "serializable",
+    12,
+  ],
   [
     "a write of a row that the table's writers read",
     readingAndWriting,
@@ -84,7 +91,7 @@ const CASES: [string, Stream, Body[], IsolationLevel?][] = [
   ["a table under read committed", oneWay, [(tx) => tx.read(EVEN)], "read-committed"],
 ];
 
-test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable") =>
+test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable", attemptsMax = 5) =>
   inCluster({ isOnTime: true }, async (cluster) => {
     const { runtime } = cluster;
     const session = cluster.node(1).session();
@@ -122,7 +129,7 @@ test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable") =>
     const counts = await runtime.settle(Promise.all(attempts), 1000);
     isOver = true;
     await runtime.settle(Promise.all(writers));
-    expect(Math.max(...counts)).toBeLessThanOrEqual(5);
+    expect(Math.max(...counts)).toBeLessThanOrEqual(attemptsMax);
     expect(longestMs).toBeLessThan(700);
   }),
 );
@@ -150,4 +157,41 @@ test("read committed sees each acknowledged commit, although the shard's clock i
       }
     };
     await cluster.runtime.settle(steps());
+  }));
+
+test("retries that change other rows than their first attempts hold no writer back", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const rows = Seat.toBatch(Array.from({ length: 20 }, (_, id) => ({ id, seat: 0 })));
+    await runtime.settle(
+      cluster
+        .node(1)
+        .session()
+        .transact(
+          both(
+            (tx) => tx.defineTable(EVEN, Seat),
+            async (tx) => tx.append(EVEN, rows),
+          ),
+        ),
+    );
+    const increment = async (tx: ClusterTransaction, id: number) =>
+      seats(tx).update(id, { seat: (await seats(tx).get(id))!.seat + 1 });
+    let longestMs = 0;
+    const end = runtime.now() + 1500;
+    const writers = Array.from({ length: 9 }, async (_, id) => {
+      const session = cluster.node(1 + (id % 3)).session();
+      while (runtime.now() < end) {
+        await runtime.sleep(5 * runtime.random());
+        const begun = runtime.now();
+        await session.transact(
+          both(
+            (tx) => increment(tx, Math.floor(8 * runtime.random())),
+            (tx) => increment(tx, 10 + id),
+          ),
+        );
+        longestMs = Math.max(longestMs, runtime.now() - begun);
+      }
+    });
+    await runtime.settle(Promise.all(writers));
+    expect(longestMs).toBeLessThan(500);
   }));
