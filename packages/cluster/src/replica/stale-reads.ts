@@ -60,8 +60,8 @@ export class StaleReads {
     if (machine.migration.epoch < (rescue?.epochMin ?? epoch))
       return { kind: "unavailable", message: "this replica has not applied a key migration yet" };
     // SH-23: the target of a split has no clock before it takes over its keys.
-    const age =
-      this.#age() ?? (refusal && clock.since(machine.migration.state.incoming?.upTo ?? machine.clock));
+    const { incoming } = machine.migration.state;
+    const age = this.#age() ?? (refusal && incoming && clock.since(incoming.upTo));
     if (age === undefined) return { kind: "unavailable", message: "this replica has received nothing yet" };
     let upTo = machine.watermark;
     for (const [shard, readAt] of cut.entries()) {

@@ -4,7 +4,7 @@ import { openStoppedNode } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { batch, inCluster, numberIn } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { batch, inCluster, migration, numberIn } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const Row = rowType({ id: new Int32() }, { key: "id" });
@@ -252,6 +252,27 @@ describe("SH-23: a rescue after the majority was lost around a key migration", (
         stopped.close();
       }),
   );
+
+  test("a stopped node names a source whose log it has never received", () =>
+    inCluster({ shards: 1 }, async (cluster) => {
+      const { runtime } = cluster;
+      await writeAll(cluster, 1);
+      await migration(cluster, SPLIT);
+      await runtime.elapse(3000);
+      const saved = Buffer.concat([...cluster.node(1).replicaOf(1)!.log.save()]);
+      const opening = openStoppedNode({
+        record: (await cluster
+          .disk(1)
+          .record(undefined as never)
+          .load())!,
+        runtime,
+        wallClock: () => Date.now(),
+        replay: async (group, application) => (group === 1 ? application.restore(saved) : undefined),
+      });
+      const stopped = await runtime.settle(opening);
+      expect(stopped.missingShards).toEqual([0]);
+      stopped.close();
+    }));
 
   test("prefers the target to a source that has missed the split", () =>
     inCluster({ shards: 1 }, async (cluster) => {

@@ -28,7 +28,7 @@ function findingsOf({ doubtful, migrated, partial, unchecked }: RescueReport): s
       if (shard === undefined)
         return `MISSING: keys that have moved to shard ${owner} are in no reachable replica`;
       const time = upTo === undefined ? "their handover" : timeOf(upTo);
-      return `MIGRATING: keys that move to shard ${owner} are read from a copy in shard ${shard}. Their commits after ${time} may be missing or partial`;
+      return `MIGRATING: keys that move to shard ${owner} are read from a copy in shard ${shard}. Their commits after ${time} may be missing or partial. If a node was still starting, repeat the command`;
     }),
     ...partial.map(({ keys, missingIn, presentIn, timestamp }) => {
       const wrote = keys.size === 0 ? "" : `. Keys with its timestamp: ${quoted(keys)}`;
