@@ -113,6 +113,27 @@ const mutants: readonly Mutant[] = [
     replace: "each other.",
   },
   {
+    name: "tx-50-only-width",
+    description: "A rival that uses as much of a table as the claimant is never held back.",
+    file: cluster("replica/claims.ts"),
+    search: "return signature === undefined ||",
+    replace: "return true ||",
+  },
+  {
+    name: "tb-15-committed-offered",
+    description: "The indexes of a committed table are offered to another transaction.",
+    file: cluster("replica/index-builds.ts"),
+    search: 'else if (kind !== "aborted") this.#builds.delete(name);',
+    replace: "",
+  },
+  {
+    name: "tx-54-follower-admits",
+    description: "A follower proposes a large entry, without the leader's reservations.",
+    file: cluster("replica/certifications.ts"),
+    search: "if (!consensus.status().isLeader)",
+    replace: "if (false as boolean)",
+  },
+  {
     name: "tx-51-not-pinned",
     description: "A read under read committed waits for each new writer.",
     file: cluster("replica/shard-replica.ts"),
@@ -168,7 +189,7 @@ export const recoveryMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "paxos", args: "-t PX-2[23] test/driver" },
-    { root: "cluster", args: "rescue claims progress.test sliced-apply" },
+    { root: "cluster", args: "rescue claims index-builds progress.test sliced-apply" },
     { root: "cluster", args: "simulated/starvation simulated/large-entries simulated/advisory-locks" },
   ),
   mutants,

@@ -9,9 +9,9 @@ import {
   type IndexDefinition,
   isBulk,
   isHeavy,
-  keyedBy,
   ownKeyOf,
   RowList,
+  tableBy,
 } from "@khonsu/core/tables";
 import { decodeBatches, hasDictionaries, rowCount } from "@khonsu/core/values";
 import type { RowsOperation } from "../shard/row-conflicts.ts";
@@ -162,7 +162,7 @@ function hasKey({ keyColumn }: MergeStep): boolean {
 
 function hasKeyIndex(value: ShardValue, { isDefaultKey, keyColumn }: MergeStep | RowsOperation): boolean {
   const own = isDefaultKey === true ? ownKeyOf(value) : undefined;
-  return keyedBy(value.decode(), own ?? keyColumn!)?.hasKeyIndex === true;
+  return tableBy(value.decode(), own ?? keyColumn!, "").hasKeyIndex;
 }
 
 /** The secondary indexes after a write, and how many of them exist already. */

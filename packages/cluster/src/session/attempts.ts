@@ -166,8 +166,9 @@ export class ClusterAttempts
   /** Whether the attempts have failed for too long solely because of unavailable shards. */
   #isOutage({ code, detail }: ClusterError): boolean {
     // TB-15: recovery also aborts an attempt that waits for an index. The next one finds the index built.
-    const isUnavailable = code === "KHONSU_UNAVAILABLE" && detail.reason !== "recovery";
-    this.#unavailableSince = isUnavailable ? (this.#unavailableSince ?? this.#begunAt) : undefined;
+    if (detail.reason === "recovery") return false;
+    this.#unavailableSince =
+      code === "KHONSU_UNAVAILABLE" ? (this.#unavailableSince ?? this.#begunAt) : undefined;
     if (this.#unavailableSince === undefined || !this.#endsInOutage) return false;
     return this.runtime.now() - this.#unavailableSince >= OUTAGE_MAX_MS;
   }

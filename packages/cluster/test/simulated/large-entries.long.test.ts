@@ -15,6 +15,9 @@ const seats = Seat.toBatch(Array.from({ length: ROWS }, (_, id) => ({ id, seat: 
 const index = (tx: ClusterTransaction, key = EVEN) =>
   tx.defineTable(key, { key: "id", indexes: { bySeat: { on: ["seat"], unique: true } } });
 
+const keyIn = ({ placement }: TestCluster, shard: number) =>
+  Array.from({ length: 64 }, (_, i) => `t${i}`).find((key) => placement.shardOf(key) === shard)!;
+
 async function loaded(cluster: TestCluster, key = EVEN) {
   const session = cluster.node(1).session();
   await cluster.runtime.settle(session.transact((tx) => tx.defineTable(key, Seat)));
@@ -68,15 +71,31 @@ test("a long build is no outage, although another shard frees the locks of its t
     expect(runtime.now() - begun).toBeGreaterThan(30_000);
   }));
 
+test("aborts by recovery do not prolong an outage", () =>
+  inCluster({ nodes: 9, shards: 3, isOnTime: true }, async (cluster) => {
+    const { placement, runtime } = cluster;
+    const [lost, ...others] = [1, 0, 2].map((shard) => placement.replicasOf(shard));
+    const pairs = lost!.map((spared) => lost!.filter((node) => node !== spared));
+    const down = pairs.find((pair) => others.every((nodes) => !pair.every((node) => nodes.includes(node))))!;
+    const session = cluster.node(cluster.ids.find((node) => !down.includes(node))!).session();
+    const write = () =>
+      session.transact((tx) => {
+        for (const shard of [0, 1, 2]) tx.write(keyIn(cluster, shard), batch(1));
+      });
+    await runtime.settle(write());
+    for (const node of down) cluster.crash(node);
+    await runtime.elapse(3000);
+    await expect(runtime.settle(write(), 45_000)).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+  }));
+
 test.each([
   [600, [60_000, 20_000, 40_000]],
   [5000, [40_000, 30_000]],
 ])("one transaction indexes tables in several shards, at %i ms a step", (buildStepMs, sizes) =>
   inCluster({ shards: sizes.length, checkpointEntries: 5000 }, async (cluster) => {
-    const { placement, runtime } = cluster;
+    const { runtime } = cluster;
     const session = cluster.node(1).session();
-    const names = Array.from({ length: 64 }, (_, i) => `t${i}`);
-    const keys = sizes.map((_, shard) => names.find((name) => placement.shardOf(name) === shard)!);
+    const keys = sizes.map((_, shard) => keyIn(cluster, shard));
     for (const [shard, key] of keys.entries()) {
       const rows = Seat.toBatch(Array.from({ length: sizes[shard]! }, (_, id) => ({ id, seat: id })));
       await runtime.settle(session.transact((tx) => tx.defineTable(key, Seat)));
@@ -173,25 +192,35 @@ test("builds that do not fit together wait, although a node without a replica tr
     },
   ));
 
-test("the first change of a row is refused if the index of the table's key does not fit", () => {
-  let isFull = false;
-  return inCluster({ hasMemoryFor: () => !isFull }, async (cluster) => {
-    const { runtime } = cluster;
-    const session = cluster.node(1).session();
-    for (let part = 1; part <= 5; part++) {
-      const rows = Seat.toBatch(Array.from({ length: ROWS }, (_, i) => ({ id: i - part * ROWS, seat: i })));
-      await runtime.settle(session.transact((tx) => tx.append(EVEN, rows)));
-    }
-    const change = () =>
-      runtime.settle(session.transact((tx) => tx.table(EVEN, Seat).upsert({ id: 1, seat: 1 })));
-    isFull = true;
-    await expect(change()).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
-    isFull = false;
-    await change();
-    isFull = true;
-    await change();
-  });
-});
+test.each(["write", "read"])(
+  "a change of a row needs memory for the key's index, until a %s builds it",
+  (kind) => {
+    let isFull = false;
+    return inCluster({ hasMemoryFor: () => !isFull }, async (cluster) => {
+      const { runtime } = cluster;
+      const session = cluster.node(1).session();
+      for (let part = 1; part <= 5; part++) {
+        const rows = Seat.toBatch(Array.from({ length: ROWS }, (_, i) => ({ id: i - part * ROWS, seat: i })));
+        await runtime.settle(session.transact((tx) => tx.append(EVEN, rows)));
+      }
+      const change = () =>
+        runtime.settle(session.transact((tx) => tx.table(EVEN, Seat).upsert({ id: 1, seat: 1 })));
+      isFull = true;
+      await expect(change()).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
+      isFull = false;
+      if (kind === "write") await change();
+      else
+        await runtime.settle(
+          cluster
+            .node(cluster.leaderOf(cluster.placement.shardOf(EVEN))!)
+            .session()
+            .transact((tx) => tx.table(EVEN, Seat).get(-1)),
+        );
+      isFull = true;
+      await change();
+    });
+  },
+);
 
 test("rows with a dictionary need more memory if `ignore` may drop some of them", () =>
   inCluster({ hasMemoryFor: () => false }, async (cluster) => {
