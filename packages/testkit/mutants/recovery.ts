@@ -57,6 +57,13 @@ const mutants: readonly Mutant[] = [
     replace: "false",
   },
   {
+    name: "sh-23-replay-skipped",
+    description: "A rescue reads an older copy of the keys of a shard that is replaying.",
+    file: cluster("session/stale-snapshot.ts"),
+    search: "error.message.includes(REPLAYING)",
+    replace: "error.message === REPLAYING",
+  },
+  {
     name: "tx-47-not-completed",
     description: "A rescue leaves out prepared writes that another shard has committed.",
     file: cluster("shard/rescue.ts"),

@@ -246,5 +246,11 @@ export type ShardResponse =
   | { readonly kind: "unavailable"; readonly message: string }
   | { readonly kind: "clock-skew"; readonly clock: CommitTimestamp };
 
+/**
+ * TX-46: the message of an `unavailable` response that a rescue recognizes, so its text is part of the
+ * protocol. Older nodes pass a message on, but would refuse a new field.
+ */
+export const REPLAYING = "this replica is still replaying its log";
+
 /** The responses that `ShardAccess` returns. It throws an error for the others. */
 export type ServedResponse = Exclude<ShardResponse, { kind: "unavailable" | "clock-skew" }>;

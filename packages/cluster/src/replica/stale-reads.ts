@@ -9,7 +9,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Consensus } from "../ports/consensus.ts";
-import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
+import { REPLAYING, type ShardRequest, type ShardResponse } from "../ports/messages.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { rescueFacts } from "./rescue-facts.ts";
 import type { ShardLog } from "./shard-log.ts";
@@ -53,7 +53,7 @@ export class StaleReads {
     // A transaction's later requests only reconcile the timestamps with each other.
     if (cut.length === 0 && !isReplaying()) await this.#meetOthers(since, epoch);
     // TX-46: the state may be far older than the data that this replica holds.
-    if (isReplaying()) return { kind: "unavailable", message: "this replica is still replaying its log" };
+    if (isReplaying()) return { kind: "unavailable", message: REPLAYING };
     const { machine, shared, takenUpTo } = log;
     const refusal = machine.migration.refuse(epoch);
     if (refusal?.kind === "moved") return refusal;

@@ -29,7 +29,8 @@ type ShardFacts = RescueFacts & { readonly shard: number; readonly ageMs: number
 const ADVANCES_MAX = 8;
 
 /**
- * @throws ClusterError as `takeStaleSnapshot`; `KHONSU_SNAPSHOT_TOO_OLD` if the replicas that respond change
+ * @throws ClusterError as `takeStaleSnapshot` and `fetchSafeTimestamp`; `KHONSU_SNAPSHOT_TOO_OLD` if the
+ * replicas that respond change
  */
 export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number): Promise<RescueSnapshot> {
   const { keys, shardCount } = shards.placement;

@@ -5,7 +5,7 @@
 
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
-import type { ServedResponse, ShardRequest } from "../ports/messages.ts";
+import { REPLAYING, type ServedResponse, type ShardRequest } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { type Part, shardsWithKeys } from "./parts.ts";
@@ -120,7 +120,11 @@ export function timeIn({ keys, times }: StaleSnapshot, { epoch, shard }: Part): 
   return time;
 }
 
-/** Undefined if no replica of the shard responds. */
+/**
+ * Undefined if no replica of the shard responds.
+ *
+ * @throws ClusterError `KHONSU_UNAVAILABLE` instead, in a rescue, if one of them is replaying its log
+ */
 export async function fetchSafeTimestamp(
   shards: ShardAccess,
   shard: number,
@@ -137,6 +141,8 @@ export async function fetchSafeTimestamp(
     throw new Error(`Invariant: unexpected response ${response.kind} to a safe timestamp request`);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
+    // SH-23: a rescue would replace the shard with an older copy of its keys, although it will soon respond.
+    if (request.rescue !== undefined && error.message.includes(REPLAYING)) throw error;
     if (error.code === "KHONSU_UNAVAILABLE") return undefined;
     if (error.code !== "KHONSU_REQUEST_MALFORMED") throw error;
     const message =

@@ -287,6 +287,38 @@ describe("SH-23: a rescue after the majority was lost around a key migration", (
       expect(report).toMatchObject({ migrated: [], unchecked: [{ shard: 0, other: 1 }] });
     }));
 
+  test("TX-46: reads no copy in the source while the target is replaying", () =>
+    inCluster({ shards: 1, restores: 0, checkpointEntries: 5000 }, async (cluster) => {
+      const { runtime } = cluster;
+      await writeAll(cluster, 1);
+      // Its source never learns that it may delete the keys that it has handed over.
+      const survivor = lagging(cluster, 0, (node) => stateAt(cluster, node, 0)!.epoch > 0);
+      cluster.members[0]!.changeShards(SPLIT).catch(() => {});
+      await learned(cluster, survivor);
+      const { placement } = cluster.node(survivor).router;
+      const [deleted, table] = KEYS.filter((key) => placement.shardOf(key) === 1);
+      const session = cluster.node(survivor).session();
+      // A definition is slow to replay, and only the target has one.
+      await runtime.settle(session.transact((tx) => tx.defineTable(table!, { key: "id" })));
+      await runtime.settle(session.transact((tx) => tx.delete(deleted!)));
+      await runtime.elapse(2000);
+      cluster.close();
+      cluster.prepareMs = 8000;
+      void cluster.start(survivor);
+      await runtime.elapse(1000);
+      expect([0, 1].map((shard) => cluster.logOf(survivor, shard)!.status().isReplaying)).toEqual([
+        false,
+        true,
+      ]);
+      await expect(rescue(cluster, survivor)).rejects.toMatchObject({
+        code: "KHONSU_UNAVAILABLE",
+        message: expect.stringMatching(/^Shard 1 .*replaying/),
+      });
+      await cluster.until(() => !cluster.logOf(survivor, 1)!.status().isReplaying);
+      const { found, report } = await rescue(cluster, survivor);
+      expect([[...found.keys()], report.migrated]).toEqual([KEYS.filter((key) => key !== deleted), []]);
+    }));
+
   test.each([true, false])(
     "finds keys that the source has deleted in the target's copy, if any: %s",
     (hasCopy) =>
