@@ -6,13 +6,17 @@ import { ReplicatedLog } from "@khonsu/paxos";
 import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { ShardReplica } from "../../../packages/cluster/src/replica/shard-replica.ts";
+import { StaleReads } from "../../../packages/cluster/src/replica/stale-reads.ts";
 import { copyWith } from "../src/client/recovery/available-copy.ts";
 import type { RescueReport, StoreClient } from "../src/client/store-client.ts";
 import { LONG_TIMEOUTS } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";
 
-afterEach(() => vi.restoreAllMocks());
+afterEach(() => {
+  vi.restoreAllMocks();
+  process.exitCode = undefined;
+});
 
 const CAUSES = ["KHONSU_SNAPSHOT_TOO_OLD", "KHONSU_UNAVAILABLE"] as const;
 
@@ -50,6 +54,20 @@ test.each(CAUSES)("a copy starts again as a rescue after %s, and names what is p
   );
 });
 
+test.each([
+  ["a cluster that lacks keys", false, undefined, 1],
+  ["a cluster with an earlier copy of them", false, 0, undefined],
+  ["a folder that lacks keys", true, undefined, undefined],
+])("the exit status after a copy from %s", async (_, isPartial, shard, status) => {
+  const report = { shards: [], partial: [], migrated: [{ owner: 1, shard }], doubtful: [], unchecked: [] };
+  const transact: StoreClient["transact"] = async (_, { onAge } = {}) =>
+    onAge!(0, report as unknown as RescueReport) as never;
+  vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  const copy = (store: StoreClient) => store.transact(() => {});
+  await copyWith({ transact, isPartial } as StoreClient, { consistency: "available" }, copy);
+  expect(process.exitCode).toBe(status);
+});
+
 test("an unreachable shard is reported as such if the node knows no rescue", async () => {
   const transact: StoreClient["transact"] = async (_, { isRescue } = {}) => {
     throw new ClusterError(isRescue ? "KHONSU_REQUEST_MALFORMED" : "KHONSU_UNAVAILABLE", "refused");
@@ -62,7 +80,7 @@ test("an unreachable shard is reported as such if the node knows no rescue", asy
   });
 });
 
-test("SH-23: both kinds of backup have all keys if a split stops after the handover", async () => {
+test("SH-23: after an interrupted split both kinds of backup have all keys, and missing ones are a failure", async () => {
   const options = { ...LONG_TIMEOUTS, placement: { shards: 1 }, log: { level: "silent" } } as const;
   const cluster = await LocalCluster.open(1, options);
   try {
@@ -86,6 +104,19 @@ test("SH-23: both kinds of backup have all keys if a split stops after the hando
     const whole = { status: 0, stderr: expect.stringMatching(/MIGRATING: .*20 keys/s) };
     const live = ["--consistency", "available", "--address", address];
     expect(await quickKhonsu({}, "backup", join(data, "live.khonsu"), ...live)).toMatchObject(whole);
+
+    // Replicas that report no copy of the moved keys.
+    const { reach } = StaleReads.prototype;
+    vi.spyOn(StaleReads.prototype, "reach").mockImplementation(async function (this: StaleReads, request) {
+      const response = await reach.call(this, request);
+      if (response.kind === "reach") Object.assign(response.rescue?.held ?? {}, { given: [], incoming: 0 });
+      return response;
+    });
+    const file = join(data, "lacking.khonsu");
+    const lacking = { status: 1, stderr: expect.stringMatching(/MISSING: .* of \d+ keys/s) };
+    expect(await quickKhonsu({}, "backup", file, ...live)).toMatchObject(lacking);
+    expect(await quickKhonsu({}, "restore", file, "--dir", join(data, "new"))).toMatchObject({ status: 0 });
+
     await cluster.stop(1);
     expect(await quickKhonsu({}, "backup", join(data, "stopped.khonsu"), "--dir", data)).toMatchObject(whole);
   } finally {

@@ -10,7 +10,7 @@ const ATTEMPTS_MAX = 4;
 
 /**
  * Runs `copy` on the store, with the consistency of the flags in all of its transactions. The bodies of these
- * must be able to start again.
+ * must be able to start again. Sets the exit status if a running cluster has lost keys.
  */
 export async function copyWith<R>(
   store: StoreClient,
@@ -48,5 +48,8 @@ export async function copyWith<R>(
     oldestMs === undefined ? [] : [`${missingText(oldestMs, began)}, and none is partially included`];
   const lines = reports.length === 0 ? whole : rescueLines(reports, began);
   for (const line of lines) process.stderr.write(`${printable(line)}\n`);
+  // A running cluster should have all keys, unlike one node's folder. The copy is kept: none may be better.
+  const lacksKeys = reports.some(({ migrated }) => migrated.some(({ shard }) => shard === undefined));
+  if (lacksKeys && store.isPartial !== true) process.exitCode = 1;
   return result;
 }
