@@ -105,7 +105,12 @@ export function commandFor(
         move: record.move ?? { add: undefined, remove: replica },
       };
     default:
-      return { kind: "cancelMove", group: record.group, add: record.move?.add ?? { node, incarnation: 1 } };
+      return {
+        kind: "cancelMove",
+        group: record.group,
+        add: record.move?.add ?? { node, incarnation: 1 },
+        isLost: node % 2 === 0,
+      };
   }
 }
 

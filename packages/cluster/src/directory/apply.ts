@@ -60,7 +60,7 @@ function change(state: DirectoryState, command: DirectoryCommand): Change {
     case "endMove":
       return endMove(state, command.group, command.move);
     case "cancelMove":
-      return cancelMove(state, command.group, command.add);
+      return cancelMove(state, command.group, command.add, command.isLost);
     case "beginMigration":
       return beginMigration(state, command.source, command.target, command.spans, command.founders);
     case "cancelMigration":

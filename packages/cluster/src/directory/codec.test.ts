@@ -69,6 +69,7 @@ const command = fc.oneof(
     remove: fc.option(replica, { nil: undefined }),
   }),
   fc.record({ kind: fc.constant("cancelMove" as const), group, add: replica }),
+  commandOf("cancelMove", { group, add: replica, isLost: fc.constant(true) }),
   commandOf("update", { node, address: maybe(fc.string()), weight: maybe(fc.constantFrom(0, 0.25, 3)) }),
   commandOf("retire", { node }),
   commandOf("setReplicas", { replicas: fc.nat(9) }),
@@ -81,7 +82,11 @@ const command = fc.oneof(
 );
 
 const request: fc.Arbitrary<DirectoryRequest> = fc.oneof(
-  fc.constantFrom<DirectoryRequest>({ kind: "supportsMigrations" }, { kind: "usage" }),
+  fc.constantFrom<DirectoryRequest>(
+    { kind: "supportsMigrations" },
+    { kind: "usage" },
+    { kind: "supportsLostReplicas" },
+  ),
   fc.record({ kind: fc.constant("hello" as const), node, nonce: fc.string() }),
   admission.map((each): DirectoryRequest => ({ kind: "join", admission: each })),
   version.map((after): DirectoryRequest => ({ kind: "fetch", after })),

@@ -39,7 +39,13 @@ export type DirectoryCommand =
   /** Records that the group has completed the move. */
   | { readonly kind: "endMove"; readonly group: number; readonly move: GroupMove }
   /** Cancels a move: the new replica is removed, and the old one stays. */
-  | { readonly kind: "cancelMove"; readonly group: number; readonly add: ReplicaIdentity }
+  | {
+      readonly kind: "cancelMove";
+      readonly group: number;
+      readonly add: ReplicaIdentity;
+      /** The node of the new replica reports that its data is lost. */
+      readonly isLost?: boolean | undefined;
+    }
   /** Records that a leaving member no longer has replicas and has left. */
   | { readonly kind: "retire"; readonly node: number }
   | { readonly kind: "setReplicas"; readonly replicas: number }

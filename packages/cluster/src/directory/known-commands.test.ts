@@ -11,6 +11,7 @@ const merged = migrated(fresh, { kind: "merge", shard: 1, into: 0 });
 const split = planMigration(fresh, { kind: "split", shard: 0 })!;
 const removal = { kind: "removeShard", shard: 1, epoch: 1, idFloor: 0 } as const;
 const off = { kind: "setGrowth", isAutomatic: false } as const;
+const lost = { kind: "cancelMove", group: 0, add: { node: 4, incarnation: 3 }, isLost: true } as const;
 
 test.each([
   ["the first migration", split, fresh, [], false],
@@ -20,6 +21,8 @@ test.each([
   ["the first removal", removal, merged, ["usage"], true],
   ["the first setting", off, fresh, ["supportsMigrations"], false],
   ["a setting after a removal", off, done(merged, removal), [], true],
+  ["a lost new replica", lost, done(merged, removal), ["supportsMigrations", "usage"], false],
+  ["a lost new replica", lost, fresh, ["supportsLostReplicas"], true],
 ])("%s, case %#", async (_, command, state, answered: string[], isLetThrough) => {
   const runtime = new ManualRuntime();
   const call: CallNode = async (node, { kind }) => {

@@ -25,7 +25,9 @@ export async function ensureKnown(
 /**
  * A request that versions without the command reject; undefined if the log already contains such commands.
  */
-function requestFor({ kind }: DirectoryCommand, state: DirectoryState): DirectoryRequest | undefined {
+function requestFor(command: DirectoryCommand, state: DirectoryState): DirectoryRequest | undefined {
+  const { kind } = command;
+  if (kind === "cancelMove" && command.isLost) return { kind: "supportsLostReplicas" };
   const { last, removed } = migrationsOf(state);
   if (removed.length > 0 || state.growth !== undefined) return undefined;
   if (kind === "removeShard" || kind === "setGrowth") return { kind: "usage" };

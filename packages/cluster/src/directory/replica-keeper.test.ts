@@ -76,6 +76,8 @@ async function keeperOf(state: DirectoryState, { failing = new Set<string>() } =
     directory,
     record,
     runtime,
+    call,
+    isClosed: () => false,
     openConsensus,
     dropConsensus: async (group) => note(`drop ${group}`),
     onProblem: (_, error) => problems.push(error),

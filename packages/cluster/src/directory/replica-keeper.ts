@@ -13,8 +13,10 @@ import type { OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
+import type { DirectoryCommand } from "./command.ts";
 import type { MemberContext } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
+import { ensureKnown } from "./known-commands.ts";
 import { FIRST_INCARNATION } from "./membership/bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./membership/node-record.ts";
 import {
@@ -23,9 +25,10 @@ import {
   hasReplica,
   type ReplicaIdentity,
   replicasIn,
+  sameReplica,
 } from "./state.ts";
 
-export interface ReplicaKeeperOptions extends Pick<MemberContext, "self" | "directory" | "runtime"> {
+export interface ReplicaKeeperOptions extends MemberContext {
   readonly node: ClusterNode;
   readonly record: NodeRecordKeeper;
   /** Opens the replica of the directory's log. */
@@ -158,29 +161,35 @@ export class ReplicaKeeper {
   async #openAll(): Promise<void> {
     const { record } = this.#options;
     const closed = record.current.replicas.filter(({ group }) => !this.#open.has(group));
-    await Promise.all(closed.map((replica) => this.#openOne(replica)));
+    const areStored = await Promise.all(closed.map((replica) => this.#openOne(replica)));
     if (this.#isClosed) return;
-    const isNew = ({ group, isOpened }: OpenedReplica) => !isOpened && this.#open.has(group);
+    const stored = new Set(closed.filter((_, i) => areStored[i]).map(({ group }) => group));
+    const isNew = ({ group, isOpened }: OpenedReplica) => !isOpened && stored.has(group);
     if (!record.current.replicas.some(isNew)) return;
     const mark = (replica: OpenedReplica) => (isNew(replica) ? { ...replica, isOpened: true } : replica);
     await record.change((current) => ({ ...current, replicas: current.replicas.map(mark) }));
   }
 
-  async #openOne(replica: OpenedReplica): Promise<void> {
-    const { self, node, onProblem, record } = this.#options;
+  /** Resolves with whether the replica is open, and its disk would not be empty after a crash. */
+  async #openOne(replica: OpenedReplica): Promise<boolean> {
+    const { self, node, directory, onProblem, record } = this.#options;
     const { group, incarnation } = replica;
     const identity = { node: self, incarnation };
     const start = this.#startOf(replica);
-    if (start === undefined) return;
+    if (start === undefined) return false;
     try {
       const cluster = record.current.cluster?.clusterId;
       const how: ReplicaStart = { self: identity, start, cluster };
       if (group === DIRECTORY_GROUP) await this.#openDirectory(how);
       else await node.openReplica(group, how);
       this.#open.set(group, incarnation);
+      const consensus = group === DIRECTORY_GROUP ? directory.consensus : node.replicaOf(group)?.consensus;
+      if (!replica.isOpened) await consensus?.flush?.();
+      return true;
     } catch (error) {
       onProblem(group, error);
       if (LOST.has((error as { code?: string } | null)?.code ?? "")) this.#giveUp(group, identity);
+      return false;
     }
   }
 
@@ -219,6 +228,14 @@ export class ReplicaKeeper {
   /** Requests that a replica without data be removed from its group. Another one replaces it. */
   #giveUp(group: number, self: ReplicaIdentity): void {
     const { directory } = this.#options;
-    directory.propose({ kind: "beginMove", group, add: undefined, remove: self }).catch(() => {});
+    const { state } = directory;
+    if (state === undefined) return;
+    // The move that adds the replica would wait for it forever, and no other move could begin.
+    const command: DirectoryCommand = sameReplica(state.groups.get(group)?.move?.add, self)
+      ? { kind: "cancelMove", group, add: self, isLost: true }
+      : { kind: "beginMove", group, add: undefined, remove: self };
+    ensureKnown(command, state, this.#options)
+      .then(() => directory.propose(command))
+      .catch(() => {});
   }
 }

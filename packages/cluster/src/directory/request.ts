@@ -33,6 +33,8 @@ export type DirectoryRequest =
   | { readonly kind: "supportsMigrations" }
   /** Requests the size and load of the node's replicas. A node that responds supports all shard commands. */
   | { readonly kind: "usage" }
+  /** Asks whether the node supports `isLost` in `cancelMove`. */
+  | { readonly kind: "supportsLostReplicas" }
   /** Asks the leader of a group to change it. */
   | { readonly kind: "changeGroup"; readonly group: number; readonly change: GroupChange };
 

@@ -44,6 +44,7 @@ export async function serveRequest(
     case "inspect":
       return inspect(context, request.group);
     case "supportsMigrations":
+    case "supportsLostReplicas":
       return { kind: "nothingNew" };
     case "usage":
       return { kind: "usage", ...context.usage() };

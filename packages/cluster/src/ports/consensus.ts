@@ -75,6 +75,11 @@ export interface Consensus {
    */
   readBarrier(): Promise<void>;
   status(): ConsensusStatus;
+  /**
+   * Resolves once the replica's writes so far are durable, and rejects if they failed. A log needs it if a
+   * new replica is open before its identity is on the disk.
+   */
+  flush?(): Promise<void>;
   /** Changes the replicas of the log. Undefined if they are fixed. */
   readonly admin?: GroupAdmin;
 }

@@ -191,6 +191,43 @@ test("a replica that lost its data on an otherwise intact node is abandoned and 
   cluster.close();
 });
 
+test("PL-6: a new replica that loses its data before it has caught up does not block its group's move", async () => {
+  const cluster = await TestCluster.open({ seed: 11, nodes: 3, shards: 4 });
+  await write(cluster, 1, 1);
+  await cluster.runtime.settle(cluster.start(4));
+  const opened = () => cluster.member(4).record.durable.replicas.filter(({ isOpened }) => isOpened);
+  while (opened().length === 0) await cluster.runtime.elapse(1);
+  const { group, incarnation } = opened()[0]!;
+  expect(cluster.logOf(4, group)!.describe().applied).toBe(0);
+  cluster.crash(4);
+  cluster.disk(4).delete(group);
+  await cluster.runtime.settle(cluster.start(4));
+  await cluster.until(() => isSettled(cluster));
+  expect(cluster.directory.state!.groups.get(group)!.replicas).not.toContainEqual({ node: 4, incarnation });
+  expect(replicas(cluster).get(group)).toHaveLength(3);
+  expect(await read(cluster, 4)).toEqual(new Set([1]));
+  cluster.close();
+});
+
+test("PL-9: replicas whose first write failed start empty again, so a bootstrap survives it", async () => {
+  const cluster = TestCluster.withoutNodes({ seed: 12, nodes: 3, shards: 2 });
+  const ids = [1, 2, 3];
+  for (const id of ids) {
+    cluster.disk(id).failWrites("io-error");
+    void cluster.start(id).catch(() => {});
+  }
+  await cluster.until(() => ids.every((id) => cluster.groupsOnDisk(id).length === 3));
+  await cluster.runtime.elapse(100);
+  for (const id of ids) {
+    cluster.crash(id);
+    cluster.disk(id).failWrites(undefined);
+  }
+  await cluster.runtime.settle(Promise.all(ids.map((id) => cluster.start(id))));
+  await write(cluster, 1, 1);
+  expect(await read(cluster, 3)).toEqual(new Set([1]));
+  cluster.close();
+});
+
 test("before a planned stop a node transfers all its leaderships and receives no new ones", async () => {
   const cluster = await TestCluster.open({ seed: 9, nodes: 3, shards: 6 });
   // By then every node leads its share of the groups.

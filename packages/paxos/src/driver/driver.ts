@@ -255,6 +255,11 @@ export class Driver {
     return configuration;
   }
 
+  /** Resolves once the writes so far are durable, such as the identity of a new replica. */
+  flush(): Promise<void> {
+    return this.writes.flush();
+  }
+
   /**
    * Stops feeding the replica, as a crash would, and waits for the write in progress. The storage stays open.
    */

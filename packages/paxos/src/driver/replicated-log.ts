@@ -166,6 +166,11 @@ export class ReplicatedLog {
     await this.#driver.readBarrier();
   }
 
+  /** Resolves once the writes so far are durable, such as the identity of a new replica. */
+  flush(): Promise<void> {
+    return this.#driver.flush();
+  }
+
   status(): ReplicatedLogStatus {
     const { applied, leader, leading, replaying } = this.#driver.brief();
     const node = leader === undefined ? undefined : nodeOf(leader);

@@ -51,10 +51,16 @@ export class Writes {
     } else if (this.gathered.length === 1) void Promise.resolve().then(() => this.handOver());
   }
 
+  /** Resolves once all writes so far are durable. Rejects if the last one failed. */
+  flush(): Promise<void> {
+    this.handOver();
+    return this.last;
+  }
+
   /** Stops submitting writes. Resolves once the current ones are durable or have failed. */
   async stop(): Promise<void> {
     this.stopped = true;
-    await this.last;
+    await this.last.catch(() => {});
   }
 
   private handOver(): void {
@@ -63,7 +69,8 @@ export class Writes {
     if (this.stopped || effects.length === 0) return;
     const { settled, write } = effects[effects.length - 1]!;
     const records = effects.length === 1 ? effects[0]!.records : effects.flatMap((effect) => effect.records);
-    this.last = this.storage.write({ write, settled, records }).then(
+    this.last = this.storage.write({ write, settled, records });
+    this.last.then(
       () => this.onDurable(effects),
       (error: unknown) => this.events.failed(error),
     );

@@ -58,12 +58,17 @@ export function endMove(state: DirectoryState, group: number, move: GroupMove): 
   return withGroup(state, { ...record, replicas: afterMove(record), move: undefined });
 }
 
-export function cancelMove(state: DirectoryState, group: number, add: ReplicaIdentity): Change {
+export function cancelMove(
+  state: DirectoryState,
+  group: number,
+  add: ReplicaIdentity,
+  isLost = false,
+): Change {
   const record = state.groups.get(group);
   if (record === undefined || !sameReplica(record.move?.add, add))
     return misfit(group, "no such change is in progress");
   const isViable = isIntact(state, add) && state.members.get(add.node)?.state === "active";
-  if (isViable) return misfit(group, `node ${add.node} can still take the replica`);
+  if (isViable && !isLost) return misfit(group, `node ${add.node} can still take the replica`);
   return withGroup(state, { ...record, move: { add: undefined, remove: add } });
 }
 

@@ -600,25 +600,30 @@ export type CancelMove = {
   readonly kind: "cancelMove";
   readonly group: number;
   readonly add: Replica;
+  readonly isLost?: boolean | undefined;
 };
 export const CancelMove: wire.Codec<CancelMove> = {
   write(writer, value) {
     if (value.group !== 0) writer.presentUint(1, value.group);
     wire.writeNested(writer, 2, Replica, value.add);
+    if (value.isLost) writer.presentUint(3, value.isLost ? 1 : 0);
   },
   read(reader) {
     let $group: CancelMove["group"] = 0;
     let $add: CancelMove["add"] | undefined;
+    let $isLost: CancelMove["isLost"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: seen = wire.once(reader, seen, 1, "CancelMove.group"); $group = reader.uint32(); break;
         case 2: seen = wire.once(reader, seen, 2, "CancelMove.add"); $add = reader.nested(Replica.read); break;
+        case 3: seen = wire.once(reader, seen, 4, "CancelMove.isLost"); $isLost = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`CancelMove has field ${field}`);
       }
     }
     if ($add === undefined) throw reader.malformed("CancelMove has no add");
     const value: wire.Mutable<CancelMove> = { kind: "cancelMove", group: $group, add: $add };
+    if ($isLost !== undefined) value.isLost = $isLost;
     return value;
   },
 };

@@ -5,7 +5,7 @@ import { Admit, Command, State, Outcome, Refused, Replica } from "../directory/d
 
 const GROUP_CHANGE_KIND_VALUES = ["add", "promote", "remove", "transfer"] as const;
 
-export type Request = Hello | { readonly kind: "join"; readonly admission: Admit } | Fetch | { readonly kind: "change"; readonly command: Command } | InspectGroup | ChangeGroup | SupportsMigrations | UsageRequest;
+export type Request = Hello | { readonly kind: "join"; readonly admission: Admit } | Fetch | { readonly kind: "change"; readonly command: Command } | InspectGroup | ChangeGroup | SupportsMigrations | UsageRequest | SupportsLostReplicas;
 export const Request: wire.Codec<Request> = {
   write(writer, value) {
     if (value.kind === "hello") wire.writeNested(writer, 1, Hello, value);
@@ -16,6 +16,7 @@ export const Request: wire.Codec<Request> = {
     if (value.kind === "changeGroup") wire.writeNested(writer, 6, ChangeGroup, value);
     if (value.kind === "supportsMigrations") wire.writeNested(writer, 7, SupportsMigrations, value);
     if (value.kind === "usage") wire.writeNested(writer, 8, UsageRequest, value);
+    if (value.kind === "supportsLostReplicas") wire.writeNested(writer, 9, SupportsLostReplicas, value);
   },
   read(reader) {
     let $request: Request | undefined;
@@ -30,6 +31,7 @@ export const Request: wire.Codec<Request> = {
         case 6: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(ChangeGroup.read); break;
         case 7: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(SupportsMigrations.read); break;
         case 8: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(UsageRequest.read); break;
+        case 9: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(SupportsLostReplicas.read); break;
         default: throw reader.unsupported(`Request has field ${field}`);
       }
     }
@@ -52,6 +54,23 @@ export const SupportsMigrations: wire.Codec<SupportsMigrations> = {
       }
     }
     const value: wire.Mutable<SupportsMigrations> = { kind: "supportsMigrations" };
+    return value;
+  },
+};
+
+export type SupportsLostReplicas = {
+  readonly kind: "supportsLostReplicas";
+};
+export const SupportsLostReplicas: wire.Codec<SupportsLostReplicas> = {
+  write() {
+  },
+  read(reader) {
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        default: throw reader.unsupported(`SupportsLostReplicas has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<SupportsLostReplicas> = { kind: "supportsLostReplicas" };
     return value;
   },
 };
