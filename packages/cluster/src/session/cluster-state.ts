@@ -34,7 +34,6 @@ import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
 import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
 import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
-import { partsWithin } from "./rescue-parts.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./rescue-snapshot.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
@@ -246,7 +245,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       const { keys } = placement;
       try {
         const part = partOf(keys, (keys ?? placement).shardOf(key), undefined);
-        const rescued = this.rescue?.held?.parts;
+        const rescued = this.rescue?.partsReplacing(part);
         const found = rescued === undefined ? part : rescued.find((each) => holds(each, key));
         if (found === undefined) throw unavailable(`shard ${part.shard} with the key`);
         return await call(found);
@@ -276,8 +275,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** The parts to read after `KeysMoved`. */
   partsReplacing(part: Part): Part[] {
-    const held = this.rescue?.held;
-    return held === undefined ? partitionedBy(this.host.shards.placement, part) : partsWithin(held, part);
+    return this.rescue?.partsReplacing(part) ?? partitionedBy(this.host.shards.placement, part);
   }
 
   /** Regroups the reads by the current key map, which it returns. */
@@ -299,23 +297,23 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
-    this.#lastReadAt = this.host.runtime.now();
-    this.#taking ??= this.#options.isRescue
-      ? this.#takeRescue()
-      : takeStaleSnapshot(this.host.shards, this.host.seen, this.#options.maxAgeMs);
+    const { runtime, seen, shards } = this.host;
+    const { isRescue, maxAgeMs } = this.#options;
+    this.#lastReadAt = runtime.now();
+    const reader = { runtime, shards, lastReadAt: () => this.#readingAt() };
+    this.#taking ??= isRescue
+      ? takeRescueSnapshot(reader, maxAgeMs).then((rescue) => (this.rescue = rescue))
+      : takeStaleSnapshot(shards, seen, maxAgeMs);
     this.cut = await this.#taking;
     const { rescue } = this;
     const { epoch = 0, origin } = part;
     // The client may have learned of a key migration while it took the snapshot.
-    const isOutdated = rescue?.held !== undefined || epoch < (this.cut.keys?.epochOf(part.shard) ?? 0);
-    if (origin === undefined && isOutdated) throw new KeysMoved();
+    const isOutdated = epoch < (this.cut.keys?.epochOf(part.shard) ?? 0);
+    if (origin === undefined && (isOutdated || rescue?.partsReplacing(part))) throw new KeysMoved();
     try {
       const time = { kind: "exact", timestamp: origin?.timestamp ?? timeIn(this.cut, part) } as const;
-      if (rescue === undefined) return await this.#call(part, request, time);
-      const keptOf = origin?.keptOf;
-      const how = keptOf === undefined ? { assumed: rescue.assumed.get(part.shard) } : { keptOf };
-      const response = await this.#call(part, { ...request, ...how }, time);
-      rescue.report.noteResponse(part.shard, response);
+      const response = await this.#call(part, rescue?.requestFor(part, request) ?? request, time);
+      rescue?.report.noteResponse(part.shard, response);
       return response;
     } catch (error) {
       if (error instanceof KeysMoved && origin !== undefined) {
@@ -327,17 +325,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
       if (error instanceof KeysMoved && this.reads.shards().length === 0) this.#taking = undefined;
       throw error;
     }
-  }
-
-  /** A rescue may take long, while the shards that have a majority still collect garbage. */
-  async #takeRescue(): Promise<StaleSnapshot> {
-    const { runtime, shards } = this.host;
-    this.rescue = await takeRescueSnapshot(shards, this.#options.maxAgeMs);
-    const only = this.rescue.report.shards.filter((each) => each.hasMajority).map(({ shard }) => shard);
-    const { held, latest: snapshot } = this.rescue;
-    const epochs = new Map(held?.parts.map(({ epoch, shard }) => [shard, epoch]));
-    renewLease({ shards, runtime, only, epochs, snapshot, lastReadAt: () => this.#readingAt() });
-    return this.rescue;
   }
 
   /** The timestamp at which the transaction has read `shard`. */

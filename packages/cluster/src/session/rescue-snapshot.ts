@@ -7,22 +7,21 @@ import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/is
 import { ClusterError } from "../errors.ts";
 import type { KnownOutcome, PreparedSummary, RescueFacts } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import type { AssumedOutcome } from "../shard/rescue.ts";
-import { shardsWithKeys } from "./parts.ts";
-import { isReadIn, type RescueParts, rescueParts } from "./rescue-parts.ts";
+import type { ReadRequest } from "../shard/read.ts";
+import { type RenewalOptions, renewLease } from "./lease-renewal.ts";
+import { type Part, shardsWithKeys } from "./parts.ts";
+import { isReadIn, partsWithin, rescueParts } from "./rescue-parts.ts";
 import { type RescuedShard, RescueReport } from "./rescue-report.ts";
 import { checkedAge, fetchSafeTimestamp, type StaleSnapshot } from "./stale-snapshot.ts";
 
 export interface RescueSnapshot extends StaleSnapshot {
-  /** The timestamp of the shards that have a majority. */
-  readonly latest: CommitTimestamp;
-  /** By shard. */
-  readonly assumed: ReadonlyMap<number, readonly AssumedOutcome[]>;
-  /** Where the keys are read. Undefined: at their owners in the layout. */
-  readonly held: RescueParts | undefined;
   readonly report: RescueReport;
+  /** Where the keys of `part` are read. Undefined: all keys are read at their owners in the layout. */
+  partsReplacing(part: Part): Part[] | undefined;
+  requestFor(part: Part, request: ReadRequest): ReadRequest;
 }
 
+type Reader = Pick<RenewalOptions, "lastReadAt" | "runtime" | "shards">;
 type ShardFacts = RescueFacts & { readonly shard: number; readonly ageMs: number };
 
 /** How often a shard with a majority is asked to advance its clock. After that it is read as it is. */
@@ -32,7 +31,8 @@ const ADVANCES_MAX = 8;
  * @throws ClusterError as `takeStaleSnapshot` and `fetchSafeTimestamp`; `KHONSU_SNAPSHOT_TOO_OLD` if the
  * replicas that respond change
  */
-export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number): Promise<RescueSnapshot> {
+export async function takeRescueSnapshot(reader: Reader, maxAgeMs?: number): Promise<RescueSnapshot> {
+  const { shards } = reader;
   const { keys, shardCount } = shards.placement;
   let responses = await firstResponses(shards);
   const reached = () => responses.map(({ held, shard }) => ({ shard, epochMin: held?.epoch }));
@@ -48,7 +48,7 @@ export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number)
     prepared.filter((each) => each.timestamp <= times[shard]!);
   const cut = times.map((time) => time ?? TIMESTAMP_MAX);
   const details = await call(shards, reached(), latest, cut, responses.flatMap(undecided));
-  if (shards.placement.keys !== keys) return takeRescueSnapshot(shards, maxAgeMs);
+  if (shards.placement.keys !== keys) return takeRescueSnapshot(reader, maxAgeMs);
   const replicas = new Map(
     responses.flatMap(({ held, shard }) =>
       held ? [[shard, { ...held, readAt: times[shard]! }] as const] : [],
@@ -77,7 +77,15 @@ export async function takeRescueSnapshot(shards: ShardAccess, maxAgeMs?: number)
     }),
   );
   const assumed = new Map(rescued.map(({ shard, prepared }) => [shard, prepared]));
-  return { times, ageMs, keys, latest, assumed, held, report: new RescueReport(rescued, held) };
+  const report = new RescueReport(rescued, held);
+  // A rescue may take long, while the shards that have a majority still collect garbage.
+  const only = report.shards.filter((each) => each.hasMajority).map(({ shard }) => shard);
+  const epochs = new Map(held?.parts.map(({ epoch, shard }) => [shard, epoch]));
+  renewLease({ ...reader, only, epochs, snapshot: latest });
+  const partsReplacing = (part: Part) => held && partsWithin(held, part);
+  const requestFor = ({ origin: { keptOf } = {}, shard }: Part, request: ReadRequest) =>
+    keptOf === undefined ? { ...request, assumed: assumed.get(shard) } : { ...request, keptOf };
+  return { times, ageMs, keys, report, partsReplacing, requestFor };
 }
 
 /**
