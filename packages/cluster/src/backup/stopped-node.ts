@@ -16,7 +16,7 @@ import type { Consensus, LogApplication, ReplicaStart } from "../ports/consensus
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
-import { isReadIn, type Replica, rescueParts } from "../session/rescue-parts.ts";
+import { isReadIn, type Reached, rescueParts } from "../session/rescue-parts.ts";
 
 export interface StoppedNodeOptions {
   /** The text of the node's `RecordStore`. */
@@ -66,7 +66,7 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
     const opening = group === DIRECTORY_GROUP ? replay(group, directory, how) : node.openReplica(group, how);
     await opening.catch((error: unknown) => failures.set(group, error));
   }
-  const held = new Map<number, Replica>();
+  const reached: Reached[] = [];
   for (const { log } of node.replicas) {
     const epoch = placement.keys?.epochOf(log.shard);
     // SH-23: a rescue can read a replica that is behind the layout.
@@ -75,11 +75,11 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
     const response = await node.serve(log.shard, request);
     if (response.kind !== "reach") continue;
     placement.readable.add(log.shard);
-    held.set(log.shard, { ...response.rescue!.held!, readAt: response.rescue!.clock });
+    reached.push({ ...response.rescue!, shard: log.shard });
   }
   if (placement.keys !== undefined) {
     // Other replicas may have all keys of a shard that has none on this node.
-    const found = rescueParts(new KeyMap(placement.keys), held);
+    const found = rescueParts(new KeyMap(placement.keys), reached);
     for (const shard of placement.keys.shards) if (!isReadIn(found, shard)) placement.readable.add(shard);
   }
   return {

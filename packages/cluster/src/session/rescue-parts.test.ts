@@ -3,8 +3,9 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { KeyMap } from "../placement/key-map.ts";
 import { holds } from "./parts.ts";
-import { type Replica, rescueParts } from "./rescue-parts.ts";
+import { type Reached, rescueParts } from "./rescue-parts.ts";
 
+type Replica = NonNullable<Reached["held"]>;
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 const spans = [{ from: 0, to: 2 ** 32 }];
 const keys = new KeyMap({
@@ -16,7 +17,6 @@ const replica = (epoch: number, more: Partial<Replica> = {}): Replica => ({
   given: [],
   incoming: 0,
   incomingUpTo: at(0),
-  readAt: at(50),
   ...more,
 });
 const copy = (upTo: number) => replica(0, { incoming: 2, incomingUpTo: at(upTo) });
@@ -30,8 +30,7 @@ test.each<[string, Replica[], [shard: number, keptOf: number | undefined][]]>([
   ["a copy rather than a busy first owner", [replica(1, { given: [1] }), replica(2), copy(40)], [[2, 2]]],
   ["no shard", [replica(1), replica(2), replica(0)], []],
 ])("a key is read from %s", (_, replicas, expected) => {
-  const { parts } = rescueParts(keys, new Map(replicas.entries()));
-  expect(
-    parts.filter((part) => holds(part, "k")).map(({ origin, shard }) => [shard, origin?.keptOf]),
-  ).toEqual(expected);
+  const reached = replicas.map((held, shard) => ({ shard, held, clock: at(50) }));
+  const found = rescueParts(keys, reached).parts.filter((part) => holds(part, "k"));
+  expect(found.map(({ origin, shard }) => [shard, origin?.keptOf])).toEqual(expected);
 });

@@ -2,7 +2,7 @@
  * SH-23: finds the newest state of each key, if the surviving replicas are at different steps of key
  * migrations. A replica without a majority never catches up, so the layout alone does not tell.
  */
-import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
 import { isWithin } from "../placement/span-table.ts";
 import type { KeyMigration, Span } from "../ports/key-layout.ts";
@@ -25,7 +25,8 @@ export interface RescueParts {
   readonly migrated: readonly MigratedKeys[];
 }
 
-export type Replica = NonNullable<RescueFacts["held"]> & { readonly readAt: CommitTimestamp };
+export type Reached = Pick<RescueFacts, "clock" | "held"> & { readonly shard: number };
+type Replica = NonNullable<RescueFacts["held"]> & { readonly readAt: CommitTimestamp };
 
 interface Location extends Origin {
   readonly shard: number;
@@ -34,8 +35,11 @@ interface Location extends Origin {
   readonly gap: Omit<MigratedKeys, "owner"> | undefined;
 }
 
-/** @param replicas by shard, those that can be reached */
-export function rescueParts(keys: KeyTable, replicas: ReadonlyMap<number, Replica>): RescueParts {
+/** @param latest no replica is read above it */
+export function rescueParts(keys: KeyTable, reached: Reached[], latest = TIMESTAMP_MAX): RescueParts {
+  const replicas = new Map<number, Replica>();
+  for (const { clock, held, shard } of reached)
+    if (held) replicas.set(shard, { ...held, readAt: clock < latest ? clock : latest });
   const parts = new Map<string, Part & { readonly spans: Span[] }>();
   const migrated = new Map<string, MigratedKeys>();
   const edges = keys.migrations.flatMap(({ spans }) => spans.flatMap(({ from, to }) => [from, to]));

@@ -49,12 +49,7 @@ export async function takeRescueSnapshot(reader: Reader, maxAgeMs?: number): Pro
   const cut = times.map((time) => time ?? TIMESTAMP_MAX);
   const details = await call(shards, reached(), latest, cut, responses.flatMap(undecided));
   if (shards.placement.keys !== keys) return takeRescueSnapshot(reader, maxAgeMs);
-  const replicas = new Map(
-    responses.flatMap(({ held, shard }) =>
-      held ? [[shard, { ...held, readAt: times[shard]! }] as const] : [],
-    ),
-  );
-  const held = keys === undefined || replicas.size === 0 ? undefined : rescueParts(keys, replicas);
+  const held = keys && responses.some((each) => each.held) ? rescueParts(keys, responses, latest) : undefined;
   const isRead = ({ shard }: ShardFacts) => isReadIn(held, shard);
   const ageMs = checkedAge(responses.filter(isRead), maxAgeMs);
   if (details.length < responses.length || details.some(({ clock, shard }) => clock < times[shard]!)) {
