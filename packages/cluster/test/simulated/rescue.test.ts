@@ -205,6 +205,24 @@ describe("SH-23: a rescue after the majority was lost around a key migration", (
     return leader;
   }
 
+  /** Opens `node` as if it had stopped now. Only the logs of `shards` have entries. */
+  async function openStopped(cluster: TestCluster, node: number, shards: number[], damaged?: number) {
+    const { runtime } = cluster;
+    const disk = cluster.disk(node);
+    const record = (await disk.record(undefined as never).load())!;
+    const saved = shards.map((shard) => Buffer.concat([...cluster.node(node).replicaOf(shard)!.log.save()]));
+    const opening = openStoppedNode({
+      record,
+      runtime,
+      wallClock: () => Date.now(),
+      replay: async (group, application) => {
+        if (group === damaged) throw new Error("The log is damaged");
+        if (shards.includes(group)) application.restore(saved[shards.indexOf(group)]!);
+      },
+    });
+    return runtime.settle(opening);
+  }
+
   const learned = (cluster: TestCluster, node: number) =>
     cluster.until(() => cluster.node(node).router.placement.keys!.migrations.length > 0);
 
@@ -229,23 +247,7 @@ describe("SH-23: a rescue after the majority was lost around a key migration", (
         const { runtime } = cluster;
         await writeAll(cluster, 1);
         const node = await handedOver(cluster, SPLIT, 0);
-        const record = (await cluster
-          .disk(node)
-          .record(undefined as never)
-          .load())!;
-        const saved = [0, 1].map((shard) =>
-          Buffer.concat([...cluster.node(node).replicaOf(shard)!.log.save()]),
-        );
-        const opening = openStoppedNode({
-          record,
-          runtime,
-          wallClock: () => Date.now(),
-          replay: async (group, application) => {
-            if (group === 1 && !hasTarget) throw new Error("The log is damaged");
-            if (group in saved) application.restore(saved[group]!);
-          },
-        });
-        const stopped = await runtime.settle(opening);
+        const stopped = await openStopped(cluster, node, [0, 1], hasTarget ? undefined : 1);
         expect(stopped.missingShards).toEqual([]);
         const reading = stopped.session.transact(idsIn, { consistency: "available", isRescue: true });
         expect([...(await runtime.settle(reading)).keys()]).toEqual(KEYS);
@@ -255,21 +257,10 @@ describe("SH-23: a rescue after the majority was lost around a key migration", (
 
   test("a stopped node names a source whose log it has never received", () =>
     inCluster({ shards: 1 }, async (cluster) => {
-      const { runtime } = cluster;
       await writeAll(cluster, 1);
       await migration(cluster, SPLIT);
-      await runtime.elapse(3000);
-      const saved = Buffer.concat([...cluster.node(1).replicaOf(1)!.log.save()]);
-      const opening = openStoppedNode({
-        record: (await cluster
-          .disk(1)
-          .record(undefined as never)
-          .load())!,
-        runtime,
-        wallClock: () => Date.now(),
-        replay: async (group, application) => (group === 1 ? application.restore(saved) : undefined),
-      });
-      const stopped = await runtime.settle(opening);
+      await cluster.runtime.elapse(3000);
+      const stopped = await openStopped(cluster, 1, [1]);
       expect(stopped.missingShards).toEqual([0]);
       stopped.close();
     }));
