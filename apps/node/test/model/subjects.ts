@@ -19,6 +19,7 @@ import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
 import type { BatchMode } from "./program.ts";
+import { RowIdStorage } from "./row-id-storage.ts";
 import { VIOLATED } from "./sqlite-model.ts";
 
 /** The event fields that the watches of all stores share. */
@@ -60,6 +61,20 @@ async function command(...args: string[]): Promise<void> {
 export async function inMemory(): Promise<Subject> {
   const store = await Khonsu.open();
   return { store, settle, restart: async () => {}, close: () => store.close() };
+}
+
+export async function onOwnStorage(): Promise<Subject> {
+  const storage = new RowIdStorage();
+  const subject = {
+    store: await Khonsu.open({ storage }),
+    settle,
+    async restart() {
+      await subject.store.close();
+      subject.store = await Khonsu.open({ storage });
+    },
+    close: () => subject.store.close(),
+  };
+  return subject;
 }
 
 const foreignArrow = createRequire(import.meta.url)("apache-arrow") as typeof import("apache-arrow");
