@@ -130,7 +130,7 @@ const mutants: readonly Mutant[] = [
     name: "tb-15-committed-offered",
     description: "The indexes of a committed table are offered to another transaction.",
     file: cluster("replica/index-builds.ts"),
-    search: 'else if (kind !== "aborted") this.#builds.delete(name);',
+    search: "else this.#builds.delete(name);",
     replace: "",
   },
   {

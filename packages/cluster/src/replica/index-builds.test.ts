@@ -42,7 +42,7 @@ function loaded() {
   const builds = new IndexBuilds(runtime);
   const apply = (command: Extract<Command, { id: unknown }>) => {
     const status = log.machine.apply(command).status!;
-    builds.note(command.id, status, "request" in command ? command.request.writes : undefined);
+    builds.note(command, status);
     return status;
   };
   let birth = 100;

@@ -7,6 +7,7 @@ import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { applyTableChange, decodeTableChange, isAlteration, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
+import type { Command } from "../shard/command.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { type BuiltIndexes, LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
 import {
@@ -96,26 +97,26 @@ export class IndexBuilds {
     if (this.#builds.size === 0) return undefined;
     const offers = writes.filter(changesDefinition).flatMap((write) => {
       const build = this.#builds.get(nameOf(write));
-      return build?.done.then(() => build.holder ?? offerIndexes(changesIn(write), build)) ?? [];
+      if (build === undefined) return [];
+      return build.done.then(() => build.holder === undefined && offerIndexes(changesIn(write), build));
     });
     return offers.length === 0 ? undefined : Promise.all(offers);
   }
 
-  /**
-   * Called after an entry of a transaction was applied. A committed table keeps its indexes, and those of an
-   * aborted one serve the retry.
-   *
-   * @param writes those in the entry
-   */
-  note(id: TransactionId, { kind }: ShardStatus, writes: readonly Write[] | undefined): void {
+  /** Called after `command` was applied. A commit keeps the indexes; an abort leaves them to the retry. */
+  note(command: Extract<Command, { id: unknown }>, { kind }: ShardStatus): void {
     if (this.#builds.size === 0) return;
-    const names = kind === "aborted" ? [] : (writes ?? []).filter(changesDefinition).map(nameOf);
+    const names = "request" in command ? command.request.writes.filter(changesDefinition).map(nameOf) : [];
     for (const [name, build] of this.#builds) {
-      const isHolder = build.holder !== undefined && compareTransactionIds(build.holder, id) === 0;
-      if (!isHolder && !names.includes(name)) continue;
-      if (kind === "prepared") build.holder = id;
-      else if (kind !== "aborted") this.#builds.delete(name);
-      else [build.holder, build.idleSince] = [undefined, build.idleSince && this.#runtime.now()];
+      const isHolder = build.holder !== undefined && compareTransactionIds(build.holder, command.id) === 0;
+      if (kind === "aborted") {
+        if (!isHolder) continue;
+        build.holder = undefined;
+        build.idleSince &&= this.#runtime.now();
+      } else if (isHolder || names.includes(name)) {
+        if (kind === "prepared") build.holder = command.id;
+        else this.#builds.delete(name);
+      }
     }
   }
 

@@ -147,12 +147,7 @@ export class ShardLog implements LogApplication {
       this.#previousEpoch = new PreviousEpoch(epoch, commits, this.#machine.watermark);
     }
     if (decoded.kind === "build") this.builds?.start(decoded.write, versions);
-    if ("id" in decoded && applied.status !== undefined)
-      this.builds?.note(
-        decoded.id,
-        applied.status,
-        "request" in decoded ? decoded.request.writes : undefined,
-      );
+    if ("id" in decoded && applied.status !== undefined) this.builds?.note(decoded, applied.status);
     if (decoded.kind === "receive" && migration.state !== before) this.#lastPiece = xxHash32(command, 0);
     this.loadSampler.note(
       decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined,
