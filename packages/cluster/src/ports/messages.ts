@@ -35,7 +35,7 @@ export type ShardEpoch = number | undefined;
 export interface RescueRequest {
   /** The transactions whose outcomes are wanted. */
   readonly ids: readonly TransactionId[];
-  /** SH-23: accepts a replica whose epoch is behind, down to this one, and requests `held`. */
+  /** SH-23: the lowest epoch at which the called replica may respond. It also requests `held`. */
   readonly epochMin?: number | undefined;
 }
 
@@ -48,18 +48,18 @@ export interface RescueFacts {
   readonly outcomes: readonly KnownOutcome[];
   /** For each shard that is read at a lower timestamp than this one. */
   readonly shared: readonly SharedWith[];
-  /** Which keys the replica has. Only if it was requested. */
-  readonly held?:
-    | {
-        readonly epoch: number;
-        /** The migrations whose keys it has handed over and still retains. */
-        readonly given: readonly number[];
-        /** The migration whose keys it has received but not taken over. 0: it has no readable copy. */
-        readonly incoming: number;
-        /** That copy is complete up to this timestamp. */
-        readonly incomingUpTo: CommitTimestamp;
-      }
-    | undefined;
+  /** Which keys the responding replica has. Only if it was requested. */
+  readonly held?: HeldKeys | undefined;
+}
+
+export interface HeldKeys {
+  readonly epoch: number;
+  /** The migrations whose keys the responding replica has handed over as their source, and still retains. */
+  readonly given: readonly number[];
+  /** The migration whose keys the responding replica has received but not taken over. 0: no readable copy. */
+  readonly incoming: number;
+  /** That copy is complete up to this timestamp. */
+  readonly incomingUpTo: CommitTimestamp;
 }
 
 export interface PreparedSummary {

@@ -1,6 +1,6 @@
 /** What a replica tells a rescue about the commits that it shares with other shards (TX-47, TX-48). */
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import type { KnownOutcome, RescueFacts, RescueRequest, SharedWith } from "../ports/messages.ts";
+import type { HeldKeys, KnownOutcome, RescueFacts, RescueRequest, SharedWith } from "../ports/messages.ts";
 import { migrationOf } from "../shard/shard-migration.ts";
 import type { ShardLog } from "./shard-log.ts";
 
@@ -29,7 +29,7 @@ export function rescueFacts(
   return epochMin === undefined ? facts : { ...facts, held: heldKeys(log) };
 }
 
-function heldKeys({ machine: { migration, versions } }: ShardLog): RescueFacts["held"] {
+function heldKeys({ machine: { migration, versions } }: ShardLog): HeldKeys {
   const { given, incoming } = migration.state;
   const incomingUpTo = incoming?.upTo ?? BEFORE_ANY;
   const isReadable = incoming !== undefined && incomingUpTo > 0 && incomingUpTo >= versions.gcThreshold;

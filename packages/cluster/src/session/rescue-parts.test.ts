@@ -2,17 +2,17 @@
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { KeyMap } from "../placement/key-map.ts";
+import type { HeldKeys } from "../ports/messages.ts";
 import { holds } from "./parts.ts";
-import { type Reached, rescueParts } from "./rescue-parts.ts";
+import { rescueParts } from "./rescue-parts.ts";
 
-type Replica = NonNullable<Reached["held"]>;
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 const spans = [{ from: 0, to: 2 ** 32 }];
 const keys = new KeyMap({
   shardCount: 1,
   migrations: [0, 1].map((source) => ({ number: source + 1, source, target: source + 1, spans })),
 });
-const replica = (epoch: number, more: Partial<Replica> = {}): Replica => ({
+const replica = (epoch: number, more: Partial<HeldKeys> = {}): HeldKeys => ({
   epoch,
   given: [],
   incoming: 0,
@@ -21,7 +21,7 @@ const replica = (epoch: number, more: Partial<Replica> = {}): Replica => ({
 });
 const copy = (upTo: number) => replica(0, { incoming: 2, incomingUpTo: at(upTo) });
 
-test.each<[string, Replica[], [shard: number, keptOf: number | undefined][]]>([
+test.each<[string, HeldKeys[], [shard: number, keptOf: number | undefined][]]>([
   ["the owner", [replica(0), replica(1), replica(2)], [[2, undefined]]],
   ["the last owner that has taken them", [replica(0), replica(1), replica(0)], [[1, undefined]]],
   ["the first owner", [replica(0), replica(0), replica(0)], [[0, undefined]]],

@@ -6,7 +6,7 @@ import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
 import { isWithin } from "../placement/span-table.ts";
 import type { KeyMigration, Span } from "../ports/key-layout.ts";
-import type { RescueFacts } from "../ports/messages.ts";
+import type { HeldKeys, RescueFacts } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { Origin, Part } from "./parts.ts";
 
@@ -26,7 +26,7 @@ export interface RescueParts {
 }
 
 export type Reached = Pick<RescueFacts, "clock" | "held"> & { readonly shard: number };
-type Replica = NonNullable<RescueFacts["held"]> & { readonly readAt: CommitTimestamp };
+type Replica = HeldKeys & { readonly readAt: CommitTimestamp };
 
 interface Location extends Origin {
   readonly shard: number;
@@ -39,7 +39,7 @@ interface Location extends Origin {
 export function rescueParts(keys: KeyTable, reached: Reached[], latest = TIMESTAMP_MAX): RescueParts {
   const replicas = new Map<number, Replica>();
   for (const { clock, held, shard } of reached)
-    if (held) replicas.set(shard, { ...held, readAt: clock < latest ? clock : latest });
+    if (held) replicas.set(shard, { ...held, readAt: Math.min(clock, latest) as CommitTimestamp });
   const parts = new Map<string, Part & { readonly spans: Span[] }>();
   const migrated = new Map<string, MigratedKeys>();
   const edges = keys.migrations.flatMap(({ spans }) => spans.flatMap(({ from, to }) => [from, to]));
