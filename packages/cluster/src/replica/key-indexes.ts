@@ -17,7 +17,7 @@ import {
 import type { Rows } from "@khonsu/core/values";
 import { loading } from "../shard/tables/index-rebuild.ts";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
-import type { RowsRead, Write } from "../shard/transaction.ts";
+import type { KeyOperation, RowsRead, Write } from "../shard/transaction.ts";
 import { indexingKeys } from "../shard/values/decode-chunks.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { Versions } from "../shard/versions.ts";
@@ -53,11 +53,10 @@ export class KeyIndexes {
   forWrites(writes: readonly Write[], versions: Versions): Promise<unknown> | undefined {
     let waiting: Promise<unknown> | undefined;
     for (const { key, operation } of writes) {
-      const keyed = operation.kind === "merge" ? operation.steps[0] : operation.kind === "rows" && operation;
-      if (!keyed) continue;
+      if (operation.kind !== "merge" && operation.kind !== "rows") continue;
       const value = versions.newest(key)?.value;
       if (!isLarge(value) || value.definition !== undefined) continue;
-      const keyColumn = (keyed.isDefaultKey === true ? ownKeyOf(value) : undefined) ?? keyed.keyColumn;
+      const keyColumn = unindexedKeyOf(operation, value);
       if (keyColumn !== undefined) waiting = both(waiting, this.#forKeys(value, keyColumn));
       waiting = both(waiting, this.#sorting.get(key));
     }
@@ -97,6 +96,20 @@ export class KeyIndexes {
       this.#builds.set(value, builds);
     }
     return builds.get(name);
+  }
+}
+
+/** The column by which `operation` first finds rows of an undeclared table, unless that has its index. */
+export function unindexedKeyOf(operation: KeyOperation, value: ShardValue): string | undefined {
+  const steps = operation.kind === "merge" ? operation.steps : operation.kind === "rows" ? [operation] : [];
+  const keyed = steps.find(({ keyColumn }) => keyColumn !== undefined);
+  const keyColumn = (keyed?.isDefaultKey === true ? ownKeyOf(value) : undefined) ?? keyed?.keyColumn;
+  if (keyColumn === undefined || !value.isDecoded) return keyColumn;
+  try {
+    return tableBy(value.decode(), keyColumn, "").hasKeyIndex ? undefined : keyColumn;
+  } catch (error) {
+    if (isKhonsuError(error)) return undefined;
+    throw error;
   }
 }
 

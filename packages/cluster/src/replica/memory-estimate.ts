@@ -9,22 +9,14 @@ import {
   type IndexDefinition,
   isBulk,
   isHeavy,
-  ownKeyOf,
   RowList,
-  tableBy,
 } from "@khonsu/core/tables";
 import { decodeBatches, hasDictionaries, rowCount } from "@khonsu/core/values";
-import type { RowsOperation } from "../shard/row-conflicts.ts";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
-import {
-  changesDefinition,
-  type MergeStep,
-  type ShardTransaction,
-  type Write,
-} from "../shard/transaction.ts";
+import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
-import type { ShardValue } from "../shard/values/shard-value.ts";
+import { unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 /** The additional memory that a replica needs while it applies an entry, in bytes. */
@@ -111,9 +103,9 @@ function estimateWrite(
   const { key, operation } = write;
   const base = machine.versions.newest(key)?.value;
   const definition = write.definition ?? base?.definition ?? "";
-  const keyed =
-    operation.kind === "merge" ? operation.steps.find(hasKey) : operation.kind === "rows" && operation;
-  const isByKey = Boolean(keyed);
+  const isByKey =
+    operation.kind === "rows" ||
+    (operation.kind === "merge" && operation.steps.some(({ keyColumn }) => keyColumn !== undefined));
   const isRedefined = changesDefinition(write);
   if (!isByKey && !isRedefined && (definition === "" || operation.kind === "delete")) return undefined;
   const table = operation.kind === "put" ? undefined : base?.decode();
@@ -122,7 +114,7 @@ function estimateWrite(
   const payloads = payloadsOf(write, transaction, machine);
   const bytes = payloads.reduce((sum, { length }) => sum + length, 0);
   // TB-16: the first change of a row indexes the key of an undeclared table.
-  const lacksKeyIndex = keyed && table !== undefined && definition === "" && !hasKeyIndex(base!, keyed);
+  const lacksKeyIndex = table && definition === "" && unindexedKeyOf(operation, base!) !== undefined;
   // Most writes are not worth decoding: a row has at least one byte.
   if (!isRedefined && bytes * (ROW_BYTES + oldRowBytes) < ESTIMATED_BYTES_MIN)
     return lacksKeyIndex ? { heapBytes: 0, bufferBytes: tableRows * ENTRY_BYTES } : undefined;
@@ -154,15 +146,6 @@ function estimateWrite(
   const sliceBytes = isSliced ? SLICE_BYTES + columns * SLICED_CELL_BYTES : 0;
   const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES + sliceBytes;
   return { heapBytes: bytes + rows * rowBytes + oldBytes, bufferBytes };
-}
-
-function hasKey({ keyColumn }: MergeStep): boolean {
-  return keyColumn !== undefined;
-}
-
-function hasKeyIndex(value: ShardValue, { isDefaultKey, keyColumn }: MergeStep | RowsOperation): boolean {
-  const own = isDefaultKey === true ? ownKeyOf(value) : undefined;
-  return tableBy(value.decode(), own ?? keyColumn!, "").hasKeyIndex;
 }
 
 /** The secondary indexes after a write, and how many of them exist already. */
