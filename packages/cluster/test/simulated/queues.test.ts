@@ -1,0 +1,146 @@
+// Tests the advisory locks of transactions whose rows depend on a range that they read (TX-33).
+
+import type { ClusterTransaction } from "@khonsu/cluster";
+import { type IsolationLevel, rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { expect, test } from "vitest";
+import {
+  batch,
+  EVEN,
+  inCluster,
+  ODD,
+  outsideSession,
+} from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+
+const [WORKERS, COMMITS] = [9, 72];
+const COLUMNS = { id: new Int32(), rank: new Int32() };
+const Plain = rowType(COLUMNS, { key: "id" });
+const Job = rowType(COLUMNS, { key: "id", indexes: { byRank: { on: ["rank"] } } });
+
+type Work = (tx: ClusterTransaction, worker: number) => Promise<unknown>;
+
+const jobs = (tx: ClusterTransaction) => tx.table(EVEN, Job);
+const takeFirst: Work = async (tx) => jobs(tx).delete((await jobs(tx).page({ limit: 1 })).rows[0]!.id);
+
+function fill({ runtime, running }: TestCluster): Promise<void> {
+  const rows = Array.from({ length: 200 }, (_, id) => ({ id, rank: id }));
+  return runtime.settle(
+    running[0]!.session().transact(async (tx) => {
+      await tx.defineTable(EVEN, Job);
+      tx.append(EVEN, Job.toBatch(rows));
+      tx.write("undeclared", Plain.toBatch(rows));
+      for (const { id } of rows) tx.write(`job/${id}`, batch(id));
+    }),
+  );
+}
+
+/** Returns the most attempts of one transaction. A fast worker may do the work of the others. */
+async function contend(cluster: TestCluster, work: Work, isolation: IsolationLevel = "serializable") {
+  const { runtime } = cluster;
+  let [commits, most] = [0, 0];
+  const workers = Array.from({ length: WORKERS }, async (_, worker) => {
+    const session = cluster.node(1 + (worker % 3)).session();
+    for (; commits < COMMITS; commits++) {
+      let attempts = 0;
+      const counted = (tx: ClusterTransaction) => {
+        most = Math.max(most, ++attempts);
+        return work(tx, worker);
+      };
+      await session.transact(counted, { isolation });
+    }
+  });
+  await runtime.settle(Promise.all(workers));
+  return most;
+}
+
+const QUEUES: [string, Work, IsolationLevel?][] = [
+  ["delete the first row", takeFirst],
+  ["delete the first row under repeatable read", takeFirst, "repeatable-read"],
+  [
+    "delete the first row, and write to another shard",
+    async (tx, id) => {
+      await tx.table(ODD, Job).upsert({ id, rank: id });
+      await takeFirst(tx, id);
+    },
+  ],
+  [
+    "move a row out of a page of an index",
+    async (tx) => {
+      const { rows } = await jobs(tx)
+        .by("byRank")
+        .page({ from: [0], limit: 5 });
+      await jobs(tx).upsert({ id: rows[0]!.id, rank: -1 });
+    },
+  ],
+  [
+    "add a row after the last",
+    async (tx) => {
+      const { rows } = await jobs(tx).page({ reverse: true, limit: 1 });
+      await jobs(tx).insert({ id: rows[0]!.id + 1, rank: 0 });
+    },
+  ],
+  [
+    "delete the first row of a table that is read whole",
+    async (tx) => {
+      const table = tx.table("undeclared", Plain);
+      await table.delete((await table.page({ limit: 1 })).rows[0]!.id);
+    },
+  ],
+  ...[false, true].map((reverse): [string, Work] => [
+    `delete the ${reverse ? "last" : "first"} key of a scan`,
+    async (tx) => {
+      for await (const [key] of tx.scan({ prefix: "job/", limit: 1, reverse })) tx.delete(key);
+    },
+  ]),
+];
+
+test.each(QUEUES)("no worker starves if all %s", (_, work, isolation = "serializable") =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    await fill(cluster);
+    expect(await contend(cluster, work, isolation)).toBeLessThanOrEqual(7);
+  }),
+);
+
+test("a client's only worker queues behind other clients, until it has the table to itself", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    await fill(cluster);
+    const [session, rival] = [outsideSession(cluster), outsideSession(cluster)];
+    const attemptsOf = async (overtaken: number) => {
+      let attempts = 0;
+      const work = async (tx: ClusterTransaction) => {
+        await takeFirst(tx, 0);
+        if (++attempts <= overtaken) await rival.transact((other) => takeFirst(other, 1));
+      };
+      await cluster.runtime.settle(session.transact(work));
+      return attempts;
+    };
+    expect([await attemptsOf(1), await attemptsOf(0)]).toEqual([2, 2]);
+    await cluster.runtime.elapse(250);
+    expect(await attemptsOf(0)).toBe(1);
+  }));
+
+test.each([
+  ["shares a range while it writes the same row", 2, "read"],
+  ["locks a range for itself if it keeps conflicting", 11, "written"],
+] as const)("a retry %s", (_, overtaken, mode) =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    await fill(cluster);
+    let last = { read: 0, written: 0 };
+    for (const { advisoryLocks } of cluster.running.map((node) => node.replicaOf(0)!)) {
+      const take = advisoryLocks.take.bind(advisoryLocks);
+      advisoryLocks.take = (request) => {
+        last = { read: request.read.length, written: request.written.length };
+        return take(request);
+      };
+    }
+    let attempts = 0;
+    const work = async (tx: ClusterTransaction) => {
+      await jobs(tx).page({ limit: 3 });
+      await jobs(tx).upsert({ id: 100, rank: 0 });
+      if (++attempts <= overtaken) await outsideSession(cluster).transact((other) => takeFirst(other, 1));
+    };
+    await cluster.runtime.settle(outsideSession(cluster).transact(work));
+    expect(last).toEqual(mode === "read" ? { read: 1, written: 1 } : { read: 0, written: 2 });
+  }),
+);
