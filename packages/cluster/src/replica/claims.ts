@@ -5,8 +5,8 @@
  * or keeps waiting, and holds back its rivals until it commits, or for a bounded time.
  *
  * A retry has a new id. So the claim belongs to its peers: all transactions that use the key as widely. Its
- * rivals may do so too, with other rows or ranges. Attempts that meet locks with the same ones therefore get
- * a second claim, whose peers are only the transactions with these.
+ * rivals may do so too, with other rows or ranges. Attempts that repeatedly meet locks with the same rows or
+ * ranges therefore get a second claim, whose peers must use those rows or ranges.
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
@@ -98,7 +98,8 @@ export class Claims {
    */
   insist({ id, request }: Certification, { holder, key }: Obstacle): number {
     const now = this.#runtime.now();
-    const waits = this.#claimsOf(id, request, key, this.#signatureOf(request, key)).map((claim) => {
+    const signature = this.#refused.size === 0 ? undefined : this.#signatureOf(request, key);
+    const waits = this.#claimsOf(id, request, key, signature).map((claim) => {
       this.#noteHolder(claim, holder);
       if (claim.hasRivals) claim.heldUntil ??= now + HOLD_MAX_MS;
       this.#expireAfter(claim, HOLD_MAX_MS);
@@ -213,7 +214,8 @@ export class Claims {
     const part = partOn(transaction, key, true);
     const queries = part.rows!.flatMap(({ query }) => query || []);
     if (queries.length > 0) return JSON.stringify([key, queries.sort()]);
-    const { rowReads, rowWrites } = this.#footprintOf(part);
+    const reads = part.rows!.map((read) => ({ ...read, rows: read.rows.slice(0, SIGNATURE_ROWS_MAX) }));
+    const { rowReads, rowWrites } = this.#footprintOf({ ...part, rows: reads });
     const names = [rowReads, rowWrites].map((rows) =>
       rows
         .slice(0, SIGNATURE_ROWS_MAX)
