@@ -56,7 +56,9 @@ export class KeyIndexes {
       if (operation.kind !== "merge" && operation.kind !== "rows") continue;
       const value = versions.newest(key)?.value;
       if (!isLarge(value) || value.definition !== undefined) continue;
-      const keyColumn = unindexedKeyOf(operation, value);
+      // An append makes another table, which would not get the index of this one.
+      const isAppend = operation.kind === "merge" && operation.steps[0]!.keyColumn === undefined;
+      const keyColumn = isAppend ? undefined : unindexedKeyOf(operation, value);
       if (keyColumn !== undefined) waiting = both(waiting, this.#forKeys(value, keyColumn));
       waiting = both(waiting, this.#sorting.get(key));
     }
