@@ -76,7 +76,8 @@ export class ClusterMember {
     const context = { self: self.node, directory, runtime, call: this.#call, isClosed: () => this.#isClosed };
     this.#context = context;
     this.leaders = new LeaderSurvey(context);
-    this.#keeper = new ReplicaKeeper({ ...context, node, record, openConsensus, dropConsensus, onProblem });
+    const logs = { openConsensus, dropConsensus, consensusOf: (group: number) => this.consensusOf(group) };
+    this.#keeper = new ReplicaKeeper({ ...context, ...logs, node, record, onProblem });
     this.#growth = new Growth({
       ...context,
       node,

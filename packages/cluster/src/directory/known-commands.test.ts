@@ -12,6 +12,8 @@ const split = planMigration(fresh, { kind: "split", shard: 0 })!;
 const removal = { kind: "removeShard", shard: 1, epoch: 1, idFloor: 0 } as const;
 const off = { kind: "setGrowth", isAutomatic: false } as const;
 const lost = { kind: "cancelMove", group: 0, add: { node: 4, incarnation: 3 }, isLost: true } as const;
+const admission = { node: 4, nonce: "disk-4-1", address: "host-4:1", zone: undefined, weight: 1 };
+const leaving = done(done(fresh, { kind: "admit", admission }), { kind: "remove", node: 3 });
 
 test.each([
   ["the first migration", split, fresh, [], false],
@@ -22,6 +24,7 @@ test.each([
   ["the first setting", off, fresh, ["supportsMigrations"], false],
   ["a setting after a removal", off, done(merged, removal), [], true],
   ["a lost new replica", lost, done(merged, removal), ["supportsMigrations", "usage"], false],
+  ["a leaving member that hosts the directory", split, leaving, [], false],
   ["a lost new replica", lost, fresh, ["supportsLostReplicas"], true],
 ])("%s, case %#", async (_, command, state, answered: string[], isLetThrough) => {
   const runtime = new ManualRuntime();

@@ -4,7 +4,7 @@ import type { DirectoryCommand } from "./command.ts";
 import type { MemberContext } from "./directory.ts";
 import { migrationsOf } from "./migration-changes.ts";
 import type { DirectoryRequest } from "./request.ts";
-import { activeMembers, type DirectoryState } from "./state.ts";
+import { activeMembers, DIRECTORY_GROUP, type DirectoryState, replicasIn } from "./state.ts";
 
 type NodeCaller = Pick<MemberContext, "runtime" | "call" | "isClosed">;
 
@@ -19,7 +19,10 @@ export async function ensureKnown(
 ): Promise<void> {
   const request = requestFor(command, state);
   if (request === undefined) return;
-  await Promise.all(activeMembers(state).map(({ node }) => requestWithRetries(node, request, caller)));
+  // A leaving member applies the command too, for as long as it hosts the directory.
+  const hosts = replicasIn(state.groups.get(DIRECTORY_GROUP)!);
+  const nodes = new Set([...activeMembers(state), ...hosts].map(({ node }) => node));
+  await Promise.all(Array.from(nodes, (node) => requestWithRetries(node, request, caller)));
 }
 
 /**

@@ -77,6 +77,7 @@ async function keeperOf(state: DirectoryState, { failing = new Set<string>() } =
     record,
     runtime,
     call,
+    consensusOf: () => idle,
     isClosed: () => false,
     openConsensus,
     dropConsensus: async (group) => note(`drop ${group}`),

@@ -9,23 +9,21 @@
  */
 
 import type { ClusterNode } from "../node/cluster-node.ts";
-import type { OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
+import type { Consensus, OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
-import type { DirectoryCommand } from "./command.ts";
 import type { MemberContext } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
-import { ensureKnown } from "./known-commands.ts";
 import { FIRST_INCARNATION } from "./membership/bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./membership/node-record.ts";
+import { removeLostReplica } from "./rebalance/lost-replica.ts";
 import {
   DIRECTORY_GROUP,
   type DirectoryState,
   hasReplica,
   type ReplicaIdentity,
   replicasIn,
-  sameReplica,
 } from "./state.ts";
 
 export interface ReplicaKeeperOptions extends MemberContext {
@@ -33,6 +31,7 @@ export interface ReplicaKeeperOptions extends MemberContext {
   readonly record: NodeRecordKeeper;
   /** Opens the replica of the directory's log. */
   readonly openConsensus: OpenConsensus;
+  readonly consensusOf: (group: number) => Consensus | undefined;
   readonly dropConsensus: ClusterMemberOptions["dropConsensus"];
   /** Receives the error if a replica cannot be opened or deleted. The node retries. */
   readonly onProblem: (group: number, error: unknown) => void;
@@ -47,6 +46,8 @@ export class ReplicaKeeper {
   readonly #timer: BackgroundTimer;
   /** The incarnation of each open replica, by group. */
   readonly #open = new Map<number, number>();
+  /** The groups whose lost replica this node is asking to remove. */
+  readonly #givingUp = new Set<number>();
   #log: DirectoryLog | undefined = undefined;
   #working: Promise<void> | undefined = undefined;
   #isStale = false;
@@ -161,36 +162,40 @@ export class ReplicaKeeper {
   async #openAll(): Promise<void> {
     const { record } = this.#options;
     const closed = record.current.replicas.filter(({ group }) => !this.#open.has(group));
-    const areStored = await Promise.all(closed.map((replica) => this.#openOne(replica)));
-    if (this.#isClosed) return;
-    const stored = new Set(closed.filter((_, i) => areStored[i]).map(({ group }) => group));
-    const isNew = ({ group, isOpened }: OpenedReplica) => !isOpened && stored.has(group);
-    if (!record.current.replicas.some(isNew)) return;
-    const mark = (replica: OpenedReplica) => (isNew(replica) ? { ...replica, isOpened: true } : replica);
-    await record.change((current) => ({ ...current, replicas: current.replicas.map(mark) }));
+    const flushed = new Set<number>();
+    await Promise.all(closed.map((replica) => this.#openOne(replica, flushed)));
   }
 
-  /** Resolves with whether the replica is open, and its disk would not be empty after a crash. */
-  async #openOne(replica: OpenedReplica): Promise<boolean> {
-    const { self, node, directory, onProblem, record } = this.#options;
+  async #openOne(replica: OpenedReplica, flushed: Set<number>): Promise<void> {
+    const { self, node, consensusOf, onProblem, record } = this.#options;
     const { group, incarnation } = replica;
     const identity = { node: self, incarnation };
     const start = this.#startOf(replica);
-    if (start === undefined) return false;
+    if (start === undefined) return;
     try {
       const cluster = record.current.cluster?.clusterId;
       const how: ReplicaStart = { self: identity, start, cluster };
       if (group === DIRECTORY_GROUP) await this.#openDirectory(how);
       else await node.openReplica(group, how);
       this.#open.set(group, incarnation);
-      const consensus = group === DIRECTORY_GROUP ? directory.consensus : node.replicaOf(group)?.consensus;
-      if (!replica.isOpened) await consensus?.flush?.();
-      return true;
+      if (replica.isOpened) return;
+      // After a crash, a replica that is recorded as opened and has an empty disk counts as lost.
+      await consensusOf(group)?.flush?.();
+      await this.#markOpened(flushed.add(group));
     } catch (error) {
       onProblem(group, error);
       if (LOST.has((error as { code?: string } | null)?.code ?? "")) this.#giveUp(group, identity);
-      return false;
     }
+  }
+
+  /** The groups that are added during one save share the next one. */
+  async #markOpened(groups: ReadonlySet<number>): Promise<void> {
+    const { record } = this.#options;
+    await record.settled();
+    const isNew = ({ group, isOpened }: OpenedReplica) => !isOpened && groups.has(group);
+    if (this.#isClosed || !record.current.replicas.some(isNew)) return;
+    const mark = (replica: OpenedReplica) => (isNew(replica) ? { ...replica, isOpened: true } : replica);
+    await record.change((current) => ({ ...current, replicas: current.replicas.map(mark) }));
   }
 
   /** Undefined while a restarted node does not know the other bootstrap members. */
@@ -225,17 +230,12 @@ export class ReplicaKeeper {
     }
   }
 
-  /** Requests that a replica without data be removed from its group. Another one replaces it. */
+  /** The next pass repeats a request that has failed. */
   #giveUp(group: number, self: ReplicaIdentity): void {
-    const { directory } = this.#options;
-    const { state } = directory;
-    if (state === undefined) return;
-    // The move that adds the replica would wait for it forever, and no other move could begin.
-    const command: DirectoryCommand = sameReplica(state.groups.get(group)?.move?.add, self)
-      ? { kind: "cancelMove", group, add: self, isLost: true }
-      : { kind: "beginMove", group, add: undefined, remove: self };
-    ensureKnown(command, state, this.#options)
-      .then(() => directory.propose(command))
-      .catch(() => {});
+    if (this.#givingUp.has(group)) return;
+    this.#givingUp.add(group);
+    removeLostReplica(this.#options, group, self)
+      .catch(() => {})
+      .then(() => this.#givingUp.delete(group));
   }
 }

@@ -209,6 +209,53 @@ test("PL-6: a new replica that loses its data before it has caught up does not b
   cluster.close();
 });
 
+test("PL-6: a move that the group has completed is not cancelled, although the new replica's log is missing", async () => {
+  const cluster = await TestCluster.open({ seed: 1, nodes: 3, shards: 3, replicas: 1 });
+  await write(cluster, 1, 1);
+  let isEndDelayed = true;
+  for (const { directory } of cluster.members) {
+    const propose = directory.proposeHere.bind(directory);
+    directory.proposeHere = async (command) =>
+      isEndDelayed && command.kind === "endMove" ? undefined : propose(command);
+  }
+  await cluster.runtime.settle(cluster.start(4));
+  await cluster.runtime.settle(cluster.directory.change({ kind: "remove", node: 3 }));
+  const moved = () =>
+    [0, 1, 2].find(
+      (id) => cluster.logOf(4, id)?.admin.membership()?.voters.length === 1 && cluster.leaderOf(id) === 4,
+    );
+  await cluster.until(() => moved() !== undefined);
+  const [group, logs] = [moved()!, cluster.disk(4).groups as Map<number, unknown>];
+  const log = logs.get(group);
+  cluster.crash(4);
+  isEndDelayed = false;
+  logs.delete(group);
+  await cluster.runtime.settle(cluster.start(4));
+  await cluster.runtime.elapse(3000);
+  cluster.crash(4);
+  logs.set(group, log);
+  await cluster.runtime.settle(cluster.start(4));
+  await cluster.until(() => isSettled(cluster));
+  expect(await read(cluster, 1)).toEqual(new Set([1]));
+  cluster.close();
+});
+
+test("PL-9: a replica is recorded as opened while the first write of another one stalls", async () => {
+  const cluster = TestCluster.withoutNodes({ seed: 13, nodes: 3, shards: 2 });
+  const disk = cluster.disk(3);
+  const open = disk.open.bind(disk);
+  disk.open = (group, process) => {
+    const storage = open(group, process);
+    if (group === 1) disk.groups.get(1)!.stall();
+    return storage;
+  };
+  for (const id of [1, 2, 3]) void cluster.start(id);
+  await cluster.runtime.elapse(2000);
+  const opened = cluster.member(3).record.durable.replicas.filter(({ isOpened }) => isOpened);
+  expect(opened.map(({ group }) => group)).toEqual([0, DIRECTORY_GROUP]);
+  cluster.close();
+});
+
 test("PL-9: replicas whose first write failed start empty again, so a bootstrap survives it", async () => {
   const cluster = TestCluster.withoutNodes({ seed: 12, nodes: 3, shards: 2 });
   const ids = [1, 2, 3];
