@@ -3,15 +3,10 @@
  * attempt touched, and reruns the body once the lock is granted. One leader grants the locks for all shards,
  * so that a transaction never holds one lock while it waits for another. If no lock is granted, the next
  * attempt starts anyway (TX-33).
- *
- * The rows of the last attempt may be of no use: each attempt of a queue's worker finds another first row. So
- * the lock includes the ranges that were read. They are shared, because many transactions read one range and
- * write outside it, unless the client has just seen one move like a queue, or sharing has not helped.
  */
 
 import { KEY_LENGTH_MAX } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { decodeQuery, encodeQuery, FIRST, LAST } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
@@ -30,12 +25,6 @@ const QUEUE_MAX_MS = 30_000;
  * queue, or from a node that grants no locks.
  */
 const QUEUED_MS = 0.9 * DEFAULT_LOCK_LIMITS.waitMs;
-/** A lock has at most this many ranges, which leaves room for keys. */
-const RANGES_MAX = 8;
-/** A transaction shares its ranges in at most this many locks. */
-const SHARED_LOCKS_MAX = 10;
-/** How long a range counts as moving. A worker's next transaction then queues too, instead of overtaking. */
-const MOVING_MS = 250;
 
 /** The leader of this shard grants the advisory locks for the keys of all shards. */
 export const LOCK_SHARD = 0;
@@ -45,9 +34,6 @@ export class AdvisoryLockClient {
   readonly #token: number;
   readonly #since: CommitTimestamp;
   #isTokenUsed = false;
-  #takes = 0;
-  /** What the attempt before the lock has used. */
-  #former: { readonly written: ReadonlySet<string>; readonly ranges: Ranges } | undefined = undefined;
   /** The lock that the transaction holds or waits for. */
   #request: AdvisoryLockRequest | undefined = undefined;
   #cancelRenewal: (() => void) | undefined = undefined;
@@ -59,17 +45,11 @@ export class AdvisoryLockClient {
   }
 
   /** Resolves with whether the transaction got the lock. Never rejects. */
-  async take(former: ClusterState): Promise<boolean> {
-    const { advisoryLocks, runtime } = this.#host;
-    const [keys, ranges] = [keysOf(former), rangesOf(former)];
-    this.#former = { written: new Set(keys.written), ranges };
-    const room = ADVISORY_LOCK_KEYS_MAX - ranges.size;
-    const written = keys.written.slice(0, room);
-    const read = keys.read.slice(0, room - written.length);
-    const isStarving = ++this.#takes > SHARED_LOCKS_MAX;
-    for (const name of ranges.keys())
-      (isStarving || advisoryLocks.wanted(movingName(name)) > 0 ? written : read).push(name);
+  async take(footprint: Footprint): Promise<boolean> {
+    const written = footprint.written.slice(0, ADVISORY_LOCK_KEYS_MAX);
+    const read = footprint.read.slice(0, ADVISORY_LOCK_KEYS_MAX - written.length);
     if (written.length + read.length === 0) return false;
+    const { advisoryLocks, runtime } = this.#host;
     if (this.#request !== undefined) advisoryLocks.remove(this.#request);
     this.#cancelRenewal?.();
     const request = { token: this.#token, since: this.#since, written, read };
@@ -84,18 +64,6 @@ export class AdvisoryLockClient {
       const wasQueued = isGranted === false && runtime.now() - sentAt >= QUEUED_MS;
       if (!wasQueued || runtime.now() >= deadline) return isGranted === true;
     }
-  }
-
-  /** A range moves if a retry finds it ending elsewhere, and writes other keys. */
-  noteMovingRanges(retry: ClusterState): void {
-    const former = this.#former;
-    if (!former?.ranges.size || keysOf(retry).written.every((key) => former.written.has(key))) return;
-    const moved = [...rangesOf(retry)].filter(([name, ends]) => ends !== (former.ranges.get(name) ?? ends));
-    if (moved.length === 0) return;
-    const { advisoryLocks, runtime } = this.#host;
-    const moving = { written: moved.map(([name]) => movingName(name)), read: [] };
-    advisoryLocks.add(moving);
-    runtime.schedule(MOVING_MS, () => advisoryLocks.remove(moving));
   }
 
   /** Undefined after the first call. A clock may be set back, so no two ids may have the same random part. */
@@ -145,57 +113,30 @@ export class AdvisoryLockClient {
   }
 }
 
-/** The keys, rows and ranges that the commit of an attempt depends on. */
-export function footprintOf(state: ClusterState): Footprint {
-  const { written, read } = keysOf(state);
-  return { written, read: read.concat(...Array.from(rangesOf(state), ([name]) => [name, movingName(name)])) };
-}
-
-function keysOf({ isolation, reads, writes }: ClusterState): Footprint {
-  const written: string[] = [];
+/** The keys and rows that the commit of an attempt depends on. */
+export function footprintOf({ isolation, reads, writes }: ClusterState): Footprint {
+  const names: string[] = [];
   for (const { key, intent } of writes.entries) {
     const buffer = onlyRowsOf(intent);
     // Readers of a whole table conflict, whichever rows they write.
-    if (buffer === undefined || (isolation === "serializable" && reads.get(key))) written.push(key);
-    for (const row of buffer?.rows ?? []) written.push(nameOf(key, row.key));
+    if (buffer === undefined || (isolation === "serializable" && reads.get(key))) names.push(key);
+    for (const row of buffer?.rows ?? []) names.push(nameOf(key, row.key));
   }
+  const own = new Set(names);
+  // Each attempt of a queue's worker takes another first row, so a lock on the last one would exclude nobody.
+  const queues = reads.firstFound
+    .filter(({ key, row }) => own.has(row === undefined ? key : nameOf(key, row)))
+    .map(({ key, row, start }) => nameOf(row === undefined ? "scan" : key, start()));
+  const written = queues.length === 0 ? names : [...new Set([...queues, ...names])];
   if (isolation !== "serializable") return { written, read: [] };
   const read = [...reads.keys()].filter((key) => writes.get(key) === undefined);
-  const own = new Set(written);
   for (const { key, rows } of reads.rows.of(() => true) ?? []) {
     for (const name of rows.map((row) => nameOf(key, row))) if (!own.has(name)) read.push(name);
   }
   return { written, read };
 }
 
-/** The ends of ranges by their names. A name has only the start, as a full page ends at its last row. */
-type Ranges = ReadonlyMap<string, string>;
-
-function rangesOf({ reads }: ClusterState): Ranges {
-  const ranges = new Map<string, string>();
-  const add = (name: string, end: string) => {
-    if (ranges.size < RANGES_MAX || ranges.has(name)) ranges.set(name, (ranges.get(name) ?? "") + end);
-  };
-  for (const { key, query } of reads.rows.of(() => true) ?? []) {
-    if (!query || ranges.size === RANGES_MAX) continue;
-    const range = decodeQuery(query);
-    const open = range.isReverse ? { low: FIRST } : { high: LAST };
-    add(nameOf(key, encodeQuery({ ...range, ...open, limit: 0 })), query);
-  }
-  // A scan's direction is not recorded, so either end may be its start. Unlike a key, it may be ill-formed.
-  for (const { low, high = "" } of reads.shards().flatMap((shard) => reads.rangesOf(shard))) {
-    add(nameOf("from", low.toWellFormed()), high);
-    add(nameOf("to", high.toWellFormed()), low);
-  }
-  return ranges;
-}
-
-/** Only the client's own table has this name. Waiting transactions do not keep it there. */
-function movingName(range: string): string {
-  return `\u0000${range}`;
-}
-
-/** The name of a row or range in a lock request: a key that no transaction uses otherwise. */
+/** The name of a row or queue in a lock request: a key that no transaction uses otherwise. */
 function nameOf(table: string, row: KeyValue | null): string {
   const name = `${table}\u0000${row}`;
   return name.length <= KEY_LENGTH_MAX ? name : table;

@@ -101,7 +101,8 @@ export class ClusterAttempts
 
   async #awaitLock(former: ClusterState): Promise<void> {
     this.#lock ??= new AdvisoryLockClient(this.#host);
-    if (!(await this.#lock.take(former))) await pause(this.runtime, this.#backoff(this.#restarts));
+    if (!(await this.#lock.take(footprintOf(former))))
+      await pause(this.runtime, this.#backoff(this.#restarts));
   }
 
   handleOf(state: ClusterState): ClusterTransaction {
@@ -126,7 +127,6 @@ export class ClusterAttempts
     lock: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
-    lock.noteMovingRanges(state);
     state.lockToken = lock.tokenForId();
     const timestamp = await this.#host.commit(state, abort);
     lock.end();

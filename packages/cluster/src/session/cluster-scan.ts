@@ -27,6 +27,7 @@ export async function* scanCluster(
   const page = pageKeys(limit, parts.length);
   let cursors = parts.map((part) => new ShardCursor(state, part, range, isReverse, page));
   const own = ownKeys(state, range, isReverse);
+  const start = () => JSON.stringify([isReverse, isReverse ? range.high : range.low]);
   let count = 0;
   while (count < limit) {
     const [first, ...rest] = cursors;
@@ -43,7 +44,7 @@ export async function* scanCluster(
     if (written !== undefined) written.isReadBack = true;
     const value = written === undefined ? entry?.value : await state.applied(written.intent, key);
     if (value === undefined) continue;
-    count++;
+    if (count++ === 0) state.reads.firstFound.push({ key, row: undefined, start });
     yield [key, toBatch(value)];
     check();
   }

@@ -4,13 +4,7 @@ import type { ClusterTransaction } from "@khonsu/cluster";
 import { type IsolationLevel, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import {
-  batch,
-  EVEN,
-  inCluster,
-  ODD,
-  outsideSession,
-} from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const [WORKERS, COMMITS] = [9, 72];
@@ -74,13 +68,6 @@ const QUEUES: [string, Work, IsolationLevel?][] = [
     },
   ],
   [
-    "add a row after the last",
-    async (tx) => {
-      const { rows } = await jobs(tx).page({ reverse: true, limit: 1 });
-      await jobs(tx).insert({ id: rows[0]!.id + 1, rank: 0 });
-    },
-  ],
-  [
     "delete the first row of a table that is read whole",
     async (tx) => {
       const table = tx.table("undeclared", Plain);
@@ -102,45 +89,29 @@ test.each(QUEUES)("no worker starves if all %s", (_, work, isolation = "serializ
   }),
 );
 
-test("a client's only worker queues behind other clients, until it has the table to itself", () =>
-  inCluster({ isOnTime: true }, async (cluster) => {
-    await fill(cluster);
-    const [session, rival] = [outsideSession(cluster), outsideSession(cluster)];
-    const attemptsOf = async (overtaken: number) => {
-      let attempts = 0;
-      const work = async (tx: ClusterTransaction) => {
-        await takeFirst(tx, 0);
-        if (++attempts <= overtaken) await rival.transact((other) => takeFirst(other, 1));
-      };
-      await cluster.runtime.settle(session.transact(work));
-      return attempts;
-    };
-    expect([await attemptsOf(1), await attemptsOf(0)]).toEqual([2, 2]);
-    await cluster.runtime.elapse(250);
-    expect(await attemptsOf(0)).toBe(1);
-  }));
-
 test.each([
-  ["shares a range while it writes the same row", 2, "read"],
-  ["locks a range for itself if it keeps conflicting", 11, "written"],
-] as const)("a retry %s", (_, overtaken, mode) =>
+  ["takes its first row", 0, 2],
+  ["takes another row", 1, 1],
+  ["writes outside it", 100, 1],
+])("the lock of a reader of a page that %s", (_, id, names) =>
   inCluster({ isOnTime: true }, async (cluster) => {
     await fill(cluster);
-    let last = { read: 0, written: 0 };
+    const written: number[] = [];
     for (const { advisoryLocks } of cluster.running.map((node) => node.replicaOf(0)!)) {
       const take = advisoryLocks.take.bind(advisoryLocks);
       advisoryLocks.take = (request) => {
-        last = { read: request.read.length, written: request.written.length };
+        written.push(request.written.length);
         return take(request);
       };
     }
+    const session = cluster.node(1).session();
     let attempts = 0;
     const work = async (tx: ClusterTransaction) => {
       await jobs(tx).page({ limit: 3 });
-      await jobs(tx).upsert({ id: 100, rank: 0 });
-      if (++attempts <= overtaken) await outsideSession(cluster).transact((other) => takeFirst(other, 1));
+      await jobs(tx).delete(id);
+      if (++attempts === 1) await session.transact((other) => jobs(other).update(2, { rank: 0 }));
     };
-    await cluster.runtime.settle(outsideSession(cluster).transact(work));
-    expect(last).toEqual(mode === "read" ? { read: 1, written: 1 } : { read: 0, written: 2 });
+    await cluster.runtime.settle(session.transact(work));
+    expect(written[0]).toBe(names);
   }),
 );
