@@ -24,7 +24,8 @@ test.each([
   ["the first setting", off, fresh, ["supportsMigrations"], false],
   ["a setting after a removal", off, done(merged, removal), [], true],
   ["a lost new replica", lost, done(merged, removal), ["supportsMigrations", "usage"], false],
-  ["a leaving member that hosts the directory", split, leaving, [], false],
+  ["a leaving host of the directory that is older", split, leaving, ["fetch"], false],
+  ["a leaving host of the directory that is down", lost, leaving, [], true],
   ["a lost new replica", lost, fresh, ["supportsLostReplicas"], true],
 ])("%s, case %#", async (_, command, state, answered: string[], isLetThrough) => {
   const runtime = new ManualRuntime();

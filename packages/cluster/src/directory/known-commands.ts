@@ -19,10 +19,18 @@ export async function ensureKnown(
 ): Promise<void> {
   const request = requestFor(command, state);
   if (request === undefined) return;
-  // A leaving member applies the command too, for as long as it hosts the directory.
-  const hosts = replicasIn(state.groups.get(DIRECTORY_GROUP)!);
-  const nodes = new Set([...activeMembers(state), ...hosts].map(({ node }) => node));
-  await Promise.all(Array.from(nodes, (node) => requestWithRetries(node, request, caller)));
+  const active = activeMembers(state).map(({ node }) => node);
+  // A leaving member applies the command while it hosts the directory. A dead one must not block it.
+  const leaving = replicasIn(state.groups.get(DIRECTORY_GROUP)!).filter(({ node }) => !active.includes(node));
+  await Promise.all([
+    ...active.map((node) => requestWithRetries(node, request, caller)),
+    ...leaving.map(async ({ node }) => {
+      const response = await caller
+        .call(node, { kind: "fetch", after: state.version })
+        .catch(() => undefined);
+      if (response !== undefined) await requestWithRetries(node, request, caller);
+    }),
+  ]);
 }
 
 /**
