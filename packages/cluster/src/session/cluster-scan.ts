@@ -44,7 +44,7 @@ export async function* scanCluster(
     if (written !== undefined) written.isReadBack = true;
     const value = written === undefined ? entry?.value : await state.applied(written.intent, key);
     if (value === undefined) continue;
-    if (count++ === 0) state.reads.firstFound.push({ key, row: undefined, start });
+    if (count++ === 0 && written === undefined) state.reads.firstFound.push({ key, row: undefined, start });
     yield [key, toBatch(value)];
     check();
   }

@@ -19,11 +19,11 @@ export interface SeenKey {
 /** The result of reading a key: a version, or the fact that a scan did not find the key. */
 export type Basis = VersionIdentity | "not found" | "unread";
 
-/** The first row of a page, or the first key of a scan. */
+/** The first row of a page, or the first key of a scan, unless the transaction had written it. */
 export interface FirstFound {
   readonly key: string;
   /** Undefined for a scan. */
-  readonly row: KeyValue | null | undefined;
+  readonly row: KeyValue | undefined;
   /** The same for all reads that begin at the same position, in the same direction. */
   readonly start: () => string;
 }

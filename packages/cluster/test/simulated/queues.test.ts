@@ -89,11 +89,32 @@ test.each(QUEUES)("no worker starves if all %s", (_, work, isolation = "serializ
   }),
 );
 
-test.each([
-  ["takes its first row", 0, 2],
-  ["takes another row", 1, 1],
-  ["writes outside it", 100, 1],
-])("the lock of a reader of a page that %s", (_, id, names) =>
+const thenDelete = (id: number) => async (tx: ClusterTransaction) => {
+  await jobs(tx).page({ limit: 3 });
+  await jobs(tx).delete(id);
+};
+
+test.each<[string, Work, number]>([
+  ["the first row of a page", thenDelete(0), 2],
+  ["another row of a page", thenDelete(1), 1],
+  ["a row outside a page", thenDelete(100), 1],
+  [
+    "a row, and then finds it first",
+    async (tx) => {
+      await jobs(tx).insert({ id: -1, rank: 0 });
+      await jobs(tx).page({ limit: 3 });
+    },
+    1,
+  ],
+  [
+    "a key, and then finds it first",
+    async (tx) => {
+      tx.write("job/", batch(0));
+      for await (const _ of tx.scan({ prefix: "job/", limit: 1 }));
+    },
+    1,
+  ],
+])("the names in the lock of a transaction that writes %s", (_, work, names) =>
   inCluster({ isOnTime: true }, async (cluster) => {
     await fill(cluster);
     const written: number[] = [];
@@ -106,12 +127,12 @@ test.each([
     }
     const session = cluster.node(1).session();
     let attempts = 0;
-    const work = async (tx: ClusterTransaction) => {
-      await jobs(tx).page({ limit: 3 });
-      await jobs(tx).delete(id);
-      if (++attempts === 1) await session.transact((other) => jobs(other).update(2, { rank: 0 }));
+    const overtaken = async (tx: ClusterTransaction) => {
+      await tx.read(ODD);
+      await work(tx, 0);
+      if (++attempts === 1) await session.transact((other) => other.write(ODD, batch(1)));
     };
-    await cluster.runtime.settle(session.transact(work));
+    await cluster.runtime.settle(session.transact(overtaken));
     expect(written[0]).toBe(names);
   }),
 );

@@ -219,10 +219,11 @@ export class ShardTable implements TableAccess {
     const end =
       found.length === query.limit ? table.indexes[index]!.layout.entryOf(found.at(-1)!) : undefined;
     state.reads.rows.addQuery(name, keyColumn, encodeQuery({ ...query, ...rangeRead(query, end) }));
-    if (found.length > 0 && !isLookup) {
+    const first = isLookup || found.length === 0 ? null : primary.layout.keyOf(found[0]!);
+    if (first !== null && buffer?.find(first) === undefined) {
       const bound = query.isReverse ? query.high : query.low;
       const start = () => encodeQuery({ ...query, low: bound, high: bound, limit: 0 });
-      state.reads.firstFound.push({ key: name, row: primary.layout.keyOf(found[0]!), start });
+      state.reads.firstFound.push({ key: name, row: first, start });
     }
     if (buffer === undefined && state.isolation !== "read-committed") return found;
     for (const cells of found) {
