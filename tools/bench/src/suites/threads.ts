@@ -46,7 +46,10 @@ const rounded = (value: number) => Number(value.toPrecision(3));
 const quantile = (numbers: readonly number[], share: number) =>
   numbers.toSorted((a, b) => a - b)[Math.floor(share * numbers.length)] ?? 0;
 
-/** The subjects alternate within each round, so that a change of the machine's load affects all. */
+/**
+ * The subjects alternate within each round, and ratios are taken within a round, as in `compare`. Rounds are
+ * short, because the speed of a shared core can change within a second.
+ */
 export async function measureThreads({
   rows,
   rounds,
@@ -68,7 +71,7 @@ export async function measureThreads({
     const name = `${load}, ${hasText ? "with a text column" : "numbers only"}`;
     const counts = groups.map((): Counted[][] => []);
     // Two busy threads leave the compiler no core, so their first load takes seconds to warm up.
-    const warmRounds = load === LOADS.writes ? rounds : 1;
+    const warmRounds = load === LOADS.writes ? rounds : Math.ceil(rounds / 7);
     for (let round = 1 - warmRounds; round <= rounds; round++) {
       for (const [i, group] of groups.entries()) {
         const counted = await group.count({ milliseconds, writeShare, steps });
@@ -76,7 +79,7 @@ export async function measureThreads({
       }
     }
     const rateOf = (round: Counted[]) => (1000 * sum(round.map((each) => each.transactions))) / milliseconds;
-    const ours = quantile(counts[0]!.map(rateOf), 0.5);
+    const ours = counts[0]!.map(rateOf);
     for (const [i, { name: subject }] of GROUPS.entries()) {
       const rates = counts[i]!.map(rateOf);
       const all = counts[i]!.flat();
@@ -91,7 +94,10 @@ export async function measureThreads({
         p50_us: quantile(latencies, 0.5),
         p99_us: quantile(latencies, 0.99),
         rounds,
-        ratio_to_khonsu: ours / quantile(rates, 0.5),
+        ratio_to_khonsu: quantile(
+          rates.map((rate, round) => ours[round]! / rate),
+          0.5,
+        ),
       });
       const cpu = sum(all.map((each) => each.cpuMicroseconds)) / sum(all.map((each) => each.transactions));
       details.push({ case: name, subject, "CPU µs per transaction, all threads": rounded(cpu) });
@@ -123,11 +129,11 @@ export async function memoryInThreads(mebibytes: number): Promise<Detail> {
 }
 
 export async function threads({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
-  const plan = { rows: 100_000, rounds: quick ? 3 : 7, milliseconds: quick ? 300 : 500 };
+  const plan = { rows: 100_000, rounds: quick ? 9 : 35, milliseconds: 100 };
   const numbers = await measureThreads({ ...plan, hasText: false });
   const text = await measureThreads({ ...plan, hasText: true });
   const alone = twoRowsCases([1_000, 100_000, 1_000_000], quick ? 0.2 : 1);
-  const single = await compare(alone, { suite: "threads", rounds: plan.rounds, progress });
+  const single = await compare(alone, { suite: "threads", rounds: quick ? 3 : 7, progress });
   return {
     rows: [...numbers.rows, ...text.rows, ...single],
     details: [...numbers.details, ...text.details, await memoryInThreads(quick ? 256 : 1024)],
