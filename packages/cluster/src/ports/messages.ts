@@ -49,18 +49,20 @@ export interface RescueFacts {
   /** For each shard that is read at a lower timestamp than this one. */
   readonly shared: readonly SharedWith[];
   /** Which keys the responding replica has. Only if it was requested. */
-  readonly held?: HeldKeys | undefined;
+  readonly held?:
+    | {
+        readonly epoch: number;
+        /** The migrations whose keys the replica has handed over as their source, and still retains. */
+        readonly given: readonly number[];
+        /** The migration whose keys the replica has received but not taken over. 0: no readable copy. */
+        readonly incoming: number;
+        /** That copy is complete up to this timestamp. */
+        readonly incomingUpTo: CommitTimestamp;
+      }
+    | undefined;
 }
 
-export interface HeldKeys {
-  readonly epoch: number;
-  /** The migrations whose keys the responding replica has handed over as their source, and still retains. */
-  readonly given: readonly number[];
-  /** The migration whose keys the responding replica has received but not taken over. 0: no readable copy. */
-  readonly incoming: number;
-  /** That copy is complete up to this timestamp. */
-  readonly incomingUpTo: CommitTimestamp;
-}
+export type HeldKeys = NonNullable<RescueFacts["held"]>;
 
 export interface PreparedSummary {
   readonly id: TransactionId;
