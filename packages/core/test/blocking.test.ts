@@ -94,6 +94,18 @@ const WAITS: readonly Wait[] = [
     unrelated: (db) => remove(db, "a"),
     change: (db) => put(db, "z"),
   },
+  {
+    what: "an insert between the first two keys",
+    until: (tx) => [...tx.scan({ limit: 2 })][1]![0] === "ab" || undefined,
+    unrelated: (db) => put(db, "c"),
+    change: (db) => put(db, "ab"),
+  },
+  {
+    what: "an insert between the last two keys",
+    until: (tx) => [...tx.scan({ limit: 2, reverse: true })][1]![0] === "ab" || undefined,
+    unrelated: (db) => put(db, "0"),
+    change: (db) => put(db, "ab"),
+  },
 ];
 
 const MODES: readonly TransactOptions[] = [
@@ -121,6 +133,7 @@ test.each(CASES)("waits for $what, and not for other changes ($mode)", async (wa
   expect(state).toEqual({ runs, isDone: false });
   expect(db.stats()).toMatchObject({ openTransactions: 0, oldestSnapshotAge: 0 });
   await wait.change(db);
+  expect(db.stats().parkedTransactions).toBe(0);
   expect(await done).toBe(true);
   expectNothingKept(db, (await db.transact((tx) => [...tx.scan()])).length);
 });

@@ -144,6 +144,20 @@ const readsMutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "limited-scan-claims-first-key",
+    description: "A scan that stopped early is tracked only up to its first key.",
+    file: source("transaction/scan.ts"),
+    search: "else seen.high = key;",
+    replace: "",
+  },
+  {
+    name: "limited-reverse-scan-claims-first-key",
+    description: "A reverse scan that stopped early is tracked only down to its first key.",
+    file: source("transaction/scan.ts"),
+    search: "else if (isReverse) seen.low = key;",
+    replace: "else if (isReverse) void key;",
+  },
+  {
     name: "limited-scan-claims-all",
     description: "A scan that stopped early counts as having read its whole range.",
     file: source("transaction/scan.ts"),

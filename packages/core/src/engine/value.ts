@@ -21,7 +21,8 @@ export function contentsOf(value: Value, snapshot: number): Contents {
 }
 
 export function batchOfContents(contents: Contents): RecordBatch {
-  return contents instanceof RowStore || contents instanceof ChunkedValue ? contents.toBatch() : contents;
+  // A failing `instanceof` walks the prototypes, which would slow the read of every batch.
+  return "data" in contents ? contents : contents.toBatch();
 }
 
 export function batchOfValue(value: Value, snapshot: number): RecordBatch {

@@ -27,8 +27,16 @@ export function readContents(
   state.checkUsable(scope);
   const entry = state.writes.entries.length === 0 ? undefined : state.entry(key);
   if (entry !== undefined && entry.operation.kind !== "ensure") return readOwn(state, entry, isLookup);
-  const value = readCommitted(state, key, isLookup)?.value;
-  return value && contentsOf(value, state.snapshot);
+  const version = readVersion(state, key, isLookup);
+  return version && readAllOf(state, version);
+}
+
+/** The rows of a visible version. All rows of a table count as read (RW-6). */
+export function readAllOf(state: TransactionState, version: Version<Value>): Contents | undefined {
+  const { value } = version;
+  if (!(value instanceof Table)) return value;
+  noteAllRows(state, version);
+  return value.rowsAt(state.snapshot);
 }
 
 /** The committed version that the transaction sees. It counts as read, with all rows (RW-6). */
@@ -65,7 +73,7 @@ export function exists(state: TransactionState, scope: number, key: string): boo
 }
 
 /** @param version points to a table */
-export function noteAllRows(state: TransactionState, version: Version<Value>): void {
+function noteAllRows(state: TransactionState, version: Version<Value>): void {
   const reads = tableReadsOf(state, version);
   if (reads !== undefined) reads.hasAllRows = true;
 }

@@ -3,13 +3,12 @@
  * order. Only the part scanned so far counts as read, so a scan that stops early conflicts with fewer writes.
  */
 
-import { Table } from "../engine/table.ts";
-import { type Contents, contentsOf, type Value } from "../engine/value.ts";
+import type { Contents, Value } from "../engine/value.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { RangeRead } from "../isolation/range-tracker.ts";
 import type { VersionChain } from "../isolation/version-chain.ts";
 import { type ScanPlan, scanPlan } from "./options.ts";
-import { noteAllRows, readOwn } from "./reads.ts";
+import { readAllOf, readOwn } from "./reads.ts";
 import type { ScanOptions } from "./transaction-context.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
@@ -53,18 +52,17 @@ function* scanRange<T>(
       hidden.push(key);
     } else if (chain !== undefined && !isOwn) {
       const version = reads.visible(state.active, chain.newest);
-      value = version.value && contentsOf(version.value, state.snapshot);
+      value = readAllOf(state, version);
       if (value !== undefined) reads.track(state.active, version);
-      if (version.value instanceof Table) noteAllRows(state, version);
     }
     if (value === undefined) {
       if (!isOwn) nextCommitted = committed.next();
       continue;
     }
     count++;
-    const reached = isReverse ? { ...range, low: key } : { low: range.low, high: key, isHighIncluded: true };
-    if (seen === undefined) seen = reads.trackRange(state.active, reached, hidden);
-    else Object.assign(seen, reached);
+    if (seen === undefined) seen = reads.trackRange(state.active, partUpTo(range, key, isReverse), hidden);
+    else if (isReverse) seen.low = key;
+    else seen.high = key;
     yield [key, present(value)];
     state.checkUsable(scope);
     // The next key is looked up only now, because keys may be added or removed while the consumer handles
@@ -75,6 +73,10 @@ function* scanRange<T>(
     if (seen === undefined) reads.trackRange(state.active, range, hidden);
     else Object.assign(seen, range);
   }
+}
+
+function partUpTo(range: KeyRange, key: string, isReverse: boolean): KeyRange {
+  return isReverse ? { ...range, low: key } : { low: range.low, high: key, isHighIncluded: true };
 }
 
 function isBefore(a: string, b: string, isReverse: boolean): boolean {

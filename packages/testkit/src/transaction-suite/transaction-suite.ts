@@ -211,6 +211,22 @@ const CASES: Cases = {
       }
     },
 
+  "a scan that stops at its limit conflicts with inserts up to its last key": async (stores) => {
+    for (const reverse of [false, true]) {
+      await setUp(stores, { "p/2": 1, "p/4": 1, "p/6": 1, "p/8": 1, sum: 0 });
+      const attempts = await interleave(stores, {
+        before: async (tx) => void (await keysOf(tx, { prefix: "p/", limit: 3, reverse })),
+        other: async (tx) => {
+          await tx.read("sum");
+          tx.write("p/5", one(1));
+        },
+        after: (tx) => tx.write("sum", one(1)),
+      });
+      assert.equal(attempts, 2, `reverse: ${reverse}`);
+      await run(stores, (tx) => tx.delete("p/5"));
+    }
+  },
+
   "a key that was deleted and written again counts as changed": async (stores) => {
     await setUp(stores, { a: 1 });
     let isWritten = false;
