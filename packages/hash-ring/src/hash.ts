@@ -25,7 +25,7 @@ export function hashBytes(bytes: Uint8Array, seed: number): Token {
 /** Hashes a sequence of 32-bit unsigned integers, each as four bytes, least significant first. */
 export function hashIntegers(integers: readonly number[], seed: number): Token {
   const bytes = new Uint8Array(integers.length * 4);
-  const view = new DataView(bytes.buffer);
-  for (const [index, integer] of integers.entries()) view.setUint32(index * 4, integer, true);
+  // A `DataView` would move the bytes out of the heap, which takes much longer than hashing them.
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = integers[at >>> 2]! >>> (8 * (at & 3));
   return hashBytes(bytes, seed);
 }

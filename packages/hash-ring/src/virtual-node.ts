@@ -55,10 +55,14 @@ export function placeVirtualNodes(members: readonly Member[], perWeight: number)
     }
   }
   packed.sort();
-  return {
-    tokens: Uint32Array.from(packed, (value) => Math.floor(value / MEMBER_COUNT_MAX)),
-    owners: Uint32Array.from(packed, (value) => value % MEMBER_COUNT_MAX),
-  };
+  const tokens = new Uint32Array(total);
+  const owners = new Uint32Array(total);
+  for (let point = 0; point < total; point += 1) {
+    const token = Math.floor(packed[point]! / MEMBER_COUNT_MAX);
+    tokens[point] = token;
+    owners[point] = packed[point]! - token * MEMBER_COUNT_MAX;
+  }
+  return { tokens, owners };
 }
 
 /** A safe integer has room for a 32-bit token and a number below this. */
