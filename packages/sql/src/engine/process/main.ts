@@ -2,6 +2,7 @@
  * The process of the engine. It serves the requests of `protocol.ts` and exits with its parent. A separate
  * process isolates the store from the engine's crashes, memory use and CPU load.
  */
+import { flushCompileCache } from "node:module";
 import type { Fault, FromEngine, RequestKind, Requests, Responses, ToEngine } from "../protocol.ts";
 import { faultOf } from "./fault.ts";
 
@@ -9,7 +10,8 @@ type Handlers = typeof import("./handlers.ts");
 
 /** The optional package with the engine is loaded here, so that its absence can be reported. */
 const loading: Promise<Handlers> = import("./handlers.ts");
-loading.catch(() => {});
+// Node would write its compile cache at a regular exit, but this process always ends by a signal.
+loading.then(() => flushCompileCache()).catch(() => {});
 
 /** Ends the process at once. `process.exit` would wait for running queries. */
 function end(): void {
