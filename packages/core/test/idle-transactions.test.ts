@@ -1,13 +1,9 @@
 /** What a store keeps for a transaction that stays open (RW-18), and what `has` reads. */
 import { setImmediate } from "node:timers/promises";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { Khonsu, rowType } from "../src/index.ts";
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc");
 
 const Item = rowType({ id: new Int32(), n: new Int32() }, { key: "id", indexes: { byN: { on: ["n"] } } });
 const items = () => Item.toBatch([1, 2].map((id) => ({ id, n: 0 })));

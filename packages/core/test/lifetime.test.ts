@@ -2,8 +2,7 @@
  * Tests every way in which a transaction ends, with its hooks, errors, signals, timeouts and retries. Nothing
  * of the transaction may remain afterwards, even if the caller leaks its handle.
  */
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { expect, test, vi } from "vitest";
 import { Khonsu, type LeakReport, type Transaction } from "../src/index.ts";
 import { rows, valueIn } from "./batches.ts";
@@ -267,9 +266,6 @@ test("ids are unique across stores, and a committed transaction knows its timest
   }
   expect(ids.size).toBe(30);
 });
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc") as () => void;
 
 /** Runs the garbage collector, and then its finalizers. */
 async function collect(until: () => boolean): Promise<void> {

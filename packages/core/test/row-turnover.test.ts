@@ -1,6 +1,5 @@
 /** A table whose rows come and go keeps its cells, indexes and history while its memory is reused. */
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { Binary, Dictionary, Field, Float64, Int32, List, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
@@ -101,9 +100,6 @@ test.each([1, 2])("rows, indexes and past commits match a model, with the seed %
     expect([event.timestamp, ...Job.each([event.changes[0]!.batch!])]).toEqual([timestamp, ...rows]);
   }
 });
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc") as () => void;
 
 function bufferBytes(): number {
   collectGarbage();

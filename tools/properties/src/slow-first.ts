@@ -4,6 +4,9 @@
  * these files are short and take long. At the end of a run, one of them would keep a single core busy while
  * the others idle.
  *
+ * Only files that force garbage collections come before those. A collection takes time in proportion to the
+ * heap, which grows with every file that a worker has loaded.
+ *
  * Files with an environment of their own come last. Each replaces a worker, whose successor would have to
  * load and compile all modules again.
  */
@@ -12,6 +15,8 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 const TAKES_LONG =
   /"(node:child_process|puppeteer-core|.*\/(run-khonsu|kill-run|load-run|local-cluster|process-cluster|etcd-processes|child|trial|churn|target|explorer|test-subject)\.ts|.*\/(storage|transaction)-suite(\.ts)?)"/;
+
+const COLLECTS_GARBAGE = /"@khonsu\/properties\/collect-garbage"/;
 
 const OWN_ENVIRONMENT = /^\/\/ @vitest-environment /m;
 
@@ -24,5 +29,6 @@ export class SlowFirst extends BaseSequencer {
 
 function rankOf(source: string): number {
   if (OWN_ENVIRONMENT.test(source)) return 2;
+  if (COLLECTS_GARBAGE.test(source)) return -1;
   return TAKES_LONG.test(source) ? 0 : 1;
 }

@@ -2,14 +2,10 @@
 import { once } from "node:events";
 import { connect, createServer, type ServerHttp2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { expect, test } from "vitest";
 import { Http2Sessions, keepOpenWhile } from "./http2-sessions.ts";
 import { DEFAULT_SERVER_LIMITS } from "./limits.ts";
-
-setFlagsFromString("--expose-gc");
-const collectGarbage: () => void = runInNewContext("gc");
 
 test("a session that has ended is not kept in memory", async () => {
   const sessions = new Http2Sessions(DEFAULT_SERVER_LIMITS);
