@@ -7,7 +7,8 @@
 import { randomInt } from "node:crypto";
 import { flushCompileCache, setSourceMapsSupport } from "node:module";
 import fc from "fast-check";
-import { beforeEach } from "vitest";
+import { beforeEach, chai } from "vitest";
+import "./resolve-once.ts";
 import { derivedSeed, seedFrom } from "./seed.ts";
 
 // Vitest has Node read the source map of every dependency. The positions in our own sources need none.
@@ -15,6 +16,10 @@ setSourceMapsSupport(false);
 
 // The other workers then need not strip the types of the modules that this one has loaded so far.
 flushCompileCache();
+
+// Chai wraps each assertion in a proxy, which takes more than half of its time. The proxy only reports
+// misspelled matchers, as the type check does.
+chai.config.useProxy = false;
 
 const base = seedFrom(process.env.KHONSU_SEED, () => randomInt(2 ** 31 - 1));
 // Tests that have their own generators read the seed from the environment.
