@@ -53,6 +53,8 @@ const PATTERNS = RETIRED.map(([words, term]) => [new RegExp(`\\b(${words})\\b`),
 /** Most names have no retired word, and one search shows that. */
 const ANY = new RegExp(`\\b(${RETIRED.map(([words]) => words).join("|")})\\b`);
 
+const PARSING = { languageVersion: ts.ScriptTarget.Latest, jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
+
 export interface RetiredName {
   readonly name: string;
   /** What to write instead of the retired word. */
@@ -63,16 +65,21 @@ export interface RetiredName {
 
 /** The term for the first retired word in an identifier or a file name. */
 export function termFor(name: string): string | undefined {
-  const words = name
+  const words = wordsOf(name);
+  return ANY.test(words) ? PATTERNS.find(([pattern]) => pattern.test(words))?.[1] : undefined;
+}
+
+function wordsOf(name: string): string {
+  return name
     .replaceAll(/([a-z\d])([A-Z])/g, "$1 $2")
     .replaceAll(/[-_]/g, " ")
     .toLowerCase();
-  return ANY.test(words) ? PATTERNS.find(([pattern]) => pattern.test(words))?.[1] : undefined;
 }
 
 /** The retired names that a source file declares, apart from those in a deprecated declaration. */
 export function retiredNames(source: string): RetiredName[] {
   const found: RetiredName[] = [];
+  if (!mentionsRetiredName(source)) return found;
   const visit = (node: ts.Node): void => {
     const name = declaredName(node);
     if ((name !== undefined || ts.isVariableStatement(node)) && isDeprecated(node, source)) return;
@@ -82,8 +89,13 @@ export function retiredNames(source: string): RetiredName[] {
     }
     ts.forEachChild(node, visit);
   };
-  visit(ts.createSourceFile("source.ts", source, ts.ScriptTarget.Latest, true));
+  visit(ts.createSourceFile("source.ts", source, PARSING, true));
   return found;
+}
+
+/** Parsing takes much longer than this search, and few files have such a word even in a comment. */
+function mentionsRetiredName(source: string): boolean {
+  return ANY.test(wordsOf([...new Set(source.match(/[\w$]+/g))].join("\n")));
 }
 
 function declaredName(node: ts.Node): string | undefined {
