@@ -5,6 +5,7 @@
  */
 import { execFile } from "node:child_process";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
@@ -57,8 +58,10 @@ async function run(code: string): Promise<{ stdout: string; stderr: string }> {
   // The package is not one of its own dependencies, so a program outside imports it by its path.
   const [port] = await freePorts(1);
   const own = new URL("../src/index.ts", import.meta.url).href;
-  const file = join(directory.path, "example.mts");
-  writeFileSync(file, code.replace('"@khonsu/node"', JSON.stringify(own)).replaceAll("50052", String(port)));
+  const file = join(directory.path, "example.mjs");
+  const here = code.replace('"@khonsu/node"', JSON.stringify(own)).replaceAll("50052", String(port));
+  // A new file is not in the compile cache, so each process would load the compiler only for this one.
+  writeFileSync(file, stripTypeScriptTypes(here));
   return await promisify(execFile)(process.execPath, [file], { cwd: directory.path });
 }
 

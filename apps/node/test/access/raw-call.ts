@@ -73,9 +73,10 @@ export function openCall(options: CallOptions): RawCall {
   }
   return {
     send: (message, announcedBytes) => {
-      const body = Buffer.from(hasEnvelopes ? enveloped(message) : message);
-      if (announcedBytes !== undefined) body.writeUInt32BE(announcedBytes, 1);
-      if (request.writable) request.end(method === "GET" ? undefined : body);
+      if (!request.writable) return;
+      if (method === "GET") return void request.end();
+      if (hasEnvelopes) request.write(envelopeOf(announcedBytes ?? message.length));
+      request.end(message);
     },
     outcome: (isEager = false) => {
       const atEnd = ended.promise.then(() => statusIn(received));
@@ -90,10 +91,10 @@ function contentTypeOf(protocol: Protocol, isStream: boolean): string {
   return `application/${isStream ? "connect+" : ""}${protocol === "connect" ? "proto" : "json"}`;
 }
 
-function enveloped(message: Uint8Array): Buffer {
+function envelopeOf(messageBytes: number): Buffer {
   const prefix = Buffer.alloc(5);
-  prefix.writeUInt32BE(message.length, 1);
-  return Buffer.concat([prefix, message]);
+  prefix.writeUInt32BE(messageBytes, 1);
+  return prefix;
 }
 
 function statusIn({ body, headers, status }: { status: number; headers: IncomingHttpHeaders; body: Buffer }) {

@@ -90,12 +90,15 @@ export class TableValues {
   /** The rows in the order of their keys. Fails if a generated value differs in any bit. */
   check(batch: RecordBatch): WholeRow[] {
     const columns = describeColumns(batch, STAMP + 1);
+    const plain = [0, 1, 2, 3, STAMP].map((column) => batch.getChildAt(column)!);
+    const fields = batch.schema.fields.slice(STAMP + 1).map(String);
     const rows = Array.from({ length: batch.numRows }, (_, at) => {
-      const [id, n, u, k, stamp] = [0, 1, 2, 3, STAMP].map((column) => batch.getChildAt(column)!.get(at));
+      const [id, n, u, k, stamp] = plain.map((column) => column.get(at));
+      const expected = stamp === null ? undefined : this.#describe(id, stamp);
       for (const [i, found] of columns.entries()) {
-        const what = `Row ${id} has ${found[at]} in ${batch.schema.fields[STAMP + 1 + i]}`;
-        if (stamp === null) assert.match(found[at]!, NULL, what);
-        else assert.equal(found[at], this.#describe(id, stamp)[i], what);
+        const what = `Row ${id} has ${found[at]} in ${fields[i]}`;
+        if (expected === undefined) assert.match(found[at]!, NULL, what);
+        else assert.equal(found[at], expected[i], what);
       }
       return { ...this.rowOf({ id, n, u, k }), stamp };
     });

@@ -34,6 +34,7 @@ export function largeCommand(name: string, bytes: number): Uint8Array {
 
 function nameOf(command: Uint8Array): string {
   if (command.length < 100) return decoder.decode(command);
-  const isWhole = command.subarray(20).every((byte) => byte === 46);
+  const filling = command.subarray(20);
+  const isWhole = Buffer.alloc(filling.length, 46).equals(filling);
   return `${decoder.decode(command.subarray(0, command.indexOf(58)))}, ${command.length} bytes, ${isWhole ? "whole" : "torn"}`;
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { CommitRecord, Storage } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
-import { describeSchema, rowsOf } from "./rows.ts";
+import { columnsOf, describeSchema } from "./rows.ts";
 
 export interface ModelValue {
   readonly timestamp: number;
@@ -58,7 +58,7 @@ export function assertContents(loaded: Loaded, commits: readonly CommitRecord[])
         `the schema of ${name}`,
       );
     }
-    assert.deepEqual(rowsOf(found.chunks), rowsOf(value.chunks), `the rows of ${name}`);
+    assert.deepEqual(columnsOf(found.chunks), columnsOf(value.chunks), `the rows of ${name}`);
   }
 }
 

@@ -12,6 +12,22 @@ export function rowsOf(chunks: readonly RecordBatch[]): unknown[][] {
   });
 }
 
+/** The same values by column, which are quicker to gather and to compare if there are many rows. */
+export function columnsOf(chunks: readonly RecordBatch[]): { rows: number; columns: unknown[][] } {
+  const columns: unknown[][] = [];
+  let rows = 0;
+  for (const chunk of chunks) {
+    rows += chunk.numRows;
+    for (let index = 0; index < chunk.numCols; index++) {
+      const column = chunk.getChildAt(index)!;
+      const values = columns[index] ?? [];
+      for (let row = 0; row < chunk.numRows; row++) values.push(plain(column.get(row)));
+      columns[index] = values;
+    }
+  }
+  return { rows, columns };
+}
+
 /** The names, types, nullability and metadata of a schema as text. */
 export function describeSchema(schema: Schema): string {
   const fields = schema.fields.map(

@@ -37,8 +37,12 @@ import {
 
 /** A batch of `rows` rows with the columns `id` and `value`. The ids begin at `from`. */
 export function numbered(from: number, rows = 1): RecordBatch {
-  const ids = Int32Array.from({ length: rows }, (_, row) => from + row);
-  const values = Float64Array.from(ids, (id) => id / 2);
+  const ids = new Int32Array(rows);
+  const values = new Float64Array(rows);
+  for (let row = 0; row < rows; row++) {
+    ids[row] = from + row;
+    values[row] = ids[row]! / 2;
+  }
   const fields = [new Field("id", new Int32(), false), new Field("value", new Float64(), true)];
   return batchOf(fields, [
     makeData({ type: new Int32(), length: rows, data: ids }),

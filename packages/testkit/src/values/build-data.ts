@@ -104,10 +104,18 @@ function bitmapOf(bits: readonly boolean[]): Uint8Array {
   return bitmap;
 }
 
+/** Readers need the width for every value, and a probe takes much longer than the value. */
+const widths = new WeakMap<DataType, number>();
+
 /** The bytes of one value of the fixed layout. */
 export function widthOf(type: DataType): number {
-  const probe = makeData({ type, length: 0 } as never) as Data;
-  return probe.stride * (type.ArrayType as unknown as { BYTES_PER_ELEMENT: number }).BYTES_PER_ELEMENT;
+  let width = widths.get(type);
+  if (width === undefined) {
+    const probe = makeData({ type, length: 0 } as never) as Data;
+    width = probe.stride * (type.ArrayType as unknown as { BYTES_PER_ELEMENT: number }).BYTES_PER_ELEMENT;
+    widths.set(type, width);
+  }
+  return width;
 }
 
 function fixedArray(type: DataType, models: readonly Model[], random: Random): unknown {

@@ -44,7 +44,7 @@ export function identityOf(entry: Entry): string {
 
 export function digest(bytes: Uint8Array): string {
   let hash = 0x811c9dc5;
-  for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193);
+  for (let at = 0; at < bytes.length; at += 1) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
   return (hash >>> 0).toString(16);
 }
 
