@@ -2,7 +2,6 @@
 import { Khonsu } from "@khonsu/core";
 import { batchOfRows, type PlainRow, parseSchema, rowsOf } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
-import { afterAll } from "vitest";
 import { type SqlCall, SqlDatabase, type SqlSession } from "../src/index.ts";
 
 export interface Fixture {
@@ -13,14 +12,16 @@ export interface Fixture {
   run(text: string, parameters?: RecordBatch, call?: SqlCall): Promise<unknown>;
 }
 
+/** An engine takes most of a second to start, so the files of a worker share one. It ends with the worker. */
+const db = await Khonsu.open();
+const sql = new SqlDatabase(db, { memoryBytes: 2 ** 29 });
+
+/** An empty store and a new session. Call it once in a file. */
 export async function fixture(): Promise<Fixture> {
-  const db = await Khonsu.open();
-  const sql = new SqlDatabase(db, { memoryBytes: 2 ** 29 });
-  const session = sql.openSession();
-  afterAll(async () => {
-    await sql.close();
-    await db.close();
+  await db.transact((tx) => {
+    for (const [key] of [...tx.scan({})]) tx.delete(key);
   });
+  const session = sql.openSession();
   const run: Fixture["run"] = async (text, parameters, call) => {
     const statement = await session.prepare(text, call);
     if (statement.kind === "change") return statement.change(parameters, call);
