@@ -1,6 +1,7 @@
 /** A commit that another overtakes skips work, such as its second certification, only if that is safe. */
 import { type Khonsu, rowType, type Transaction, type TransactionOptions } from "@khonsu/core";
 import { ReplicaHost } from "@khonsu/core/replication";
+import { howMany } from "@khonsu/properties/how-many";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
@@ -99,33 +100,43 @@ const WINNERS: Record<string, Body> = {
   "a protection": (tx) => tx.ensure("items"),
 };
 
-test.each<TransactionOptions>([
-  {},
+const OTHER_OPTIONS: readonly TransactionOptions[] = [
   { onConflict: "replace" },
   { isolation: "repeatable-read", onConflict: "replace" },
   { isolation: "repeatable-read", onConflict: "ignore" },
   { isolation: "read-committed" },
-])("the result does not depend on when a commit sees the winner, with %j", async (options) => {
-  const run = async (body: Body, winner: Body, seen: Seen) => {
-    await reset(one);
-    const code = await overtaken(body, winner, seen, options);
-    return { code, here: await itemsOf(one), there: await itemsOf(other) };
-  };
-  const codes = new Set();
-  for (const [readName, read] of Object.entries(READS)) {
-    for (const [writeName, write] of Object.entries(WRITES)) {
-      for (const [winnerName, winner] of Object.entries(WINNERS)) {
-        const body: Body = (tx) => [read(tx), write(tx)];
-        const { code, here } = await run(body, winner, "before");
-        const name = `${readName}, ${writeName}, ${winnerName}`;
-        for (const seen of SEEN_LATE)
-          expect(await run(body, winner, seen), `${name}, ${seen}`).toEqual({ code, here, there: here });
-        codes.add(code);
+];
+
+/** In `pnpm test` the other options divide the combinations among them. The defaults always get all. */
+const SHARES = howMany(OTHER_OPTIONS.length, 1);
+
+test.each([{}, ...OTHER_OPTIONS])(
+  "the result does not depend on when a commit sees the winner, with %j",
+  async (options) => {
+    const share = OTHER_OPTIONS.indexOf(options);
+    let count = 0;
+    const run = async (body: Body, winner: Body, seen: Seen) => {
+      await reset(one);
+      const code = await overtaken(body, winner, seen, options);
+      return { code, here: await itemsOf(one), there: await itemsOf(other) };
+    };
+    const codes = new Set();
+    for (const [readName, read] of Object.entries(READS)) {
+      for (const [writeName, write] of Object.entries(WRITES)) {
+        for (const [winnerName, winner] of Object.entries(WINNERS)) {
+          if (share >= 0 && (share + count++) % SHARES !== 0) continue;
+          const body: Body = (tx) => [read(tx), write(tx)];
+          const { code, here } = await run(body, winner, "before");
+          const name = `${readName}, ${writeName}, ${winnerName}`;
+          for (const seen of SEEN_LATE)
+            expect(await run(body, winner, seen), `${name}, ${seen}`).toEqual({ code, here, there: here });
+          codes.add(code);
+        }
       }
     }
-  }
-  expect(codes).toContain("committed");
-});
+    expect(codes).toContain("committed");
+  },
+);
 
 test("a commit is encoded once, and the winner leaves no undo record, if their rows differ", async () => {
   const compose = vi.spyOn(SharedLog.prototype, "compose");
