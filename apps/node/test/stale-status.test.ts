@@ -30,12 +30,13 @@ const at = (version: number, keyShare: number) => ({
   shards: [{ shard: 0, keyShare }],
 });
 
-test("a split is not considered cancelled before the node knows that it began", async () => {
+// The tests run concurrently, because the commands pause between their requests.
+test.concurrent("a split is not considered cancelled before the node knows that it began", async () => {
   const outcome = await runAgainst(at(5, 1), [at(5, 1), at(4, 1), at(7, 0.5)], "shards", "split", "0");
   expect(outcome).toMatchObject({ status: 0, stderr: "shard 0 is split\n", unread: 0 });
 });
 
-test("a cancelled split is reported", async () => {
+test.concurrent("a cancelled split is reported", async () => {
   const outcome = await runAgainst(at(5, 1), [at(8, 1)], "shards", "split", "0");
   expect(outcome).toMatchObject({
     status: 1,
@@ -43,7 +44,7 @@ test("a cancelled split is reported", async () => {
   });
 });
 
-test("a member is not considered removed because a starting node knows no members", async () => {
+test.concurrent("a member is not considered removed because a starting node knows no members", async () => {
   const members = (state: string) => ({ ...at(1, 1), members: [{ node: 1, state, link: "self" }] });
   const outcome = await runAgainst(
     members("active"),
@@ -55,12 +56,12 @@ test("a member is not considered removed because a starting node knows no member
   expect(outcome).toMatchObject({ status: 0, unread: 0 });
 });
 
-test("shards are not considered merged because a starting node knows none", async () => {
+test.concurrent("shards are not considered merged because a starting node knows none", async () => {
   const outcome = await runAgainst({ ...at(0, 0), shards: [] }, [], "shards", "merge", "--all");
   expect(outcome.stderr).toContain("KHONSU_UNAVAILABLE: The node does not know its cluster yet");
 });
 
-test("the list explains why a leader does nothing, and handles fields that an older node omits", async () => {
+test.concurrent("the list explains why a leader does nothing, and handles fields that an older node omits", async () => {
   const usage = { bytes: 3 * 2 ** 30, load: 0.8, outlook: "indivisible-data" };
   const led = { keyShare: 0.5, leader: 1, replicas: [1], here: { role: "leader" } };
   const status = {
