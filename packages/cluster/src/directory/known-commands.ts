@@ -57,7 +57,7 @@ async function requestWithRetries(
       return;
     } catch (cause) {
       if (runtime.now() >= deadline || isClosed()) {
-        const message = `Node ${node} does not answer, or runs an older version that does not support this change of shards`;
+        const message = `Node ${node} does not answer, or runs an older version that does not support this change of the cluster`;
         throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause });
       }
       await pause(runtime, jittered(runtime, 500));

@@ -46,7 +46,7 @@ export class ReplicaKeeper {
   readonly #timer: BackgroundTimer;
   /** The incarnation of each open replica, by group. */
   readonly #open = new Map<number, number>();
-  /** The groups whose lost replica this node is asking to remove. */
+  /** The groups whose lost replica this node is asking the directory to remove. */
   readonly #givingUp = new Set<number>();
   #log: DirectoryLog | undefined = undefined;
   #working: Promise<void> | undefined = undefined;

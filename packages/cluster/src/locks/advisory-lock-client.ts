@@ -5,13 +5,11 @@
  * attempt starts anyway (TX-33).
  */
 
-import { KEY_LENGTH_MAX } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { onlyRowsOf } from "../session/write-intent.ts";
-import type { Footprint } from "./advisory-lock-table.ts";
+import { type Footprint, lockNameOf } from "./advisory-lock-table.ts";
 import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, DEFAULT_LOCK_LIMITS } from "./advisory-locks.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
@@ -115,29 +113,21 @@ export class AdvisoryLockClient {
 
 /** The keys and rows that the commit of an attempt depends on. */
 export function footprintOf({ isolation, reads, writes }: ClusterState): Footprint {
+  const isSerializable = isolation === "serializable";
+  const buffers = new Map(writes.entries.map(({ key, intent }) => [key, onlyRowsOf(intent)]));
   const names: string[] = [];
-  for (const { key, intent } of writes.entries) {
-    const buffer = onlyRowsOf(intent);
+  for (const [key, buffer] of buffers) {
     // Readers of a whole table conflict, whichever rows they write.
-    if (buffer === undefined || (isolation === "serializable" && reads.get(key))) names.push(key);
-    for (const row of buffer?.rows ?? []) names.push(nameOf(key, row.key));
+    if (buffer === undefined || (isSerializable && reads.get(key))) names.push(key);
+    for (const row of buffer?.rows ?? []) names.push(lockNameOf(key, row.key));
   }
+  const starts = reads.starts.toLock(buffers, isSerializable);
+  const written = starts.length === 0 ? names : [...new Set([...starts, ...names])];
+  if (!isSerializable) return { written, read: [] };
   const own = new Set(names);
-  // Each attempt of a queue's worker takes another first row, so a lock on the last one would exclude nobody.
-  const queues = reads.firstFound
-    .filter(({ key, row }) => own.has(row === undefined ? key : nameOf(key, row)))
-    .map(({ key, row, start }) => nameOf(row === undefined ? "scan" : key, start()));
-  const written = queues.length === 0 ? names : [...new Set([...queues, ...names])];
-  if (isolation !== "serializable") return { written, read: [] };
   const read = [...reads.keys()].filter((key) => writes.get(key) === undefined);
   for (const { key, rows } of reads.rows.of(() => true) ?? []) {
-    for (const name of rows.map((row) => nameOf(key, row))) if (!own.has(name)) read.push(name);
+    for (const name of rows.map((row) => lockNameOf(key, row))) if (!own.has(name)) read.push(name);
   }
   return { written, read };
-}
-
-/** The name of a row or queue in a lock request: a key that no transaction uses otherwise. */
-function nameOf(table: string, row: KeyValue | null): string {
-  const name = `${table}\u0000${row}`;
-  return name.length <= KEY_LENGTH_MAX ? name : table;
 }

@@ -6,6 +6,7 @@ import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { ScanPlan } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
+import { ScannedKeys } from "../locks/range-starts.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
@@ -18,16 +19,18 @@ const PAGE_BYTES = 2 ** 20;
 /** @param check throws if the scan's handle may no longer be used */
 export async function* scanCluster(
   state: ClusterState,
-  { range, isReverse, limit }: ScanPlan,
+  plan: ScanPlan,
   check: () => void,
 ): AsyncGenerator<readonly [string, RecordBatch], void, undefined> {
+  const { range, isReverse, limit } = plan;
   // The scan sees the writes that were issued before it.
   if (!state.operations.isIdle) await state.operations.read(async () => {});
   const parts = partsOf(state.host.shards.placement, range);
   const page = pageKeys(limit, parts.length);
   let cursors = parts.map((part) => new ShardCursor(state, part, range, isReverse, page));
   const own = ownKeys(state, range, isReverse);
-  const start = () => JSON.stringify([isReverse, isReverse ? range.high : range.low]);
+  const scanned = new ScannedKeys(plan);
+  if (limit > 0) state.reads.starts.add(scanned);
   let count = 0;
   while (count < limit) {
     const [first, ...rest] = cursors;
@@ -36,7 +39,10 @@ export async function* scanCluster(
     cursors = peeked.concat(...(await Promise.all(rest.map((cursor) => cursor.peek()))));
     check();
     const next = earliest(cursors, own[0], isReverse);
-    if (next === undefined) return;
+    if (next === undefined) {
+      scanned.last = undefined;
+      return;
+    }
     const { key, cursor } = next;
     const entry = cursor?.take();
     if (own[0] === key) own.shift();
@@ -44,7 +50,8 @@ export async function* scanCluster(
     if (written !== undefined) written.isReadBack = true;
     const value = written === undefined ? entry?.value : await state.applied(written.intent, key);
     if (value === undefined) continue;
-    if (count++ === 0 && written === undefined) state.reads.firstFound.push({ key, row: undefined, start });
+    if (count++ === 0 && written === undefined) scanned.first = key;
+    scanned.last = key;
     yield [key, toBatch(value)];
     check();
   }

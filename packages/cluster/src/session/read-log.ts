@@ -3,7 +3,8 @@
  * same value.
  */
 import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
-import type { KeyValue, StoredValue } from "@khonsu/core/values";
+import type { StoredValue } from "@khonsu/core/values";
+import { RangeStarts } from "../locks/range-starts.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import { byCodeUnits, type PointRead, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
@@ -19,21 +20,11 @@ export interface SeenKey {
 /** The result of reading a key: a version, or the fact that a scan did not find the key. */
 export type Basis = VersionIdentity | "not found" | "unread";
 
-/** The first row of a page, or the first key of a scan, unless the transaction had written it. */
-export interface FirstFound {
-  readonly key: string;
-  /** Undefined for a scan. */
-  readonly row: KeyValue | undefined;
-  /** The same for all reads that begin at the same position, in the same direction. */
-  readonly start: () => string;
-}
-
 export class ReadLog {
   readonly #keys = new Map<string, SeenKey>();
   readonly #ranges = new Map<number, KeyRange[]>();
   readonly rows = new RowReads();
-  /** For advisory locks (TX-33). */
-  readonly firstFound: FirstFound[] = [];
+  readonly starts = new RangeStarts();
   readonly #placement: Pick<KeyTable, "shardOf">;
   /** The number of requests that the transaction has sent. */
   requests = 0;

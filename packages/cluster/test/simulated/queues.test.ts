@@ -80,6 +80,32 @@ const QUEUES: [string, Work, IsolationLevel?][] = [
       for await (const [key] of tx.scan({ prefix: "job/", limit: 1, reverse })) tx.delete(key);
     },
   ]),
+  [
+    "insert a row with the highest id plus one",
+    async (tx) => {
+      const { rows } = await jobs(tx).page({ limit: 1, reverse: true });
+      await jobs(tx).insert({ id: rows[0]!.id + 1, rank: 0 });
+    },
+  ],
+  [
+    "count a range, and insert into it",
+    async (tx) => {
+      const range = { prefix: [7] } as const;
+      await jobs(tx).insert({ id: 1000 + (await jobs(tx).by("byRank").count(range)), rank: 7 });
+    },
+  ],
+  [
+    "delete the last row of a page",
+    async (tx) => jobs(tx).delete((await jobs(tx).page({ limit: 3 })).rows[2]!.id),
+  ],
+  [
+    "write the key after the last one of a scan",
+    async (tx) => {
+      let last = 100;
+      for await (const [key] of tx.scan({ prefix: "log/", limit: 1, reverse: true })) last = +key.slice(4);
+      tx.write(`log/${last + 1}`, batch(0));
+    },
+  ],
 ];
 
 test.each(QUEUES)("no worker starves if all %s", (_, work, isolation = "serializable") =>
@@ -94,16 +120,32 @@ const thenDelete = (id: number) => async (tx: ClusterTransaction) => {
   await jobs(tx).delete(id);
 };
 
-test.each<[string, Work, number]>([
-  ["the first row of a page", thenDelete(0), 2],
-  ["another row of a page", thenDelete(1), 1],
-  ["a row outside a page", thenDelete(100), 1],
+const thenWrite = (key: string, reverse: boolean) => async (tx: ClusterTransaction) => {
+  for await (const _ of tx.scan({ prefix: "job/", limit: 3, reverse }));
+  tx.write(key, batch(0));
+};
+
+/** The numbers are those under serializable and under repeatable read. The range's start is a second name. */
+const NAMES: [string, Work, number, number][] = [
+  ["the first row of a page", thenDelete(0), 2, 2],
+  ["another row of a page", thenDelete(1), 2, 1],
+  ["a row outside a page", thenDelete(100), 1, 1],
+  [
+    "a new row outside a page",
+    async (tx) => {
+      await jobs(tx).page({ limit: 3 });
+      await jobs(tx).insert({ id: 1000, rank: 0 });
+    },
+    1,
+    1,
+  ],
   [
     "a row, and then finds it first",
     async (tx) => {
       await jobs(tx).insert({ id: -1, rank: 0 });
       await jobs(tx).page({ limit: 3 });
     },
+    2,
     1,
   ],
   [
@@ -112,27 +154,51 @@ test.each<[string, Work, number]>([
       tx.write("job/", batch(0));
       for await (const _ of tx.scan({ prefix: "job/", limit: 1 }));
     },
+    2,
     1,
   ],
-])("the names in the lock of a transaction that writes %s", (_, work, names) =>
+  ["a key within a scan", thenWrite("job/0a", false), 2, 1],
+  ["a key beyond a scan", thenWrite("job/5", false), 1, 1],
+  ["a key beyond a reverse scan", thenWrite("job/5", true), 1, 1],
+  [
+    "a key after all those of a complete scan",
+    async (tx) => {
+      for await (const _ of tx.scan({ prefix: "job/99" }));
+      tx.write("job/999", batch(0));
+    },
+    2,
+    1,
+  ],
+];
+
+test("the lock of a transaction names the start of a range that it writes into", () =>
   inCluster({ isOnTime: true }, async (cluster) => {
     await fill(cluster);
-    const written: number[] = [];
+    let written: readonly string[] = [];
     for (const { advisoryLocks } of cluster.running.map((node) => node.replicaOf(0)!)) {
       const take = advisoryLocks.take.bind(advisoryLocks);
       advisoryLocks.take = (request) => {
-        written.push(request.written.length);
+        written = request.written;
         return take(request);
       };
     }
     const session = cluster.node(1).session();
-    let attempts = 0;
-    const overtaken = async (tx: ClusterTransaction) => {
-      await tx.read(ODD);
-      await work(tx, 0);
-      if (++attempts === 1) await session.transact((other) => other.write(ODD, batch(1)));
+    const countNames = async (work: Work, isolation: IsolationLevel) => {
+      let attempts = 0;
+      // The second attempt changes nothing, so that the next case finds the same rows.
+      const overtaken = async (tx: ClusterTransaction) => {
+        if (++attempts > 1) return;
+        await tx.read(ODD);
+        await work(tx, 0);
+        tx.write(ODD, batch(2));
+        await session.transact((other) => other.write(ODD, batch(1)));
+      };
+      written = [];
+      await cluster.runtime.settle(session.transact(overtaken, { isolation }));
+      return written.filter((name) => name !== ODD).length;
     };
-    await cluster.runtime.settle(session.transact(overtaken));
-    expect(written[0]).toBe(names);
-  }),
-);
+    for (const [what, work, ...expected] of NAMES) {
+      const found = [await countNames(work, "serializable"), await countNames(work, "repeatable-read")];
+      expect(found, what).toEqual(expected);
+    }
+  }));

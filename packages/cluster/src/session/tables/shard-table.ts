@@ -24,6 +24,7 @@ import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 
+import { IndexRows } from "../../locks/range-starts.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, onlyRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
@@ -137,8 +138,14 @@ export class ShardTable implements TableAccess {
   }
 
   count(index: number, range: IndexRange): number {
-    const [state, name] = [this.#state, this.#name];
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
+    const count = this.#count(index, query);
+    this.#noteStart(query, []);
+    return count;
+  }
+
+  #count(index: number, query: IndexQuery): number {
+    const [state, name] = [this.#state, this.#name];
     const buffer = this.#fittingBuffer();
     const { definition, keyColumn } = this.table;
     if (this.#written === undefined && definition !== undefined) {
@@ -149,7 +156,7 @@ export class ShardTable implements TableAccess {
       }
     }
     return (
-      this.#selectAtShard(index, query, buffer, true)?.length ?? this.#wholeTable().count(range, name, buffer)
+      this.#selectAtShard(index, query, buffer, true)?.length ?? this.#wholeTable().count(query, name, buffer)
     );
   }
 
@@ -218,13 +225,9 @@ export class ShardTable implements TableAccess {
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
     const end =
       found.length === query.limit ? table.indexes[index]!.layout.entryOf(found.at(-1)!) : undefined;
-    state.reads.rows.addQuery(name, keyColumn, encodeQuery({ ...query, ...rangeRead(query, end) }));
-    const first = isLookup || found.length === 0 ? null : primary.layout.keyOf(found[0]!);
-    if (first !== null && buffer?.find(first) === undefined) {
-      const bound = query.isReverse ? query.high : query.low;
-      const start = () => encodeQuery({ ...query, low: bound, high: bound, limit: 0 });
-      state.reads.firstFound.push({ key: name, row: first, start });
-    }
+    const read = { ...query, ...rangeRead(query, end) };
+    state.reads.rows.addQuery(name, keyColumn, encodeQuery(read));
+    if (!isLookup) this.#noteStart(read, found, buffer);
     if (buffer === undefined && state.isolation !== "read-committed") return found;
     for (const cells of found) {
       const key = primary.layout.keyOf(cells)!;
@@ -235,6 +238,11 @@ export class ShardTable implements TableAccess {
         state.noteRow(name, keyColumn, key, { version, found: undefined }, isLookup);
     }
     return found;
+  }
+
+  #noteStart(read: IndexQuery, found: readonly CellRow[], buffer?: ClientRows): void {
+    const { isReadOnly, reads } = this.#state;
+    if (!isReadOnly) reads.starts.add(new IndexRows(this.#name, this.table, read, found, buffer));
   }
 
   #fittingBuffer(): ClientRows | undefined {
