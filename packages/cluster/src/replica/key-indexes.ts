@@ -101,10 +101,15 @@ export class KeyIndexes {
   }
 }
 
+/** The first step of `operation` that finds rows by a key. */
+export function keyedStepOf(operation: KeyOperation) {
+  const steps = operation.kind === "merge" ? operation.steps : operation.kind === "rows" ? [operation] : [];
+  return steps.find(({ keyColumn }) => keyColumn !== undefined);
+}
+
 /** The column by which `operation` first finds rows of an undeclared table, unless that has its index. */
 export function unindexedKeyOf(operation: KeyOperation, value: ShardValue): string | undefined {
-  const steps = operation.kind === "merge" ? operation.steps : operation.kind === "rows" ? [operation] : [];
-  const keyed = steps.find(({ keyColumn }) => keyColumn !== undefined);
+  const keyed = keyedStepOf(operation);
   const keyColumn = (keyed?.isDefaultKey === true ? ownKeyOf(value) : undefined) ?? keyed?.keyColumn;
   if (keyColumn === undefined || !value.isDecoded) return keyColumn;
   try {

@@ -16,7 +16,7 @@ import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
-import { unindexedKeyOf } from "./key-indexes.ts";
+import { keyedStepOf, unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 /** The additional memory that a replica needs while it applies an entry, in bytes. */
@@ -103,9 +103,7 @@ function estimateWrite(
   const { key, operation } = write;
   const base = machine.versions.newest(key)?.value;
   const definition = write.definition ?? base?.definition ?? "";
-  const isByKey =
-    operation.kind === "rows" ||
-    (operation.kind === "merge" && operation.steps.some(({ keyColumn }) => keyColumn !== undefined));
+  const isByKey = keyedStepOf(operation) !== undefined;
   const isRedefined = changesDefinition(write);
   if (!isByKey && !isRedefined && (definition === "" || operation.kind === "delete")) return undefined;
   const table = operation.kind === "put" ? undefined : base?.decode();
