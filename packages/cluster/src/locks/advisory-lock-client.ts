@@ -2,14 +2,16 @@
  * The advisory lock of one `transact` call. After a conflict it requests a lock on all keys that its last
  * attempt touched, and reruns the body once the lock is granted. One leader grants the locks for all shards,
  * so that a transaction never holds one lock while it waits for another. If no lock is granted, the next
- * attempt starts anyway (TX-33).
+ * attempt ranges anyway (TX-33).
  */
 
+import { KEY_LENGTH_MAX } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { onlyRowsOf } from "../session/write-intent.ts";
-import { type Footprint, lockNameOf } from "./advisory-lock-table.ts";
+import type { Footprint } from "./advisory-lock-table.ts";
 import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, DEFAULT_LOCK_LIMITS } from "./advisory-locks.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
@@ -119,15 +121,21 @@ export function footprintOf({ isolation, reads, writes }: ClusterState): Footpri
   for (const [key, buffer] of buffers) {
     // Readers of a whole table conflict, whichever rows they write.
     if (buffer === undefined || (isSerializable && reads.get(key))) names.push(key);
-    for (const row of buffer?.rows ?? []) names.push(lockNameOf(key, row.key));
+    for (const row of buffer?.rows ?? []) names.push(nameOf(key, row.key));
   }
-  const starts = reads.starts.toLock(buffers, isSerializable);
-  const written = starts.length === 0 ? names : [...new Set([...starts, ...names])];
+  const ranges = reads.lockable.namesToLock(buffers, isSerializable);
+  const written = ranges.length === 0 ? names : [...new Set([...ranges, ...names])];
   if (!isSerializable) return { written, read: [] };
   const own = new Set(names);
   const read = [...reads.keys()].filter((key) => writes.get(key) === undefined);
   for (const { key, rows } of reads.rows.of(() => true) ?? []) {
-    for (const name of rows.map((row) => lockNameOf(key, row))) if (!own.has(name)) read.push(name);
+    for (const name of rows.map((row) => nameOf(key, row))) if (!own.has(name)) read.push(name);
   }
   return { written, read };
+}
+
+/** The name of a row in a lock request: a key that no transaction uses otherwise. */
+function nameOf(table: string, row: KeyValue | null): string {
+  const name = `${table}\u0000${row}`;
+  return name.length <= KEY_LENGTH_MAX ? name : table;
 }

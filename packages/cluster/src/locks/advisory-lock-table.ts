@@ -3,21 +3,12 @@
  * without a lock that is about to commit such a key would conflict with the waiting ones, so it requests a
  * lock first.
  */
-import { KEY_LENGTH_MAX } from "@khonsu/core";
-import type { KeyValue } from "@khonsu/core/values";
-
 /** The keys that a transaction touches. */
 export interface Footprint {
   /** Keys that it writes. */
   readonly written: readonly string[];
   /** Keys that it only reads. */
   readonly read: readonly string[];
-}
-
-/** The name of a row or of a range's start in a footprint: a key that no transaction uses otherwise. */
-export function lockNameOf(table: string, row: KeyValue | null): string {
-  const name = `${table}\u0000${row}`;
-  return name.length <= KEY_LENGTH_MAX ? name : table;
 }
 
 /** @internal */

@@ -6,7 +6,7 @@ import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { ScanPlan } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import { ScannedKeys } from "../locks/range-starts.ts";
+import { ScannedKeys } from "../locks/read-ranges.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
@@ -30,7 +30,7 @@ export async function* scanCluster(
   let cursors = parts.map((part) => new ShardCursor(state, part, range, isReverse, page));
   const own = ownKeys(state, range, isReverse);
   const scanned = new ScannedKeys(plan);
-  if (limit > 0) state.reads.starts.add(scanned);
+  if (limit > 0) state.reads.lockable.add(scanned);
   let count = 0;
   while (count < limit) {
     const [first, ...rest] = cursors;

@@ -4,7 +4,7 @@
  */
 import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
 import type { StoredValue } from "@khonsu/core/values";
-import { RangeStarts } from "../locks/range-starts.ts";
+import { ReadRanges } from "../locks/read-ranges.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import { byCodeUnits, type PointRead, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
@@ -24,7 +24,8 @@ export class ReadLog {
   readonly #keys = new Map<string, SeenKey>();
   readonly #ranges = new Map<number, KeyRange[]>();
   readonly rows = new RowReads();
-  readonly starts = new RangeStarts();
+  /** For advisory locks (TX-33). */
+  readonly lockable = new ReadRanges();
   readonly #placement: Pick<KeyTable, "shardOf">;
   /** The number of requests that the transaction has sent. */
   requests = 0;

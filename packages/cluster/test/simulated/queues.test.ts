@@ -115,6 +115,27 @@ test.each(QUEUES)("no worker starves if all %s", (_, work, isolation = "serializ
   }),
 );
 
+test("the consumer of a queue does not yield to producers that count its rows", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    await fill(cluster);
+    let [isOver, attempts, id] = [false, 0, 1000];
+    const session = cluster.node(2).session();
+    const producers = Array.from({ length: 4 }, async () => {
+      while (!isOver)
+        await session.transact(async (tx) => jobs(tx).insert({ id: id++, rank: await jobs(tx).count() }));
+    });
+    const consume = async (tx: ClusterTransaction) => {
+      attempts++;
+      await takeFirst(tx, 0);
+      await runtime.sleep(20);
+    };
+    for (let job = 0; job < 4; job++) await runtime.settle(session.transact(consume));
+    isOver = true;
+    await runtime.settle(Promise.all(producers));
+    expect(attempts).toBe(4);
+  }));
+
 const thenDelete = (id: number) => async (tx: ClusterTransaction) => {
   await jobs(tx).page({ limit: 3 });
   await jobs(tx).delete(id);
@@ -125,9 +146,9 @@ const thenWrite = (key: string, reverse: boolean) => async (tx: ClusterTransacti
   tx.write(key, batch(0));
 };
 
-/** The numbers are those under serializable and under repeatable read. The range's start is a second name. */
+/** The numbers are those under serializable and under repeatable read. Each written row or key has a name. */
 const NAMES: [string, Work, number, number][] = [
-  ["the first row of a page", thenDelete(0), 2, 2],
+  ["the first row of a page", thenDelete(0), 3, 2],
   ["another row of a page", thenDelete(1), 2, 1],
   ["a row outside a page", thenDelete(100), 1, 1],
   [
@@ -157,6 +178,24 @@ const NAMES: [string, Work, number, number][] = [
     2,
     1,
   ],
+  [
+    "the first row of a page, after many other ranges",
+    async (tx) => {
+      for (let id = 1000; id < 1040; id++) await jobs(tx).page({ from: [id] });
+      await thenDelete(0)(tx);
+    },
+    3,
+    2,
+  ],
+  [
+    "a key in a scan whose bounds are too long for a name",
+    async (tx) => {
+      for await (const _ of tx.scan({ from: "job/99", to: "k".repeat(4096) }));
+      tx.write("job/999", batch(0));
+    },
+    1,
+    1,
+  ],
   ["a key within a scan", thenWrite("job/0a", false), 2, 1],
   ["a key beyond a scan", thenWrite("job/5", false), 1, 1],
   ["a key beyond a reverse scan", thenWrite("job/5", true), 1, 1],
@@ -171,7 +210,7 @@ const NAMES: [string, Work, number, number][] = [
   ],
 ];
 
-test("the lock of a transaction names the start of a range that it writes into", () =>
+test("the lock of a transaction names a range that it writes into", () =>
   inCluster({ isOnTime: true }, async (cluster) => {
     await fill(cluster);
     let written: readonly string[] = [];

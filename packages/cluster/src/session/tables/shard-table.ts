@@ -24,7 +24,7 @@ import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 
-import { IndexRows } from "../../locks/range-starts.ts";
+import { type IndexRead, IndexRows } from "../../locks/read-ranges.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, onlyRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
@@ -140,7 +140,7 @@ export class ShardTable implements TableAccess {
   count(index: number, range: IndexRange): number {
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
     const count = this.#count(index, query);
-    this.#noteStart(query, []);
+    this.#noteRange({ query, range, found: [] });
     return count;
   }
 
@@ -225,9 +225,9 @@ export class ShardTable implements TableAccess {
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
     const end =
       found.length === query.limit ? table.indexes[index]!.layout.entryOf(found.at(-1)!) : undefined;
-    const read = { ...query, ...rangeRead(query, end) };
-    state.reads.rows.addQuery(name, keyColumn, encodeQuery(read));
-    if (!isLookup) this.#noteStart(read, found, buffer);
+    const range = rangeRead(query, end);
+    state.reads.rows.addQuery(name, keyColumn, encodeQuery({ ...query, ...range }));
+    if (!isLookup) this.#noteRange({ query, range, found }, buffer);
     if (buffer === undefined && state.isolation !== "read-committed") return found;
     for (const cells of found) {
       const key = primary.layout.keyOf(cells)!;
@@ -240,9 +240,9 @@ export class ShardTable implements TableAccess {
     return found;
   }
 
-  #noteStart(read: IndexQuery, found: readonly CellRow[], buffer?: ClientRows): void {
+  #noteRange(read: IndexRead, buffer?: ClientRows): void {
     const { isReadOnly, reads } = this.#state;
-    if (!isReadOnly) reads.starts.add(new IndexRows(this.#name, this.table, read, found, buffer));
+    if (!isReadOnly) reads.lockable.add(new IndexRows(this.#name, this.table, read, buffer));
   }
 
   #fittingBuffer(): ClientRows | undefined {

@@ -1,19 +1,20 @@
 /**
  * Transactions that write into a range which they have read conflict with each other, but each attempt uses
  * other rows: the next job of a queue, or the highest id plus one. A lock on the rows of the last attempt
- * would exclude nobody, so they also lock the position at which the range starts (TX-33).
+ * would exclude nobody, so they also lock names for the range (TX-33).
  */
+import { KEY_LENGTH_MAX } from "@khonsu/core";
 import type { CellRow, Table } from "@khonsu/core/internal";
 import { contains } from "@khonsu/core/isolation";
-import { type ClientRows, encodeQuery, type IndexQuery } from "@khonsu/core/tables";
+import { type ClientRows, encodeQuery, type IndexQuery, type IndexRange } from "@khonsu/core/tables";
 import type { ScanPlan } from "@khonsu/core/transactions";
 import type { KeyValue } from "@khonsu/core/values";
-import { lockNameOf } from "./advisory-lock-table.ts";
 import { ADVISORY_LOCK_KEYS_MAX } from "./advisory-locks.ts";
 
 /** The other names of a lock request remain for keys and rows. */
-const RANGES_MAX = ADVISORY_LOCK_KEYS_MAX / 2;
-/** Only this many rows are compared, since a client does so at each commit while it has a lock. */
+const NAMES_MAX = ADVISORY_LOCK_KEYS_MAX / 2;
+/** While one of its transactions has a lock, a client compares ranges with writes at each commit. */
+const RANGES_MAX = 1024;
 const COMPARED_MAX = 64;
 
 /** The written keys. Those of which only rows were changed have these changes. */
@@ -21,14 +22,16 @@ type Writes = ReadonlyMap<string, ClientRows | undefined>;
 
 interface ReadRange {
   /** The same for all reads that begin at the same position, in the same direction. */
-  readonly lockName: string;
+  readonly startName: string;
+  /** The same for equal reads. A longer one may conflict with writes that a shorter one does not see. */
+  readonly name: string;
   /** Whether the transaction has written the first row or key that it found, after it found it. */
   isFirstWritten(writes: Writes): boolean;
   /** Whether it has written any row or key in the part that it has read. */
   isWritten(writes: Writes): boolean;
 }
 
-export class RangeStarts {
+export class ReadRanges {
   readonly #ranges: ReadRange[] = [];
 
   add(range: ReadRange): void {
@@ -36,10 +39,11 @@ export class RangeStarts {
   }
 
   /** Below serializable only writes conflict, and the first row is the one that all would choose. */
-  toLock(writes: Writes, isSerializable: boolean): string[] {
-    return this.#ranges
-      .filter((range) => range.isFirstWritten(writes) || (isSerializable && range.isWritten(writes)))
-      .map(({ lockName }) => lockName);
+  namesToLock(writes: Writes, isSerializable: boolean): string[] {
+    const names = new Set<string>();
+    for (const range of this.#ranges) if (range.isFirstWritten(writes)) names.add(range.startName);
+    if (isSerializable) for (const range of this.#ranges) if (range.isWritten(writes)) names.add(range.name);
+    return [...names].filter(({ length }) => length <= KEY_LENGTH_MAX).slice(0, NAMES_MAX);
   }
 }
 
@@ -55,9 +59,14 @@ export class ScannedKeys implements ReadRange {
     this.#plan = plan;
   }
 
-  get lockName(): string {
+  get startName(): string {
     const { isReverse, range } = this.#plan;
-    return lockNameOf("scan", JSON.stringify([isReverse, isReverse ? range.high : range.low]));
+    return `scan\u0000${JSON.stringify([isReverse, isReverse ? range.high : range.low])}`;
+  }
+
+  get name(): string {
+    const { isReverse, range, limit } = this.#plan;
+    return `scan\u0000${JSON.stringify([isReverse, range.low, range.high, limit])}`;
   }
 
   isFirstWritten(writes: Writes): boolean {
@@ -67,50 +76,68 @@ export class ScannedKeys implements ReadRange {
   isWritten(writes: Writes): boolean {
     const { isReverse, range } = this.#plan;
     const { last } = this;
-    const isReached = (key: string) => last === undefined || (isReverse ? key >= last : key <= last);
-    return [...writes.keys()].some((key) => contains(range, key) && isReached(key));
+    let compared = 0;
+    for (const key of writes.keys()) {
+      if (compared++ === COMPARED_MAX) break;
+      if (contains(range, key) && (last === undefined || (isReverse ? key >= last : key <= last)))
+        return true;
+    }
+    return false;
   }
 }
 
-/** A range of an index, up to the last row that was read. */
+export interface IndexRead {
+  readonly query: IndexQuery;
+  /** The range of the query, up to the row at which it stopped. */
+  readonly range: IndexRange;
+  /** None for a count. */
+  readonly found: readonly CellRow[];
+}
+
 export class IndexRows implements ReadRange {
-  readonly #name: string;
+  readonly #key: string;
   readonly #table: Table;
   readonly #query: IndexQuery;
-  readonly #keys: readonly KeyValue[];
+  readonly #range: IndexRange;
+  readonly #found: readonly KeyValue[];
   /** Undefined if there was no row, or if the transaction had written the first one before. */
   readonly #first: KeyValue | undefined;
 
   /** @param own the transaction's changes so far */
-  constructor(name: string, table: Table, query: IndexQuery, found: readonly CellRow[], own?: ClientRows) {
-    this.#name = name;
+  constructor(key: string, table: Table, { query, range, found }: IndexRead, own: ClientRows | undefined) {
+    this.#key = key;
     this.#table = table;
     this.#query = query;
-    this.#keys = found.slice(0, COMPARED_MAX).map((cells) => table.primary.layout.keyOf(cells)!);
-    const [first] = this.#keys;
+    this.#range = range;
+    this.#found = found.slice(0, COMPARED_MAX).map((cells) => table.primary.layout.keyOf(cells)!);
+    const [first] = this.#found;
     this.#first = first === undefined || own?.find(first) !== undefined ? undefined : first;
   }
 
-  get lockName(): string {
+  get startName(): string {
     const query = this.#query;
     const bound = query.isReverse ? query.high : query.low;
-    return lockNameOf(this.#name, encodeQuery({ ...query, low: bound, high: bound, limit: 0 }));
+    return `${this.#key}\u0000${encodeQuery({ ...query, low: bound, high: bound, limit: 0 })}`;
+  }
+
+  get name(): string {
+    return `${this.#key}\u0000${encodeQuery(this.#query)}`;
   }
 
   isFirstWritten(writes: Writes): boolean {
-    return this.#first !== undefined && writes.get(this.#name)?.find(this.#first) !== undefined;
+    return this.#first !== undefined && writes.get(this.#key)?.find(this.#first) !== undefined;
   }
 
   isWritten(writes: Writes): boolean {
     const table = this.#table;
-    const buffer = writes.get(this.#name);
+    const buffer = writes.get(this.#key);
     if (buffer === undefined) return false;
-    if (this.#keys.some((key) => buffer.find(key) !== undefined)) return true;
+    if (this.#found.some((key) => buffer.find(key) !== undefined)) return true;
     if (!buffer.hasColumnsOf(table)) return false;
-    const { layout } = table.indexes[table.indexNumber(this.#query.index)]!;
+    const { layout } = table.indexes[table.indexNumber(this.#range.index)]!;
     return buffer.rows.slice(0, COMPARED_MAX).some(({ cells }) => {
       const hasEntry = cells !== undefined && layout.positions.every((at) => cells[at] !== undefined);
-      return hasEntry && layout.isInRange(this.#query, cells);
+      return hasEntry && layout.isInRange(this.#range, cells);
     });
   }
 }
