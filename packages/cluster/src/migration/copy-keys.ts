@@ -180,7 +180,7 @@ class Copy {
         upTo: isLast ? upTo : undefined,
       };
       const encoded = encodeCommand(command);
-      // SH-22: the target builds its indexes before it applies the last piece.
+      // SH-22: the target builds its indexes before it responds to the last piece.
       const { digest } = await this.#retrying(isLast ? BUILD_REQUESTS : 1, () => {
         renew();
         return this.#tell(command);

@@ -42,6 +42,8 @@ export class ShardLog implements LogApplication {
   #nextBytes: Uint8Array | undefined = undefined;
   #next: Command | undefined = undefined;
   #isPreparing = false;
+  /** Resolves once the tables of all complete passes of a migration are indexed. */
+  #indexingArrived: Promise<void> | undefined = undefined;
   #preparations = 0;
   #epoch = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
@@ -105,7 +107,10 @@ export class ShardLog implements LogApplication {
     this.#nextBytes = command;
     const steps = this.#machine.preparing(this.#next);
     const writes = "request" in this.#next ? this.#next.request.writes : undefined;
-    const indexed = writes && this.keyIndexes!.forWrites(writes, this.#machine.versions);
+    const indexed =
+      this.#next.kind === "take"
+        ? this.#indexingArrived
+        : writes && this.keyIndexes!.forWrites(writes, this.#machine.versions);
     if (steps === undefined && indexed === undefined) return undefined;
     this.#isPreparing = true;
     this.#preparations++;
@@ -135,7 +140,8 @@ export class ShardLog implements LogApplication {
   }
 
   apply(_index: number, command: Uint8Array): Applied {
-    const decoded = command === this.#nextBytes ? this.#next! : decodeCommand(command);
+    const wasPrepared = command === this.#nextBytes;
+    const decoded = wasPrepared ? this.#next! : decodeCommand(command);
     this.#next = this.#nextBytes = undefined;
     const { migration, versions } = this.#machine;
     const { epoch, state: before } = migration;
@@ -148,7 +154,10 @@ export class ShardLog implements LogApplication {
     }
     if (decoded.kind === "build") this.builds?.start(decoded.write, versions);
     if ("id" in decoded && applied.status !== undefined) this.builds?.note(decoded, applied.status);
-    if (decoded.kind === "receive" && migration.state !== before) this.#lastPiece = xxHash32(command, 0);
+    if (decoded.kind === "receive" && migration.state !== before) {
+      this.#lastPiece = xxHash32(command, 0);
+      if (wasPrepared && decoded.upTo !== undefined && versions.hasArrivedTables) this.#indexArrived();
+    }
     this.loadSampler.note(
       decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined,
     );
@@ -159,6 +168,18 @@ export class ShardLog implements LogApplication {
     }
     this.#changed();
     return applied;
+  }
+
+  /** SH-22: the target of a merge has keys of its own, whose entries must not wait for this. */
+  #indexArrived(): void {
+    const steps = rebuildingIndexes(this.#machine.versions);
+    // A version inherits the indexes of the one before it, so the passes are indexed in order.
+    this.#indexingArrived = this.whenArrivedIndexed().then(() => inSlices(this.#runtime!, steps));
+  }
+
+  /** Resolves once the tables of the passes that have ended so far are indexed. @internal */
+  whenArrivedIndexed(): Promise<void> {
+    return this.#indexingArrived ?? Promise.resolve();
   }
 
   /** The checkpoint holds the current state. Its chunks are encoded as the log consumes them. */
@@ -191,7 +212,7 @@ export class ShardLog implements LogApplication {
 
   #restored(machine: ShardStateMachine): void {
     this.#machine = machine;
-    this.#lastPiece = undefined;
+    this.#lastPiece = this.#indexingArrived = undefined;
     this.#previousEpoch = undefined;
     this.#shared = new SharedCommits(machine.clock);
     this.#changed();

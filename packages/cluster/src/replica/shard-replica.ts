@@ -301,7 +301,12 @@ export class ShardReplica {
     if (command === undefined) await consensus.readBarrier();
     else await this.migrate(command);
     const { epoch, state } = log.machine.migration;
-    if (command?.kind === "receive") return { kind: "migrationState", epoch, state, digest: log.lastPiece };
+    if (command?.kind === "receive") {
+      const { lastPiece } = log;
+      // SH-22: the source shard keeps serving the keys until it has this response.
+      if (command.upTo !== undefined) await log.whenArrivedIndexed();
+      return { kind: "migrationState", epoch, state, digest: lastPiece };
+    }
     return {
       kind: "migrationState",
       epoch,

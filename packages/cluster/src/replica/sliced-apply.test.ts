@@ -272,10 +272,13 @@ test("SH-22: the target of a migration builds indexes at the end of a pass, and 
         versions: each,
         upTo: each.length === 0 ? clock : undefined,
       });
-      await target.prepare(entry);
+      // The entries of the target's own keys would wait behind it.
+      expect(target.prepare(entry)).toBeUndefined();
       target.apply(piece, entry);
     }
     const value = target.machine.versions.newest("table")!.value!;
+    expect(value.isDecoded).toBe(false);
+    await target.whenArrivedIndexed();
     expect(value.isDecoded && (value.decode() as Rows).isIndexed).toBe(true);
     return runtime.pauses;
   };

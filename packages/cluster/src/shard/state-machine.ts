@@ -296,9 +296,7 @@ export class ShardStateMachine {
    */
   preparing(command: Command): Steps<void> | undefined {
     const { versions } = this;
-    // SH-22: at the end of a pass the tables are complete, and before the last one the source serves them.
-    const isAfterPass = command.kind === "receive" && command.upTo !== undefined && versions.hasArrivedTables;
-    if (isAfterPass || command.kind === "take") return rebuildingIndexes(versions);
+    if (command.kind === "take") return rebuildingIndexes(versions);
     if (command.kind === "decide" && command.outcome.kind === "committed") {
       const installs = this.#prepared.get(command.id)?.installs;
       if (installs?.some(hasManyRows))

@@ -9,9 +9,13 @@ import type { ShardValue } from "../values/shard-value.ts";
 import type { Versions } from "../versions.ts";
 import { LARGE_BYTES } from "./precomputed.ts";
 
-export function* rebuildingIndexes(versions: Versions): Steps<void> {
-  for (const key of versions.takeArrivedTables()) {
-    const newest = versions.newest(key);
+/** The steps concern the versions at the time of the call. Later ones may still lack some of their chunks. */
+export function rebuildingIndexes(versions: Versions): Steps<void> {
+  return rebuilding(versions.takeArrivedTables().map((key) => versions.newest(key)));
+}
+
+function* rebuilding(arrived: readonly (Version<ShardValue> | undefined)[]): Steps<void> {
+  for (const newest of arrived) {
     if (newest?.value?.isTable !== true) continue;
     // Certification reads the retained versions too. Each inherits the indexes of the one before it.
     const values: ShardValue[] = [];
@@ -20,7 +24,7 @@ export function* rebuildingIndexes(versions: Versions): Steps<void> {
     if (values.every(({ byteLength }) => byteLength < LARGE_BYTES)) continue;
     try {
       for (const value of values.reverse()) {
-        yield* loading(value, key);
+        yield* loading(value, newest.key);
         yield;
       }
     } catch {
