@@ -1,8 +1,9 @@
 /**
  * Merges many rows into a table in steps of a few milliseconds, between which the caller may pause (TB-13).
- * The steps depend only on the numbers of rows, so every replica reports the same duplicate.
+ * The steps depend only on the rows, so every replica reports the same duplicate.
  */
 import type { RecordBatch } from "apache-arrow";
+import { plainSize } from "../arrow/logical-size.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { isBulk } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
@@ -12,7 +13,12 @@ import type { Rows } from "./rows.ts";
 import { appendRows, type StoredValue, tableOver } from "./stored-value.ts";
 import { definitionOf } from "./table-writes.ts";
 
+/** It decides which of several duplicates is reported, so all releases must agree on it. */
 const STEP_ROWS = 8192;
+/** Adding a row to a few indexes takes about 10 µs. */
+const SHORT_STEP_ROWS = 1024;
+/** A step of wider rows is large enough to go into a copy of the table, which keeps them out of the heap. */
+const NARROW_ROW_BYTES = 256;
 
 /**
  * The result of `appendRows`.
@@ -36,10 +42,15 @@ export function* mergeInSteps(
   yield* table.indexingKeys(key);
   const definition = table.declaration;
   yield* table.verifying(key);
-  const parts = Array.from({ length: Math.ceil(rows.numRows / STEP_ROWS) }, (_, i) =>
-    rows.slice(i * STEP_ROWS, Math.min(rows.numRows, (i + 1) * STEP_ROWS)),
-  );
+  const parts = partsOf(rows, STEP_ROWS);
   if (!isBulk(rows.numRows, table.numRows)) {
+    try {
+      if (plainSize(rows) <= NARROW_ROW_BYTES * rows.numRows)
+        return yield* merging(table, partsOf(rows, SHORT_STEP_ROWS), isUpsert, key);
+    } catch (error) {
+      // The longer steps find the error that all releases report, or none.
+      if (!isKhonsuError(error)) throw error;
+    }
     try {
       return yield* merging(table, parts, isUpsert, key);
     } catch (error) {
@@ -53,6 +64,12 @@ export function* mergeInSteps(
   const result = definition === undefined ? merged : merged.declared(definition);
   yield* result.verifying(key);
   return result;
+}
+
+function partsOf(rows: RecordBatch, size: number): RecordBatch[] {
+  return Array.from({ length: Math.ceil(rows.numRows / size) }, (_, i) =>
+    rows.slice(i * size, Math.min(rows.numRows, (i + 1) * size)),
+  );
 }
 
 function* areAllNew(table: Rows, parts: readonly RecordBatch[], key: string): Steps<boolean> {
