@@ -76,7 +76,7 @@ export {
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
 export type { ChangePart } from "./values/change-part.ts";
 export { batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";
-export { mergeInSteps } from "./values/merge-in-steps.ts";
+export { changingInSteps, mergeInSteps } from "./values/merge-in-steps.ts";
 export { RowList } from "./values/row-list.ts";
 export type { AddedRows } from "./values/rows.ts";
 export { changeRows, changingEach, keyedBy, needsCopy, tableBy } from "./values/rows-by-key.ts";

@@ -183,6 +183,13 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "tb-13-vote-in-place",
+    description: "A vote makes its changes in the table that other commits change too.",
+    file: cluster("shard/state-machine.ts"),
+    search: 'this.#precomputing(request, command.kind === "commit")',
+    replace: "this.#precomputing(request, true)",
+  },
+  {
     name: "tb-15-early-version",
     description: "A build entry reaches nodes that do not know it.",
     file: cluster("replica/index-builds.ts"),

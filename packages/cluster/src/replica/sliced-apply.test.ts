@@ -172,6 +172,43 @@ test("an index, a write, an append and an upsert are computed before their entry
   ).toBe(true);
 });
 
+test("many changes of rows are made before their entry is applied, with the results of one step", async () => {
+  const replicas = new Replicas();
+  for (const each of [put(seats(0, 2 * ROWS)), DEFINE]) replicas.direct.commit(each);
+  await replicas.catchUp();
+  const twice = seats(0, 17_000);
+  twice.data.children[0]!.values[16_999] = 0;
+  const cases: [string, KeyOperation, string, boolean][] = [
+    ["a deletion in place", change(undefined, range(150_000, 159_000)), "committed", true],
+    ["an update in place", change(seats(0, 17_000, (id) => -id)), "committed", true],
+    ["a swap across steps", change(seats(0, 17_000, (id) => id - 16_999)), "committed", true],
+    ["a taken value", change(seats(0, 17_000, (id) => id + 1)), "KHONSU_CONSTRAINT_VIOLATED", false],
+    ["a repeated key", change(twice), "KHONSU_CONSTRAINT_VIOLATED", false],
+    ["a deletion in a copy", change(undefined, range(40_000, 165_000)), "committed", true],
+    ["an update in a copy", change(seats(10_000, 17_000, (id) => 1e6 + id)), "committed", true],
+  ];
+  for (const [what, operation, verdict, isSliced] of cases) {
+    // The entry itself makes the changes of the last step.
+    const found = await replicas.commit(operation, 8192);
+    expect(isSliced ? found : [found[0], false], what).toEqual([verdict, isSliced]);
+    const [sliced, direct] = [toBatch(replicas.table), replicas.direct.rows].map((rows) =>
+      encodeBatches([rows]),
+    );
+    expect(Buffer.from(sliced!).equals(direct!), what).toBe(true);
+  }
+  expect(idsBySeat(replicas.table)).toBe(idsBySeat(replicas.direct.value.decode() as Rows));
+});
+
+test("a vote changes no rows in place, since another commit may precede its decision", async () => {
+  const replicas = new Replicas();
+  for (const each of [put(seats(0, ROWS)), change(seats(0, 1))]) replicas.direct.commit(each);
+  await replicas.catchUp();
+  const store = replicas.table.store();
+  replicas.direct.prepare(change(undefined, range(0, 9000)));
+  await replicas.catchUp();
+  expect(store.numRows).toBe(ROWS);
+});
+
 const FEW = seats(5, 1, () => -1);
 
 test.each([

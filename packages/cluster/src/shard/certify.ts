@@ -19,7 +19,7 @@ import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } fro
 import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { withOwnKey } from "./tables/own-key.ts";
-import { LARGE_BYTES, precomputed, precomputing, putsManyRows } from "./tables/precomputed.ts";
+import { changesManyRows, LARGE_BYTES, precomputed, precomputing } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import {
   fittingChanges,
@@ -148,7 +148,7 @@ export function isExpensive({ uploads, writes }: ShardTransaction, versions: Ver
   for (const { definition, key, operation } of writes) {
     const isDeclared = () => (definition ?? versions.newest(key)?.value?.definition ?? "") !== "";
     if (operation.kind === "put" && operation.value.length >= LARGE_BYTES && isDeclared()) return true;
-    if (operation.kind === "rows" && operation.steps.some(putsManyRows)) return true;
+    if (operation.kind === "rows" && operation.steps.some(changesManyRows)) return true;
     if (operation.kind !== "merge") continue;
     for (const { change, rows } of operation.steps) {
       if (change !== undefined || (rows.length >= LARGE_BYTES && isDeclared())) return true;
@@ -157,11 +157,19 @@ export function isExpensive({ uploads, writes }: ShardTransaction, versions: Ver
   return false;
 }
 
-/** TB-13: computes the values that `certify` will need for large writes. It changes no state. */
-export function* precomputeVote(transaction: ShardTransaction, context: CertifyContext): Steps<void> {
+/**
+ * TB-13: computes the values that `certify` will need for large writes. It changes no state.
+ *
+ * @param isDecided whether the same entry installs them
+ */
+export function* precomputeVote(
+  transaction: ShardTransaction,
+  context: CertifyContext,
+  isDecided: boolean,
+): Steps<void> {
   const resolved = resolveConflicts(transaction, context);
   if ("kind" in resolved || obstacleTo(transaction, context) !== undefined) return;
-  yield* precomputeWrites(transaction, resolved, context.versions, voteMode(context));
+  yield* precomputeWrites(transaction, resolved, context.versions, voteMode(context), isDecided);
 }
 
 /** Like `precomputeVote`, for `resolveWrites` with the same arguments. */
@@ -170,19 +178,21 @@ export function* precomputeWrites(
   { conflicts, dropped }: Resolved,
   versions: Versions,
   changeMode: ChangeMode,
+  isDecided = false,
 ): Steps<void> {
   const mode = { ...changeMode, supportsTables: transaction.supportsTables ?? false };
   for (const given of transaction.writes) {
     const write = withOwnKey(given, versions);
     const { key, operation } = write;
     const decision = conflicts.includes(key) ? decisionOn(transaction, write) : "write";
-    if (decision === "drop" || (operation.kind === "rows" && !operation.steps.some(putsManyRows))) continue;
+    if (decision === "drop" || (operation.kind === "rows" && !operation.steps.some(changesManyRows)))
+      continue;
     const base = versions.newest(key)?.value;
     const steps = function* (): Steps<unknown> {
       if (operation.kind !== "rows") return yield* written(write, decision, base, mode);
       const changes = fittingChanges(base, write, operation, dropped, mode);
       yield;
-      yield* precomputingRows(base, changes, key);
+      yield* precomputingRows(base, changes, key, isDecided);
       return changes;
     };
     if (!(yield* precomputing(given, base, steps()))) return;

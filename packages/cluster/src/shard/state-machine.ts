@@ -41,7 +41,7 @@ import type { RowsChange } from "./rows-change.ts";
 import { SETTLED, ShardMigration, type ShardMigrationState } from "./shard-migration.ts";
 import { Fragments } from "./tables/fragments.ts";
 import { rebuildingIndexes } from "./tables/index-rebuild.ts";
-import { putsManyRows } from "./tables/precomputed.ts";
+import { changesManyRows } from "./tables/precomputed.ts";
 import { precomputingRows } from "./tables/table-writes.ts";
 import {
   type Commitment,
@@ -306,12 +306,12 @@ export class ShardStateMachine {
     const { id, request } = command;
     if (!isExpensive(request, versions) || this.statusOf(id).kind !== "unknown") return undefined;
     if (!this.migration.serves(request) || request.snapshot < versions.gcThreshold) return undefined;
-    return this.#precomputing(request);
+    return this.#precomputing(request, command.kind === "commit");
   }
 
-  *#precomputing(request: ShardTransaction): Steps<void> {
+  *#precomputing(request: ShardTransaction, isDecided: boolean): Steps<void> {
     const resolved = yield* this.uploads.resolving(request);
-    if (!("kind" in resolved)) yield* precomputeVote(resolved, this.#context());
+    if (!("kind" in resolved)) yield* precomputeVote(resolved, this.#context(), isDecided);
   }
 
   *#precomputingDecision(installs: readonly Install[], timestamp: CommitTimestamp): Steps<void> {
@@ -653,7 +653,7 @@ export class ShardStateMachine {
 }
 
 function hasManyRows({ changes }: Install): boolean {
-  return changes?.some(putsManyRows) === true;
+  return changes?.some(changesManyRows) === true;
 }
 
 function cannotApply(key: string, reason: string): ClusterError {

@@ -91,3 +91,9 @@ export function rowsOfBatch(
   const complete = () => fields.map(({ type }, i) => columns[i] ?? nullColumn(type, batch.numRows));
   return { rows, source: ordered && batchOfColumns(table.schema, complete()) };
 }
+
+/** The deletions of the rows with the keys that a batch holds. @throws KhonsuError as `keysIn` */
+export function deletionsOf(batch: RecordBatch, keyColumn: string, name: string): PendingRow[] {
+  const keys = [...new Set(keysIn(batch, keyColumn, name))].filter((key) => key !== null);
+  return keys.map((key) => new PendingRow(key, undefined, -1, "fail"));
+}

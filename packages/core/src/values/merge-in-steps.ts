@@ -1,5 +1,5 @@
 /**
- * Merges many rows into a table in steps of a few milliseconds, between which the caller may pause (TB-13).
+ * Changes many rows of a table in steps of a few milliseconds, between which the caller may pause (TB-13).
  * The steps depend only on the rows, so every replica reports the same duplicate.
  */
 import type { RecordBatch } from "apache-arrow";
@@ -9,8 +9,10 @@ import { isBulk } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { Steps } from "../table/steps.ts";
-import type { Rows } from "./rows.ts";
-import { appendRows, type StoredValue, tableOver } from "./stored-value.ts";
+import type { ChangePart } from "./change-part.ts";
+import { isBulkBatch, type Rows } from "./rows.ts";
+import { changingEach, deleteRows } from "./rows-by-key.ts";
+import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
 import { definitionOf } from "./table-writes.ts";
 
 /** It decides which of several duplicates is reported, so all releases must agree on it. */
@@ -40,7 +42,6 @@ export function* mergeInSteps(
   const isUpsert = keyColumn !== undefined;
   if (isUpsert) yield* checkingDistinct(table, rows, key);
   yield* table.indexingKeys(key);
-  const definition = table.declaration;
   yield* table.verifying(key);
   const parts = partsOf(rows, STEP_ROWS);
   if (!isBulk(rows.numRows, table.numRows)) {
@@ -60,8 +61,60 @@ export function* mergeInSteps(
   }
   const isAppend = !isUpsert || (yield* areAllNew(table, parts, key));
   if (isAppend) return yield* table.appendingCopy(rows, key);
-  const merged = yield* table.upsertingCopy(parts, key);
-  const result = definition === undefined ? merged : merged.declared(definition);
+  return yield* declaringLike(table, yield* table.upsertingCopy(parts, key), key);
+}
+
+/**
+ * The result of `changeRows`, if a part has many rows. Undefined otherwise, and if the steps meet an error:
+ * only `changeRows` knows whether the whole change has one, and which.
+ *
+ * @param mayChangeInPlace whether the result will be the next version. Otherwise only a copy is changed.
+ * @internal
+ */
+export function* changingInSteps(
+  value: StoredValue,
+  parts: readonly ChangePart[],
+  keyColumn: string,
+  key: string,
+  mayChangeInPlace: boolean,
+): Steps<StoredValue | undefined> {
+  const isLarge = ({ list: { batch } }: ChangePart, { numRows }: StoredValue) =>
+    batch.numRows > STEP_ROWS &&
+    (isBulk(batch.numRows, numRows) || (mayChangeInPlace && !isBulkBatch(batch, numRows)));
+  let rows = value;
+  try {
+    if (!parts.some((part) => isLarge(part, value))) return undefined;
+    for (const part of parts) {
+      const { batch } = part.list;
+      if (!isLarge(part, rows)) rows = (yield* changingEach(rows, [part], keyColumn, key))!;
+      else if (part.isDeletion) rows = yield* deleting(rows, batch, keyColumn, key);
+      else rows = yield* mergeInSteps(rows, batch, keyColumn, key);
+      yield;
+    }
+  } catch (error) {
+    if (isKhonsuError(error)) return undefined;
+    throw error;
+  }
+  return rows;
+}
+
+function* deleting(value: StoredValue, keys: RecordBatch, keyColumn: string, key: string): Steps<Rows> {
+  let table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
+  yield* table.indexingKeys(key);
+  yield* table.verifying(key);
+  const parts = partsOf(keys, SHORT_STEP_ROWS);
+  if (isBulk(keys.numRows, table.numRows))
+    return yield* declaringLike(table, yield* table.deletingFromCopy(parts, key), key);
+  for (const part of parts) {
+    table = deleteRows(table, part, keyColumn, key, true) as Rows;
+    yield;
+  }
+  return table;
+}
+
+/** Gives a changed copy the definition of its table, and builds its indexes. */
+function* declaringLike({ declaration }: Rows, copy: Rows, key: string): Steps<Rows> {
+  const result = declaration === undefined ? copy : copy.declared(declaration);
   yield* result.verifying(key);
   return result;
 }

@@ -5,7 +5,7 @@
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import { PendingRow } from "../engine/row-buffer.ts";
+import { deletionsOf } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
@@ -54,9 +54,7 @@ export function deleteRows(
   isLogged = false,
 ): StoredValue {
   const table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
-  const deleted = [...new Set(keysIn(keys, keyColumn, key))].filter((each) => each !== null);
-  const rows = deleted.map((each) => new PendingRow(each, undefined, -1, "fail"));
-  return table.apply(rows, [], key, isLogged);
+  return table.apply(deletionsOf(keys, keyColumn, key), [], key, isLogged);
 }
 
 /**

@@ -14,7 +14,7 @@ import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { firstDuplicate, keysIn } from "../engine/batch-keys.ts";
-import { isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
+import { deletionsOf, isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
@@ -548,12 +548,32 @@ export class Rows implements RowTable {
       batches.reduce((sum, { numRows }) => sum + numRows, 0),
       name,
     );
-    const source = base.#revision.current();
+    return yield* base.#changingCopy(batches, name, (table, batch) =>
+      recordOf(table, rowsOfBatch(table, batch, false, "fail", true).rows, [batch]),
+    );
+  }
+
+  /**
+   * Like `upsertingCopy`, for the keys of rows to delete.
+   *
+   * @internal
+   */
+  *deletingFromCopy(batches: readonly RecordBatch[], name: string): Steps<Rows> {
+    return yield* this.#changingCopy(batches, name, (table, batch) =>
+      recordOf(table, deletionsOf(batch, this.keyColumn, name), []),
+    );
+  }
+
+  *#changingCopy(
+    batches: readonly RecordBatch[],
+    name: string,
+    resolve: (table: Table, batch: RecordBatch) => ChangeRecord,
+  ): Steps<Rows> {
+    const source = this.#revision.current();
     const table = new Table(name, source.rows.copy(), source.keyColumn, undefined);
     table.adopt(source, true);
     for (const batch of batches) {
-      const record = recordOf(table, rowsOfBatch(table, batch, false, "fail", true).rows, [batch]);
-      table.apply(record)?.release(Number.POSITIVE_INFINITY);
+      table.apply(resolve(table, batch))?.release(Number.POSITIVE_INFINITY);
       yield;
     }
     return Rows.of(table).keyedAs(this.keyColumn);

@@ -10,8 +10,9 @@ import type { MergeStep, RowsStep } from "../transaction.ts";
 /** Smaller rows are checked and indexed in a few milliseconds. */
 export const LARGE_BYTES: number = 2 ** 17;
 
-export function putsManyRows({ put }: Pick<RowsStep, "put">): boolean {
-  return put !== undefined && put.length >= LARGE_BYTES;
+export function changesManyRows({ put, deleted }: Pick<RowsStep, "put" | "deleted">): boolean {
+  // A key is a small part of its row.
+  return (put?.length ?? 0) >= LARGE_BYTES || 4 * (deleted?.length ?? 0) >= LARGE_BYTES;
 }
 
 /** By the write, or by its row changes. `base` is the value that they were applied to. */

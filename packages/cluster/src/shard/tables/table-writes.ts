@@ -6,6 +6,7 @@
 import {
   applyTableChange,
   changingEach,
+  changingInSteps,
   checkKeyColumn,
   conformRows,
   conformWhole,
@@ -215,23 +216,27 @@ export function fittingChanges(
 }
 
 /**
- * TB-13: computes the rows for `ShardValue.change` if it would copy the table. Other changes are made in
- * place, which only their entry may do.
+ * TB-13: computes the rows for `ShardValue.change` if there are many changes.
+ *
+ * @param isNext whether the next entry installs them after `base`. Otherwise only changes that copy the table
+ * are computed, since any other commit would have to undo those that are made in place.
  */
 export function* precomputingRows(
   base: ShardValue | undefined,
   changes: readonly RowsChange[],
   key: string,
+  isNext = false,
 ): Steps<void> {
   // The entry would not decode the value, so a fault in it must not change the verdict (TX-41).
   if (changes.length === 0) return;
   const before = base && (yield* base.decoding());
   if (before === undefined || precomputed(changes, before, true) !== undefined) return;
   const parts = partsOf(changes);
-  if (!needsCopy(before, parts)) return;
   const { keyColumn } = changes[0]!;
+  const changed = yield* changingInSteps(before, parts, keyColumn, key, isNext);
+  if (changed === undefined && !needsCopy(before, parts)) return;
   const steps = function* (): Steps<unknown> {
-    const rows = yield* wrapRowErrorsInSteps(changingEach(before, parts, keyColumn, key));
+    const rows = changed ?? (yield* wrapRowErrorsInSteps(changingEach(before, parts, keyColumn, key)));
     // A late decision applies the later commits to the copy in the same entry.
     yield* indexingKeys(rows!, keyColumn);
     return rows;
