@@ -190,18 +190,21 @@ export class BatchTable {
     // The caller may have another copy of apache-arrow.
     const [old, rows] = [toRecordBatch(before), toRecordBatch(after)];
     this.heap?.checkHeap((old.numRows + rows.numRows) * HEAP_BYTES.comparedKey);
-    const keys = keysIn(rows, keyColumn, name);
+    const primary = keyIndexOf(keyColumn);
+    const keepsKeys = shareColumns(before, after, primary);
+    const keys = keepsKeys ? [] : keysIn(rows, keyColumn, name);
     if (keys.includes(null)) throw constraintViolated(name, PRIMARY_KEY, undefined);
     const unique = head.definition?.indexes.filter((index) => index.unique) ?? [];
-    for (const index of [keyIndexOf(keyColumn), ...unique])
-      await this.#checkUnique({ ...head, keyColumn }, index, old, rows);
+    for (const index of [primary, ...unique])
+      if (!shareColumns(before, after, index))
+        await this.#checkUnique({ ...head, keyColumn }, index, old, rows);
     const kept = new Set(old.numRows === 0 ? [] : keys);
-    const replaced = new Set(keysIn(old, keyColumn, name));
+    const replaced = new Set(keepsKeys ? [] : keysIn(old, keyColumn, name));
     const deleted = [...replaced].filter((key) => !kept.has(key)) as KeyValue[];
     this.heap?.checkHeap(deleted.length * HEAP_BYTES.deletion);
     const isLarge = rows.numRows > ROW_WRITES_MAX;
     const puts = isLarge || rows.numRows === 0 ? emptyBatchOf(rows.schema) : rows;
-    const isInsert = (key: KeyValue | null) => !replaced.has(key);
+    const isInsert = (key: KeyValue | null) => !keepsKeys && !replaced.has(key);
     if (deleted.length + puts.numRows > 0)
       this.#access.write(keyColumn, rows.schema, { deleted, puts, isPartial: true, isInsert });
     if (isLarge && old.numRows === 0) this.#tx.append(name, rows);
@@ -248,6 +251,14 @@ export class BatchTable {
     const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
     return found.length === 0 ? emptyBatchOf(head.schema) : concatWidening(found);
   }
+}
+
+/** Whether both batches have the very same columns for an index, as after an UPDATE of other columns. */
+function shareColumns(a: RecordBatch, b: RecordBatch, { on }: IndexDefinition): boolean {
+  const columnOf = ({ data, schema }: RecordBatch, name: string) => data.children[schema.names.indexOf(name)];
+  const isShared = (name: string) =>
+    columnOf(a, name) !== undefined && columnOf(a, name) === columnOf(b, name);
+  return a.numRows === b.numRows && on.every(isShared);
 }
 
 /** The values of those columns of the index that the batch has. */

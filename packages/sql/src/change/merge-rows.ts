@@ -39,6 +39,8 @@ export interface ChangedRows {
   /** Ascending. */
   readonly positions: readonly number[];
   readonly rows: RecordBatch;
+  /** The same rows before. Both batches share the columns that were not assigned. */
+  readonly old: RecordBatch;
 }
 
 /**
@@ -50,17 +52,26 @@ export function changedRows(
   positions: readonly number[],
   changed: RecordBatch,
 ): ChangedRows {
-  const last = new Map<number, number>();
-  for (const [i, position] of positions.entries()) last.set(position, i);
-  const order = [...last.keys()].sort((a, b) => a - b);
-  const values = takeRows(
-    [changed],
-    order.map((position) => last.get(position)!),
-  );
-  return { positions: order, rows: withColumns(takeRows(batches, order), values) };
+  const count = positions.length;
+  // Sorting numbers that hold both parts is several times faster than a map and a comparison function.
+  const sorted = new Float64Array(count).map((_, i) => positions[i]! * count + i).sort();
+  const order: number[] = [];
+  const lastChanges: number[] = [];
+  for (const each of sorted) {
+    const position = Math.floor(each / count);
+    if (order.at(-1) !== position) order.push(position);
+    lastChanges[order.length - 1] = each - position * count;
+  }
+  const taken = takeRows(batches, order);
+  // A column that has another type object than its field would be copied again for the new rows.
+  const old = batchOfColumns(taken.schema, taken.data.children);
+  return { positions: order, rows: withColumns(old, takeRows([changed], lastChanges)), old };
 }
 
-export function replaceRows(current: RecordBatch, { positions, rows }: ChangedRows): RecordBatch {
+export function replaceRows(
+  current: RecordBatch,
+  { positions, rows }: Omit<ChangedRows, "old">,
+): RecordBatch {
   const combined: RecordBatch[] = [];
   const parts: RecordBatch[] = [];
   let done = 0;

@@ -97,7 +97,7 @@ export async function insertResolving(
       updates.map(([each]) => positionOf.get(each)!),
       values,
     );
-    await writer.replace(takeRows([known!], changed.positions), concatWidening([changed.rows, added]));
+    await writer.replace(changed.old, concatWidening([changed.rows, added]));
   }
   return rows;
 }

@@ -126,7 +126,7 @@ export class TableWriter {
     if (isWhole && changed === undefined && positions.length === total)
       return this.#write(narrowed(batches[0]!.slice(0, 0)));
     const keyColumn = isWhole ? this.#keyOfWhole(batches) : head!.keyColumn;
-    const old = takeRows(batches, positions);
+    const old = changed?.old ?? takeRows(batches, positions);
     const movesKeys =
       values?.schema.fields.some(({ name }) => name === plainKeyName(keyColumn ?? "")) === true;
     const isByRow =
