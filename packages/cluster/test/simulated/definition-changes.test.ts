@@ -83,7 +83,15 @@ test.each(
   }),
 );
 
-test("TB-13: the shard of the largest redefined table is the home, since the others have to vote in time", () =>
+test.each<[string, (tx: ClusterTransaction) => unknown]>([
+  ["the largest redefined table", (tx) => tx.defineTable(ODD, { key: "id" })],
+  [
+    "many changed rows",
+    (tx) => {
+      for (let id = 0; id < 9000; id++) tx.table(ODD, Before).delete(id);
+    },
+  ],
+])("TB-13: the shard of %s is the home, since the others have to vote in time", (_, change) =>
   inCluster({}, async (cluster) => {
     const { clock, coordinators, router } = cluster.node(1);
     let home: number | undefined;
@@ -99,15 +107,17 @@ test("TB-13: the shard of the largest redefined table is the home, since the oth
         },
       },
     });
-    await cluster.runtime.settle(session.transact((tx) => tx.write(ODD, batch(1))));
+    const rows = Before.toBatch([{ id: 1, seat: 1 }]);
+    await cluster.runtime.settle(session.transact((tx) => tx.write(ODD, rows)));
     await cluster.runtime.settle(
       session.transact(async (tx) => {
         await tx.defineTable(EVEN, Before);
-        await tx.defineTable(ODD, { key: "id" });
+        await change(tx);
       }),
     );
     expect(home).toBe(router.placement.shardOf(ODD));
-  }));
+  }),
+);
 
 /** Makes every replica of a shard take this long for each expensive entry. */
 function slowDown(cluster: TestCluster, shard: number, milliseconds: number): void {
