@@ -10,6 +10,7 @@ import { xxHash32 } from "@khonsu/core/values";
 import type { LogApplication } from "../ports/consensus.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { Command } from "../shard/command.ts";
+import { migrationOf } from "../shard/shard-migration.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
 import { Versions } from "../shard/versions.ts";
@@ -172,7 +173,13 @@ export class ShardLog implements LogApplication {
 
   /** SH-22: the target of a merge has keys of its own, whose entries must not wait for this. */
   #indexArrived(): void {
-    const steps = rebuildingIndexes(this.#machine.versions);
+    const machine = this.#machine;
+    const attemptOf = ({ migration: { state } }: ShardStateMachine) =>
+      state.incoming && `${migrationOf(state.incoming).number} ${state.incoming.attempt}`;
+    const attempt = attemptOf(machine);
+    // A withdrawal, a new attempt and a restore drop the versions.
+    const isWanted = () => this.#machine === machine && attemptOf(machine) === attempt;
+    const steps = rebuildingIndexes(machine.versions, isWanted);
     // A version inherits the indexes of the one before it, so the passes are indexed in order.
     this.#indexingArrived = this.whenArrivedIndexed().then(() => inSlices(this.#runtime!, steps));
   }

@@ -181,7 +181,7 @@ test("many changes of rows are made before their entry is applied, with the resu
   const cases: [string, KeyOperation, string, boolean][] = [
     ["a deletion in place", change(undefined, range(150_000, 159_000)), "committed", true],
     ["an update in place", change(seats(0, 17_000, (id) => -id)), "committed", true],
-    ["a swap across steps", change(seats(0, 17_000, (id) => id - 16_999)), "committed", true],
+    ["a swap across steps", change(seats(0, 17_000, (id) => id - 16_999)), "committed", false],
     ["a taken value", change(seats(0, 17_000, (id) => id + 1)), "KHONSU_CONSTRAINT_VIOLATED", false],
     ["a repeated key", change(twice), "KHONSU_CONSTRAINT_VIOLATED", false],
     ["a deletion in a copy", change(undefined, range(40_000, 165_000)), "committed", true],
@@ -197,6 +197,19 @@ test("many changes of rows are made before their entry is applied, with the resu
     expect(Buffer.from(sliced!).equals(direct!), what).toBe(true);
   }
   expect(idsBySeat(replicas.table)).toBe(idsBySeat(replicas.direct.value.decode() as Rows));
+});
+
+test.each([
+  ["a taken value", seats(0, 17_000, (id) => (id === 16_999 ? 20_000 : -id))],
+  ["a repeated value", seats(0, 17_000, (id) => -(id % 16_999))],
+])("a large change that is refused for %s leaves the table as it was", async (_, rows) => {
+  const replicas = new Replicas();
+  for (const each of [put(seats(0, 2 * ROWS)), DEFINE]) replicas.direct.commit(each);
+  await replicas.catchUp();
+  const store = replicas.table.store();
+  expect((await replicas.commit(change(rows)))[0]).toBe("KHONSU_CONSTRAINT_VIOLATED");
+  // Otherwise the next commit would copy it.
+  expect(replicas.table.store() === store).toBe(true);
 });
 
 test("a vote changes no rows in place, since another commit may precede its decision", async () => {
@@ -292,7 +305,7 @@ test("SH-22: the target of a migration builds indexes at the end of a pass, and 
     migrations: [{ number: 1, source: 1, target: 0, spans: new KeyMap({ shardCount: 2 }).spansOf(1) }],
   };
   let piece = 0;
-  const pausesOfPass = async (after: CommitTimestamp | undefined) => {
+  const endPass = (after: CommitTimestamp | undefined) => {
     const { clock, versions } = source.machine;
     const sent = [...versions.everythingAfter(after ?? BEFORE_ANY, () => true)];
     runtime.pauses = 0;
@@ -313,6 +326,9 @@ test("SH-22: the target of a migration builds indexes at the end of a pass, and 
       expect(target.prepare(entry)).toBeUndefined();
       target.apply(piece, entry);
     }
+  };
+  const pausesOfPass = async (after: CommitTimestamp | undefined) => {
+    endPass(after);
     const value = target.machine.versions.newest("table")!.value!;
     expect(value.isDecoded).toBe(false);
     await target.whenArrivedIndexed();
@@ -323,6 +339,14 @@ test("SH-22: the target of a migration builds indexes at the end of a pass, and 
   const [first, { clock }] = [await pausesOfPass(undefined), source.machine];
   source.commit(change(seats(5, 1, () => -1)));
   expect(3 * (await pausesOfPass(clock))).toBeLessThan(first);
+  // The build of a migration that is withdrawn ends after its next step.
+  const { clock: before } = source.machine;
+  source.commit(put(seats(0, 20_000)));
+  const withdrawal = encodeCommand({ kind: "withdraw", migrationNumber: 1, round: 1 });
+  endPass(before);
+  target.apply(++piece, withdrawal);
+  await target.whenArrivedIndexed();
+  expect(runtime.pauses).toBe(1);
 });
 
 function idsBySeat(rows: Rows): string {

@@ -84,7 +84,10 @@ test.each(
 );
 
 test.each<[string, (tx: ClusterTransaction) => unknown]>([
-  ["the largest redefined table", (tx) => tx.defineTable(ODD, { key: "id" })],
+  [
+    "the largest redefined table",
+    (tx) => tx.defineTable(ODD, { key: "id", indexes: { more: { on: ["seat", "id"] } } }),
+  ],
   [
     "many changed rows",
     (tx) => {
@@ -107,8 +110,7 @@ test.each<[string, (tx: ClusterTransaction) => unknown]>([
         },
       },
     });
-    const rows = Before.toBatch([{ id: 1, seat: 1 }]);
-    await cluster.runtime.settle(session.transact((tx) => tx.write(ODD, rows)));
+    await cluster.runtime.settle(session.transact((tx) => tx.table(ODD, Before).insert({ id: 1, seat: 1 })));
     await cluster.runtime.settle(
       session.transact(async (tx) => {
         await tx.defineTable(EVEN, Before);

@@ -3,14 +3,16 @@
  * The steps depend only on the rows, so every replica reports the same duplicate.
  */
 import type { RecordBatch } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
+import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { isBulk } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
-import { isBulkBatch, type Rows } from "./rows.ts";
+import { Rows } from "./rows.ts";
 import { changingEach, deleteRows } from "./rows-by-key.ts";
 import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
 import { definitionOf } from "./table-writes.ts";
@@ -45,12 +47,13 @@ export function* mergeInSteps(
   yield* table.verifying(key);
   const parts = partsOf(rows, STEP_ROWS);
   if (!isBulk(rows.numRows, table.numRows)) {
-    try {
-      if (plainSize(rows) <= NARROW_ROW_BYTES * rows.numRows)
+    if (yield* suitsShortSteps(table, rows, isUpsert, key)) {
+      try {
         return yield* merging(table, partsOf(rows, SHORT_STEP_ROWS), isUpsert, key);
-    } catch (error) {
-      // The longer steps find the error that all releases report, or none.
-      if (!isKhonsuError(error)) throw error;
+      } catch (error) {
+        // AV-14: the table may overflow only between two of these steps.
+        if (!isKhonsuError(error)) throw error;
+      }
     }
     try {
       return yield* merging(table, parts, isUpsert, key);
@@ -61,12 +64,15 @@ export function* mergeInSteps(
   }
   const isAppend = !isUpsert || (yield* areAllNew(table, parts, key));
   if (isAppend) return yield* table.appendingCopy(rows, key);
-  return yield* declaringLike(table, yield* table.upsertingCopy(parts, key), key);
+  const merged = yield* table.upsertingCopy(parts, key);
+  const result = table.declaration === undefined ? merged : merged.declared(table.declaration);
+  yield* result.verifying(key);
+  return result;
 }
 
 /**
- * The result of `changeRows`, if a part has many rows. Undefined otherwise, and if the steps meet an error:
- * only `changeRows` knows whether the whole change has one, and which.
+ * The result of `changeRows`, if a part has many rows. Undefined otherwise, and if the steps might meet an
+ * error: only `changeRows` knows whether the whole change has one, and which.
  *
  * @param mayChangeInPlace whether the result will be the next version. Otherwise only a copy is changed.
  * @internal
@@ -78,44 +84,61 @@ export function* changingInSteps(
   key: string,
   mayChangeInPlace: boolean,
 ): Steps<StoredValue | undefined> {
-  const isLarge = ({ list: { batch } }: ChangePart, { numRows }: StoredValue) =>
-    batch.numRows > STEP_ROWS &&
-    (isBulk(batch.numRows, numRows) || (mayChangeInPlace && !isBulkBatch(batch, numRows)));
-  let rows = value;
   try {
-    if (!parts.some((part) => isLarge(part, value))) return undefined;
+    if (!parts.some(hasManyRows)) return undefined;
+    const isOnCopy = hasManyRows(parts[0]!) && isBulk(parts[0]!.list.batch.numRows, value.numRows);
+    if (!isOnCopy && !mayChangeInPlace) return undefined;
+    let table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
+    yield* table.indexingKeys(key);
+    yield* table.verifying(key);
+    // TX-40: the vote may still need this of the earlier version.
+    if (!isOnCopy && value instanceof Rows) void value.load;
+    for (const { isDeletion, list } of isOnCopy ? [] : parts)
+      if (!isDeletion && !(yield* suitsShortSteps(table, list.batch, true, key))) return undefined;
     for (const part of parts) {
       const { batch } = part.list;
-      if (!isLarge(part, rows)) rows = (yield* changingEach(rows, [part], keyColumn, key))!;
-      else if (part.isDeletion) rows = yield* deleting(rows, batch, keyColumn, key);
-      else rows = yield* mergeInSteps(rows, batch, keyColumn, key);
+      if (!hasManyRows(part)) table = (yield* changingEach(table, [part], keyColumn, key)) as Rows;
+      else if (part.isDeletion) table = yield* deleting(table, batch, keyColumn, key);
+      else if (isOnCopy || isBulk(batch.numRows, table.numRows))
+        table = (yield* mergeInSteps(table, batch, keyColumn, key)) as Rows;
+      else table = yield* merging(table, partsOf(batch, SHORT_STEP_ROWS), true, key);
       yield;
     }
+    return table;
   } catch (error) {
     if (isKhonsuError(error)) return undefined;
     throw error;
   }
-  return rows;
 }
 
-function* deleting(value: StoredValue, keys: RecordBatch, keyColumn: string, key: string): Steps<Rows> {
-  let table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
-  yield* table.indexingKeys(key);
-  yield* table.verifying(key);
-  const parts = partsOf(keys, SHORT_STEP_ROWS);
-  if (isBulk(keys.numRows, table.numRows))
-    return yield* declaringLike(table, yield* table.deletingFromCopy(parts, key), key);
-  for (const part of parts) {
-    table = deleteRows(table, part, keyColumn, key, true) as Rows;
+function hasManyRows({ list }: ChangePart): boolean {
+  return list.batch.numRows > STEP_ROWS;
+}
+
+/**
+ * Whether the rows can be added in place in short steps, none of which violates a constraint. After a step
+ * that failed, the next commit would have to copy the table to get back to the rows before the first one.
+ */
+function* suitsShortSteps(table: Rows, rows: RecordBatch, isUpsert: boolean, key: string): Steps<boolean> {
+  // Each step would unite the whole of an ordered dictionary with the table's.
+  if (table.hasOrderedDictionaries || !doRowsFit(table.schema, rows.schema)) return false;
+  if (plainSize(rows) > NARROW_ROW_BYTES * rows.numRows) return false;
+  const seen: Set<KeyValue>[] = [];
+  for (const part of partsOf(rows, SHORT_STEP_ROWS)) {
+    if (table.mayViolate(part, isUpsert, seen, key)) return false;
     yield;
   }
-  return table;
+  return true;
 }
 
-/** Gives a changed copy the definition of its table, and builds its indexes. */
-function* declaringLike({ declaration }: Rows, copy: Rows, key: string): Steps<Rows> {
-  const result = declaration === undefined ? copy : copy.declared(declaration);
-  yield* result.verifying(key);
+function* deleting(table: Rows, keys: RecordBatch, keyColumn: string, key: string): Steps<Rows> {
+  const parts = partsOf(keys, SHORT_STEP_ROWS);
+  if (isBulk(keys.numRows, table.numRows)) return yield* table.deletingFromCopy(parts, key);
+  let result = table;
+  for (const part of parts) {
+    result = deleteRows(result, part, keyColumn, key, true) as Rows;
+    yield;
+  }
   return result;
 }
 

@@ -75,6 +75,7 @@ export class Rows implements RowTable {
   /** Whether two rows are known to have the same key. Only an append to an undeclared table allows that. */
   #hasDuplicates = false;
   #byteLength: number | undefined = undefined;
+  #sizeBound: number | undefined = undefined;
   /** Whether changes go to a copy, so that they leave the table to its owner. */
   #isBorrowed = false;
 
@@ -194,9 +195,42 @@ export class Rows implements RowTable {
 
   /** An upper bound on the bytes or items in each size-limited part. */
   get load(): SizeBounds {
+    // Once this version has a successor, the table would have to be copied to measure it.
+    if (this.#sizeBound === undefined) {
+      const table = this.#revision.current();
+      this.#sizeBound = table.sizeBound ??= measureSize(table.rows);
+    }
+    return uniformSizeBounds(this.schema, this.#sizeBound);
+  }
+
+  /** @internal */
+  get hasOrderedDictionaries(): boolean {
+    return this.#revision.ordered !== undefined;
+  }
+
+  /**
+   * Whether a row lacks a key, or has a unique value of another row: of the table, or among those seen.
+   *
+   * @internal
+   * @param isUpsert whether a row may replace the one with its key
+   * @param seen the values of each unique index in earlier calls. It gets those of these rows.
+   */
+  mayViolate(batch: RecordBatch, isUpsert: boolean, seen: Set<KeyValue>[], name: string): boolean {
     const table = this.#revision.current();
-    table.sizeBound ??= measureSize(table.rows);
-    return uniformSizeBounds(table.schema, table.sizeBound);
+    const keys = keysIn(batch, table.keyColumn, name);
+    if (keys.includes(null)) return true;
+    const replaced = keys.map((key) => (isUpsert ? table.primary.find(key!) : -1));
+    return [0, ...table.uniqueIndexes].some((number) => {
+      const index = table.indexes[number]!;
+      const values = number === 0 ? keys : keysIn(batch, keyNameOf(index.layout.definition.on), name);
+      const earlier = seen[number] ?? new Set();
+      seen[number] = earlier;
+      return values.some((value, row) => {
+        if (value === null) return false;
+        const holder = index.find(value);
+        return (holder >= 0 && holder !== replaced[row]) || earlier.size === earlier.add(value).size;
+      });
+    });
   }
 
   /**
@@ -548,18 +582,18 @@ export class Rows implements RowTable {
       batches.reduce((sum, { numRows }) => sum + numRows, 0),
       name,
     );
-    return yield* base.#changingCopy(batches, name, (table, batch) =>
+    return yield* base.#changingCopy(batches, name, undefined, (table, batch) =>
       recordOf(table, rowsOfBatch(table, batch, false, "fail", true).rows, [batch]),
     );
   }
 
   /**
-   * Like `upsertingCopy`, for the keys of rows to delete.
+   * Like `upsertingCopy`, for the keys of rows to delete. The copy keeps the definition and the indexes.
    *
    * @internal
    */
   *deletingFromCopy(batches: readonly RecordBatch[], name: string): Steps<Rows> {
-    return yield* this.#changingCopy(batches, name, (table, batch) =>
+    return yield* this.#changingCopy(batches, name, this.declaration, (table, batch) =>
       recordOf(table, deletionsOf(batch, this.keyColumn, name), []),
     );
   }
@@ -567,10 +601,11 @@ export class Rows implements RowTable {
   *#changingCopy(
     batches: readonly RecordBatch[],
     name: string,
+    definition: TableDefinition | undefined,
     resolve: (table: Table, batch: RecordBatch) => ChangeRecord,
   ): Steps<Rows> {
     const source = this.#revision.current();
-    const table = new Table(name, source.rows.copy(), source.keyColumn, undefined);
+    const table = new Table(name, source.rows.copy(), source.keyColumn, definition);
     table.adopt(source, true);
     for (const batch of batches) {
       table.apply(resolve(table, batch))?.release(Number.POSITIVE_INFINITY);

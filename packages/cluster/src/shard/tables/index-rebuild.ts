@@ -9,9 +9,16 @@ import type { ShardValue } from "../values/shard-value.ts";
 import type { Versions } from "../versions.ts";
 import { LARGE_BYTES } from "./precomputed.ts";
 
-/** The steps concern the versions at the time of the call. Later ones may still lack some of their chunks. */
-export function rebuildingIndexes(versions: Versions): Steps<void> {
-  return rebuilding(versions.takeArrivedTables().map((key) => versions.newest(key)));
+/**
+ * The steps concern the versions at the time of the call. Later ones may still lack some of their chunks.
+ *
+ * @param isWanted is asked after each step
+ */
+export function rebuildingIndexes(versions: Versions, isWanted = (): boolean => true): Steps<void> {
+  const steps = rebuilding(versions.takeArrivedTables().map((key) => versions.newest(key)));
+  return (function* () {
+    while (steps.next().done !== true && isWanted()) yield;
+  })();
 }
 
 function* rebuilding(arrived: readonly (Version<ShardValue> | undefined)[]): Steps<void> {
