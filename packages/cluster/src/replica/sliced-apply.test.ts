@@ -212,6 +212,22 @@ test.each([
   expect(replicas.table.store() === store).toBe(true);
 });
 
+test.each([
+  ["committed", ROWS - 8192, merge(seats(0, 1), "id")],
+  ["KHONSU_KEY_COLUMN_MISSING", ROWS, merge(seats(0, 1), "absent")],
+])("a large change is made in place only if the other writes pass: %s", async (verdict, numRows, other) => {
+  const replicas = new Replicas();
+  for (const each of [put(seats(0, ROWS)), change(seats(0, 1))]) replicas.direct.commit(each);
+  await replicas.catchUp();
+  const store = replicas.table.store();
+  const deletion = change(undefined, range(0, 9000));
+  const writes = [writeOf(deletion), writeOf(other, "zone")];
+  expect(replicas.direct.commit(deletion, { writes })).toBe(verdict);
+  await replicas.sliced.prepare(replicas.direct.entries.at(-1)!);
+  // The last step is applied with the entry.
+  expect(store.numRows).toBe(numRows);
+});
+
 test("a vote changes no rows in place, since another commit may precede its decision", async () => {
   const replicas = new Replicas();
   for (const each of [put(seats(0, ROWS)), change(seats(0, 1))]) replicas.direct.commit(each);

@@ -11,14 +11,9 @@ import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
+import { isLargeChange } from "../shard/certify.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import { changesManyRows } from "../shard/tables/precomputed.ts";
-import {
-  type Commitment,
-  changesDefinition,
-  type ShardTransaction,
-  type Write,
-} from "../shard/transaction.ts";
+import { type Commitment, changesDefinition, type ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
@@ -222,9 +217,7 @@ function homeOf(
   const indexing = shardOfLargestRedefined(tx, requests);
   if (indexing !== undefined) return indexing;
   // TB-13: only the home changes many rows in slices, and it needs no lock for each.
-  const hasManyRows = ({ operation }: Write) =>
-    operation.kind === "rows" && operation.steps.some(changesManyRows);
-  for (const [shard, { writes }] of requests) if (writes.some(hasManyRows)) return shard;
+  for (const [shard, { writes }] of requests) if (writes.some(isLargeChange)) return shard;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const { key } of tx.writes.entries) {
     const wanted = session.advisoryLocks.wanted(key);

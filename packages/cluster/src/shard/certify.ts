@@ -144,11 +144,10 @@ function voteMode({ featureVersion }: CertifyContext): ChangeMode {
 
 /** Whether the transaction may build an index or add many rows to one. It decodes no rows. */
 export function isExpensive({ uploads, writes }: ShardTransaction, versions: Versions): boolean {
-  if (uploads !== undefined) return true;
+  if (uploads !== undefined || writes.some(isLargeChange)) return true;
   for (const { definition, key, operation } of writes) {
     const isDeclared = () => (definition ?? versions.newest(key)?.value?.definition ?? "") !== "";
     if (operation.kind === "put" && operation.value.length >= LARGE_BYTES && isDeclared()) return true;
-    if (operation.kind === "rows" && operation.steps.some(changesManyRows)) return true;
     if (operation.kind !== "merge") continue;
     for (const { change, rows } of operation.steps) {
       if (change !== undefined || (rows.length >= LARGE_BYTES && isDeclared())) return true;
@@ -169,30 +168,52 @@ export function* precomputeVote(
 ): Steps<void> {
   const resolved = resolveConflicts(transaction, context);
   if ("kind" in resolved || obstacleTo(transaction, context) !== undefined) return;
-  yield* precomputeWrites(transaction, resolved, context.versions, voteMode(context), isDecided);
+  const isNext = isDecided && hasOneLargeChange(transaction, resolved, context);
+  yield* precomputeWrites(transaction, resolved, context.versions, voteMode(context), isNext);
 }
 
-/** Like `precomputeVote`, for `resolveWrites` with the same arguments. */
+/** Whether one write changes many rows, and no other write can refuse the transaction after that. */
+function hasOneLargeChange(
+  transaction: ShardTransaction,
+  resolved: Resolved,
+  context: CertifyContext,
+): boolean {
+  const writes = transaction.writes.filter((write) => !isLargeChange(write));
+  if (writes.length !== transaction.writes.length - 1) return false;
+  if (writes.length === 0) return true;
+  const others = { ...transaction, writes };
+  if (isExpensive(others, context.versions)) return false;
+  return resolveWrites(others, resolved, context.versions, voteMode(context)).kind === "certified";
+}
+
+export function isLargeChange({ operation }: Write): boolean {
+  return operation.kind === "rows" && operation.steps.some(changesManyRows);
+}
+
+/**
+ * Like `precomputeVote`, for `resolveWrites` with the same arguments.
+ *
+ * @param isNext as for `precomputingRows`
+ */
 export function* precomputeWrites(
   transaction: ShardTransaction,
   { conflicts, dropped }: Resolved,
   versions: Versions,
   changeMode: ChangeMode,
-  isDecided = false,
+  isNext = false,
 ): Steps<void> {
   const mode = { ...changeMode, supportsTables: transaction.supportsTables ?? false };
   for (const given of transaction.writes) {
     const write = withOwnKey(given, versions);
     const { key, operation } = write;
     const decision = conflicts.includes(key) ? decisionOn(transaction, write) : "write";
-    if (decision === "drop" || (operation.kind === "rows" && !operation.steps.some(changesManyRows)))
-      continue;
+    if (decision === "drop" || (operation.kind === "rows" && !isLargeChange(write))) continue;
     const base = versions.newest(key)?.value;
     const steps = function* (): Steps<unknown> {
       if (operation.kind !== "rows") return yield* written(write, decision, base, mode);
       const changes = fittingChanges(base, write, operation, dropped, mode);
       yield;
-      yield* precomputingRows(base, changes, key, isDecided);
+      yield* precomputingRows(base, changes, key, isNext);
       return changes;
     };
     if (!(yield* precomputing(given, base, steps()))) return;

@@ -3,9 +3,10 @@
 import { shardsOf } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { isSettled } from "../../../testkit/src/simulator/cluster/check-members.ts";
 import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import { ShardLog } from "../../src/replica/shard-log.ts";
 
 const Count = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const TABLES = Array.from({ length: 8 }, (_, table) => `table-${table}`);
@@ -49,4 +50,21 @@ test("no change of a row is lost while its table moves to another shard", async 
   expect(await runtime.settle(sum)).toBe(made);
   expect(made).toBeGreaterThan(50);
   cluster.close();
+});
+
+test("SH-22: the source serves its keys until the target has indexed their tables", async () => {
+  const cluster = await TestCluster.open({ seed: 5, nodes: 1, shards: 1 });
+  const indexed = Promise.withResolvers<void>();
+  const waiting = vi.spyOn(ShardLog.prototype, "whenArrivedIndexed").mockReturnValue(indexed.promise);
+  onTestFinished(() => {
+    waiting.mockRestore();
+    cluster.close();
+  });
+  await cluster.runtime.settle(cluster.member(1).changeShards({ kind: "split", shard: 0 }));
+  await cluster.until(() => waiting.mock.calls.length > 0);
+  await cluster.runtime.elapse(3000);
+  const { migration } = cluster.node(1).replicaOf(0)!.log.machine;
+  expect([migration.epoch, migration.state.closing]).toEqual([0, undefined]);
+  indexed.resolve();
+  await cluster.until(() => migration.epoch === 1);
 });
