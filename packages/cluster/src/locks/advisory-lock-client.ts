@@ -2,7 +2,7 @@
  * The advisory lock of one `transact` call. After a conflict it requests a lock on all keys that its last
  * attempt touched, and reruns the body once the lock is granted. One leader grants the locks for all shards,
  * so that a transaction never holds one lock while it waits for another. If no lock is granted, the next
- * attempt ranges anyway (TX-33).
+ * attempt starts anyway (TX-33).
  */
 
 import { KEY_LENGTH_MAX } from "@khonsu/core";

@@ -171,7 +171,7 @@ export class ShardLog implements LogApplication {
     return applied;
   }
 
-  /** SH-22: the target of a merge has keys of its own, whose entries must not wait for this. */
+  /** SH-22: in a merge this shard has keys of its own, and their entries must not wait for the indexes. */
   #indexArrived(): void {
     const machine = this.#machine;
     const attemptOf = ({ migration: { state } }: ShardStateMachine) =>
