@@ -5,12 +5,13 @@
  */
 
 import { type RecordBatch, Table } from "apache-arrow";
-import { concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
+import { alignedBatches, concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
 import { hasDictionaries } from "../arrow/dictionaries/index-types.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
 import { assertUnique } from "../engine/batch-keys.ts";
+import { CHUNK_ROWS } from "../engine/rows/chunk.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { addSizeBounds, fits, fitsOffsets, type SizeBounds, sizeBoundsOf } from "../table/capacity.ts";
 import { appendChunk, appendedChunks, ChunkedValue } from "../table/chunked-value.ts";
@@ -18,6 +19,8 @@ import { type KeyColumns, keyColumnIndex } from "../table/key-column.ts";
 import { Rows } from "./rows.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
+
+const tablesOfChunks = new WeakMap<ChunkedValue, Rows>();
 
 /** All rows in one batch; combined at the first call and cached. @internal */
 export function toBatch(value: StoredValue): RecordBatch {
@@ -119,7 +122,16 @@ export function hasRoomFor(value: StoredValue, added: () => readonly RecordBatch
 
 /** The value as a table by a key column: the same one each time. */
 export function tableOver(value: StoredValue, column: KeyColumns): Rows {
-  return value instanceof Rows && value.column === column ? value : Rows.over(toBatch(value), column);
+  if (value instanceof Rows && value.column === column) return value;
+  if (!(value instanceof ChunkedValue)) return Rows.over(toBatch(value), column);
+  if (tablesOfChunks.get(value)?.column !== column) {
+    const chunks = value.chunks();
+    if (chunks.length === 1 || value.numRows <= CHUNK_ROWS || hasDictionaries(value.schema))
+      return Rows.over(value.toBatch(), column);
+    // Combining all chunks would copy a large value in one step.
+    tablesOfChunks.set(value, Rows.overAll(alignedBatches(chunks, CHUNK_ROWS), column, ""));
+  }
+  return tablesOfChunks.get(value)!;
 }
 
 /** As `tableOver`, with the name that its key has after a change by `keyColumn`. */
