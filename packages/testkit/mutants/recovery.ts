@@ -165,8 +165,8 @@ const mutants: readonly Mutant[] = [
     name: "tb-15-stale-entries",
     description: "An index keeps the entries of rows that were updated during its build.",
     file: "packages/core/src/engine/prebuilt-indexes.ts",
-    search: "(slot < 0 || column === oldColumn)",
-    replace: "(slot < 0 || column !== undefined)",
+    search: "isShared = column === oldColumn",
+    replace: "isShared = column !== undefined",
   },
   {
     name: "tb-15-renumbered",

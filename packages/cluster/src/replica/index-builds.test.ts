@@ -7,10 +7,10 @@ import type { Rows } from "@khonsu/core/values";
 import { Int32 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
-import { put, range, TableLog, writeOf } from "../../test/table-log.ts";
+import { change, put, range, TableLog, writeOf } from "../../test/table-log.ts";
 import type { Command } from "../shard/command.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
-import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
+import { type KeyOperation, LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { IndexBuilds, writesToBuild } from "./index-builds.ts";
 import { estimateMemory } from "./memory-estimate.ts";
 
@@ -18,8 +18,8 @@ const Seat = rowType({ id: new Int32(), seat: new Int32() }, { key: "id" });
 const seats = Seat.toBatch(range(0, 30_000).map((id) => ({ id, seat: id })));
 const BY_SEAT = { key: "id", indexes: { bySeat: { on: ["seat"] } } };
 
-function transactionOf(change: TableChange): ShardTransaction {
-  const steps = [{ ...encodeTableChange(change), keyColumn: undefined }];
+function transactionOf(tableChange: TableChange): ShardTransaction {
+  const steps = [{ ...encodeTableChange(tableChange), keyColumn: undefined }];
   const times = { snapshot: 1, proposed: 0, observed: 0 } as Pick<
     ShardTransaction,
     "snapshot" | "proposed" | "observed"
@@ -107,6 +107,47 @@ test.each(["aborted", "committed"] as const)(
     ]);
   },
 );
+
+/** Builds `bySeat` for a declared table, lets `meanwhile` commit, and counts what the commit has to do. */
+async function indexedAfter(meanwhile: KeyOperation) {
+  const { builds, machine, runtime, commit } = loaded();
+  commit(transactionOf(defineOf({ key: "id" })));
+  const transaction = transactionOf(defineOf(BY_SEAT));
+  builds.start(writesToBuild(transaction, machine)[0]!, machine.versions);
+  await runtime.pass(0);
+  expect(commit({ ...transaction, snapshot: machine.clock, writes: [writeOf(meanwhile)] })).toBe("committed");
+  await builds.offerTo(transaction.writes);
+  const before = machine.versions.newest("table")!.value!.table!;
+  using declaring = vi.spyOn(Object.getPrototypeOf(before) as Rows, "declared");
+  expect(commit({ ...transaction, snapshot: machine.clock })).toBe("committed");
+  const copies = declaring.mock.calls.filter(([, , copiesIndexes]) => copiesIndexes).length;
+  const table = machine.versions.newest("table")!.value!.table!;
+  const [low, high] = [
+    { values: [], isAfter: false },
+    { values: [7], isAfter: true },
+  ];
+  const firstIds = ["", "bySeat"].map((index) =>
+    table.selectCells({ index, low, high, isReverse: false, limit: 100 }, "").map(([id]) => id),
+  );
+  return { copies, firstIds, isEarlierIndexed: before.isIndexed };
+}
+
+test("the commit takes the existing indexes from its build too, without the rows deleted since", async () => {
+  const firstIds = [0, 1, 2, 4, 6, 7];
+  expect(await indexedAfter(change(undefined, [3, 5]))).toEqual({
+    copies: 0,
+    firstIds: [firstIds, firstIds],
+    isEarlierIndexed: true,
+  });
+});
+
+test("the commit copies an existing index that its build cannot supply", async () => {
+  expect(await indexedAfter(put(seats.slice(5)))).toEqual({
+    copies: 1,
+    firstIds: [range(5, 8), range(5, 8)],
+    isEarlierIndexed: true,
+  });
+});
 
 test("dropping an index needs no build, and little memory", () => {
   const shard = loaded();

@@ -50,13 +50,16 @@ function* changedRows(
   const changed = new Set<number>();
   for (const number of new Set([...table.rows.chunkNumbers(), ...source.rows.chunkNumbers()])) {
     const [chunk, old] = [table.rows.chunks[number], source.rows.chunks[number]];
+    const hasSameSlots = chunk !== undefined && old !== undefined && chunk.hasSlotsOf(old);
     for (const [part, position] of positions.entries()) {
       const [column, oldColumn] = [chunk?.columns[position], old?.columns[sourcePositions[part]!]];
+      // A column that both have is never written.
+      const isShared = column === oldColumn;
+      if (isShared && hasSameSlots) continue;
       for (let offset = 0; offset < CHUNK_ROWS; offset++) {
         const slot = chunk?.slotOf(offset) ?? -1;
         const oldSlot = old?.slotOf(offset) ?? -1;
-        // A column that both have is never written.
-        if (slot === oldSlot && (slot < 0 || column === oldColumn)) continue;
+        if (slot === oldSlot && (slot < 0 || isShared)) continue;
         if (slot < 0 || oldSlot < 0 || !column!.hasCellOf(slot, oldColumn!, oldSlot))
           changed.add((number << CHUNK_BITS) + offset);
       }

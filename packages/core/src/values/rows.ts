@@ -321,16 +321,18 @@ export class Rows implements RowTable {
    * @internal
    * @param definition undefined for none, so that changes maintain no secondary index
    * @param columns other columns, as for `RowStore.withColumns`
+   * @param copiesIndexes false leaves the existing indexes to `verify` too
    */
   declared(
     definition: TableDefinition | undefined,
     columns?: { readonly schema: Schema; readonly sources: readonly number[] },
+    copiesIndexes = true,
   ): Rows {
     const source = this.#revision.current();
     const rows = columns ? source.rows.withColumns(columns.schema, columns.sources) : source.rows.copy();
     const keyColumn = definition === undefined ? source.keyColumn : keyNameOf(definition.key);
     const table = new Table(source.name, rows, keyColumn, definition);
-    table.adopt(source, true, columns?.sources);
+    table.adopt(source, copiesIndexes, columns?.sources);
     const next = Rows.of(table);
     if (columns === undefined) [next.#lineage, next.#byteLength] = [this.#lineage, this.#byteLength];
     return next;

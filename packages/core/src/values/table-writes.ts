@@ -127,10 +127,16 @@ export function checkKeyColumn(base: StoredValue | undefined, keyColumn: string,
  * The table after the change: `base` itself if nothing is missing. The result has yet to pass `Rows.verify`,
  * which builds its new indexes.
  *
+ * @param copiesIndexes as for `Rows.declared`
  * @throws KhonsuError as `planTableChange`
  * @internal
  */
-export function applyTableChange(base: StoredValue | undefined, change: TableChange, key: string): Rows {
+export function applyTableChange(
+  base: StoredValue | undefined,
+  change: TableChange,
+  key: string,
+  copiesIndexes = true,
+): Rows {
   const facts = base && {
     schema: base.schema,
     definition: definitionOf(base),
@@ -143,7 +149,7 @@ export function applyTableChange(base: StoredValue | undefined, change: TableCha
   const keyColumns = (facts?.definition ?? plan.definition).key;
   const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
   const { definition, schema, sources } = plan;
-  return table.declared(definition, sources && { schema, sources });
+  return table.declared(definition, sources && { schema, sources }, copiesIndexes);
 }
 
 /** Smaller chunks are combined, because each takes at least one chunk of the table. */

@@ -3,7 +3,7 @@
  * the same steps at once if it finds no result, so a result changes no outcome (TX-41).
  */
 import type { Steps } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import type { Rows, StoredValue } from "@khonsu/core/values";
 import { RowError } from "../row-error.ts";
 import type { MergeStep, RowsStep } from "../transaction.ts";
 
@@ -58,11 +58,24 @@ export function offerIndexes(steps: readonly MergeStep[], built: BuiltIndexes): 
   if (earlier !== undefined) for (const step of steps) offered.set(step, { earlier, built });
 }
 
-/** Gives the result of a change of the definition the indexes that were built for it. */
-export function* takingIndexes(step: MergeStep, table: Rows): Steps<void> {
+/**
+ * The result of a change of the definition, with the indexes that were built for it. A build has a copy of
+ * the existing indexes too, so the log does not wait for another one.
+ *
+ * @param change returns `before` if nothing is missing
+ */
+export function* changingDefinition(
+  step: MergeStep,
+  before: StoredValue | undefined,
+  change: (copiesIndexes: boolean) => Rows,
+): Steps<Rows> {
   const offer = offered.get(step);
   offered.delete(step);
-  if (offer === undefined) return;
+  const table = change(offer === undefined);
+  if (offer === undefined || table === before) return table;
   offer.built.table = table;
   yield* table.adoptingIndexesOf(offer.earlier);
+  // Copying an index that the build could not supply is faster than building it.
+  if (!table.isIndexed) yield* table.adoptingIndexesOf(change(true));
+  return table;
 }

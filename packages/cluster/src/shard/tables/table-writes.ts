@@ -47,7 +47,7 @@ import {
 } from "../transaction.ts";
 import { indexingKeys } from "../values/decode-chunks.ts";
 import { ShardValue } from "../values/shard-value.ts";
-import { precomputed, precomputing, takingIndexes } from "./precomputed.ts";
+import { changingDefinition, precomputed, precomputing } from "./precomputed.ts";
 
 /** A larger number of rows counts as a write of the whole table, as in the embedded store. */
 const ROWS_BY_KEY_MAX = 4096;
@@ -288,9 +288,10 @@ function fitting(
 function* redefined(base: ShardValue | undefined, step: MergeStep, key: string): Steps<ShardValue> {
   const encoded = { change: step.change!, rows: step.rows };
   const before = base && (yield* base.decoding());
-  const table = wrapRowErrors(() => applyTableChange(before, decodeTableChange(encoded), key));
+  const table = yield* changingDefinition(step, before, (copiesIndexes) =>
+    wrapRowErrors(() => applyTableChange(before, decodeTableChange(encoded), key, copiesIndexes)),
+  );
   if (table === before) return base!;
-  yield* takingIndexes(step, table);
   yield* wrapRowErrorsInSteps(table.verifying(key));
   if (base !== undefined) return ShardValue.declared(base, table, encoded);
   // A value starts with rows, which define its columns.

@@ -74,6 +74,13 @@ export class Chunk {
     return offset < slots.length ? slots[offset]! : -1;
   }
 
+  /** Whether both have the same rows in the same slots. */
+  hasSlotsOf(other: Chunk): boolean {
+    const [slots, others] = [this.#slots, other.#slots];
+    if (slots === undefined || others === undefined) return slots === others && this.#size === other.#size;
+    return slots.length === others.length && slots.every((slot, offset) => slot === others[offset]);
+  }
+
   set(position: number, slot: number, cell: Cell): void {
     let column = this.columns[position]!;
     if (column.isShared) {
