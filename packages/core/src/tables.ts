@@ -79,7 +79,7 @@ export { batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.t
 export { changingInSteps, mergeInSteps } from "./values/merge-in-steps.ts";
 export { RowList } from "./values/row-list.ts";
 export type { AddedRows } from "./values/rows.ts";
-export { changeRows, changingEach, keyedBy, needsCopy, tableBy } from "./values/rows-by-key.ts";
+export { changeRows, keyedBy, tableBy } from "./values/rows-by-key.ts";
 export { differenceSince, type TableVersion } from "./values/table-difference.ts";
 export {
   applyTableChange,

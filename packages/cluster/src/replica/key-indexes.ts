@@ -17,7 +17,7 @@ import {
 import type { Rows } from "@khonsu/core/values";
 import { loading } from "../shard/tables/index-rebuild.ts";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
-import type { KeyOperation, RowsRead, Write } from "../shard/transaction.ts";
+import type { KeyOperation, MergeStep, RowsRead, Write } from "../shard/transaction.ts";
 import { indexingKeys } from "../shard/values/decode-chunks.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { Versions } from "../shard/versions.ts";
@@ -102,7 +102,9 @@ export class KeyIndexes {
 }
 
 /** The first step of `operation` that finds rows by a key. */
-export function keyedStepOf(operation: KeyOperation) {
+export function keyedStepOf(
+  operation: KeyOperation,
+): Pick<MergeStep, "keyColumn" | "isDefaultKey"> | undefined {
   const steps = operation.kind === "merge" ? operation.steps : operation.kind === "rows" ? [operation] : [];
   return steps.find(({ keyColumn }) => keyColumn !== undefined);
 }

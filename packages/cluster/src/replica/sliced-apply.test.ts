@@ -189,8 +189,9 @@ test("many changes of rows are made before their entry is applied, with the resu
   ];
   for (const [what, operation, verdict, isSliced] of cases) {
     // The entry itself makes the changes of the last step.
-    const found = await replicas.commit(operation, 8192);
-    expect(isSliced ? found : [found[0], false], what).toEqual([verdict, isSliced]);
+    const [found, wasSliced] = await replicas.commit(operation, 8192);
+    expect(found, what).toBe(verdict);
+    if (isSliced) expect(wasSliced, what).toBe(true);
     const [sliced, direct] = [toBatch(replicas.table), replicas.direct.rows].map((rows) =>
       encodeBatches([rows]),
     );

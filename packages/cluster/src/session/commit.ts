@@ -11,9 +11,14 @@ import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
-import { isLargeChange } from "../shard/certify.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import { type Commitment, changesDefinition, type ShardTransaction } from "../shard/transaction.ts";
+import { isLargeChange } from "../shard/tables/precomputed.ts";
+import {
+  type Commitment,
+  changesDefinition,
+  type ShardTransaction,
+  type Write,
+} from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
@@ -208,16 +213,8 @@ function homeOf(
   session: CommitHost,
 ): number {
   if (requests.size === 1) return requests.keys().next().value!;
-  // The largest upload takes the longest to apply, and a prepare has a timeout.
-  const [largest, bytes] = Array.from(
-    requests,
-    ([shard, request]) => [shard, uploadedBytes(request)] as const,
-  ).reduce((a, b) => (b[1] > a[1] ? b : a));
-  if (bytes > 0) return largest;
-  const indexing = shardOfLargestRedefined(tx, requests);
-  if (indexing !== undefined) return indexing;
-  // TB-13: only the home changes many rows in slices, and it needs no lock for each.
-  for (const [shard, { writes }] of requests) if (writes.some(isLargeChange)) return shard;
+  const slowest = slowestShardOf(tx, requests);
+  if (slowest !== undefined) return slowest;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const { key } of tx.writes.entries) {
     const wanted = session.advisoryLocks.wanted(key);
@@ -229,20 +226,36 @@ function homeOf(
   return home;
 }
 
-/** TB-13: building an index may take longer than the timeout of a prepare. Undefined: no rows are indexed. */
-function shardOfLargestRedefined(
+/**
+ * TB-13: a prepare has a timeout, and changes many rows in one step with a lock for each. So the home is the
+ * shard with the most uploaded bytes, or else the most rows to index, or else a large change.
+ */
+function slowestShardOf(
   tx: ClusterState,
   requests: ReadonlyMap<number, ShardTransaction>,
 ): number | undefined {
-  let largest: number | undefined;
+  const indexedRows = (write: Write) => (changesDefinition(write) ? tx.tables.knownRowCount(write.key) : 0);
+  return (
+    shardWithMost(requests, uploadedBytes) ??
+    shardWithMost(requests, ({ writes }) =>
+      writes.reduce((most, each) => Math.max(most, indexedRows(each)), 0),
+    ) ??
+    shardWithMost(requests, ({ writes }) => Number(writes.some(isLargeChange)))
+  );
+}
+
+/** The first of equal ones. Undefined if each has none. */
+function shardWithMost(
+  requests: ReadonlyMap<number, ShardTransaction>,
+  amountOf: (request: ShardTransaction) => number,
+): number | undefined {
+  let found: number | undefined;
   let most = 0;
-  for (const [shard, { writes }] of requests) {
-    for (const write of writes) {
-      const rows = changesDefinition(write) ? tx.tables.knownRowCount(write.key) : 0;
-      if (rows > most) [largest, most] = [shard, rows];
-    }
+  for (const [shard, request] of requests) {
+    const amount = amountOf(request);
+    if (amount > most) [found, most] = [shard, amount];
   }
-  return largest;
+  return found;
 }
 
 function clockSkew(transactionId: TransactionId): ClusterError {

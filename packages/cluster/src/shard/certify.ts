@@ -19,7 +19,7 @@ import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } fro
 import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { withOwnKey } from "./tables/own-key.ts";
-import { changesManyRows, LARGE_BYTES, precomputed, precomputing } from "./tables/precomputed.ts";
+import { isLargeChange, LARGE_BYTES, precomputed, precomputing } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import {
   fittingChanges,
@@ -184,10 +184,6 @@ function hasOneLargeChange(
   const others = { ...transaction, writes };
   if (isExpensive(others, context.versions)) return false;
   return resolveWrites(others, resolved, context.versions, voteMode(context)).kind === "certified";
-}
-
-export function isLargeChange({ operation }: Write): boolean {
-  return operation.kind === "rows" && operation.steps.some(changesManyRows);
 }
 
 /**

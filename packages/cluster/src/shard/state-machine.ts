@@ -299,7 +299,7 @@ export class ShardStateMachine {
     if (command.kind === "take") return rebuildingIndexes(versions);
     if (command.kind === "decide" && command.outcome.kind === "committed") {
       const installs = this.#prepared.get(command.id)?.installs;
-      if (installs?.some(hasManyRows))
+      if (installs?.some(isLargeInstall))
         return this.#precomputingDecision(installs, command.outcome.value.timestamp);
     }
     if (command.kind !== "commit" && command.kind !== "prepare") return undefined;
@@ -318,7 +318,7 @@ export class ShardStateMachine {
     const { versions } = this;
     // The version that `Versions.change` starts from.
     const at = Math.max(timestamp, versions.gcThreshold) as CommitTimestamp;
-    for (const { changes, key } of installs.filter(hasManyRows))
+    for (const { changes, key } of installs.filter(isLargeInstall))
       yield* precomputingRows(versions.at(key, at)?.value, changes!, key);
   }
 
@@ -652,7 +652,7 @@ export class ShardStateMachine {
   }
 }
 
-function hasManyRows({ changes }: Install): boolean {
+function isLargeInstall({ changes }: Install): boolean {
   return changes?.some(changesManyRows) === true;
 }
 

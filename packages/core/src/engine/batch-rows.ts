@@ -3,6 +3,7 @@
 import { type RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { conformBatch } from "../table/conform.ts";
@@ -92,8 +93,9 @@ export function rowsOfBatch(
   return { rows, source: ordered && batchOfColumns(table.schema, complete()) };
 }
 
-/** The deletions of the rows with the keys that a batch holds. @throws KhonsuError as `keysIn` */
-export function deletionsOf(batch: RecordBatch, keyColumn: string, name: string): PendingRow[] {
-  const keys = [...new Set(keysIn(batch, keyColumn, name))].filter((key) => key !== null);
-  return keys.map((key) => new PendingRow(key, undefined, -1, "fail"));
+/** The deletions of the rows with these keys, which may repeat. */
+export function deletionsOf(keys: readonly (KeyValue | null)[]): PendingRow[] {
+  const rows: PendingRow[] = [];
+  for (const key of new Set(keys)) if (key !== null) rows.push(new PendingRow(key, undefined, -1, "fail"));
+  return rows;
 }

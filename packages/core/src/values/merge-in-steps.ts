@@ -12,7 +12,7 @@ import { isKhonsuError } from "../errors.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import type { Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
-import { Rows } from "./rows.ts";
+import { isBulkBatch, Rows } from "./rows.ts";
 import { changingEach, deleteRows } from "./rows-by-key.ts";
 import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
 import { definitionOf } from "./table-writes.ts";
@@ -45,11 +45,11 @@ export function* mergeInSteps(
   if (isUpsert) yield* checkingDistinct(table, rows, key);
   yield* table.indexingKeys(key);
   yield* table.verifying(key);
-  const parts = partsOf(rows, STEP_ROWS);
+  const parts = slicesOf(rows, STEP_ROWS);
   if (!isBulk(rows.numRows, table.numRows)) {
     if (yield* suitsShortSteps(table, rows, isUpsert, key)) {
       try {
-        return yield* merging(table, partsOf(rows, SHORT_STEP_ROWS), isUpsert, key);
+        return yield* merging(table, slicesOf(rows, SHORT_STEP_ROWS), isUpsert, key);
       } catch (error) {
         // AV-14: the table may overflow only between two of these steps.
         if (!isKhonsuError(error)) throw error;
@@ -71,13 +71,38 @@ export function* mergeInSteps(
 }
 
 /**
- * The result of `changeRows`, if a part has many rows. Undefined otherwise, and if the steps might meet an
- * error: only `changeRows` knows whether the whole change has one, and which.
+ * The result of `changeRows`. Undefined if that has to make the change, as one record.
  *
  * @param mayChangeInPlace whether the result will be the next version. Otherwise only a copy is changed.
+ * @throws KhonsuError as `changeRows`
  * @internal
  */
 export function* changingInSteps(
+  value: StoredValue,
+  parts: readonly ChangePart[],
+  keyColumn: string,
+  key: string,
+  mayChangeInPlace: boolean,
+): Steps<StoredValue | undefined> {
+  const changed = yield* changingLargeParts(value, parts, keyColumn, key, mayChangeInPlace);
+  return changed ?? (needsCopy(value, parts) ? yield* changingEach(value, parts, keyColumn, key) : undefined);
+}
+
+/** Whether a part puts too many rows for a change record. False if they cannot be decoded. */
+function needsCopy({ numRows }: StoredValue, parts: readonly ChangePart[]): boolean {
+  try {
+    return parts.some(({ isDeletion, list }) => !isDeletion && isBulkBatch(list.batch, numRows));
+  } catch (error) {
+    if (isKhonsuError(error)) return false;
+    throw error;
+  }
+}
+
+/**
+ * Splits the parts that have many rows. Undefined if there are none, and if the steps might meet an error:
+ * only `changeRows` knows whether the whole change has one, and which.
+ */
+function* changingLargeParts(
   value: StoredValue,
   parts: readonly ChangePart[],
   keyColumn: string,
@@ -101,7 +126,7 @@ export function* changingInSteps(
       else if (part.isDeletion) table = yield* deleting(table, batch, keyColumn, key);
       else if (isOnCopy || isBulk(batch.numRows, table.numRows))
         table = (yield* mergeInSteps(table, batch, keyColumn, key)) as Rows;
-      else table = yield* merging(table, partsOf(batch, SHORT_STEP_ROWS), true, key);
+      else table = yield* merging(table, slicesOf(batch, SHORT_STEP_ROWS), true, key);
       yield;
     }
     return table;
@@ -124,7 +149,7 @@ function* suitsShortSteps(table: Rows, rows: RecordBatch, isUpsert: boolean, key
   if (table.hasOrderedDictionaries || !doRowsFit(table.schema, rows.schema)) return false;
   if (plainSize(rows) > NARROW_ROW_BYTES * rows.numRows) return false;
   const seen: Set<KeyValue>[] = [];
-  for (const part of partsOf(rows, SHORT_STEP_ROWS)) {
+  for (const part of slicesOf(rows, SHORT_STEP_ROWS)) {
     if (table.mayViolate(part, isUpsert, seen, key)) return false;
     yield;
   }
@@ -132,7 +157,7 @@ function* suitsShortSteps(table: Rows, rows: RecordBatch, isUpsert: boolean, key
 }
 
 function* deleting(table: Rows, keys: RecordBatch, keyColumn: string, key: string): Steps<Rows> {
-  const parts = partsOf(keys, SHORT_STEP_ROWS);
+  const parts = slicesOf(keys, SHORT_STEP_ROWS);
   if (isBulk(keys.numRows, table.numRows)) return yield* table.deletingFromCopy(parts, key);
   let result = table;
   for (const part of parts) {
@@ -142,7 +167,7 @@ function* deleting(table: Rows, keys: RecordBatch, keyColumn: string, key: strin
   return result;
 }
 
-function partsOf(rows: RecordBatch, size: number): RecordBatch[] {
+function slicesOf(rows: RecordBatch, size: number): RecordBatch[] {
   return Array.from({ length: Math.ceil(rows.numRows / size) }, (_, i) =>
     rows.slice(i * size, Math.min(rows.numRows, (i + 1) * size)),
   );

@@ -6,12 +6,11 @@ import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { deletionsOf } from "../engine/batch-rows.ts";
-import { isKhonsuError } from "../errors.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
-import { isBulkBatch, Rows } from "./rows.ts";
+import { Rows } from "./rows.ts";
 import { appendRows, type StoredValue, tableOver, tableToChange, tableToUpsert } from "./stored-value.ts";
 
 /**
@@ -54,7 +53,7 @@ export function deleteRows(
   isLogged = false,
 ): StoredValue {
   const table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
-  return table.apply(deletionsOf(keys, keyColumn, key), [], key, isLogged);
+  return table.apply(deletionsOf(keysIn(keys, keyColumn, key)), [], key, isLogged);
 }
 
 /**
@@ -74,17 +73,7 @@ export function changeRows(
   );
 }
 
-/** Whether a part puts too many rows for a change record. False if they cannot be decoded. @internal */
-export function needsCopy({ numRows }: StoredValue, parts: readonly ChangePart[]): boolean {
-  try {
-    return parts.some(({ isDeletion, list }) => !isDeletion && isBulkBatch(list.batch, numRows));
-  } catch (error) {
-    if (isKhonsuError(error)) return false;
-    throw error;
-  }
-}
-
-/** Applies each part, in steps. If `needsCopy`, this is what `changeRows` does. @internal */
+/** Applies each part, in steps. `changeRows` does this if a part has too many rows for a change record. */
 export function* changingEach(
   value: StoredValue | undefined,
   parts: readonly ChangePart[],

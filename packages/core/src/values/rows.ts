@@ -596,7 +596,7 @@ export class Rows implements RowTable {
    */
   *deletingFromCopy(batches: readonly RecordBatch[], name: string): Steps<Rows> {
     return yield* this.#changingCopy(batches, name, this.declaration, (table, batch) =>
-      recordOf(table, deletionsOf(batch, this.keyColumn, name), []),
+      recordOf(table, deletionsOf(keysIn(batch, this.keyColumn, name)), []),
     );
   }
 
@@ -696,8 +696,7 @@ export class Rows implements RowTable {
     try {
       for (const { isDeletion, list } of parts) {
         if (isDeletion) {
-          for (const key of new Set(list.keys(this.keyColumn, name)))
-            if (key !== null) rows.push(new PendingRow(key, undefined, -1, "fail"));
+          for (const row of deletionsOf(list.keys(this.keyColumn, name))) rows.push(row);
           continue;
         }
         if (!list.fits(schema) || (!list.rows && isBulkBatch(list.batch, this.numRows))) return undefined;

@@ -2,31 +2,32 @@ import { Bool, Field, Int32, List, RecordBatch, Table, Utf8, vectorFromArray } f
 import { expect, test } from "vitest";
 import { chunksOf, fromChunks, tableOver } from "./stored-value.ts";
 
-const rowOf = (id) => ({
+const rowOf = (id: number) => ({
   id,
   name: id % 7 === 0 ? null : `row ${id}`,
   isEven: id % 5 === 0 ? null : id % 2 === 0,
   parts: id % 11 === 0 ? null : [id, -id - 1].slice(id % 3),
 });
 
-function chunksWith(sizes) {
-  const types = {
-    id: new Int32(),
-    name: new Utf8(),
-    isEven: new Bool(),
-    parts: new List(new Field("item", new Int32(), true)),
-  };
+const TYPES = {
+  id: new Int32(),
+  name: new Utf8(),
+  isEven: new Bool(),
+  parts: new List(new Field("item", new Int32(), true)),
+};
+
+function chunksWith(sizes: readonly number[]): RecordBatch[] {
   let next = 0;
   return sizes.map((size) => {
-    const rows = Array.from({ length: size }, () => rowOf(next++));
-    const columnOf = ([name, type]) => [
+    const rows = Array.from({ length: size }, (): Record<string, unknown> => rowOf(next++));
+    const columns = Object.entries(TYPES).map(([name, type]) => [
       name,
       vectorFromArray(
         rows.map((row) => row[name]),
         type,
       ),
-    ];
-    const [{ schema, data }] = new Table(Object.fromEntries(Object.entries(types).map(columnOf))).batches;
+    ]);
+    const { schema, data } = new Table(Object.fromEntries(columns)).batches[0]!;
     return new RecordBatch(schema, data, new Map([["origin", "test"]]));
   });
 }
@@ -46,7 +47,7 @@ test.each([[[9001, 3, 5000]], [[4096, 4096]], [[1, 4094, 2, 8191, 1]]])(
 
 test("a table over chunks copies only the rows around their ends", () => {
   const chunks = chunksWith([9000, 9000]);
-  const bufferOf = (batch) => batch.data.children[0].values.buffer;
+  const bufferOf = (batch: RecordBatch) => batch.data.children[0]!.values.buffer;
   const sources = chunksOf(tableOver(fromChunks(chunks), 0)).map((batch) =>
     chunks.findIndex((chunk) => bufferOf(chunk) === bufferOf(batch)),
   );

@@ -6,10 +6,8 @@ import type { RecordBatch, Schema } from "apache-arrow";
 
 /** The rows of `chunks`, each an array of plain values in column order. */
 export function rowsOf(chunks: readonly RecordBatch[]): unknown[][] {
-  return chunks.flatMap((chunk) => {
-    const columns = chunk.schema.fields.map((_, index) => chunk.getChildAt(index)!);
-    return Array.from({ length: chunk.numRows }, (_, row) => columns.map((column) => plain(column.get(row))));
-  });
+  const { rows, columns } = columnsOf(chunks);
+  return Array.from({ length: rows }, (_, row) => columns.map((column) => column[row]));
 }
 
 /** The same values by column, which are quicker to gather and to compare if there are many rows. */

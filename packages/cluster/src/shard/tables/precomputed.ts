@@ -5,7 +5,7 @@
 import type { Steps } from "@khonsu/core/tables";
 import type { Rows, StoredValue } from "@khonsu/core/values";
 import { RowError } from "../row-error.ts";
-import type { MergeStep, RowsStep } from "../transaction.ts";
+import type { MergeStep, RowsStep, Write } from "../transaction.ts";
 
 /** Smaller rows are checked and indexed in a few milliseconds. */
 export const LARGE_BYTES: number = 2 ** 17;
@@ -13,6 +13,10 @@ export const LARGE_BYTES: number = 2 ** 17;
 export function changesManyRows({ put, deleted }: Pick<RowsStep, "put" | "deleted">): boolean {
   // A key is a small part of its row.
   return (put?.length ?? 0) >= LARGE_BYTES || 4 * (deleted?.length ?? 0) >= LARGE_BYTES;
+}
+
+export function isLargeChange({ operation }: Write): boolean {
+  return operation.kind === "rows" && operation.steps.some(changesManyRows);
 }
 
 /** By the write, or by its row changes. `base` is the value that they were applied to. */

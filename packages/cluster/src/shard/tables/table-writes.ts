@@ -5,7 +5,6 @@
  */
 import {
   applyTableChange,
-  changingEach,
   changingInSteps,
   checkKeyColumn,
   conformRows,
@@ -16,7 +15,6 @@ import {
   emptyBatchOf,
   isInferredKey,
   mergeRows,
-  needsCopy,
   ownKeyOf,
   RowList,
   type Steps,
@@ -233,12 +231,10 @@ export function* precomputingRows(
   if (before === undefined || precomputed(changes, before, true) !== undefined) return;
   const parts = partsOf(changes);
   const { keyColumn } = changes[0]!;
-  const changed = yield* changingInSteps(before, parts, keyColumn, key, isNext);
-  if (changed === undefined && !needsCopy(before, parts)) return;
   const steps = function* (): Steps<unknown> {
-    const rows = changed ?? (yield* wrapRowErrorsInSteps(changingEach(before, parts, keyColumn, key)));
+    const rows = yield* wrapRowErrorsInSteps(changingInSteps(before, parts, keyColumn, key, isNext));
     // A late decision applies the later commits to the copy in the same entry.
-    yield* indexingKeys(rows!, keyColumn);
+    if (rows !== undefined) yield* indexingKeys(rows, keyColumn);
     return rows;
   };
   yield* precomputing(changes, before, steps());
