@@ -68,6 +68,7 @@ export { KeyMap, type KeyMapOptions, LiveKeyMap } from "./placement/index.ts";
 export {
   type CommitRequest,
   type DigestRequest,
+  isSentOnce,
   type KeyLayout,
   type KeyMigration,
   type KeyTable,

@@ -124,6 +124,17 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
   fc.record({ kind: fc.constantFrom("validate" as const, "awaitChange" as const), validation }),
   fc.record({ kind: fc.constant("turn" as const), request: lockRequest }),
   fc.record({
+    kind: fc.constant("claim" as const),
+    request: fc.record({
+      token: fc.maxSafeNat(),
+      since: timestamp,
+      holdMs: fc.nat(),
+      keys,
+      ranges: few(range),
+      rows: rowsReads.map((rows) => rows ?? []),
+    }),
+  }),
+  fc.record({
     kind: fc.constant("reach" as const),
     since: timestamp,
     cut: fc.array(timestamp, { maxLength: 3 }),

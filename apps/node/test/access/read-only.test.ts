@@ -2,14 +2,16 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
+import { BEFORE_ANY } from "@khonsu/core";
 import { connectCluster } from "@khonsu/transport-connect";
 import { connectCluster as connectFromPage } from "@khonsu/transport-connect/browser";
 import { tableFromArrays } from "apache-arrow";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import * as pb from "../../../../packages/flight/src/gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import { all, toFlightData } from "../../../../packages/flight/test/flight-data.ts";
 import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts";
 import { commandOf, SqlClient } from "../../../../packages/flight/test/sql-client.ts";
+import { RemoteCluster } from "../../../../packages/transport-connect/src/clients/remote-cluster.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 
@@ -43,6 +45,15 @@ test.each([
     return found;
   });
   expect(keys).toEqual([["t", 1]]);
+});
+
+test("TX-56: a client cannot make writers wait for it", async () => {
+  using calls = vi.spyOn(RemoteCluster.prototype, "ask");
+  await using client = await connectCluster({ addresses: cluster.addresses, token });
+  await client.transact((tx) => tx.read("t"));
+  const request = { token: 1, since: BEFORE_ANY, holdMs: 1000, keys: ["t"], ranges: [], rows: [] };
+  const claiming = (calls.mock.contexts[0] as RemoteCluster).ask(0, { kind: "claim", request });
+  await expect(claiming).rejects.toMatchObject({ code: "KHONSU_PERMISSION_DENIED" });
 });
 
 test("Flight SQL runs queries, and rejects changes and bulk loads", async () => {

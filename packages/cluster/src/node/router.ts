@@ -7,7 +7,13 @@ import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
-import type { CommitRequest, ServedResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
+import {
+  type CommitRequest,
+  isSentOnce,
+  type ServedResponse,
+  type ShardRequest,
+  type ShardResponse,
+} from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { LocalRead, ShardAccess } from "../ports/shard-access.ts";
 import type { Transport } from "../ports/transport.ts";
@@ -94,9 +100,7 @@ export class Router implements ShardAccess {
     mayRetry?: () => boolean,
   ): Promise<ServedResponse> {
     const { runtime } = this.#options;
-    // The safe timestamp is requested when other nodes may be down, and the feature version when they may not
-    // support the request. Both go to each replica only once.
-    const isOnce = request.kind === "reach" || request.kind === "featureVersion";
+    const isOnce = isSentOnce(request);
     const callMs = request.kind === "reach" ? Math.min(timeoutMs, REACH_MS) : timeoutMs;
     const deadline = isOnce ? 0 : runtime.now() + Math.max(this.#totalMs, timeoutMs);
     /** Why the nodes have not responded, by node. */

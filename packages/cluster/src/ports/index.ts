@@ -21,6 +21,7 @@ export type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.t
 export {
   type CommitRequest,
   type DigestRequest,
+  isSentOnce,
   type KnownOutcome,
   type PreparedSummary,
   type ReadTime,

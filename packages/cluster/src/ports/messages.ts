@@ -2,6 +2,7 @@
 import type { Request, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { AdvisoryLockRequest } from "../locks/advisory-locks.ts";
+import type { ClaimRequest } from "../locks/claim-request.ts";
 import type { ChangesResult } from "../shard/changes.ts";
 import type { MigrationCommand } from "../shard/command.ts";
 import type { ReadRequest, ReadResult } from "../shard/read.ts";
@@ -137,6 +138,8 @@ export type ShardRequest =
    * without keys releases the lock, and a repeated one renews it.
    */
   | { readonly kind: "turn"; readonly request: AdvisoryLockRequest }
+  /** Requests or ends a claim (TX-56). Nodes of earlier releases reject the request. */
+  | { readonly kind: "claim"; readonly request: ClaimRequest }
   /**
    * Requests the feature version of the shard, or the highest one that the node itself knows. Nodes of
    * earlier releases reject the request.
@@ -192,6 +195,16 @@ export interface DigestRequest {
  */
 export const WATCH_TIMEOUT_MS = 15_000;
 
+/**
+ * Whether the request goes to each replica only once, because its sender continues without a response. The
+ * safe timestamp is requested when nodes may be down, and the others when they may not support the request.
+ *
+ * @internal
+ */
+export function isSentOnce({ kind }: ShardRequest): boolean {
+  return kind === "reach" || kind === "featureVersion" || kind === "claim";
+}
+
 export type ShardResponse =
   | { readonly kind: "status"; readonly status: ShardStatus; readonly clock: CommitTimestamp }
   | (Extract<ReadResult, { kind: "read" }> & {
@@ -213,7 +226,7 @@ export type ShardResponse =
       readonly rescue?: RescueFacts | undefined;
     }
   | { readonly kind: "identities"; readonly identities: readonly PointRead[] }
-  /** `clock` is set only after `awaitChange`: the reads are current at that time too. */
+  /** `clock` is set only after `awaitChange` and `claim`: the reads are current at that time too. */
   | { readonly kind: "valid"; readonly clock?: CommitTimestamp | undefined }
   | { readonly kind: "turn"; readonly isGranted: boolean }
   /** The requester's key map is older than the shard's last migration. The request had no effect. */

@@ -12,6 +12,7 @@
 import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { AdvisoryLocks } from "../locks/advisory-locks.ts";
+import type { ClaimRequest } from "../locks/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
 import type { Refusal } from "../shard/refusal.ts";
@@ -21,6 +22,7 @@ import { encodeCommand } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
 import { estimateMemory, type MemoryBudget } from "./memory-estimate.ts";
+import { HELD_MAX_MS, RequestedClaims } from "./requested-claims.ts";
 import type { ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
@@ -47,6 +49,7 @@ export interface CertificationsOptions {
 const JOINED_MS = 5000;
 
 interface PendingCertification {
+  readonly request: Certification;
   /** Infinity while it waits for memory, so that no repeated request overtakes it. */
   since: number;
   /** Undefined before the request is proposed, and once it has ended. */
@@ -56,11 +59,29 @@ interface PendingCertification {
 export class Certifications {
   readonly #options: CertificationsOptions;
   readonly #claims: Claims;
+  readonly #requested: RequestedClaims;
   #inProgress = new TransactionMap<PendingCertification>();
+  /** Those in progress that wait for a requested claim. */
+  readonly #held = new Set<Certification>();
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
     this.#claims = new Claims(options.runtime, options.log);
+    this.#requested = new RequestedClaims(options.runtime, options.log);
+  }
+
+  /** TX-56: resolves once the writers that came before the claim have ended, or after a bounded time. */
+  async claim(request: ClaimRequest): Promise<void> {
+    const { log, runtime } = this.#options;
+    if (request.holdMs === 0) return this.#requested.end(request.token);
+    const claimed = this.#requested.add(request);
+    // The claimant for which one is held may have to wait for this claim.
+    const earlier = [...this.#inProgress.values()].filter(({ request }) => !this.#held.has(request));
+    await Promise.race([
+      Promise.allSettled(earlier.map(({ status }) => status)),
+      pause(runtime, 2 * HELD_MAX_MS),
+    ]);
+    await log.until(() => log.machine.locks.obstacleTo(claimed) === undefined, runtime, HELD_MAX_MS);
   }
 
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
@@ -69,7 +90,7 @@ export class Certifications {
     const now = this.#options.runtime.now();
     const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
-    const entry: PendingCertification = { since: now, status: undefined };
+    const entry: PendingCertification = { request, since: now, status: undefined };
     // The first proposal has reserved the memory.
     const proposed = known === undefined ? this.#reserve(request, entry) : this.#build(request);
     this.#inProgress.set(id, entry);
@@ -85,6 +106,7 @@ export class Certifications {
         // A replica that received the command in another way has its result in the state.
         const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
         this.#claims.note(request, status);
+        this.#requested.end(id.random);
         // TX-33: the next transaction would otherwise wait for a round trip to this one's client.
         if (status.kind === "committed") this.#options.advisoryLocks?.end(id.random);
         return status;
@@ -127,18 +149,23 @@ export class Certifications {
   }
 
   #admit(request: Certification): Promise<unknown> {
-    const hold = this.#claims.admit(request);
+    const hold =
+      this.#requested.holdOn(request.id, request.request) ??
+      (this.#requested.isClaimant(request.id) ? undefined : this.#claims.admit(request));
     return hold === undefined ? this.#propose(request) : this.#proposeAfter(hold, request);
   }
 
   /** TX-50: a transaction that may have locks in another shard gives way, as the claimant may need those. */
-  async #proposeAfter({ released, ...obstacle }: Hold, request: Certification): Promise<unknown> {
+  async #proposeAfter({ released, waitMs, ...obstacle }: Hold, request: Certification): Promise<unknown> {
     const { lockMs, log, runtime } = this.#options;
     const isNew = () => log.machine.statusOf(request.id).kind === "unknown";
     // The home shard takes no locks.
     const hasNoLocks = request.participants.length === (request.kind === "prepare" ? 2 : 1);
-    const waits = hasNoLocks ? [released] : [released, pause(runtime, lockMs).then(() => "late")];
+    const limitMs = hasNoLocks ? waitMs : lockMs;
+    const waits = limitMs === undefined ? [released] : [released, pause(runtime, limitMs).then(() => "late")];
+    if (waitMs !== undefined) this.#held.add(request);
     const isRefused = isNew() && (await Promise.race(waits)) === "late" && isNew();
+    this.#held.delete(request);
     return isRefused ? refused({ kind: "busy", ...obstacle }) : this.#propose(request);
   }
 

@@ -9,6 +9,7 @@ import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { type AdvisoryLockRequest, AdvisoryLocks } from "../locks/advisory-locks.ts";
+import type { ClaimRequest } from "../locks/claim-request.ts";
 import { TakenDigest } from "../migration/received-digest.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest, ShardRequest, ShardResponse } from "../ports/messages.ts";
@@ -172,6 +173,8 @@ export class ShardReplica {
           return await this.#awaitChange(request);
         case "turn":
           return await this.#lock(request.request);
+        case "claim":
+          return await this.#claim(request.request);
         case "migration":
           return await this.#migration(request);
         case "featureVersion":
@@ -578,6 +581,13 @@ export class ShardReplica {
     if (request.written.length + request.read.length === 0) this.advisoryLocks.end(request.token);
     else isGranted = consensus.status().isLeader && (await this.advisoryLocks.take(request));
     return { kind: "turn", isGranted };
+  }
+
+  async #claim(request: ClaimRequest): Promise<ShardResponse> {
+    const { consensus, log } = this.#options;
+    if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
+    await this.#certifications.claim(request);
+    return { kind: "valid", clock: log.machine.clock };
   }
 
   #admits(timestamp: CommitTimestamp): boolean {

@@ -1,13 +1,14 @@
 /**
  * The attempts of one `transact` call. After a conflict, the session requests an advisory lock on the
  * transaction's keys (`locks/`), and the next attempt starts once it holds the lock. Random backoff is used
- * only if the locks do not help.
+ * only if the locks do not help. A transaction that keeps conflicting also requests a claim.
  */
 import { KhonsuError, type TransactOptions } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { AbortScope, Conflict, TransactHost } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
 import { AdvisoryLockClient, footprintOf } from "../locks/advisory-lock-client.ts";
+import { ClaimClient } from "../locks/claim-client.ts";
 import { WATCH_TIMEOUT_MS } from "../ports/messages.ts";
 import { backoff, jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -49,7 +50,10 @@ export class ClusterAttempts
   /** When the current series of attempts without a response began. */
   #unavailableSince: number | undefined = undefined;
   #last: ClusterState | undefined = undefined;
+  /** Like `#begunAt`, after the wait for a lock. */
+  #bodyBegunAt = 0;
   #lock: AdvisoryLockClient | undefined = undefined;
+  #claim: ClaimClient | undefined = undefined;
 
   constructor(host: SessionHost) {
     this.#host = host;
@@ -65,7 +69,7 @@ export class ClusterAttempts
     abort: AbortScope | undefined,
   ): ClusterState | Promise<ClusterState> {
     this.#endsInOutage = !hasWaited && options.timeout === undefined;
-    this.#begunAt = this.runtime.now();
+    this.#begunAt = this.#bodyBegunAt = this.runtime.now();
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     const { hasConflicted = false } = this.#last ?? {};
@@ -87,14 +91,16 @@ export class ClusterAttempts
     abort: AbortScope | undefined,
   ): Promise<ClusterState> {
     const former = this.#last!;
-    const waiting = this.#awaitLock(former);
+    const orAbort = (waiting: Promise<void>) => (abort === undefined ? waiting : abort.race(waiting));
     try {
-      await (abort === undefined ? waiting : abort.race(waiting));
+      await orAbort(this.#awaitLock(former));
+      if (this.#claim?.isStarving === true) await orAbort(this.#claim.take(former));
     } catch (error) {
-      this.#lock?.end();
+      this.end();
       throw error;
     }
     const state = this.#begin(options);
+    this.#bodyBegunAt = this.runtime.now();
     state.readAhead(former.reads.keys());
     return state;
   }
@@ -127,9 +133,9 @@ export class ClusterAttempts
     lock: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
-    state.lockToken = lock.tokenForId();
+    state.lockToken = this.#claim?.token ?? lock.tokenForId();
     const timestamp = await this.#host.commit(state, abort);
-    lock.end();
+    this.end();
     return timestamp;
   }
 
@@ -155,7 +161,7 @@ export class ClusterAttempts
   isConflict(error: unknown): boolean {
     const isRetried = error instanceof ClusterError && error.retryable && this.#isStrict;
     if (!isRetried || this.#isOutage(error)) {
-      this.#lock?.end();
+      this.end();
       return false;
     }
     // An idle shard has an old clock, and its snapshot may be too old for a busy shard.
@@ -174,12 +180,13 @@ export class ClusterAttempts
   }
 
   toConflict(error: unknown): Conflict {
-    this.#lock?.end();
+    this.end();
     return error as ClusterError;
   }
 
-  /** Called when no further attempt follows. */
+  /** Called when no attempt follows, or only after a change. */
   end(): void {
+    this.#claim?.end();
     this.#lock?.end();
   }
 
@@ -196,11 +203,19 @@ export class ClusterAttempts
 
   noteRetry(): void {
     this.#restarts++;
+    // A reader makes nobody wait for long, because it can read a snapshot instead.
+    if (this.#last?.wasOvertaken === true && this.#last.writes.entries.length > 0) {
+      this.#claim ??= new ClaimClient(this.#host);
+      this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt);
+    }
+    this.#claim?.end();
   }
 
   async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
     state.rollback(undefined);
-    this.#lock?.end();
+    this.end();
+    // The wait is no starvation.
+    this.#claim = undefined;
     if (state.reads.shards().length === 0) {
       throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
     }

@@ -116,6 +116,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   ignoredKeys: readonly string[] = [];
   /** Whether its commit was refused because of another transaction. */
   hasConflicted = false;
+  /** Whether that transaction had committed, rather than holding a lock or a claim. */
+  wasOvertaken = false;
   /** The random part of its next id, by which the commit releases an advisory lock (TX-33). */
   lockToken: number | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */

@@ -128,6 +128,8 @@ export async function commitWrites(
     } catch (error) {
       // Only the coordinator knows the message size limit.
       if (!CommitUploads.isRefusal(error)) throw error;
+      // No shard has seen the id, and the next one must pass the transaction's own claim.
+      tx.lockToken = random;
       attempt.pending = deadline = undefined;
       attempt.uploads ??= new CommitUploads(tx, session);
       await attempt.uploads.afterRefusal(error as ClusterError);
@@ -157,7 +159,8 @@ export async function commitWrites(
       tx.host.clock.doubt();
       throw clockSkew(id);
     }
-    tx.hasConflicted = refusal?.kind === "conflict" || refusal?.kind === "busy";
+    tx.wasOvertaken = refusal?.kind === "conflict";
+    tx.hasConflicted = tx.wasOvertaken || refusal?.kind === "busy";
     if (refusal?.kind === "unmergeable" && requests.size > 1) await confirmRefusal(tx, refusal.key);
     const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
     if (isViolation && refusal.index === undefined && !namesViolations) {
@@ -198,7 +201,7 @@ async function confirmRefusal(tx: ClusterState, refusedKey: string | undefined):
     await (tx.isolation === "serializable" ? validateReads(tx) : validateSome(tx, ofWrittenKeys));
   } catch (error) {
     if (!(error instanceof ClusterError && error.code === "KHONSU_SERIALIZATION_FAILURE")) return;
-    tx.hasConflicted = true;
+    tx.hasConflicted = tx.wasOvertaken = true;
     throw error;
   }
 }

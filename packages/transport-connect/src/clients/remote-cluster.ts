@@ -23,6 +23,7 @@ import {
   type CoordinatorRequest,
   changesDefinition,
   decodeCommitResult,
+  isSentOnce,
   pause,
   pooledCoordinatorRequest,
   pooledShardRequest,
@@ -155,8 +156,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
         // A node that cannot reach a replica reports that immediately, and the transaction reads the other
         // shards. A node without row support reports that too, and the transaction falls back to changing
         // whole tables.
-        const isOnce = request.kind === "reach" || request.kind === "featureVersion";
-        const isResponse = isOnce && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
+        const isResponse = isSentOnce(request) && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
         if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
         if (this.#runtime.now() >= deadline) throw await this.#unavailable(NO_RESPONSE, error);
       }

@@ -10,7 +10,7 @@ const READ_TIME_VALUES = ["exact", "at-least", "newest"] as const;
 
 const KIND_VALUES = ["committed", "aborted", "expired"] as const;
 
-export type ShardRequest = { readonly kind: "command"; readonly command: Entry } | { readonly kind: "inquire"; readonly id: TransactionId } | ReadRequest | IdentitiesRequest | { readonly kind: "validate"; readonly validation: Validation } | ChangesRequest | { readonly kind: "awaitChange"; readonly validation: Validation } | { readonly kind: "turn"; readonly request: LockRequest } | ReachRequest | MigrationRequest | FeatureVersionRequest | UploadRequest;
+export type ShardRequest = { readonly kind: "command"; readonly command: Entry } | { readonly kind: "inquire"; readonly id: TransactionId } | ReadRequest | IdentitiesRequest | { readonly kind: "validate"; readonly validation: Validation } | ChangesRequest | { readonly kind: "awaitChange"; readonly validation: Validation } | { readonly kind: "turn"; readonly request: LockRequest } | ReachRequest | MigrationRequest | FeatureVersionRequest | { readonly kind: "claim"; readonly request: ClaimRequest } | UploadRequest;
 export const ShardRequest: wire.Codec<ShardRequest> = {
   write(writer, value) {
     if (value.kind === "command") wire.writeNested(writer, 1, Entry, value.command);
@@ -24,6 +24,7 @@ export const ShardRequest: wire.Codec<ShardRequest> = {
     if (value.kind === "reach") wire.writeNested(writer, 10, ReachRequest, value);
     if (value.kind === "migration") wire.writeNested(writer, 11, MigrationRequest, value);
     if (value.kind === "featureVersion") wire.writeNested(writer, 12, FeatureVersionRequest, value);
+    if (value.kind === "claim") wire.writeNested(writer, 13, ClaimRequest, value.request);
     if (value.kind === "upload") wire.writeNested(writer, 20, UploadRequest, value);
   },
   read(reader) {
@@ -42,6 +43,7 @@ export const ShardRequest: wire.Codec<ShardRequest> = {
         case 10: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(ReachRequest.read); break;
         case 11: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(MigrationRequest.read); break;
         case 12: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(FeatureVersionRequest.read); break;
+        case 13: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = { kind: "claim", request: reader.nested(ClaimRequest.read) }; break;
         case 20: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(UploadRequest.read); break;
         default: throw reader.unsupported(`ShardRequest has field ${field}`);
       }
@@ -478,6 +480,47 @@ export const LockRequest: wire.Codec<LockRequest> = {
       }
     }
     const value: wire.Mutable<LockRequest> = { token: $token, since: $since, written: $written, read: $read };
+    return value;
+  },
+};
+
+export type ClaimRequest = {
+  readonly token: number;
+  readonly since: wire.CommitTimestamp;
+  readonly holdMs: number;
+  readonly keys: readonly string[];
+  readonly ranges: readonly KeyRange[];
+  readonly rows: readonly RowsRead[];
+};
+export const ClaimRequest: wire.Codec<ClaimRequest> = {
+  write(writer, value) {
+    if (value.token !== 0) writer.presentUint(1, value.token);
+    if (value.since !== 0) writer.presentUint(2, value.since);
+    if (value.holdMs !== 0) writer.presentUint(3, value.holdMs);
+    for (const item of value.keys) wire.writeText(writer, 4, item);
+    for (const item of value.ranges) wire.writeNested(writer, 5, KeyRange, item);
+    for (const item of value.rows) wire.writeNested(writer, 6, RowsRead, item);
+  },
+  read(reader) {
+    let $token: ClaimRequest["token"] = 0;
+    let $since: ClaimRequest["since"] = 0 as wire.CommitTimestamp;
+    let $holdMs: ClaimRequest["holdMs"] = 0;
+    let $keys: ClaimRequest["keys"] = wire.NO_ITEMS;
+    let $ranges: ClaimRequest["ranges"] = wire.NO_ITEMS;
+    let $rows: ClaimRequest["rows"] = wire.NO_ITEMS;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "ClaimRequest.token"); $token = reader.uint(); break;
+        case 2: seen = wire.once(reader, seen, 2, "ClaimRequest.since"); $since = reader.uint() as wire.CommitTimestamp; break;
+        case 3: seen = wire.once(reader, seen, 4, "ClaimRequest.holdMs"); $holdMs = reader.uint32(); break;
+        case 4: $keys = wire.append($keys, wire.checkKey(reader.string())); break;
+        case 5: $ranges = wire.append($ranges, reader.nested(KeyRange.read)); break;
+        case 6: $rows = wire.append($rows, reader.nested(RowsRead.read)); break;
+        default: throw reader.unsupported(`ClaimRequest has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<ClaimRequest> = { token: $token, since: $since, holdMs: $holdMs, keys: $keys, ranges: $ranges, rows: $rows };
     return value;
   },
 };

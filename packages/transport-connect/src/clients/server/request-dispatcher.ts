@@ -157,7 +157,9 @@ export class RequestDispatcher {
     const { validator, shards } = this.#options;
     const decoded = decodeShardRequest(body);
     validator.checkShardRequest(shard, decoded);
-    if (mine.principal !== undefined && decoded.kind === "upload") assertMayWrite(mine.principal());
+    // A claim makes writers wait.
+    const isOfWriter = decoded.kind === "upload" || decoded.kind === "claim";
+    if (mine.principal !== undefined && isOfWriter) assertMayWrite(mine.principal());
     const kind = isWait(decoded) ? "waits" : "calls";
     this.#enter(kind, body.length, mine);
     const { timeoutMs } = request;

@@ -108,6 +108,14 @@ describe("a request to a shard", () => {
       1,
       { kind: "reach", since: at(1), cut: Array(16_385).fill(at(1)) },
     ],
+    [
+      "to claim too many keys",
+      1,
+      {
+        kind: "claim",
+        request: { token: 1, since: at(1), holdMs: 1, keys: Array(65_537).fill("a"), ranges: [], rows: [] },
+      },
+    ],
     ["for identities of another shard", 1, { kind: "identities", keys: [keyOf[3]!] }],
     ["to validate keys of another shard", 2, { kind: "validate", validation }],
     ["for a change elsewhere", 2, { kind: "awaitChange", validation }],

@@ -80,6 +80,12 @@ export class RequestValidator {
         // An advisory lock request names keys of any shard and reads none of them.
         atMost("keys", message.request.written.length + message.request.read.length, ADVISORY_LOCK_KEYS_MAX);
         return;
+      case "claim": {
+        // A claim on a key of another shard holds back nobody.
+        const { keys, ranges, rows } = message.request;
+        this.#checkSize(keys.length + rows.length + rowCount(rows), ranges.length);
+        return;
+      }
       case "upload":
         // Pieces name no keys. The commit that refers to them does.
         return;

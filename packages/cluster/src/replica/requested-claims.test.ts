@@ -1,0 +1,128 @@
+/** Tests who waits for the claims that clients request, and when such a claim begins (TX-56). */
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { expect, test } from "vitest";
+import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { change, cities, TableLog, writeOf } from "../../test/table-log.ts";
+import type { ClaimRequest } from "../locks/claim-request.ts";
+import type { Consensus } from "../ports/consensus.ts";
+import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
+import { encodeCommand } from "../wire/command-codec.ts";
+import { Certifications } from "./certifications.ts";
+import { ShardLog } from "./shard-log.ts";
+
+const at = (timestamp: number) => timestamp as CommitTimestamp;
+
+/** Its token is its age. */
+const claimOf = (token: number, holdMs = 5000): ClaimRequest => ({
+  token,
+  since: at(token),
+  holdMs,
+  keys: [],
+  ranges: [],
+  rows: [{ key: "table", keyColumn: "id", rows: [1] }],
+});
+
+/** A leader whose log applies an entry 10 ms after it is proposed. */
+function setUp() {
+  const [runtime, log, filled] = [
+    new ManualRuntime(),
+    new ShardLog(0, () => {}),
+    new TableLog(LATEST_VERSION),
+  ];
+  filled.commit(change(cities([1, 2])));
+  for (const entry of filled.entries) log.apply(0, entry);
+  const propose = (entry: Uint8Array) =>
+    new Promise((resolve) => runtime.schedule(10, () => resolve(log.apply(0, entry))));
+  const consensus = { propose } as unknown as Consensus;
+  const certifications = new Certifications({ log, consensus, runtime, lockMs: 100 });
+  const events: string[] = [];
+  const note = (event: string) => events.push(`${event} at ${runtime.now() - begun}`);
+  const begun = runtime.now();
+  let birth = 100;
+  const write = (row: number, random = 0, kind: "commit" | "prepare" = "commit") => {
+    const times = { snapshot: log.machine.clock, proposed: at(0), observed: at(0) };
+    const writes = [writeOf(change(cities([row])))];
+    const request: ShardTransaction = {
+      isolation: "read-committed",
+      ...times,
+      reads: [],
+      ranges: [],
+      writes,
+      readBack: [],
+    };
+    const [home, participants] = kind === "commit" ? [0, [0]] : [1, [0, 1]];
+    const id = { birth: birth++, random, home };
+    void certifications
+      .submit({ kind, id, participants, request, votes: undefined })
+      .then((status) => note(`${random} ${status.kind}`));
+    return id;
+  };
+  const claim = (request: ClaimRequest) =>
+    void certifications.claim(request).then(() => request.holdMs > 0 && note(`${request.token} claimed`));
+  const pass = async (milliseconds: number) => {
+    await runtime.pass(0);
+    for (let left = milliseconds; left > 0; left -= 10) await runtime.pass(10);
+    return events.splice(0);
+  };
+  return { claim, log, pass, write };
+}
+
+test("only a writer of a claimed row waits, and it is refused after half a second", async () => {
+  const { claim, pass, write } = setUp();
+  claim(claimOf(5));
+  write(1, 8);
+  write(2, 9);
+  expect(await pass(600)).toEqual(["5 claimed at 0", "9 committed at 10", "8 refused at 500"]);
+});
+
+test("the claimant passes younger claims, and its commit releases its own", async () => {
+  const { claim, pass, write } = setUp();
+  claim(claimOf(6));
+  claim(claimOf(5));
+  write(1, 6);
+  write(1, 5);
+  expect((await pass(100)).slice(2)).toEqual(["5 committed at 10", "6 committed at 20"]);
+});
+
+test("a claim begins once the writers before it have ended", async () => {
+  const { claim, log, pass, write } = setUp();
+  const id = write(1, 8, "prepare");
+  claim(claimOf(5));
+  expect(await pass(100)).toEqual(["8 prepared at 10"]);
+  log.apply(
+    0,
+    encodeCommand({ kind: "decide", id, outcome: { kind: "aborted", reason: { kind: "recovery" } } }),
+  );
+  expect(await pass(0)).toEqual(["5 claimed at 100"]);
+});
+
+test("a writer that waits for one claim then waits for older ones, which do not wait for it", async () => {
+  const { claim, pass, write } = setUp();
+  claim(claimOf(6));
+  write(1, 9);
+  claim(claimOf(5));
+  claim(claimOf(7));
+  claim(claimOf(6, 0));
+  expect(await pass(100)).toEqual(["6 claimed at 0", "5 claimed at 0", "7 claimed at 0"]);
+  claim(claimOf(5, 0));
+  expect(await pass(100)).toEqual(["9 committed at 110"]);
+});
+
+test("a claim expires, after 30 seconds at most", async () => {
+  const { claim, pass, write } = setUp();
+  claim(claimOf(5, 2 ** 30));
+  await pass(30_000);
+  write(1, 9);
+  expect(await pass(10)).toEqual(["9 committed at 30010"]);
+});
+
+test("of many claims the oldest stay", async () => {
+  const { claim, pass, write } = setUp();
+  for (let token = 20; token > 0; token--) claim(claimOf(token));
+  for (let token = 2; token <= 16; token++) claim(claimOf(token, 0));
+  write(1, 99);
+  await pass(100);
+  claim(claimOf(1, 0));
+  write(1, 98);
+  expect(await pass(10)).toEqual(["98 committed at 110", "99 committed at 110"]);
+});
