@@ -16,18 +16,24 @@ export function openAccounts(session: ClusterSession, values = PLAIN_VALUES): Pr
   });
 }
 
-/** Moves 1 between two accounts. Returns whether the transfer is known to have taken place. */
+/**
+ * Moves 1 between two accounts. Returns whether the transfer is known to have taken place.
+ *
+ * @param pause is called between the reads and the writes
+ */
 export async function transfer(
   session: ClusterSession,
   from: number,
   to: number,
   values = PLAIN_VALUES,
+  pause: () => Promise<void> | undefined = () => undefined,
 ): Promise<boolean> {
   return attempt(() =>
     session.transact(
       async (tx) => {
         const source = Number(values.observed(await tx.read(keys[from]!), false));
         const target = Number(values.observed(await tx.read(keys[to]!), false));
+        await pause();
         tx.write(keys[from]!, values.rows(source - 1, false));
         tx.write(keys[to]!, values.rows(target + 1, false));
       },

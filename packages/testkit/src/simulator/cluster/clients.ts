@@ -85,7 +85,9 @@ export class Clients {
     const attempt = this.#cluster.onNode(through, (node) =>
       operation.kind === "audit"
         ? audit(node.session(), undefined, this.values)
-        : transfer(node.session(), operation.from, operation.to, this.values),
+        : transfer(node.session(), operation.from, operation.to, this.values, () =>
+            operation.pauseMs ? runtime.sleep(operation.pauseMs) : undefined,
+          ),
     );
     const isDone = (await Promise.race([attempt, late])) === true;
     if (isDone) this.counts[operation.kind === "audit" ? "audits" : "transfers"] += 1;

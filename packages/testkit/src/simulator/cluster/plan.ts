@@ -20,7 +20,7 @@ export type ClusterOperation = {
 } & (
   | { readonly kind: "transaction"; readonly steps: readonly ClusterStep[]; readonly manner: Manner }
   /** Moves 1 from one account to another. */
-  | { readonly kind: "transfer"; readonly from: number; readonly to: number }
+  | { readonly kind: "transfer"; readonly from: number; readonly to: number; readonly pauseMs?: number }
   /** Reads all accounts. */
   | { readonly kind: "audit" }
 );
@@ -191,21 +191,23 @@ function drawOperations(prng: Prng, seed: string, setup: ClusterSetup, profile: 
   });
   const count = prng.integer(...profile.transactions);
   const thinkMeanMs = profile.thinkMs ?? (faultsUntilUs / 1_000 / count) * processes;
-  return Array.from({ length: count }, (): ClusterOperation => {
+  return Array.from({ length: count }, (_, number): ClusterOperation => {
     const by = {
       process: prng.integer(0, processes - 1),
       node: prng.integer(1, nodes),
       thinkMs: Math.round(prng.exponential(thinkMeanMs)),
     };
-    if (profile.kind === "bank") return { ...by, ...drawBanking(prng) };
+    if (profile.kind === "bank") return { ...by, ...drawBanking(prng, number) };
     const steps = drawSteps(prng.weighted(profile.shapes), workload, prng);
     return { ...by, kind: "transaction", steps, manner: drawManner(profile.manner, steps, nodes, prng) };
   });
 }
 
-function drawBanking(prng: Prng) {
+function drawBanking(prng: Prng, number: number) {
   if (prng.chance(0.3)) return { kind: "audit" } as const;
   const accounts = Array.from({ length: ACCOUNTS }, (_, index) => index);
   const [from, to] = prng.shuffled(accounts) as [number, number];
-  return { kind: "transfer", from, to } as const;
+  // Two such attempts take long enough for the third to request a claim (TX-56).
+  const pauseMs = prng.split(number).chance(0.1) ? 1000 : 0;
+  return { kind: "transfer", from, to, pauseMs } as const;
 }
