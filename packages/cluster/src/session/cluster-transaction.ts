@@ -32,6 +32,7 @@ import {
   type TableChange,
   type TableDefinition,
   type TableSummary,
+  withDefinition,
 } from "@khonsu/core/tables";
 import {
   checkExpectation,
@@ -56,6 +57,9 @@ import { shardBatches } from "./tables/shard-batches.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
 import { type Intent, mergeOf, replacesValue } from "./write-intent.ts";
+
+/** Indexing this many rows takes some tens of milliseconds. */
+const CHECKED_ROWS_MAX = 16_384;
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;
@@ -291,7 +295,9 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const state = this.#state;
     this.delete(key, options);
     const batch = toRecordBatch(rows);
-    const value = definition === undefined ? batch : declaredTable(batch, definition, key);
+    // SQL runs in a node, which must not stop to index a large table. The shard checks it in slices.
+    const declare = batch.numRows <= CHECKED_ROWS_MAX ? declaredTable : withDefinition;
+    const value = definition === undefined ? batch : declare(batch, definition, key);
     const policy = mergePolicy(state.policy, options);
     const put = () => state.setWrite(key, { kind: "put", value }, policy);
     if (definition === undefined) state.operations.write(put);

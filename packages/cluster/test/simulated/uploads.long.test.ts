@@ -412,3 +412,27 @@ test("an upload of batches without rows writes an empty table", () =>
     await cluster.runtime.settle(session.transact((tx) => tx.load(upload)));
     expect(await read(cluster, "t")).toEqual([]);
   }));
+
+test("a large table that replaces another is indexed by its shard, and only a small one by the client", () =>
+  inCluster({ nodes: 1, shards: 1 }, async (cluster) => {
+    const definition = { key: ["id"], indexes: [], retiredColumns: [], retiredIndexes: [] };
+    const replace = async (length: number, last: number) => {
+      const id = Int32Array.from({ length }, (_, i) => i).with(-1, last);
+      let isBuffered = false;
+      const replacing = cluster
+        .node(1)
+        .session()
+        .transact(async (tx) => {
+          transferOf(tx).replaceTable("t", tableFromArrays({ id }).batches[0]!, definition);
+          isBuffered = await tx.has("t");
+        });
+      const outcome = await cluster.runtime
+        .settle(replacing)
+        .catch(({ code, index, value }) => [code, index, value]);
+      return [isBuffered, outcome];
+    };
+    const duplicate = ["KHONSU_CONSTRAINT_VIOLATED", "primary key", "7"];
+    expect(await replace(100, 7)).toEqual([false, duplicate]);
+    expect(await replace(20_000, 7)).toEqual([true, duplicate]);
+    expect(await replace(20_000, -1)).toEqual([true, undefined]);
+  }));
