@@ -57,7 +57,8 @@ export function concatWidening(batches: readonly RecordBatch[]): RecordBatch {
  * @param batches as for `concatBatches`
  */
 export function alignedBatches(batches: readonly RecordBatch[], multiple: number): RecordBatch[] {
-  const aligned: RecordBatch[] = [];
+  // The first batch has the metadata.
+  const aligned = batches[0]!.numRows === 0 ? [batches[0]!] : [];
   let open: RecordBatch[] = [];
   let openRows = 0;
   for (const batch of batches) {

@@ -11,7 +11,7 @@
  * - When the chunks are combined into one batch, it replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
-import { concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";
+import { alignedBatches, concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";
 import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
 import { wholeRanges } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
@@ -117,6 +117,16 @@ export class ChunkedValue {
       lineageOfBatch.set(this.#last, this.#lineage);
     }
     return this.#last;
+  }
+
+  /** Like `chunks`, after the list is replaced with the result of `alignedBatches`. */
+  alignedChunks(multiple: number): readonly RecordBatch[] {
+    const chunks = alignedBatches(this.chunks(), multiple);
+    this.#parent = undefined;
+    for (const chunk of chunks.slice(0, -1))
+      this.#parent = new ChunkedValue(this.#parent, chunk, this.#lineage);
+    this.#last = chunks.at(-1)!;
+    return chunks;
   }
 
   /** All rows as a table over the chunks, without a copy. */

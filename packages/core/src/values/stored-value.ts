@@ -5,7 +5,7 @@
  */
 
 import { type RecordBatch, Table } from "apache-arrow";
-import { alignedBatches, concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
+import { concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
 import { hasDictionaries } from "../arrow/dictionaries/index-types.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
@@ -125,11 +125,10 @@ export function tableOver(value: StoredValue, column: KeyColumns): Rows {
   if (value instanceof Rows && value.column === column) return value;
   if (!(value instanceof ChunkedValue)) return Rows.over(toBatch(value), column);
   if (tablesOfChunks.get(value)?.column !== column) {
-    const chunks = value.chunks();
-    if (chunks.length === 1 || value.numRows <= CHUNK_ROWS || hasDictionaries(value.schema))
+    if (value.chunks().length === 1 || value.numRows <= CHUNK_ROWS || hasDictionaries(value.schema))
       return Rows.over(value.toBatch(), column);
     // Combining all chunks would copy a large value in one step.
-    tablesOfChunks.set(value, Rows.overAll(alignedBatches(chunks, CHUNK_ROWS), column, ""));
+    tablesOfChunks.set(value, Rows.overAll(value.alignedChunks(CHUNK_ROWS), column, ""));
   }
   return tablesOfChunks.get(value)!;
 }
