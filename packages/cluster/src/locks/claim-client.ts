@@ -8,7 +8,7 @@ import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { onlyRowsOf } from "../session/write-intent.ts";
 import type { RowsRead } from "../shard/transaction.ts";
-import { CLAIM_MAX_MS, type ClaimRequest } from "./claim-request.ts";
+import { CLAIM_MAX_MS, type ClaimRequest, releaseOf } from "./claim-request.ts";
 
 /** Others wait for a claimant, so it must have had this many conflicts, over this many milliseconds. */
 const CONFLICTS_MIN = 2;
@@ -19,9 +19,21 @@ const EXACT_CLAIMS_MAX = 2;
 const ROWS_MAX = 4096;
 /** A claim lasts this long beyond twice the last attempt, in milliseconds. */
 const SLACK_MS = 500;
+/**
+ * A transaction requests no further claim after it has outlasted this many, or has had claims for this long.
+ * Its body may be waiting for one of the writers that it holds back.
+ */
+const OUTLASTED_CLAIMS_MAX = 2;
+const CLAIMED_MAX_MS = 2 * CLAIM_MAX_MS;
 
 type Claimed = Pick<ClaimRequest, "keys" | "ranges" | "rows">;
-const NOTHING: Claimed = { keys: [], ranges: [], rows: [] };
+
+interface Claim {
+  readonly token: number;
+  readonly holdMs: number;
+  /** Resolves with the shards that may have the claim. */
+  readonly requested: Promise<readonly number[]>;
+}
 
 export class ClaimClient {
   readonly #host: SessionHost;
@@ -29,10 +41,11 @@ export class ClaimClient {
   readonly #firstConflictAt: number;
   #conflicts = 0;
   #failedClaims = 0;
+  #outlastedClaims = 0;
+  #claimedMs = 0;
   #attemptMs = 0;
-  /** The claim of the current attempt. `requested` resolves with the shards that may have it. */
-  #current: { readonly token: number; readonly requested: Promise<readonly number[]> } | undefined =
-    undefined;
+  /** That of the current attempt. */
+  #current: Claim | undefined = undefined;
 
   /** Called at the first conflict. */
   constructor(host: SessionHost) {
@@ -46,25 +59,33 @@ export class ClaimClient {
     return this.#current?.token;
   }
 
-  /** Whether the next attempt should have a claim. */
-  get isStarving(): boolean {
-    return this.#conflicts >= CONFLICTS_MIN && this.#host.runtime.now() - this.#firstConflictAt >= STARVED_MS;
+  /** Whether the next attempt needs a claim, and is likely to commit with one. */
+  get isWanted(): boolean {
+    const isStarving =
+      this.#conflicts >= CONFLICTS_MIN && this.#host.runtime.now() - this.#firstConflictAt >= STARVED_MS;
+    const isFutile = this.#outlastedClaims >= OUTLASTED_CLAIMS_MAX || this.#claimedMs >= CLAIMED_MAX_MS;
+    return isStarving && !isFutile && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
   }
 
   /** Called for an attempt that has lost to a committed transaction, before `end`. */
   noteConflict(attemptMs: number): void {
     this.#conflicts++;
     this.#attemptMs = attemptMs;
-    if (this.#current !== undefined) this.#failedClaims++;
+    if (this.#current === undefined) return;
+    this.#claimedMs += attemptMs;
+    if (attemptMs >= this.#current.holdMs) this.#outlastedClaims++;
+    else this.#failedClaims++;
   }
 
   /** Resolves once the writers that came earlier have ended, and the host has seen their commits. */
   async take(former: ClusterState): Promise<void> {
-    const token = this.#host.randomId();
+    const [token, since] = [this.#host.randomId(), this.#since];
     const holdMs = Math.min(CLAIM_MAX_MS, Math.ceil(2 * this.#attemptMs) + SLACK_MS);
     const claims = claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX);
-    const requests = Array.from(claims, ([shard, claimed]) => this.#send(shard, token, holdMs, claimed));
-    this.#current = { token, requested: Promise.all(requests).then(() => [...claims.keys()]) };
+    const sent = Array.from(claims, ([shard, claimed]) =>
+      this.#send(shard, { token, since, holdMs, ...claimed }),
+    );
+    this.#current = { token, holdMs, requested: Promise.all(sent).then(() => [...claims.keys()]) };
     await this.#current.requested;
   }
 
@@ -73,12 +94,11 @@ export class ClaimClient {
     if (this.#current === undefined) return;
     const { requested, token } = this.#current;
     this.#current = undefined;
-    void requested.then((shards) => Promise.all(shards.map((shard) => this.#send(shard, token, 0, NOTHING))));
+    void requested.then((shards) => Promise.all(shards.map((shard) => this.#send(shard, releaseOf(token)))));
   }
 
-  async #send(shard: number, token: number, holdMs: number, claimed: Claimed): Promise<void> {
+  async #send(shard: number, request: ClaimRequest): Promise<void> {
     try {
-      const request = { token, since: this.#since, holdMs, ...claimed };
       const response = await this.#host.shards.ask(shard, { kind: "claim", request });
       if (response.kind === "valid" && response.clock !== undefined) this.#host.observe(response.clock);
     } catch {
@@ -95,7 +115,10 @@ function claimsOf(state: ClusterState, claimsTables: boolean): Map<number, Claim
     ? state.validations()
     : [])
     used.set(shard, { keys: reads.map(({ key }) => key), ranges, rows: [...rows] });
-  for (const { key, intent } of state.writes.entries) {
+  for (const { key, intent, policy } of state.writes.entries) {
+    // A shard nearly always resolves the conflicts of the other policies.
+    const mayConflict = policy.onConflict === "fail" || typeof policy.onConflict === "function";
+    if (!mayConflict && !claimsTables) continue;
     const shard = placement.shardOf(key);
     if (!used.has(shard)) used.set(shard, { keys: [], ranges: [], rows: [] });
     const { keys, rows } = used.get(shard)!;

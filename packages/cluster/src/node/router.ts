@@ -7,6 +7,7 @@ import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
+import { releaseOf } from "../locks/claim-request.ts";
 import {
   type CommitRequest,
   isSentOnce,
@@ -50,6 +51,11 @@ const REACH_MS = 1000;
 const PAUSE_MIN_MS = 10;
 const PAUSE_MAX_MS = 200;
 
+/** How often a node without a replica looks for the leader of a shard while it commits there. */
+const LEADER_SEARCH_MS = 1000;
+/** Only a leader serves this request, and it has no effect. */
+const FOR_LEADER: ShardRequest = { kind: "claim", request: releaseOf(0) };
+
 /** A request to which the node has not responded yet. */
 interface PendingCall {
   readonly node: number;
@@ -69,6 +75,8 @@ export class Router implements ShardAccess {
   readonly #totalMs: number;
   /** The node that responded last, by shard. */
   readonly #preferred = new Map<number, number>();
+  /** The leaders that `leaderOf` does not know, and when each shard may be searched again. */
+  readonly #found = new Map<number, { leader: number | undefined; nextSearchAt: number }>();
   #open = new Set<PendingCall>();
   readonly #timer: EarliestTimer;
   /** A leader that did not respond. It is not tried first before `until`, by the runtime's clock. */
@@ -133,10 +141,31 @@ export class Router implements ShardAccess {
     request: CommitRequest,
     mayRetry?: () => boolean,
   ): Promise<ShardStatus> {
+    if (request.kind === "prepare" || request.kind === "commit") this.#searchLeaderIfDue(shard);
     const response = await this.ask(shard, { kind: "commit", request }, this.#callMs, mayRetry);
     if (response.kind !== "status")
       throw new Error(`Invariant: a commit request is answered with a status, not ${response.kind}`);
     return response.status;
+  }
+
+  /** A follower forwards a commit to the leader's log, past the leader's claims (TX-50, TX-56). */
+  #searchLeaderIfDue(shard: number): void {
+    const { leaderOf, runtime } = this.#options;
+    if (leaderOf === undefined || leaderOf(shard) !== undefined) return;
+    const found = this.#found.get(shard) ?? { leader: undefined, nextSearchAt: Number.NEGATIVE_INFINITY };
+    if (runtime.now() < found.nextSearchAt) return;
+    found.nextSearchAt = Number.POSITIVE_INFINITY;
+    this.#found.set(shard, found);
+    void this.#searchLeader(shard).then((leader) => {
+      found.leader = leader;
+      found.nextSearchAt = runtime.now() + LEADER_SEARCH_MS;
+    });
+  }
+
+  async #searchLeader(shard: number): Promise<number | undefined> {
+    for (const node of this.#candidates(shard, FOR_LEADER))
+      if ((await this.#callNode(node, shard, FOR_LEADER, this.#callMs)).kind === "valid") return node;
+    return undefined;
   }
 
   /** @deprecated Use `callParticipant`. */
@@ -204,7 +233,7 @@ export class Router implements ShardAccess {
   #first(shard: number, replicas: readonly number[], request: ShardRequest): number | undefined {
     const { runtime, self, leaderOf } = this.#options;
     if (self !== undefined && replicas.includes(self) && this.#isHere(shard, request)) return self;
-    const leader = leaderOf?.(shard);
+    const leader = leaderOf?.(shard) ?? this.#found.get(shard)?.leader;
     const avoided = this.#avoided.get(shard);
     const isAvoided = avoided !== undefined && avoided.node === leader && runtime.now() < avoided.until;
     if (leader !== undefined && !isAvoided && replicas.includes(leader)) return leader;

@@ -17,12 +17,13 @@ import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
-import { pause } from "../time/pause.ts";
+import type { ShardTransaction } from "../shard/transaction.ts";
+import { pause, within } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
 import { estimateMemory, type MemoryBudget } from "./memory-estimate.ts";
-import { HELD_MAX_MS, RequestedClaims } from "./requested-claims.ts";
+import { RequestedClaims } from "./requested-claims.ts";
 import type { ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
@@ -48,8 +49,11 @@ export interface CertificationsOptions {
  */
 const JOINED_MS = 5000;
 
+/** How long a claim waits for proposed writers, and then for prepared ones, in milliseconds. */
+const EARLIER_WRITERS_MS = 750;
+
 interface PendingCertification {
-  readonly request: Certification;
+  readonly request: ShardTransaction;
   /** Infinity while it waits for memory, so that no repeated request overtakes it. */
   since: number;
   /** Undefined before the request is proposed, and once it has ended. */
@@ -61,8 +65,6 @@ export class Certifications {
   readonly #claims: Claims;
   readonly #requested: RequestedClaims;
   #inProgress = new TransactionMap<PendingCertification>();
-  /** Those in progress that wait for a requested claim. */
-  readonly #held = new Set<Certification>();
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
@@ -74,14 +76,14 @@ export class Certifications {
   async claim(request: ClaimRequest): Promise<void> {
     const { log, runtime } = this.#options;
     if (request.holdMs === 0) return this.#requested.end(request.token);
-    const claimed = this.#requested.add(request);
-    // The claimant for which one is held may have to wait for this claim.
-    const earlier = [...this.#inProgress.values()].filter(({ request }) => !this.#held.has(request));
-    await Promise.race([
-      Promise.allSettled(earlier.map(({ status }) => status)),
-      pause(runtime, 2 * HELD_MAX_MS),
-    ]);
-    await log.until(() => log.machine.locks.obstacleTo(claimed) === undefined, runtime, HELD_MAX_MS);
+    await this.#requested.add(request, async (claim) => {
+      const proposed = [...this.#inProgress.values()]
+        .filter((each) => this.#requested.keyWritten(claim, each.request) !== undefined)
+        .map(({ status }) => status);
+      await within<unknown>(runtime, EARLIER_WRITERS_MS, Promise.allSettled(proposed), () => {});
+      const isUnlocked = () => log.machine.locks.obstacleTo(claim.footprint) === undefined;
+      await log.until(isUnlocked, runtime, EARLIER_WRITERS_MS);
+    });
   }
 
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
@@ -90,7 +92,7 @@ export class Certifications {
     const now = this.#options.runtime.now();
     const known = this.#inProgress.get(id);
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
-    const entry: PendingCertification = { request, since: now, status: undefined };
+    const entry: PendingCertification = { request: request.request, since: now, status: undefined };
     // The first proposal has reserved the memory.
     const proposed = known === undefined ? this.#reserve(request, entry) : this.#build(request);
     this.#inProgress.set(id, entry);
@@ -106,7 +108,7 @@ export class Certifications {
         // A replica that received the command in another way has its result in the state.
         const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
         this.#claims.note(request, status);
-        this.#requested.end(id.random);
+        if (status.kind !== "refused") this.#requested.end(id.random);
         // TX-33: the next transaction would otherwise wait for a round trip to this one's client.
         if (status.kind === "committed") this.#options.advisoryLocks?.end(id.random);
         return status;
@@ -149,23 +151,23 @@ export class Certifications {
   }
 
   #admit(request: Certification): Promise<unknown> {
-    const hold =
-      this.#requested.holdOn(request.id, request.request) ??
-      (this.#requested.isClaimant(request.id) ? undefined : this.#claims.admit(request));
+    const { id } = request;
+    const claimed = this.#requested.obstacleTo(id, request.request);
+    if (claimed !== undefined && this.#options.log.machine.statusOf(id).kind === "unknown")
+      return Promise.resolve(refused({ kind: "busy", ...claimed }));
+    if (this.#requested.isClaimant(id)) return this.#propose(request);
+    const hold = this.#claims.admit(request);
     return hold === undefined ? this.#propose(request) : this.#proposeAfter(hold, request);
   }
 
   /** TX-50: a transaction that may have locks in another shard gives way, as the claimant may need those. */
-  async #proposeAfter({ released, waitMs, ...obstacle }: Hold, request: Certification): Promise<unknown> {
+  async #proposeAfter({ released, ...obstacle }: Hold, request: Certification): Promise<unknown> {
     const { lockMs, log, runtime } = this.#options;
     const isNew = () => log.machine.statusOf(request.id).kind === "unknown";
     // The home shard takes no locks.
     const hasNoLocks = request.participants.length === (request.kind === "prepare" ? 2 : 1);
-    const limitMs = hasNoLocks ? waitMs : lockMs;
-    const waits = limitMs === undefined ? [released] : [released, pause(runtime, limitMs).then(() => "late")];
-    if (waitMs !== undefined) this.#held.add(request);
+    const waits = hasNoLocks ? [released] : [released, pause(runtime, lockMs).then(() => "late")];
     const isRefused = isNew() && (await Promise.race(waits)) === "late" && isNew();
-    this.#held.delete(request);
     return isRefused ? refused({ kind: "busy", ...obstacle }) : this.#propose(request);
   }
 

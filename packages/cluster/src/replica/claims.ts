@@ -56,8 +56,6 @@ interface Claim extends Obstacle {
 /** The claim that holds a transaction back. */
 export interface Hold extends Obstacle {
   readonly released: Promise<void>;
-  /** After this many milliseconds the transaction is refused. Default: it waits for the release. */
-  readonly waitMs?: number;
 }
 
 /** @internal */

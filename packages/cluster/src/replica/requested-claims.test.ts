@@ -1,9 +1,9 @@
-/** Tests who waits for the claims that clients request, and when such a claim begins (TX-56). */
+/** Tests who is refused by the claims that clients request, and when such a claim begins (TX-56). */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
-import { change, cities, TableLog, writeOf } from "../../test/table-log.ts";
-import type { ClaimRequest } from "../locks/claim-request.ts";
+import { change, cities, range, TableLog, writeOf } from "../../test/table-log.ts";
+import { type ClaimRequest, releaseOf } from "../locks/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
@@ -29,7 +29,7 @@ function setUp() {
     new ShardLog(0, () => {}),
     new TableLog(LATEST_VERSION),
   ];
-  filled.commit(change(cities([1, 2])));
+  filled.commit(change(cities([1, 2], () => "")));
   for (const entry of filled.entries) log.apply(0, entry);
   const propose = (entry: Uint8Array) =>
     new Promise((resolve) => runtime.schedule(10, () => resolve(log.apply(0, entry))));
@@ -39,9 +39,14 @@ function setUp() {
   const note = (event: string) => events.push(`${event} at ${runtime.now() - begun}`);
   const begun = runtime.now();
   let birth = 100;
-  const write = (row: number, random = 0, kind: "commit" | "prepare" = "commit") => {
-    const times = { snapshot: log.machine.clock, proposed: at(0), observed: at(0) };
-    const writes = [writeOf(change(cities([row])))];
+  const write = (
+    rows: readonly number[],
+    random = 0,
+    kind: "commit" | "prepare" = "commit",
+    proposed = 50,
+  ) => {
+    const times = { snapshot: log.machine.clock, proposed: at(proposed), observed: at(0) };
+    const writes = [writeOf(change(cities(rows, () => "")))];
     const request: ShardTransaction = {
       isolation: "read-committed",
       ...times,
@@ -67,62 +72,76 @@ function setUp() {
   return { claim, log, pass, write };
 }
 
-test("only a writer of a claimed row waits, and it is refused after half a second", async () => {
+test("only a writer of a claimed row is refused, unless it is older than the claimant", async () => {
   const { claim, pass, write } = setUp();
   claim(claimOf(5));
-  write(1, 8);
-  write(2, 9);
-  expect(await pass(600)).toEqual(["5 claimed at 0", "9 committed at 10", "8 refused at 500"]);
+  write([1], 7);
+  write([2], 8);
+  write([1], 9, "commit", 5);
+  expect((await pass(10)).sort()).toEqual([
+    "5 claimed at 0",
+    "7 refused at 0",
+    "8 committed at 10",
+    "9 committed at 10",
+  ]);
 });
 
-test("the claimant passes younger claims, and its commit releases its own", async () => {
+test("a large change counts as a write of its table", async () => {
+  const { claim, pass, write } = setUp();
+  claim({ ...claimOf(5), keys: ["other"], rows: [] });
+  write(range(2, 30_000), 7);
+  expect(await pass(10)).toContain("7 committed at 10");
+  claim(claimOf(6));
+  write(range(2, 30_000), 8);
+  expect(await pass(10)).toContain("8 refused at 10");
+});
+
+test("a claimant passes younger claims, keeps its own if it is refused, and ends it by its commit", async () => {
   const { claim, pass, write } = setUp();
   claim(claimOf(6));
   claim(claimOf(5));
-  write(1, 6);
-  write(1, 5);
-  expect((await pass(100)).slice(2)).toEqual(["5 committed at 10", "6 committed at 20"]);
+  await pass(0);
+  write([1], 6);
+  write([1], 5);
+  expect(await pass(10)).toEqual(["6 refused at 0", "5 committed at 10"]);
+  write([1], 9);
+  write([1], 6);
+  expect(await pass(10)).toEqual(["9 refused at 10", "6 committed at 20"]);
+  write([1], 9);
+  expect(await pass(10)).toEqual(["9 committed at 30"]);
 });
 
-test("a claim begins once the writers before it have ended", async () => {
+test("a claim begins once the writers before it have ended, and its time runs from then", async () => {
   const { claim, log, pass, write } = setUp();
-  const id = write(1, 8, "prepare");
-  claim(claimOf(5));
+  const id = write([1], 8, "prepare");
+  claim(claimOf(5, 50));
   expect(await pass(100)).toEqual(["8 prepared at 10"]);
   log.apply(
     0,
     encodeCommand({ kind: "decide", id, outcome: { kind: "aborted", reason: { kind: "recovery" } } }),
   );
-  expect(await pass(0)).toEqual(["5 claimed at 100"]);
+  expect(await pass(40)).toEqual(["5 claimed at 100"]);
+  write([1], 7);
+  expect(await pass(10)).toEqual(["7 refused at 140"]);
+  write([1], 9);
+  expect(await pass(10)).toEqual(["9 committed at 160"]);
 });
 
-test("a writer that waits for one claim then waits for older ones, which do not wait for it", async () => {
-  const { claim, pass, write } = setUp();
-  claim(claimOf(6));
-  write(1, 9);
-  claim(claimOf(5));
-  claim(claimOf(7));
-  claim(claimOf(6, 0));
-  expect(await pass(100)).toEqual(["6 claimed at 0", "5 claimed at 0", "7 claimed at 0"]);
-  claim(claimOf(5, 0));
-  expect(await pass(100)).toEqual(["9 committed at 110"]);
-});
-
-test("a claim expires, after 30 seconds at most", async () => {
+test("a claim expires after 30 seconds at most", async () => {
   const { claim, pass, write } = setUp();
   claim(claimOf(5, 2 ** 30));
   await pass(30_000);
-  write(1, 9);
+  write([1], 9);
   expect(await pass(10)).toEqual(["9 committed at 30010"]);
 });
 
 test("of many claims the oldest stay", async () => {
   const { claim, pass, write } = setUp();
-  for (let token = 20; token > 0; token--) claim(claimOf(token));
-  for (let token = 2; token <= 16; token++) claim(claimOf(token, 0));
-  write(1, 99);
-  await pass(100);
-  claim(claimOf(1, 0));
-  write(1, 98);
-  expect(await pass(10)).toEqual(["98 committed at 110", "99 committed at 110"]);
+  for (let token = 1; token <= 20; token++) claim(claimOf(token));
+  for (let token = 2; token <= 16; token++) claim(releaseOf(token));
+  await pass(0);
+  write([1], 98);
+  claim(releaseOf(1));
+  write([1], 99);
+  expect(await pass(10)).toEqual(["98 refused at 0", "99 committed at 10"]);
 });

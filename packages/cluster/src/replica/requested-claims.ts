@@ -1,31 +1,29 @@
 /**
  * The claims that clients request for one attempt of a transaction that keeps conflicting (TX-56). The leader
- * holds back the writers of what the attempt is expected to use, so it commits however long it takes. Like
- * those of `claims.ts`, they exist only in the leader's memory, and certification ignores them.
+ * refuses the writers of what the attempt is expected to use, and these wait in their clients. Like those of
+ * `claims.ts`, the claims exist only in the leader's memory, and certification ignores them.
  */
 import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { CLAIM_MAX_MS, type ClaimRequest } from "../locks/claim-request.ts";
-import { estimatedFootprint, type Footprint, footprintOf } from "../shard/footprint.ts";
-import { LockTable } from "../shard/lock-table.ts";
+import { CLAIM_HOLDER, CLAIM_MAX_MS, type ClaimRequest } from "../locks/claim-request.ts";
+import { type Footprint, footprintOf } from "../shard/footprint.ts";
+import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
-import type { ShardTransaction } from "../shard/transaction.ts";
+import { isLargeChange } from "../shard/tables/precomputed.ts";
+import type { ShardTransaction, Write } from "../shard/transaction.ts";
 import { NO_ITEMS } from "../wire/codec.ts";
-import type { Hold } from "./claims.ts";
 
-/** A router would send a request that waits much longer to a follower, which knows no claims. */
-export const HELD_MAX_MS = 500;
 /** Each commit is compared with each claim. The oldest ones stay, so every transaction gets one in time. */
 const CLAIMS_MAX = 16;
 
-interface Claim {
+export interface Claim {
   /** Its timestamp is the age of the transaction, and its random part the token. */
   readonly holder: TransactionId;
+  /** What is claimed, as the locks of a reader. */
+  readonly footprint: Footprint;
   readonly locks: LockTable;
-  readonly until: number;
-  readonly released: Promise<void>;
-  readonly release: () => void;
+  until: number;
 }
 
 /** @internal */
@@ -40,68 +38,68 @@ export class RequestedClaims {
     this.#log = log;
   }
 
-  /** Replaces any claim with the same token. Returns what it claims, as the locks of a reader. */
-  add({ token, since, holdMs, keys, ranges, rows }: ClaimRequest): Footprint {
-    const { shard, versions } = this.#log.machine;
-    const holder = { birth: since, random: token, home: shard };
+  /**
+   * Replaces any claim with the same token. Its time runs once `outwaitWriters` has resolved.
+   *
+   * @param outwaitWriters waits for the writers that came before the claim, for a bounded time
+   */
+  async add(request: ClaimRequest, outwaitWriters: (claim: Claim) => Promise<void>): Promise<void> {
+    const { token, since, holdMs, keys, ranges, rows } = request;
+    const holder = { birth: since, random: token, home: 0 };
     const reads = keys.map((key) => ({ key, version: BEFORE_ANY }));
-    const footprint = footprintOf({ reads, ranges, rows, writes: NO_ITEMS }, versions);
-    const locks = new LockTable();
-    locks.hold(holder, footprint);
-    const until = this.#runtime.now() + Math.min(holdMs, CLAIM_MAX_MS);
-    const { promise: released, resolve: release } = Promise.withResolvers<void>();
+    const footprint = footprintOf({ reads, ranges, rows, writes: NO_ITEMS }, this.#log.machine.versions);
+    const claim = { holder, footprint, locks: new LockTable(), until: this.#runtime.now() + CLAIM_MAX_MS };
+    claim.locks.hold(holder, footprint);
     this.end(token);
-    this.#dropExpired();
-    this.#claims = [...this.#claims, { holder, locks, until, released, release }].sort((a, b) =>
-      compareTransactionIds(a.holder, b.holder),
-    );
-    this.#drop((_, position) => position >= CLAIMS_MAX);
-    return footprint;
+    this.#claims = [...this.#current(), claim]
+      .sort((a, b) => compareTransactionIds(a.holder, b.holder))
+      .slice(0, CLAIMS_MAX);
+    await outwaitWriters(claim);
+    claim.until = this.#runtime.now() + Math.min(holdMs, CLAIM_MAX_MS);
   }
 
   end(token: number): void {
-    if (this.#claims.length > 0) this.#drop(({ holder }) => holder.random === token);
+    if (this.#claims.length > 0) this.#claims = this.#claims.filter(({ holder }) => holder.random !== token);
   }
 
-  isClaimant(id: TransactionId): boolean {
-    return this.#claims.length > 0 && this.#claimOf(id) !== undefined;
-  }
-
-  /** Undefined unless the transaction writes something that is claimed. A claimant passes younger claims. */
-  holdOn(id: TransactionId, transaction: ShardTransaction): Hold | undefined {
-    if (this.#claims.length === 0) return undefined;
-    const writing = { ...transaction, reads: NO_ITEMS, ranges: NO_ITEMS, rows: undefined };
-    const written = estimatedFootprint(writing, this.#log.machine.versions);
-    const hold = this.#holdBefore(this.#claimOf(id)?.holder, written);
-    return hold && { ...hold, waitMs: HELD_MAX_MS };
+  isClaimant({ random }: TransactionId): boolean {
+    return this.#claims.length > 0 && this.#claims.some(({ holder }) => holder.random === random);
   }
 
   /**
-   * After the release of the oldest claim in its way, a writer passes the younger ones. So neither it nor the
-   * oldest claimant can be starved.
+   * Only older claims hold a transaction back, so that claimants starve nobody. A client that waits sends the
+   * same `proposed` again.
    */
-  #holdBefore(limit: TransactionId | undefined, written: Footprint): Hold | undefined {
-    this.#dropExpired();
-    for (const { holder, locks, released } of this.#claims) {
-      if (limit !== undefined && compareTransactionIds(holder, limit) >= 0) break;
-      const obstacle = locks.obstacleTo(written);
-      if (obstacle !== undefined)
-        return { ...obstacle, released: released.then(() => this.#holdBefore(holder, written)?.released) };
+  obstacleTo(id: TransactionId, transaction: ShardTransaction): Obstacle | undefined {
+    if (this.#claims.length === 0) return undefined;
+    for (const claim of this.#current()) {
+      const { birth, random } = claim.holder;
+      if (random === id.random || birth >= transaction.proposed) break;
+      const key = this.keyWritten(claim, transaction);
+      if (key !== undefined) return { key, holder: CLAIM_HOLDER };
     }
     return undefined;
   }
 
-  #claimOf({ random }: TransactionId): Claim | undefined {
-    return this.#claims.find(({ holder }) => holder.random === random);
+  /** A key of the claim that the transaction changes. */
+  keyWritten({ locks }: Claim, { uploads, writes }: ShardTransaction): Obstacle["key"] | undefined {
+    const keyIn = (write: Write) => {
+      const writing = { reads: NO_ITEMS, ranges: NO_ITEMS, writes: [write] };
+      return locks.obstacleTo(footprintOf(writing, this.#log.machine.versions))?.key;
+    };
+    for (const write of writes) {
+      // Naming the rows of a large change would stop the leader, so that counts as a write of its table.
+      const ofTable = keyIn({ ...write, operation: { kind: "ensure" } });
+      const isExact = ofTable !== undefined && uploads === undefined && !isLargeChange(write);
+      const key = isExact ? keyIn(write) : ofTable;
+      if (key !== undefined) return key;
+    }
+    return undefined;
   }
 
-  #dropExpired(): void {
+  #current(): readonly Claim[] {
     const now = this.#runtime.now();
-    this.#drop(({ until }) => until <= now);
-  }
-
-  #drop(isDropped: (claim: Claim, position: number) => boolean): void {
-    for (const { release } of this.#claims.filter(isDropped)) release();
-    this.#claims = this.#claims.filter((claim, position) => !isDropped(claim, position));
+    this.#claims = this.#claims.filter(({ until }) => until > now);
+    return this.#claims;
   }
 }

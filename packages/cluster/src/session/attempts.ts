@@ -94,7 +94,7 @@ export class ClusterAttempts
     const orAbort = (waiting: Promise<void>) => (abort === undefined ? waiting : abort.race(waiting));
     try {
       await orAbort(this.#awaitLock(former));
-      if (this.#claim?.isStarving === true) await orAbort(this.#claim.take(former));
+      if (this.#claim?.isWanted === true) await orAbort(this.#claim.take(former));
     } catch (error) {
       this.end();
       throw error;
@@ -206,7 +206,7 @@ export class ClusterAttempts
     // A reader makes nobody wait for long, because it can read a snapshot instead.
     if (this.#last?.wasOvertaken === true && this.#last.writes.entries.length > 0) {
       this.#claim ??= new ClaimClient(this.#host);
-      this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt);
+      this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - this.#last.heldMs);
     }
     this.#claim?.end();
   }

@@ -118,6 +118,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   hasConflicted = false;
   /** Whether that transaction had committed, rather than holding a lock or a claim. */
   wasOvertaken = false;
+  /** How long its commit has waited for the claims of other transactions, in milliseconds. */
+  heldMs = 0;
   /** The random part of its next id, by which the commit releases an advisory lock (TX-33). */
   lockToken: number | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */

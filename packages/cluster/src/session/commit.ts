@@ -10,6 +10,7 @@ import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
+import { CLAIM_HOLDER, CLAIM_MAX_MS } from "../locks/claim-request.ts";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import { isLargeChange } from "../shard/tables/precomputed.ts";
@@ -22,7 +23,7 @@ import {
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
-import { jittered, pause } from "../time/pause.ts";
+import { backoff, jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
@@ -32,6 +33,9 @@ import { applyIntent } from "./write-intent.ts";
 
 /** The maximum delay before a transaction is repartitioned because its keys are moving, in milliseconds. */
 const MOVING_MS = 10;
+/** The first and the longest pause after a refusal by a claim, in milliseconds. Each costs a log entry. */
+const HELD_PAUSE_MIN_MS = 10;
+const HELD_PAUSE_MAX_MS = 500;
 /** After this time the client abandons a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;
 
@@ -120,11 +124,15 @@ export async function commitWrites(
     const home = homeOf(tx, requests, session);
     const random = tx.lockToken ?? session.randomId();
     tx.lockToken = undefined;
-    const id: TransactionId = { birth: tx.host.clock.next(), random, home };
+    let id: TransactionId = { birth: tx.host.clock.next(), random, home };
     attempt.pending = id;
     let result: CommitResult;
     try {
       result = await session.coordinator.commit(id, requests);
+      if (isRefusedByClaim(result)) {
+        [id, result] = await commitAfterClaims(tx, session, attempt, id, requests);
+        deadline = runtime.now() + MOVED_MS;
+      }
     } catch (error) {
       // Only the coordinator knows the message size limit.
       if (!CommitUploads.isRefusal(error)) throw error;
@@ -179,6 +187,36 @@ export async function commitWrites(
       if (message !== undefined) throw new ClusterError(refusal.code, message, { transactionId: id });
     }
     if (!isResolved) throw toError(id, result, refusal);
+  }
+}
+
+function isRefusedByClaim(result: CommitResult): boolean {
+  const refusal = refusalIn(result);
+  return refusal?.kind === "busy" && refusal.holder.birth === CLAIM_HOLDER.birth;
+}
+
+/**
+ * TX-56: sends the same requests until no claim refuses them. Between them the outcome is known, so a timeout
+ * leaves no doubt. The ids keep their random part, by which a claimant passes its own claim.
+ */
+async function commitAfterClaims(
+  tx: ClusterState,
+  session: CommitHost,
+  attempt: CommitAttempt,
+  refused: TransactionId,
+  requests: ReadonlyMap<number, ShardTransaction>,
+): Promise<[TransactionId, CommitResult]> {
+  const { clock, runtime } = tx.host;
+  const begun = runtime.now();
+  for (let refusals = 0; ; refusals++) {
+    attempt.pending = undefined;
+    await pause(runtime, backoff(runtime, refusals, HELD_PAUSE_MIN_MS, HELD_PAUSE_MAX_MS));
+    if (attempt.isAbandoned) throw new Error("The commit was abandoned");
+    const id = { ...refused, birth: clock.next() };
+    attempt.pending = id;
+    const result = await session.coordinator.commit(id, requests);
+    tx.heldMs = runtime.now() - begun;
+    if (!isRefusedByClaim(result) || tx.heldMs > 2 * CLAIM_MAX_MS) return [id, result];
   }
 }
 

@@ -1,6 +1,6 @@
 // Tests that a slow transaction commits beside fast writers that never conflict with each other (TX-56).
 
-import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
+import { ClusterSession, type ClusterTransaction, type ClusterTransactOptions } from "@khonsu/cluster";
 import { type IsolationLevel, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -38,16 +38,21 @@ const scan: Step = async (tx) => {
 };
 
 /** Runs each step in a loop, as a client of its own. Resolves with the longest transaction of each. */
-function startWriters(cluster: Cluster, steps: readonly Step[]): () => Promise<number[]> {
+function startWriters(
+  cluster: Cluster,
+  steps: readonly Step[],
+  options: ClusterTransactOptions = {},
+  firstNode = 2,
+): () => Promise<number[]> {
   const { runtime } = cluster;
   let isOver = false;
   const writers = steps.map(async (step, i) => {
-    const session = cluster.node(2 + (i % 2)).session();
+    const session = cluster.node(firstNode + (i % 2)).session();
     let longestMs = 0;
     for (let count = 0; !isOver; count++) {
       await runtime.sleep(200);
       const begun = runtime.now();
-      await session.transact((tx) => step(tx, count));
+      await session.transact((tx) => step(tx, count), options);
       longestMs = Math.max(longestMs, runtime.now() - begun);
     }
     return longestMs;
@@ -90,7 +95,7 @@ test.each(CASES)("%s", (_, before, after, fast, isolation = "serializable") =>
     );
     const [rivalMs, otherMs] = await stop();
     expect(attempts).toBe(3);
-    expect(rivalMs).toBeLessThan(SLOW_MS + 500);
+    expect(rivalMs).toBeLessThan(SLOW_MS + 600);
     expect(otherMs).toBeLessThan(100);
   }),
 );
@@ -113,7 +118,7 @@ test("a transaction that has to upload its rows passes its own claim", () =>
       session.transact((tx) => slow(tx, 0), { maxRetries: 2 }),
       60_000,
     );
-    expect((await stop())[0]).toBeLessThan(SLOW_MS + 500);
+    expect((await stop())[0]).toBeLessThan(SLOW_MS + 600);
   }));
 
 test("if the nodes reject claims, as earlier releases do, the attempts continue without delay", () =>
@@ -130,7 +135,7 @@ test("if the nodes reject claims, as earlier releases do, the attempts continue 
     const slow = both(readAll, () => runtime.sleep(SLOW_MS), writeAll);
     const writing = session.transact((tx) => slow(tx, 0), { maxRetries: 2 });
     await expect(runtime.settle(writing, 60_000)).rejects.toMatchObject({ code: "KHONSU_RETRIES_EXHAUSTED" });
-    expect(runtime.now() - begun).toBeLessThan(3 * SLOW_MS + 500);
+    expect(runtime.now() - begun).toBeLessThan(3 * SLOW_MS + 600);
     await stop();
   }));
 
@@ -195,4 +200,84 @@ test("a slow reader holds back no writer", () =>
     const reading = session.transact((tx) => slow(tx, 0), { maxRetries: 6 });
     await expect(runtime.settle(reading, 60_000)).rejects.toMatchObject({ code: "KHONSU_RETRIES_EXHAUSTED" });
     expect(Math.max(...(await stop()))).toBeLessThan(100);
+  }));
+
+const slowWrite =
+  (cluster: Cluster, milliseconds: number, more: Step = writeAll) =>
+  (tx: ClusterTransaction) =>
+    both(readAll, () => cluster.runtime.sleep(milliseconds), more)(tx, 0);
+
+test("writers that read nothing wait without a retry, also in two shards", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const session = await withTables(cluster);
+    const stop = startWriters(cluster, [put(1), both(put(2), put(2, ODD))], { maxRetries: 0 });
+    await cluster.runtime.settle(session.transact(slowWrite(cluster, SLOW_MS, put(9))), 60_000);
+    expect(Math.min(...(await stop()))).toBeGreaterThan(SLOW_MS / 2);
+  }));
+
+test("a writer that times out while it waits has no unknown outcome", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await withTables(cluster);
+    const stop = startWriters(cluster, [put(1)]);
+    const writing = session.transact(slowWrite(cluster, SLOW_MS));
+    await runtime.elapse(2 * SLOW_MS + 500);
+    const rival = cluster
+      .node(2)
+      .session()
+      .transact((tx) => put(2)(tx, 0), { timeout: 1000 });
+    await expect(runtime.settle(rival)).rejects.toMatchObject({ code: "KHONSU_TIMEOUT" });
+    await runtime.settle(writing);
+    await stop();
+  }));
+
+test("an attempt that no claim can cover holds back nobody", () =>
+  inCluster({ isOnTime: true, nodes: 1 }, async (cluster) => {
+    const session = await withTables(cluster);
+    const stop = startWriters(cluster, [put(1)], {}, 1);
+    const writing = session.transact(slowWrite(cluster, 30_000), { maxRetries: 2 });
+    await expect(cluster.runtime.settle(writing, 100_000)).rejects.toMatchObject({
+      code: "KHONSU_RETRIES_EXHAUSTED",
+    });
+    expect((await stop())[0]).toBeLessThan(100);
+  }));
+
+test("a body that waits for a writer which it holds back soon requests no claims", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const session = await withTables(cluster);
+    const stop = startWriters(cluster, [put(1)]);
+    const inner: Step = () => session.transact((tx) => put(2)(tx, 0));
+    const writing = session.transact(slowWrite(cluster, 100, both(inner, put(3))), { maxRetries: 30 });
+    await expect(cluster.runtime.settle(writing, 60_000)).rejects.toMatchObject({
+      code: "KHONSU_RETRIES_EXHAUSTED",
+    });
+    expect((await stop())[0]).toBeLessThan(5000);
+  }));
+
+test("a write whose conflicts are resolved is not claimed", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const session = await withTables(cluster);
+    const log: Step = async (tx) => tx.append("log", batch(1), { onConflict: "append", keyColumn: null });
+    const stop = startWriters(cluster, [put(1), log]);
+    await cluster.runtime.settle(
+      session.transact(slowWrite(cluster, SLOW_MS, log), { maxRetries: 2 }),
+      60_000,
+    );
+    expect((await stop())[1]).toBeLessThan(100);
+  }));
+
+test("a writer on a node without a replica is held back too", () =>
+  inCluster({ isOnTime: true, nodes: 5, shards: 1 }, async (cluster) => {
+    await cluster.runtime.elapse(2000);
+    const replicas = cluster.node(1).router.placement.replicasOf(0);
+    const outside = [1, 2, 3, 4, 5].find((node) => !replicas.includes(node))!;
+    // A router that knows no leader tries the first replica.
+    const placement = cluster.node(outside).router.placement;
+    const replicasOf = placement.replicasOf.bind(placement);
+    const isLeader = (node: number) => Number(node === cluster.leaderOf(0));
+    placement.replicasOf = (shard) => replicasOf(shard).toSorted((a, b) => isLeader(a) - isLeader(b));
+    const session = await withTables(cluster);
+    const stop = startWriters(cluster, [put(1)], {}, outside);
+    await cluster.runtime.settle(session.transact(slowWrite(cluster, SLOW_MS), { maxRetries: 2 }), 60_000);
+    expect((await stop())[0]).toBeGreaterThan(SLOW_MS / 2);
   }));
