@@ -123,6 +123,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
   }),
   fc.record({ kind: fc.constantFrom("validate" as const, "awaitChange" as const), validation }),
   fc.record({ kind: fc.constant("turn" as const), request: lockRequest }),
+  fc.record({ kind: fc.constant("awaitClaim" as const), token: fc.maxSafeNat() }),
   fc.record({
     kind: fc.constant("claim" as const),
     request: fc.record({

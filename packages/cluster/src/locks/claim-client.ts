@@ -31,6 +31,7 @@ type Claimed = Pick<ClaimRequest, "keys" | "ranges" | "rows">;
 interface Claim {
   readonly token: number;
   readonly holdMs: number;
+  readonly requestedAt: number;
   /** Resolves with the shards that may have the claim. */
   readonly requested: Promise<readonly number[]>;
 }
@@ -72,7 +73,6 @@ export class ClaimClient {
     this.#conflicts++;
     this.#attemptMs = attemptMs;
     if (this.#current === undefined) return;
-    this.#claimedMs += attemptMs;
     if (attemptMs >= this.#current.holdMs) this.#outlastedClaims++;
     else this.#failedClaims++;
   }
@@ -85,14 +85,16 @@ export class ClaimClient {
     const sent = Array.from(claims, ([shard, claimed]) =>
       this.#send(shard, { token, since, holdMs, ...claimed }),
     );
-    this.#current = { token, holdMs, requested: Promise.all(sent).then(() => [...claims.keys()]) };
-    await this.#current.requested;
+    const requested = Promise.all(sent).then(() => [...claims.keys()]);
+    this.#current = { token, holdMs, requestedAt: this.#host.runtime.now(), requested };
+    await requested;
   }
 
   /** Releases the claim. A release that overtook its request would have no effect. */
   end(): void {
     if (this.#current === undefined) return;
-    const { requested, token } = this.#current;
+    const { holdMs, requested, requestedAt, token } = this.#current;
+    this.#claimedMs += Math.min(holdMs, this.#host.runtime.now() - requestedAt);
     this.#current = undefined;
     void requested.then((shards) => Promise.all(shards.map((shard) => this.#send(shard, releaseOf(token)))));
   }

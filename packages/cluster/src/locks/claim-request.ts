@@ -6,8 +6,14 @@ import type { RowsRead } from "../shard/transaction.ts";
 /** The longest time for which one claim holds back other writers, in milliseconds. */
 export const CLAIM_MAX_MS = 30_000;
 
-/** The holder in a refusal by a claim. No transaction has its timestamp, and every release can decode it. */
-export const CLAIM_HOLDER: TransactionId = { birth: BEFORE_ANY, random: 0, home: 0 };
+/** Names a claim in a `busy` refusal, which every release can decode. No transaction has this timestamp. */
+export function holderOfClaim(token: number, shard: number): TransactionId {
+  return { birth: BEFORE_ANY, random: token, home: shard };
+}
+
+export function isClaim({ birth }: TransactionId): boolean {
+  return birth === BEFORE_ANY;
+}
 
 export interface ClaimRequest {
   /** The random part of the id of the attempt's commit. */

@@ -126,6 +126,8 @@ export class Router implements ShardAccess {
         }
         reasons.set(node, response.message);
         this.#preferred.delete(shard);
+        const found = this.#found.get(shard);
+        if (found?.leader === node) found.leader = undefined;
         this.#avoided.set(shard, { node, until: runtime.now() + this.#callMs });
         if (!isOnce && runtime.now() > deadline) throw unavailable(shard, reasons);
       }
@@ -233,7 +235,9 @@ export class Router implements ShardAccess {
   #first(shard: number, replicas: readonly number[], request: ShardRequest): number | undefined {
     const { runtime, self, leaderOf } = this.#options;
     if (self !== undefined && replicas.includes(self) && this.#isHere(shard, request)) return self;
-    const leader = leaderOf?.(shard) ?? this.#found.get(shard)?.leader;
+    const isForLeader =
+      request.kind === "commit" || request.kind === "claim" || request.kind === "awaitClaim";
+    const leader = leaderOf?.(shard) ?? (isForLeader ? this.#found.get(shard)?.leader : undefined);
     const avoided = this.#avoided.get(shard);
     const isAvoided = avoided !== undefined && avoided.node === leader && runtime.now() < avoided.until;
     if (leader !== undefined && !isAvoided && replicas.includes(leader)) return leader;

@@ -140,6 +140,8 @@ export type ShardRequest =
   | { readonly kind: "turn"; readonly request: AdvisoryLockRequest }
   /** Requests or ends a claim (TX-56). Nodes of earlier releases reject the request. */
   | { readonly kind: "claim"; readonly request: ClaimRequest }
+  /** The response is `valid` once the claim with this token has ended, or `outdated` after a second. */
+  | { readonly kind: "awaitClaim"; readonly token: number }
   /**
    * Requests the feature version of the shard, or the highest one that the node itself knows. Nodes of
    * earlier releases reject the request.
@@ -202,7 +204,7 @@ export const WATCH_TIMEOUT_MS = 15_000;
  * @internal
  */
 export function isSentOnce({ kind }: ShardRequest): boolean {
-  return kind === "reach" || kind === "featureVersion" || kind === "claim";
+  return kind === "reach" || kind === "featureVersion" || kind === "claim" || kind === "awaitClaim";
 }
 
 export type ShardResponse =

@@ -86,6 +86,11 @@ export class Certifications {
     });
   }
 
+  /** See `RequestedClaims.outwait`. */
+  outwaitClaim(token: number): Promise<boolean> {
+    return this.#requested.outwait(token);
+  }
+
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
   submit(request: Certification): Promise<ShardStatus> {
     const { id } = request;
@@ -108,7 +113,7 @@ export class Certifications {
         // A replica that received the command in another way has its result in the state.
         const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
         this.#claims.note(request, status);
-        if (status.kind !== "refused") this.#requested.end(id.random);
+        if (status.kind === "committed") this.#requested.end(id.random);
         // TX-33: the next transaction would otherwise wait for a round trip to this one's client.
         if (status.kind === "committed") this.#options.advisoryLocks?.end(id.random);
         return status;
@@ -155,7 +160,7 @@ export class Certifications {
     const claimed = this.#requested.obstacleTo(id, request.request);
     if (claimed !== undefined && this.#options.log.machine.statusOf(id).kind === "unknown")
       return Promise.resolve(refused({ kind: "busy", ...claimed }));
-    if (this.#requested.isClaimant(id)) return this.#propose(request);
+    if (this.#requested.has(id.random)) return this.#propose(request);
     const hold = this.#claims.admit(request);
     return hold === undefined ? this.#propose(request) : this.#proposeAfter(hold, request);
   }

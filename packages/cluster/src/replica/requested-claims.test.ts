@@ -69,7 +69,11 @@ function setUp() {
     for (let left = milliseconds; left > 0; left -= 10) await runtime.pass(10);
     return events.splice(0);
   };
-  return { claim, log, pass, write };
+  const outwait = (token: number) =>
+    void certifications
+      .outwaitClaim(token)
+      .then((hasEnded) => note(`${token} ${hasEnded ? "ended" : "lasts"}`));
+  return { claim, log, outwait, pass, write };
 }
 
 test("only a writer of a claimed row is refused, unless it is older than the claimant", async () => {
@@ -144,4 +148,14 @@ test("of many claims the oldest stay", async () => {
   claim(releaseOf(1));
   write([1], 99);
   expect(await pass(10)).toEqual(["98 refused at 0", "99 committed at 10"]);
+});
+
+test("a wait for a claim ends with its release or expiry, and otherwise after a second", async () => {
+  const { claim, outwait, pass } = setUp();
+  for (const request of [claimOf(5), claimOf(6), claimOf(7, 300)]) claim(request);
+  await pass(0);
+  for (const token of [4, 5, 6, 7]) outwait(token);
+  expect(await pass(100)).toEqual(["4 ended at 0"]);
+  claim(releaseOf(5));
+  expect(await pass(1000)).toEqual(["5 ended at 100", "7 ended at 300", "6 lasts at 1000"]);
 });

@@ -1,21 +1,24 @@
 /**
  * The claims that clients request for one attempt of a transaction that keeps conflicting (TX-56). The leader
- * refuses the writers of what the attempt is expected to use, and these wait in their clients. Like those of
- * `claims.ts`, the claims exist only in the leader's memory, and certification ignores them.
+ * refuses the writers of what the attempt is expected to use, and these send their commits again afterwards.
+ * Like those of `claims.ts`, the claims exist only in the leader's memory, and certification ignores them.
  */
 import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { CLAIM_HOLDER, CLAIM_MAX_MS, type ClaimRequest } from "../locks/claim-request.ts";
+import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../locks/claim-request.ts";
 import { type Footprint, footprintOf } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { isLargeChange } from "../shard/tables/precomputed.ts";
 import type { ShardTransaction, Write } from "../shard/transaction.ts";
+import { within } from "../time/pause.ts";
 import { NO_ITEMS } from "../wire/codec.ts";
 
 /** Each commit is compared with each claim. The oldest ones stay, so every transaction gets one in time. */
 const CLAIMS_MAX = 16;
+/** A router gives up a request that waits much longer, in milliseconds. */
+const WAIT_MAX_MS = 1000;
 
 export interface Claim {
   /** Its timestamp is the age of the transaction, and its random part the token. */
@@ -24,6 +27,8 @@ export interface Claim {
   readonly footprint: Footprint;
   readonly locks: LockTable;
   until: number;
+  /** Called when the claim is released. */
+  readonly waiting: Set<() => void>;
 }
 
 /** @internal */
@@ -48,7 +53,8 @@ export class RequestedClaims {
     const holder = { birth: since, random: token, home: 0 };
     const reads = keys.map((key) => ({ key, version: BEFORE_ANY }));
     const footprint = footprintOf({ reads, ranges, rows, writes: NO_ITEMS }, this.#log.machine.versions);
-    const claim = { holder, footprint, locks: new LockTable(), until: this.#runtime.now() + CLAIM_MAX_MS };
+    const until = this.#runtime.now() + CLAIM_MAX_MS;
+    const claim: Claim = { holder, footprint, locks: new LockTable(), until, waiting: new Set() };
     claim.locks.hold(holder, footprint);
     this.end(token);
     this.#claims = [...this.#current(), claim]
@@ -59,11 +65,27 @@ export class RequestedClaims {
   }
 
   end(token: number): void {
-    if (this.#claims.length > 0) this.#claims = this.#claims.filter(({ holder }) => holder.random !== token);
+    const claim = this.#find(token);
+    if (claim === undefined) return;
+    this.#claims = this.#claims.filter((each) => each !== claim);
+    for (const wake of claim.waiting) wake();
   }
 
-  isClaimant({ random }: TransactionId): boolean {
-    return this.#claims.length > 0 && this.#claims.some(({ holder }) => holder.random === random);
+  has(token: number): boolean {
+    return this.#find(token) !== undefined;
+  }
+
+  /** Resolves with whether the claim has ended, as soon as it has or after a bounded time. */
+  async outwait(token: number): Promise<boolean> {
+    const claim = this.#find(token);
+    if (claim === undefined) return true;
+    const { promise, resolve: wake } = Promise.withResolvers<void>();
+    claim.waiting.add(wake);
+    // A timer below the resolution of the clock would end before the claim.
+    const leftMs = Math.ceil(claim.until - this.#runtime.now());
+    await within(this.#runtime, Math.min(WAIT_MAX_MS, leftMs), promise, () => {});
+    claim.waiting.delete(wake);
+    return !this.has(token);
   }
 
   /**
@@ -76,7 +98,7 @@ export class RequestedClaims {
       const { birth, random } = claim.holder;
       if (random === id.random || birth >= transaction.proposed) break;
       const key = this.keyWritten(claim, transaction);
-      if (key !== undefined) return { key, holder: CLAIM_HOLDER };
+      if (key !== undefined) return { key, holder: holderOfClaim(random, this.#log.machine.shard) };
     }
     return undefined;
   }
@@ -95,6 +117,12 @@ export class RequestedClaims {
       if (key !== undefined) return key;
     }
     return undefined;
+  }
+
+  #find(token: number): Claim | undefined {
+    return this.#claims.length === 0
+      ? undefined
+      : this.#current().find(({ holder }) => holder.random === token);
   }
 
   #current(): readonly Claim[] {

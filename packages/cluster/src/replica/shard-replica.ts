@@ -9,7 +9,6 @@ import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { type AdvisoryLockRequest, AdvisoryLocks } from "../locks/advisory-locks.ts";
-import type { ClaimRequest } from "../locks/claim-request.ts";
 import { TakenDigest } from "../migration/received-digest.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest, ShardRequest, ShardResponse } from "../ports/messages.ts";
@@ -174,7 +173,8 @@ export class ShardReplica {
         case "turn":
           return await this.#lock(request.request);
         case "claim":
-          return await this.#claim(request.request);
+        case "awaitClaim":
+          return await this.#claim(request);
         case "migration":
           return await this.#migration(request);
         case "featureVersion":
@@ -583,10 +583,12 @@ export class ShardReplica {
     return { kind: "turn", isGranted };
   }
 
-  async #claim(request: ClaimRequest): Promise<ShardResponse> {
+  async #claim(message: Extract<ShardRequest, { kind: "claim" | "awaitClaim" }>): Promise<ShardResponse> {
     const { consensus, log } = this.#options;
     if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
-    await this.#certifications.claim(request);
+    if (message.kind === "claim") await this.#certifications.claim(message.request);
+    else if (!(await this.#certifications.outwaitClaim(message.token)))
+      return { kind: "outdated", clock: log.machine.clock };
     return { kind: "valid", clock: log.machine.clock };
   }
 

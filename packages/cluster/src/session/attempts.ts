@@ -133,7 +133,8 @@ export class ClusterAttempts
     lock: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
-    state.lockToken = this.#claim?.token ?? lock.tokenForId();
+    state.claimToken = this.#claim?.token;
+    state.lockToken = lock.tokenForId();
     const timestamp = await this.#host.commit(state, abort);
     this.end();
     return timestamp;

@@ -122,6 +122,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   heldMs = 0;
   /** The random part of its next id, by which the commit releases an advisory lock (TX-33). */
   lockToken: number | undefined = undefined;
+  /** The random part of all ids of its commit, by which they pass its own claim (TX-56). */
+  claimToken: number | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
   readonly #options: ClusterStateOptions;

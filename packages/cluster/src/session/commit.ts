@@ -10,7 +10,7 @@ import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
-import { CLAIM_HOLDER, CLAIM_MAX_MS } from "../locks/claim-request.ts";
+import { CLAIM_MAX_MS, isClaim } from "../locks/claim-request.ts";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import { isLargeChange } from "../shard/tables/precomputed.ts";
@@ -23,7 +23,7 @@ import {
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
-import { backoff, jittered, pause } from "../time/pause.ts";
+import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
@@ -33,9 +33,10 @@ import { applyIntent } from "./write-intent.ts";
 
 /** The maximum delay before a transaction is repartitioned because its keys are moving, in milliseconds. */
 const MOVING_MS = 10;
-/** The first and the longest pause after a refusal by a claim, in milliseconds. Each costs a log entry. */
-const HELD_PAUSE_MIN_MS = 10;
-const HELD_PAUSE_MAX_MS = 500;
+/** How long a commit waits for claims, in milliseconds. It then counts as a conflict. */
+const HELD_MAX_MS = 2 * CLAIM_MAX_MS;
+/** The longest pause after a wait for a claim has failed, in milliseconds. */
+const UNANSWERED_MS = 500;
 /** After this time the client abandons a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;
 
@@ -122,22 +123,28 @@ export async function commitWrites(
     // The client has stopped waiting, so nothing more is sent.
     if (attempt.isAbandoned) throw new Error("The commit was abandoned");
     const home = homeOf(tx, requests, session);
-    const random = tx.lockToken ?? session.randomId();
+    const random = tx.claimToken ?? tx.lockToken ?? session.randomId();
     tx.lockToken = undefined;
     let id: TransactionId = { birth: tx.host.clock.next(), random, home };
     attempt.pending = id;
     let result: CommitResult;
     try {
       result = await session.coordinator.commit(id, requests);
-      if (isRefusedByClaim(result)) {
-        [id, result] = await commitAfterClaims(tx, session, attempt, id, requests);
+      // The same requests keep their age, so claims that begin meanwhile do not hold them back.
+      for (
+        let claim = claimIn(result);
+        claim !== undefined && tx.heldMs < HELD_MAX_MS;
+        claim = claimIn(result)
+      ) {
+        attempt.pending = undefined;
+        await outwaitClaim(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
+        attempt.pending = id = { ...id, birth: tx.host.clock.next() };
+        result = await session.coordinator.commit(id, requests);
       }
     } catch (error) {
       // Only the coordinator knows the message size limit.
       if (!CommitUploads.isRefusal(error)) throw error;
-      // No shard has seen the id, and the next one must pass the transaction's own claim.
-      tx.lockToken = random;
       attempt.pending = deadline = undefined;
       attempt.uploads ??= new CommitUploads(tx, session);
       await attempt.uploads.afterRefusal(error as ClusterError);
@@ -190,33 +197,29 @@ export async function commitWrites(
   }
 }
 
-function isRefusedByClaim(result: CommitResult): boolean {
+/** The claim that has refused a commit (TX-56). */
+function claimIn(result: CommitResult): TransactionId | undefined {
   const refusal = refusalIn(result);
-  return refusal?.kind === "busy" && refusal.holder.birth === CLAIM_HOLDER.birth;
+  return refusal?.kind === "busy" && isClaim(refusal.holder) ? refusal.holder : undefined;
 }
 
-/**
- * TX-56: sends the same requests until no claim refuses them. Between them the outcome is known, so a timeout
- * leaves no doubt. The ids keep their random part, by which a claimant passes its own claim.
- */
-async function commitAfterClaims(
+/** No commit is in flight meanwhile, so it holds no locks, and a timeout leaves no doubt. */
+async function outwaitClaim(
   tx: ClusterState,
-  session: CommitHost,
+  { home, random }: TransactionId,
   attempt: CommitAttempt,
-  refused: TransactionId,
-  requests: ReadonlyMap<number, ShardTransaction>,
-): Promise<[TransactionId, CommitResult]> {
-  const { clock, runtime } = tx.host;
-  const begun = runtime.now();
-  for (let refusals = 0; ; refusals++) {
-    attempt.pending = undefined;
-    await pause(runtime, backoff(runtime, refusals, HELD_PAUSE_MIN_MS, HELD_PAUSE_MAX_MS));
+): Promise<void> {
+  const { runtime, shards } = tx.host;
+  let isHeld = true;
+  while (isHeld && tx.heldMs < HELD_MAX_MS) {
+    const begun = runtime.now();
+    // If no leader responds, the next commit finds out whether there still is a claim.
+    const response = await shards
+      .ask(home, { kind: "awaitClaim", token: random })
+      .catch(() => pause(runtime, jittered(runtime, UNANSWERED_MS)));
+    tx.heldMs += runtime.now() - begun;
     if (attempt.isAbandoned) throw new Error("The commit was abandoned");
-    const id = { ...refused, birth: clock.next() };
-    attempt.pending = id;
-    const result = await session.coordinator.commit(id, requests);
-    tx.heldMs = runtime.now() - begun;
-    if (!isRefusedByClaim(result) || tx.heldMs > 2 * CLAIM_MAX_MS) return [id, result];
+    isHeld = response?.kind === "outdated";
   }
 }
 

@@ -3,7 +3,7 @@
 import { ClusterSession, type ClusterTransaction, type ClusterTransactOptions } from "@khonsu/cluster";
 import { type IsolationLevel, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { withinLimit } from "../../../testkit/src/simulator/cluster/values/message-limit.ts";
 
@@ -280,4 +280,64 @@ test("a writer on a node without a replica is held back too", () =>
     const stop = startWriters(cluster, [put(1)], {}, outside);
     await cluster.runtime.settle(session.transact(slowWrite(cluster, SLOW_MS), { maxRetries: 2 }), 60_000);
     expect((await stop())[0]).toBeGreaterThan(SLOW_MS / 2);
+  }));
+
+test("a node without a replica waits only once for a leader that has died", () =>
+  inCluster({ isOnTime: true, nodes: 5, shards: 1 }, async (cluster) => {
+    const { runtime } = cluster;
+    await runtime.elapse(2000);
+    const replicas = cluster.node(1).router.placement.replicasOf(0);
+    const session = cluster.node([1, 2, 3, 4, 5].find((node) => !replicas.includes(node))!).session();
+    await runtime.settle(session.transact((tx) => put(1)(tx, 0)));
+    cluster.crash(cluster.leaderOf(0)!);
+    let waits = 0;
+    for (let i = 0; i < 3; i++) {
+      await runtime.elapse(2500);
+      const begun = runtime.now();
+      await runtime.settle(session.transact((tx) => get(1)(tx, 0)));
+      if (runtime.now() - begun > 1000) waits++;
+    }
+    expect(waits).toBeLessThanOrEqual(1);
+  }));
+
+test("a writer that waits sends its commit only once more", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await withTables(cluster);
+    const stop = startWriters(cluster, [put(1)]);
+    const writing = session.transact(slowWrite(cluster, SLOW_MS, put(9)));
+    await runtime.elapse(2 * SLOW_MS + 200);
+    using commits = vi.spyOn(cluster.node(3).coordinators, "commit");
+    await runtime.settle(
+      cluster
+        .node(3)
+        .session()
+        .transact((tx) => both(put(2), put(2, ODD))(tx, 0)),
+    );
+    expect(commits).toHaveBeenCalledTimes(2);
+    await runtime.settle(writing);
+    await stop();
+  }));
+
+test("a claimant passes its own claim again after a function has resolved a conflict", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { placement, runtime } = cluster;
+    const session = await withTables(cluster);
+    const keys = [..."cdefghijklmn"].filter((key) => placement.shardOf(key) === placement.shardOf(ODD));
+    let attempts = 0;
+    const stop = startWriters(cluster, [
+      put(1),
+      async (tx, count) => tx.write(keys[attempts]!, batch(count)),
+    ]);
+    const resolved: Step = async (tx) => tx.write(keys[attempts]!, batch(1), { onConflict: () => "drop" });
+    const slow = slowWrite(cluster, SLOW_MS, both(put(9), resolved));
+    const begun = runtime.now();
+    await runtime.settle(
+      session.transact((tx) => {
+        attempts++;
+        return slow(tx);
+      }),
+    );
+    expect(runtime.now() - begun).toBeLessThan(3 * SLOW_MS + 500);
+    await stop();
   }));

@@ -10,7 +10,7 @@ const READ_TIME_VALUES = ["exact", "at-least", "newest"] as const;
 
 const KIND_VALUES = ["committed", "aborted", "expired"] as const;
 
-export type ShardRequest = { readonly kind: "command"; readonly command: Entry } | { readonly kind: "inquire"; readonly id: TransactionId } | ReadRequest | IdentitiesRequest | { readonly kind: "validate"; readonly validation: Validation } | ChangesRequest | { readonly kind: "awaitChange"; readonly validation: Validation } | { readonly kind: "turn"; readonly request: LockRequest } | ReachRequest | MigrationRequest | FeatureVersionRequest | { readonly kind: "claim"; readonly request: ClaimRequest } | UploadRequest;
+export type ShardRequest = { readonly kind: "command"; readonly command: Entry } | { readonly kind: "inquire"; readonly id: TransactionId } | ReadRequest | IdentitiesRequest | { readonly kind: "validate"; readonly validation: Validation } | ChangesRequest | { readonly kind: "awaitChange"; readonly validation: Validation } | { readonly kind: "turn"; readonly request: LockRequest } | ReachRequest | MigrationRequest | FeatureVersionRequest | { readonly kind: "claim"; readonly request: ClaimRequest } | { readonly kind: "awaitClaim"; readonly token: number } | UploadRequest;
 export const ShardRequest: wire.Codec<ShardRequest> = {
   write(writer, value) {
     if (value.kind === "command") wire.writeNested(writer, 1, Entry, value.command);
@@ -25,6 +25,7 @@ export const ShardRequest: wire.Codec<ShardRequest> = {
     if (value.kind === "migration") wire.writeNested(writer, 11, MigrationRequest, value);
     if (value.kind === "featureVersion") wire.writeNested(writer, 12, FeatureVersionRequest, value);
     if (value.kind === "claim") wire.writeNested(writer, 13, ClaimRequest, value.request);
+    if (value.kind === "awaitClaim") writer.presentUint(14, value.token);
     if (value.kind === "upload") wire.writeNested(writer, 20, UploadRequest, value);
   },
   read(reader) {
@@ -44,6 +45,7 @@ export const ShardRequest: wire.Codec<ShardRequest> = {
         case 11: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(MigrationRequest.read); break;
         case 12: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(FeatureVersionRequest.read); break;
         case 13: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = { kind: "claim", request: reader.nested(ClaimRequest.read) }; break;
+        case 14: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = { kind: "awaitClaim", token: reader.uint() }; break;
         case 20: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(UploadRequest.read); break;
         default: throw reader.unsupported(`ShardRequest has field ${field}`);
       }

@@ -86,6 +86,8 @@ export class RequestValidator {
         this.#checkSize(keys.length + rows.length + rowCount(rows), ranges.length);
         return;
       }
+      case "awaitClaim":
+        return;
       case "upload":
         // Pieces name no keys. The commit that refers to them does.
         return;
