@@ -1,14 +1,21 @@
 // Mutants that drop the rules of the table engine one at a time. CI runs all of them for every commit, so the
-// profile of each names the one test file of core that notices it.
+// trial of each names the tests of core that notice it.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mutants/mutant.ts";
 
 const source = (file: string) => `packages/core/src/${file}`;
+const inCore = (file: string, name?: string) => testTrial("core", file, name);
+
+const REVISIONS = inCore("test/revisions.test.ts", "index entries (seed 0)");
+const LATE_CHANGES = inCore("test/revisions.test.ts", "no revision that existed (seed 0)");
+const SERIAL_ORDER = inCore("test/row-schedules.test.ts", "a serial order");
+const TURNOVER = inCore("test/row-turnover.test.ts", "match a model, with the seed 1");
+const REPLAY = inCore("test/table-history.test.ts", "a watch replays the last 1 commits");
 
 const mutants: readonly Mutant[] = [
   {
     name: "binding-shared-by-names",
-    profile: "src/engine/cell-binding.test.ts",
+    trial: inCore("src/engine/cell-binding.test.ts"),
     description: "Tables share a binding although their columns differ in type or nullability.",
     file: source("arrow/schema.ts"),
     search: "schema.fields.map(describe).join()",
@@ -16,7 +23,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "revision-undo-not-read",
-    profile: "test/revisions.test.ts",
+    trial: REVISIONS,
     description: "An old revision reads the newest values of a row.",
     file: source("engine/revision.ts"),
     search: "snapshot: read.#stamp,",
@@ -24,7 +31,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "revision-reads-expired-log",
-    profile: "test/revisions.test.ts",
+    trial: LATE_CHANGES,
     description: "A revision is read through an undo log that no longer reaches it.",
     file: source("engine/revision.ts"),
     search: "isCurrent || this.#stamp < this.#chain.start",
@@ -32,7 +39,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "revision-sees-other-branch",
-    profile: "test/revisions.test.ts",
+    trial: REVISIONS,
     description: "A new revision has the writes of a transaction that did not commit.",
     file: source("engine/revision.ts"),
     search: "const parent = this.#asHead();",
@@ -40,7 +47,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "revision-reuses-consecutive-id",
-    profile: "test/revisions.test.ts",
+    trial: inCore("test/revisions.test.ts", "the id of one in another branch"),
     description: "A row that gets the id of one in another branch is found by the key of that.",
     file: source("engine/indexes/row-index.ts"),
     search: "this.truncate(this.#rows.nextRowId);",
@@ -48,7 +55,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-late-rows-last",
-    profile: "test/revisions.test.ts",
+    trial: LATE_CHANGES,
     description: "The rows that a late decision inserts follow those of later commits.",
     file: source("engine/table.ts"),
     search: "count === 0 || rowId === end",
@@ -56,7 +63,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-late-record-not-indexed",
-    profile: "test/revisions.test.ts",
+    trial: LATE_CHANGES,
     description: "An old range read misses the rows that a late decision has changed.",
     file: source("engine/undo-log.ts"),
     search: "else for (const record of moved) this.#addEntry(number, record);",
@@ -64,7 +71,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-moved-rows-seem-unchanged",
-    profile: "test/revisions.test.ts",
+    trial: LATE_CHANGES,
     description: "An old range read returns newer rows, which a late decision has moved.",
     file: source("engine/undo-log.ts"),
     search: "this.#lastChanges!.fill(this.lastChange);",
@@ -72,7 +79,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-late-rows-not-counted",
-    profile: "test/revisions.test.ts",
+    trial: LATE_CHANGES,
     description: "The later versions lack the rows of a late decision in their count.",
     file: source("engine/undo-log.ts"),
     search: "stamp.numRowsBefore += growth;",
@@ -80,7 +87,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-52-rounded-float",
-    profile: "test/row-list.test.ts",
+    trial: inCore("test/row-list.test.ts"),
     description: "A change record may have a float that its column would round.",
     file: source("values/row-list.ts"),
     search: "cell !== null && !isExact(cell, type.type)",
@@ -88,7 +95,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-1-row-read-not-recorded",
-    profile: "test/row-schedules.test.ts",
+    trial: SERIAL_ORDER,
     description: "A row that was read does not count as read.",
     file: source("row-api/open-table.ts"),
     search: "?.addKey(key)",
@@ -96,7 +103,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-2-replacement-overlooked",
-    profile: "test/row-schedules.test.ts",
+    trial: SERIAL_ORDER,
     description: "A transaction that has read a row does not notice that the table was replaced.",
     file: source("engine/table-reads.ts"),
     search: "version.overwrittenAt !== 0 &&",
@@ -104,7 +111,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-3-undo-log-not-searched",
-    profile: "test/row-schedules.test.ts",
+    trial: SERIAL_ORDER,
     description: "Two transactions may change one row.",
     file: source("transaction/transaction-state.ts"),
     search: "base.log.newestAfter(key, baseline) === undefined",
@@ -112,7 +119,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-4-replacement-overlooked",
-    profile: "test/row-schedules.test.ts",
+    trial: SERIAL_ORDER,
     description: "A row is written to a table that was replaced meanwhile.",
     file: source("transaction/transaction-state.ts"),
     search: "const isReplaced = replacedAt >",
@@ -120,7 +127,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-5-row-commits-overlooked",
-    profile: "test/row-schedules.test.ts",
+    trial: SERIAL_ORDER,
     description: "A write of the whole table overwrites concurrent changes of its rows.",
     file: source("isolation/write-set.ts"),
     search: "newest?.rowCommits?.writtenAt ?? BEFORE_ANY",
@@ -128,7 +135,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-6-all-rows-not-recorded",
-    profile: "test/row-schedules.test.ts",
+    trial: SERIAL_ORDER,
     description: "A read of the whole table does not count as a read of its rows.",
     file: source("transaction/reads.ts"),
     search: "if (reads !== undefined) reads.hasAllRows = true;",
@@ -136,7 +143,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-6-count-not-checked",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "A count of all rows is not affected by inserts and deletions.",
     file: source("engine/table-reads.ts"),
     search: "if (this.hasCount && !table.log",
@@ -144,7 +151,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-7-row-reads-forgotten",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "Committed transactions leave no trace of the rows that they read.",
     file: source("isolation/transaction-manager.ts"),
     search: "this.rows.addReads(rowReads, stamp);",
@@ -152,7 +159,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-7-pivot-overlooks-keys",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "A pivot overlooks a committed read of a row that it writes.",
     file: source("engine/row-buffer.ts"),
     search: "this.keys!.has(key) &&",
@@ -160,7 +167,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-7-pivot-overlooks-count",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "A pivot overlooks a committed count of the rows to which it adds one.",
     file: source("engine/row-buffer.ts"),
     search: "if (hasCount && changes.some(",
@@ -168,7 +175,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-9-any-key-column-by-row",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "Rows conflict by the key of the table, whichever column a transaction uses.",
     file: source("row-api/open-table.ts"),
     search: "hasOnlyRows && isTableBy(value, keyColumn) &&",
@@ -176,7 +183,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-10-no-undo-records",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "A commit leaves no undo records although a snapshot is open.",
     file: source("isolation/transaction-manager.ts"),
     search: "keepsUndo && this.snapshots.oldest !== undefined ? this.rows : undefined",
@@ -184,7 +191,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-10-parked-rows-not-woken",
-    profile: "src/live/live-query.test.ts",
+    trial: inCore("src/live/live-query.test.ts"),
     description: "A change of rows wakes no parked transaction.",
     file: source("engine/table.ts"),
     search: "this.waiters?.wake(undo);",
@@ -192,7 +199,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-5-empty-resolution-ordered-at-snapshot",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "A transaction whose resolved write changes nothing commits as a reader.",
     file: source("isolation/write-set.ts"),
     search: "outdated);\n    return true;",
@@ -200,7 +207,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-4-ensure-is-not-newer",
-    profile: "test/histories.test.ts",
+    trial: inCore("test/histories.test.ts"),
     description: "A commit skips validation although a key was protected since its snapshot.",
     file: source("isolation/write-set.ts"),
     search: "lastCommit > snapshot || this.#lastEnsure > snapshot;",
@@ -208,7 +215,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-2-replaced-table-stays-cached",
-    profile: "test/previous-engine.test.ts",
+    trial: inCore("test/previous-engine.test.ts"),
     description: "Transactions keep finding the version of a table that was replaced.",
     file: source("isolation/transaction-manager.ts"),
     search: "if (old === this.#lastTable) this.#lastTable = undefined;",
@@ -216,7 +223,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-8-unlisted-snapshot-overlooked",
-    profile: "test/previous-engine.test.ts",
+    trial: inCore("test/previous-engine.test.ts"),
     description: "A version is reused although the newest snapshot sees it.",
     file: source("isolation/open-transactions.ts"),
     search: "const newest = this.#unlisted.readers > 0 ? this.#unlisted : this.#newest;",
@@ -224,7 +231,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-3-deleted-row-id-trusted",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "A resolved write goes to the id of a row that has been deleted.",
     file: source("engine/row-buffer.ts"),
     search: "table.rows.deletions !== buffer.deletionsSeen;",
@@ -232,7 +239,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-11-consecutive-keys-skip-a-row",
-    profile: "test/revisions.test.ts",
+    trial: REVISIONS,
     description: "A row counts as consecutive although an earlier one does not.",
     file: source("engine/indexes/row-index.ts"),
     search: "rowId === consecutive.end && this",
@@ -240,7 +247,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-11-row-read-time-forgotten",
-    profile: "test/row-schedules.test.ts",
+    trial: inCore("test/row-schedules.test.ts", "under read committed"),
     description: "Under read committed, a row write is not based on the read of that row.",
     file: source("row-api/open-table.ts"),
     search: "noteRowRead(state, table.name, keyColumn, key, isLookup || mayBeOwn);",
@@ -248,7 +255,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-2-snapshot-reads-newest-row",
-    profile: "test/revisions.test.ts",
+    trial: REVISIONS,
     description: "An old snapshot reads the newest values of a row.",
     file: source("engine/table.ts"),
     search: "this.log.lastChange > snapshot ? this.log.newestAfter(key, snapshot) : undefined;",
@@ -256,7 +263,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-2-snapshot-reads-newest-table",
-    profile: "test/previous-engine.test.ts",
+    trial: inCore("test/previous-engine.test.ts"),
     description: "An old snapshot reads the newest rows of a whole table.",
     file: source("engine/table.ts"),
     search: "if (this.timestamp <= snapshot) return this.rows;",
@@ -264,7 +271,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-14-buffered-row-survives-rollback",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "Rolling back to a savepoint keeps a buffered row.",
     file: source("engine/row-buffer.ts"),
     search: "this.undoLater(savepoints, row, earlier, cells?.includes(undefined));",
@@ -272,7 +279,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-view-follows-commits",
-    profile: "test/previous-engine.test.ts",
+    trial: inCore("test/previous-engine.test.ts"),
     description: "A view of a commit shows the cells that later commits have written.",
     file: source("engine/table-view.ts"),
     search: "if (rowId >= this.places) return;",
@@ -280,7 +287,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-segment-released-early",
-    profile: "test/table-history.test.ts",
+    trial: REPLAY,
     description: "A table forgets commits that the store still keeps for watches.",
     file: source("engine/table-history.ts"),
     search: "|| this.#slots[last]! > upTo) return;",
@@ -288,7 +295,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-run-spans-a-gap",
-    profile: "test/table-history.test.ts",
+    trial: inCore("test/table-history.test.ts", "a commit has changed nothing"),
     description: "The history reports a write for a commit that has made none.",
     file: source("store/publication.ts"),
     search: "timestamp === segment.last + 1 &&",
@@ -296,7 +303,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-old-text-from-old-heap",
-    profile: "test/row-turnover.test.ts",
+    trial: TURNOVER,
     description: "The history takes old text from a heap that has been compacted.",
     file: source("engine/rows/columns.ts"),
     search: "    this.#view = undefined;\n",
@@ -304,7 +311,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-11-old-unique-value-stays",
-    profile: "test/row-turnover.test.ts",
+    trial: TURNOVER,
     description: "A unique index keeps the old value of an updated row.",
     file: source("engine/indexes/row-index.ts"),
     search: "      this.#unhash(this.#hash, rowId);\n      const key",
@@ -312,7 +319,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "compaction-loses-nulls",
-    profile: "test/row-turnover.test.ts",
+    trial: TURNOVER,
     description: "Null text becomes empty when a chunk drops its deleted rows.",
     file: source("engine/rows/columns.ts"),
     search: "copy.setNull(i, this.isNull(slot));",
@@ -320,7 +327,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-1-deferred-read-forgotten",
-    profile: "test/keyed-table.test.ts",
+    trial: inCore("test/keyed-table.test.ts"),
     description: "The first row that a transaction reads is not certified.",
     file: source("row-api/open-table.ts"),
     search: "reads.addKey(this.deferredKey!);",
@@ -328,7 +335,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-viewed-segment-released",
-    profile: "test/table-history.test.ts",
+    trial: REPLAY,
     description: "A table forgets commits that a view still needs.",
     file: source("engine/table-history.ts"),
     search: "segment.isViewed = last.isViewed;",
@@ -336,7 +343,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "recent-key-of-another-table",
-    profile: "test/previous-engine.test.ts",
+    trial: inCore("test/previous-engine.test.ts"),
     description: "A text key leads to the row id that it has in another table.",
     file: source("engine/indexes/row-index.ts"),
     search: "known.foundBy === this.#id &&",
@@ -344,7 +351,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "recent-key-outlives-its-row",
-    profile: "test/previous-engine.test.ts",
+    trial: inCore("test/previous-engine.test.ts"),
     description: "A text key still leads to its row after the row was deleted.",
     file: source("engine/indexes/row-index.ts"),
     search: "if (known.foundBy === this.#id && this.#rows.has(known.rowId)) return known.rowId;",
@@ -352,7 +359,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-17-shared-column-written",
-    profile: "test/revisions.test.ts",
+    trial: REVISIONS,
     description: "A column that two copies of a chunk share is written in place.",
     file: source("engine/rows/chunk.ts"),
     search: "for (const column of this.columns) column.isShared = true;",
@@ -360,7 +367,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-18-never-pruned",
-    profile: "test/undo-log.test.ts",
+    trial: inCore("test/undo-log.test.ts"),
     description: "An idle reader keeps every undo record.",
     file: source("engine/undo-log.ts"),
     search: "if (this.size >= this.#prunedAt)",
@@ -368,7 +375,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-18-pruned-across-snapshot",
-    profile: "test/undo-log.test.ts",
+    trial: inCore("test/undo-log.test.ts"),
     description: "Undo records are merged although a snapshot separates them.",
     file: source("engine/undo-log.ts"),
     search: "older.stamp.timestamp > snapshot && older.rowId",
@@ -376,7 +383,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-18-pruning-loses-cells",
-    profile: "test/undo-log.test.ts",
+    trial: inCore("test/undo-log.test.ts"),
     description: "A merged undo record lacks the old cells of the later change.",
     file: source("engine/undo-log.ts"),
     search: "older.before = older.before && withMissingCells(older.before, record.before!);",
@@ -384,7 +391,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-18-reads-keep-replaced-tables",
-    profile: "test/idle-transactions.test.ts",
+    trial: inCore("test/idle-transactions.test.ts"),
     description: "Committed reads keep every table that was replaced.",
     file: source("isolation/row-tracker.ts"),
     search: "while (this.#summarizeFirst(time));",
@@ -392,7 +399,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-7-dropped-reads-forgotten",
-    profile: "test/idle-transactions.test.ts",
+    trial: inCore("test/idle-transactions.test.ts"),
     description: "A read set that is dropped early leaves no stamp.",
     file: source("isolation/row-tracker.ts"),
     search: "if (this.#summarizedUpTo >= stamp) return true;",
@@ -400,7 +407,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-11-unsafe-reader-pruned",
-    profile: "test/idle-transactions.test.ts",
+    trial: inCore("test/idle-transactions.test.ts"),
     description: "The undo log is pruned as if every read-only snapshot were safe.",
     file: source("isolation/open-transactions.ts"),
     search: "!each.unsafe && ",
@@ -408,7 +415,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-6-own-row-not-hashed",
-    profile: "test/hidden-rows.test.ts",
+    trial: inCore("test/hidden-rows.test.ts"),
     description: "An insert misses the unique values of the later rows of a large transaction.",
     file: source("engine/own-entries.ts"),
     search: "this.#hash?.unhashed.push(position);",
@@ -416,7 +423,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-6-freed-value-ignored",
-    profile: "test/unique-schedules.test.ts",
+    trial: inCore("test/unique-schedules.test.ts"),
     description: "A transaction with outdated reads takes a unique value that a concurrent commit has freed.",
     file: source("engine/row-buffer.ts"),
     search: 'lookup, "before", snapshot',
@@ -426,10 +433,6 @@ const mutants: readonly Mutant[] = [
 
 export const engineMutants: MutantSuite = {
   packages: ["core", "testkit"],
-  trial: {
-    kind: "command",
-    command: ["node_modules/.bin/vitest", "run", "--root=packages/core", "--bail=1", "--reporter=default"],
-    minutesMax: 1,
-  },
+  trial: vitestTrial(10, { root: "core", args: "--exclude '**/*.long.test.ts'" }),
   mutants,
 };

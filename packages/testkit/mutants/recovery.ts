@@ -1,14 +1,26 @@
 // Bugs in rescues, in replicas that replay their log, and in the rules that keep a shard available.
 // `pnpm test:long mutants/recovery` shows that the tests notice each one.
 
-import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mutants/mutant.ts";
 
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 const paxos = (file: string) => `packages/paxos/src/${file}`;
+const inCluster = (file: string, name?: string) => testTrial("cluster", file, name);
+
+const DRIVER = testTrial("paxos", "test/driver.test.ts", "PX-2");
+const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.test.ts", "contend for the same keys");
+const REPLAYING = inCluster("test/simulated/rescue.test.ts", "TX-46: reads no copy in the source");
+const PARTIAL_COMMITS = inCluster("test/simulated/rescue.test.ts", "every partial commit (seed 2,");
+const REPORT = inCluster("src/session/rescue-report.test.ts");
+const PROGRESS = inCluster("src/replica/progress.test.ts");
+const STARVATION = "test/simulated/starvation.long.test.ts";
+const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
+const TAKEOVER = inCluster("src/replica/sliced-apply.test.ts", "TB-15: a commit takes over the index");
 
 const mutants: readonly Mutant[] = [
   {
     name: "px-22-stalled",
+    trial: DRIVER,
     description: "Ticks and elections overtake the entries that a follower has deferred.",
     file: paxos("driver/deferred-entries.ts"),
     search: "if (!isReplication) this.release();",
@@ -16,6 +28,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-33-same-id",
+    trial: ADVISORY_LOCKS,
     description: "All attempts under one advisory lock have the same random id.",
     file: cluster("locks/advisory-lock-client.ts"),
     search: "this.#isTokenUsed = true;",
@@ -23,6 +36,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-33-kept",
+    trial: ADVISORY_LOCKS,
     description: "A commit leaves its advisory lock to the client.",
     file: cluster("replica/certifications.ts"),
     search: "advisoryLocks?.end(id.random)",
@@ -30,6 +44,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "px-23-elected",
+    trial: DRIVER,
     description: "A replica that is replaying may lead.",
     file: paxos("election/eligibility.ts"),
     search: "!replay.forbidsLeading",
@@ -37,6 +52,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "px-23-fetched",
+    trial: DRIVER,
     description: "A candidate that has fetched a backlog continues.",
     file: paxos("replica.ts"),
     search: "this.roles.leadership.onPaused();",
@@ -44,6 +60,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "px-23-endless",
+    trial: DRIVER,
     description: "A replay lasts until the application has nothing to do.",
     file: paxos("replication/replay.ts"),
     search: " && decided - at < this.accumulated",
@@ -51,6 +68,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-46-served",
+    trial: REPLAYING,
     description: "A replica that is replaying serves stale reads.",
     file: cluster("replica/stale-reads.ts"),
     search: "consensus.status().isReplaying === true",
@@ -58,6 +76,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-23-replay-skipped",
+    trial: REPLAYING,
     description: "A rescue reads an older copy of the keys of a shard that is replaying.",
     file: cluster("session/stale-snapshot.ts"),
     search: "error.message.includes(REPLAYING)",
@@ -65,6 +84,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-47-not-completed",
+    trial: PARTIAL_COMMITS,
     description: "A rescue leaves out prepared writes that another shard has committed.",
     file: cluster("shard/rescue.ts"),
     search: "} else if (committedAt !== undefined) {",
@@ -72,6 +92,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-47-prepared-rows",
+    trial: PARTIAL_COMMITS,
     description: "A completed row change hides the changes that were committed since its prepare.",
     file: cluster("shard/rescue.ts"),
     search: "changes === undefined ? whole :",
@@ -79,6 +100,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-47-no-lease",
+    trial: inCluster("test/simulated/rescue.test.ts", "keeps its snapshot while the working shards continue"),
     description: "The working shards purge the snapshot of a rescue.",
     file: cluster("session/lease-renewal.ts"),
     search: "only ?? ",
@@ -86,6 +108,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-48-partial-unreported",
+    trial: REPORT,
     description: "A commit that a survivor never received is not reported.",
     file: cluster("session/rescue-report.ts"),
     search: "if (match >= 0) completed",
@@ -93,6 +116,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-48-completed-reported",
+    trial: REPORT,
     description: "A commit that the rescue has completed is reported as partial.",
     file: cluster("session/rescue-report.ts"),
     search: "completed.indexOf(timestamp)",
@@ -100,6 +124,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-50-no-hold",
+    trial: PROGRESS,
     description: "Rivals are never held back.",
     file: cluster("replica/certifications.ts"),
     search: "const hold = this.#claims.admit(request);",
@@ -107,6 +132,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-50-keeps-locks",
+    trial: PROGRESS,
     description: "A rival that is held back keeps its locks in other shards.",
     file: cluster("replica/certifications.ts"),
     search: "hasNoLocks ? [released] :",
@@ -114,6 +140,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-50-claimants-wait",
+    trial: inCluster("src/replica/claims.test.ts"),
     description: "Two claimants hold each other back.",
     file: cluster("replica/claims.ts"),
     search: "each other.\n        return undefined;",
@@ -121,6 +148,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-50-only-width",
+    trial: inCluster(STARVATION, "a row that the table's writers read"),
     description: "A rival that uses as much of a table as the claimant is never held back.",
     file: cluster("replica/claims.ts"),
     search: "return signature === undefined ||",
@@ -128,6 +156,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-15-committed-offered",
+    trial: inCluster("src/replica/index-builds.test.ts"),
     description: "The indexes of a committed table are offered to another transaction.",
     file: cluster("replica/index-builds.ts"),
     search: "else this.#builds.delete(name);",
@@ -135,6 +164,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-54-follower-admits",
+    trial: inCluster(LARGE_ENTRIES, "builds that do not fit together wait"),
     description: "A follower proposes a large entry, without the leader's reservations.",
     file: cluster("replica/certifications.ts"),
     search: "if (!consensus.status().isLeader)",
@@ -142,6 +172,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-51-not-pinned",
+    trial: PROGRESS,
     description: "A read under read committed waits for each new writer.",
     file: cluster("replica/shard-replica.ts"),
     search: "wantsNewest = false;",
@@ -149,6 +180,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-51-misses-commit",
+    trial: inCluster(STARVATION, "read committed sees each acknowledged commit"),
     description: "A read under read committed misses a commit that was acknowledged before it began.",
     file: cluster("replica/shard-replica.ts"),
     search: "if (earlier.length > 0) {",
@@ -156,6 +188,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-54-not-estimated",
+    trial: inCluster(LARGE_ENTRIES, "the deletion of a range that does not fit"),
     description: "Deleted rows are estimated to need no heap.",
     file: cluster("replica/memory-estimate.ts"),
     search: "bytes + rows * rowBytes + ",
@@ -163,6 +196,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-15-stale-entries",
+    trial: TAKEOVER,
     description: "An index keeps the entries of rows that were updated during its build.",
     file: "packages/core/src/engine/prebuilt-indexes.ts",
     search: "isShared = column === oldColumn",
@@ -170,6 +204,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-15-renumbered",
+    trial: TAKEOVER,
     description: "A primary index is taken over although row ids have other keys.",
     file: "packages/core/src/engine/prebuilt-indexes.ts",
     search: "index.layout.isPrimary && [...changed]",
@@ -177,6 +212,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-15-duplicate-kept",
+    trial: TAKEOVER,
     description: "A duplicate that was written during a build is accepted.",
     file: "packages/core/src/engine/prebuilt-indexes.ts",
     search: "index.clear();",
@@ -184,6 +220,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-vote-in-place",
+    trial: inCluster("src/replica/sliced-apply.test.ts", "a vote changes no rows in place"),
     description: "A vote makes its changes in the table that other commits change too.",
     file: cluster("shard/state-machine.ts"),
     search: 'this.#precomputing(request, command.kind === "commit")',
@@ -191,6 +228,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-15-early-version",
+    trial: inCluster(LARGE_ENTRIES, "gets no build entry"),
     description: "A build entry reaches nodes that do not know it.",
     file: cluster("replica/index-builds.ts"),
     search: "machine.featureVersion < BUILDS_VERSION",

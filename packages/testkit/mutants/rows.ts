@@ -2,13 +2,25 @@
 // docs/internals/spec/isolation.md). `pnpm test:long mutants/rows` shows that the tests of the shard notice
 // each one.
 
-import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mutants/mutant.ts";
 
 const shard = (file: string) => `packages/cluster/src/shard/${file}`;
+const inShard = (file: string, name?: string) => testTrial("cluster", `src/shard/${file}`, name);
+
+const SAME_ROW = inShard("rows.test.ts", "TX-37");
+const WHOLE_TABLE = inShard("rows.test.ts", "a whole-table write conflicts with every row");
+const WAITING_READ = inShard("rows.test.ts", "a read waits only for");
+const PREPARED_ROWS = inShard("rows.test.ts", "prepared rows are visible");
+const AGREEMENT = inShard("tables/tables.test.ts", "TX-41");
+const CHUNK_SIZES = inShard("tables/tables.test.ts", "TX-42");
+const CHUNK_LIST = inShard("values/chunk-list.test.ts");
+const RECORDS = inShard("records.test.ts");
+const IN_PLACE = inShard("values/table-version.test.ts", "no verdict, hash or read shows the difference");
 
 const mutants: readonly Mutant[] = [
   {
     name: "rw-1-row-reads",
+    trial: SAME_ROW,
     description: "Reads of rows are not certified.",
     file: shard("certify.ts"),
     search: "if (isOutdated(versions, read, snapshot)) return",
@@ -16,6 +28,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-3-row-writes",
+    trial: SAME_ROW,
     description: "Writes of rows conflict with nothing.",
     file: shard("certify.ts"),
     search: "    if (rows.length === 0) continue;",
@@ -23,6 +36,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-4-replaced-table",
+    trial: WHOLE_TABLE,
     description: "A row does not conflict with a write of the whole table.",
     file: shard("row-conflicts.ts"),
     search: "if (!isByRow(at)) return () => true;",
@@ -30,6 +44,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-9-unnamed-rows",
+    trial: WHOLE_TABLE,
     description: "Rows have conflict keys in a value that was written whole.",
     file: shard("row-conflicts.ts"),
     search: "  if (!isSameKeyName(newest.value?.keyColumn, keyColumn)) return () => true;",
@@ -37,6 +52,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-7-rows",
+    trial: PREPARED_ROWS,
     description: "Two prepared transactions may write one row.",
     file: shard("lock-table.ts"),
     search: "(name === undefined ? undefined : this.#userOf(name))",
@@ -44,6 +60,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-18-rows",
+    trial: WAITING_READ,
     description: "A read of a row does not wait for a prepared write to it.",
     file: shard("read.ts"),
     search: "  for (const row of rowReads) for",
@@ -51,6 +68,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-later-versions",
+    trial: PREPARED_ROWS,
     description: "A late commit does not show in later versions.",
     file: shard("versions.ts"),
     search: "this.#replace(version, rebuilt[i]);",
@@ -58,6 +76,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-below-floor",
+    trial: PREPARED_ROWS,
     description: "A late commit below the GC threshold builds a version from data that may be purged.",
     file: shard("versions.ts"),
     search: "at <= this.#threshold);",
@@ -65,6 +84,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-same-time",
+    trial: PREPARED_ROWS,
     description: "Two commits at the same timestamp create two versions.",
     file: shard("versions.ts"),
     search: "|| below?.timestamp === timestamp",
@@ -72,6 +92,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-39-read-committed",
+    trial: WAITING_READ,
     description: "A read of the newest versions ignores a transaction that may commit below them.",
     file: shard("read.ts"),
     search: 'return mayBeLate(prepared) ? response?.kind !== "aborted" : !isHarmlessToNewest(response);',
@@ -79,6 +100,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-40-prepared-rows-not-counted",
+    trial: inShard("tables/tables.test.ts", "TX-40"),
     description: "A vote does not keep room for the rows of prepared transactions.",
     file: shard("certify.ts"),
     search: "  if (locks.isEmpty || featureVersion < WIDENING_VERSION) return undefined;",
@@ -86,6 +108,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-41-prepared-keeps-chunks",
+    trial: AGREEMENT,
     description: "A prepared value keeps its chunks when the feature version changes, unless it is restored.",
     file: shard("state-machine.ts"),
     search: "{ ...prepared, installs: certified.installs }",
@@ -93,6 +116,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-42-chunks-by-rows",
+    trial: CHUNK_SIZES,
     description: "The chunks of a table are bounded in rows.",
     file: shard("legacy/compaction.ts"),
     search: "if (version >= WIDENING_VERSION) return partsBySize",
@@ -100,6 +124,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-42-compaction-at-each-change",
+    trial: CHUNK_SIZES,
     description: "A table with few wide rows is written again at each change.",
     file: shard("legacy/compaction.ts"),
     search: "changes >= columns",
@@ -107,6 +132,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-43-new-rules-at-once",
+    trial: AGREEMENT,
     description: "An earlier log is replayed with dictionaries that widen.",
     file: shard("certify.ts"),
     search: "isVote: true",
@@ -114,6 +140,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-49-parts-count-as-chunks",
+    trial: CHUNK_LIST,
     description: "The number of a table's chunks depends on what a replica has purged.",
     file: shard("values/chunk-list.ts"),
     search: "encodeHeld(held, first.count)",
@@ -121,6 +148,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-49-freed-at-any-version",
+    trial: CHUNK_LIST,
     description: "A shard that has nodes of earlier releases frees the chunks of a table.",
     file: shard("versions.ts"),
     search: "this.freesChunks && next",
@@ -128,6 +156,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-49-ensure-loses-changes",
+    trial: CHUNK_LIST,
     description: "The purge of a version frees the chunks of the `ensure` that repeats it.",
     file: shard("values/shard-value.ts"),
     search: "next === this || ",
@@ -135,6 +164,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-49-pieces-count-parts",
+    trial: CHUNK_LIST,
     description: "A key migration counts the parts of a table instead of the chunks that they replace.",
     file: "packages/cluster/src/migration/pieces.ts",
     search: "count = countWith(count, readTableChunk(chunk));",
@@ -142,6 +172,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-49-order-lost",
+    trial: CHUNK_LIST,
     description: "The parts of a table lack the unused values of an ordered dictionary.",
     file: shard("values/chunk-list.ts"),
     search: "let isFirst = true;",
@@ -149,6 +180,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-37-absent-row-not-logged",
+    trial: RECORDS,
     description: "The undo log lacks the deletion of an absent row, which the chunks have.",
     file: "packages/core/src/values/rows.ts",
     search: "!(hasEffect || isLogged)",
@@ -156,6 +188,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-52-record-at-any-version",
+    trial: RECORDS,
     description: "A shard that has nodes of earlier releases applies a change record.",
     file: shard("state-machine.ts"),
     search: "this.#featureVersion < SHORT_SCHEMA_VERSION",
@@ -163,6 +196,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-52-record-to-watch",
+    trial: RECORDS,
     description: "A watch gets a change record, which an earlier client cannot read.",
     file: shard("changes.ts"),
     search: "?.map(inArrow)",
@@ -170,6 +204,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-53-later-changes-again",
+    trial: RECORDS,
     description: "A late decision applies the later commits again.",
     file: shard("values/shard-value.ts"),
     search: "if (later.length === 0 ||",
@@ -177,6 +212,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-53-client-takes-table",
+    trial: RECORDS,
     description: "A client in the process of a replica changes the table of that.",
     file: "packages/core/src/values/rows.ts",
     search: "rows.#isBorrowed = true;",
@@ -184,6 +220,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-53-log-never-expires",
+    trial: RECORDS,
     description: "The undo log keeps the records below the GC threshold.",
     file: shard("versions.ts"),
     search: "version.value?.expireEarlier();",
@@ -191,6 +228,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-55-in-place-while-prepared",
+    trial: IN_PLACE,
     description: "A version changes in place although a late decision may precede its commits.",
     file: shard("versions.ts"),
     search: "isFinal && this.freesChunks",
@@ -198,6 +236,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-55-in-place-while-captured",
+    trial: IN_PLACE,
     description: "A version changes in place while a checkpoint reads it.",
     file: shard("versions.ts"),
     search: " && this.#captures.size === 0",
@@ -205,6 +244,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-55-log-never-expires",
+    trial: RECORDS,
     description: "The undo log keeps the records of a version's purged commits.",
     file: shard("values/table-version.ts"),
     search: "this.#firstRows.expireEarlier(this.start++);",
@@ -212,6 +252,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-55-view-of-next-commit",
+    trial: IN_PLACE,
     description: "A view has the rows of the commit after its own.",
     file: "packages/core/src/engine/revision.ts",
     search: "record.stamp.timestamp > this.#stamp) records",
@@ -219,6 +260,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-55-purged-early",
+    trial: IN_PLACE,
     description: "A commit is purged once the GC threshold has reached it, and not its successor.",
     file: shard("superseded.ts"),
     search: "firstTimestampOf(version, 1)",
@@ -226,6 +268,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-55-commits-not-continued",
+    trial: CHUNK_LIST,
     description: "A checkpoint stores each commit of a version as a whole table.",
     file: shard("values/chunk-list.ts"),
     search: "(at.#held?.hash ?? -1) === hash",

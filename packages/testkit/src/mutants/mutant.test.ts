@@ -6,7 +6,7 @@ import { howMany, someOf } from "@khonsu/properties/how-many";
 import { describe, expect, test } from "vitest";
 import { twoPhaseMutants } from "../../mutants/2pc.ts";
 import { paxosMutants } from "../../mutants/paxos.ts";
-import { type Mutant, replaceOnce, trialFor } from "./mutant.ts";
+import { type Mutant, replaceOnce, testTrial, trialFor } from "./mutant.ts";
 import { loadSuite, suiteNames } from "./suites.ts";
 import { runTrial } from "./trial.ts";
 import { WorkspaceCopy } from "./workspace-copy.ts";
@@ -70,6 +70,15 @@ describe("mutants", () => {
     } finally {
       rmSync(fake, { recursive: true });
     }
+  });
+
+  test("a name that matches no test catches nothing, even if the tests of the file fail", () => {
+    using copy = new WorkspaceCopy(repository, ["hash-ring"]);
+    const source = `import { test } from "vitest"; test("it's (bad)", () => { throw new Error(); });`;
+    writeFileSync(join(copy.root, "packages", "hash-ring", "bad.test.ts"), source);
+    const verdictOf = (name: string) => runTrial(copy.root, testTrial("hash-ring", "bad.test.ts", name), "");
+    expect(verdictOf("it's (bad)")).toMatchObject({ caught: true, by: "bad.test.ts > it's (bad)" });
+    expect(verdictOf("renamed").caught).toBe(false);
   });
 
   test.each(someOf(twoPhaseMutants.mutants, 10))("the exploration of 2pc catches $name", async (mutant) => {

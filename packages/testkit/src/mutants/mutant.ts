@@ -15,7 +15,7 @@ export interface Mutant {
   readonly replace: string;
   /** The simulator profile that finds this bug, or the last argument of the command that does. */
   readonly profile?: string;
-  /** Replaces the trial of the suite, if that misses this bug. */
+  /** Replaces the trial of the suite, if that misses this bug or takes long to find it. */
   readonly trial?: MutantTrial;
   /** Further replacements of the same bug. */
   readonly also?: readonly { readonly file: string; readonly search: string; readonly replace: string }[];
@@ -70,13 +70,28 @@ export interface VitestRun {
   readonly isLong?: boolean;
 }
 
+/** Bundling the configuration would take a tenth of a short trial. */
+const VITEST = "node_modules/.bin/vitest run --configLoader=native --bail=1 --reporter=default";
+
 /** A trial that executes the runs one after another and stops at the first failing test. */
 export function vitestTrial(minutesMax: number, ...runs: readonly VitestRun[]): MutantTrial {
   const commands = runs.map(({ root, args, isLong }) => {
-    const vitest = `node_modules/.bin/vitest run --root packages/${root} --bail=1 --reporter=default ${args}`;
+    const vitest = `${VITEST} --root packages/${root} ${args}`;
     return isLong === true ? `KHONSU_LONG=1 ${vitest}` : vitest;
   });
   return { kind: "command", command: ["sh", "-c", commands.join(" && ")], minutesMax };
+}
+
+/**
+ * A trial of the tests in one file whose full names contain `name`. If there is no such test, vitest passes,
+ * so the mutant is not caught. Mutants with equal trials share a control, which costs a start of vitest, so
+ * a name pays only in a slow file.
+ *
+ * @param root the directory under `packages/`
+ */
+export function testTrial(root: string, file: string, name?: string): MutantTrial {
+  const pattern = name?.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&").replaceAll("'", "'\\''");
+  return vitestTrial(2, { root, args: pattern === undefined ? file : `${file} -t '${pattern}'` });
 }
 
 /** The mutant's own trial, or that of its suite with the mutant's profile. */
