@@ -73,10 +73,11 @@ const STEPS = {
 
 type Program = [step: keyof typeof STEPS, id: number, code: number][];
 
+const WEIGHTED_STEPS = Object.entries(STEPS).flatMap(([name, [weight]]) => Array(weight * 10).fill(name));
+
 function programOf(prng: Prng): Program {
-  const steps = Object.entries(STEPS).flatMap(([name, [weight]]) => Array(weight * 10).fill(name));
   return Array.from({ length: prng.integer(1, 4) }, () => [
-    steps[prng.integer(0, steps.length - 1)],
+    WEIGHTED_STEPS[prng.integer(0, WEIGHTED_STEPS.length - 1)],
     prng.integer(0, 5),
     prng.integer(0, 5),
   ]);
