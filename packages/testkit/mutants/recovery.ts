@@ -13,6 +13,8 @@ const REPLAYING = inCluster("test/simulated/rescue.test.ts", "TX-46: reads no co
 const PARTIAL_COMMITS = inCluster("test/simulated/rescue.test.ts", "every partial commit (seed 2,");
 const REPORT = inCluster("src/session/rescue-report.test.ts");
 const PROGRESS = inCluster("src/replica/progress.test.ts");
+const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
+const SLOW = "test/simulated/slow-transactions.test.ts";
 const STARVATION = "test/simulated/starvation.long.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
 const TAKEOVER = inCluster("src/replica/sliced-apply.test.ts", "TB-15: a commit takes over the index");
@@ -233,6 +235,62 @@ const mutants: readonly Mutant[] = [
     file: cluster("replica/index-builds.ts"),
     search: "machine.featureVersion < BUILDS_VERSION",
     replace: "machine.featureVersion < 0",
+  },
+  {
+    name: "tx-56-not-refused",
+    trial: CLAIMS,
+    description: "A requested claim holds back nobody.",
+    file: cluster("replica/certifications.ts"),
+    search: "if (claimed !== undefined && ",
+    replace: "if (claimed === null && ",
+  },
+  {
+    name: "tx-56-older-refused",
+    trial: CLAIMS,
+    description: "A claim holds back writers that are older than its transaction.",
+    file: cluster("replica/requested-claims.ts"),
+    search: " || birth >= transaction.proposed",
+    replace: "",
+  },
+  {
+    name: "tx-56-begins-early",
+    trial: CLAIMS,
+    description: "A claim begins although an earlier writer is still prepared.",
+    file: cluster("replica/certifications.ts"),
+    search: "await log.until(isUnlocked, runtime, EARLIER_WRITERS_MS);",
+    replace: "",
+  },
+  {
+    name: "tx-56-own-claim",
+    trial: inCluster(SLOW, "passes its own claim"),
+    description: "A claimant waits for its own claim.",
+    file: cluster("session/commit.ts"),
+    search: "tx.claimToken ?? ",
+    replace: "",
+  },
+  {
+    name: "tx-56-futile",
+    trial: inCluster(SLOW, "soon requests no claims"),
+    description: "A transaction that outlasts its claims keeps requesting them.",
+    file: cluster("locks/claim-client.ts"),
+    search: " && !isFutile",
+    replace: "",
+  },
+  {
+    name: "tx-56-follower",
+    trial: inCluster(SLOW, "is held back too"),
+    description: "A node without a replica commits through a follower.",
+    file: cluster("node/router.ts"),
+    search: "found.leader = leader;",
+    replace: "",
+  },
+  {
+    name: "tb-15-deleted-entries",
+    trial: inCluster("src/replica/index-builds.test.ts"),
+    description: "An index keeps the entries of rows that were deleted during its build.",
+    file: "packages/core/src/engine/prebuilt-indexes.ts",
+    search: "isShared && hasSameSlots",
+    replace: "isShared",
   },
 ];
 

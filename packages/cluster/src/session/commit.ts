@@ -36,7 +36,7 @@ const MOVING_MS = 10;
 /** How long a commit waits for claims, in milliseconds. It then counts as a conflict. */
 const HELD_MAX_MS = 2 * CLAIM_MAX_MS;
 /** The longest pause after a wait for a claim has failed, in milliseconds. */
-const UNANSWERED_MS = 500;
+const NO_LEADER_MS = 500;
 /** After this time the client abandons a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;
 
@@ -216,7 +216,7 @@ async function outwaitClaim(
     // If no leader responds, the next commit finds out whether there still is a claim.
     const response = await shards
       .ask(home, { kind: "awaitClaim", token: random })
-      .catch(() => pause(runtime, jittered(runtime, UNANSWERED_MS)));
+      .catch(() => pause(runtime, jittered(runtime, NO_LEADER_MS)));
     tx.heldMs += runtime.now() - begun;
     if (attempt.isAbandoned) throw new Error("The commit was abandoned");
     isHeld = response?.kind === "outdated";
