@@ -5,7 +5,13 @@
  */
 import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
-import { applyTableChange, decodeTableChange, isAlteration, type Steps } from "@khonsu/core/tables";
+import {
+  applyTableChange,
+  combiningForTable,
+  decodeTableChange,
+  isAlteration,
+  type Steps,
+} from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { Command } from "../shard/command.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
@@ -71,6 +77,7 @@ export class IndexBuilds {
     function* building(): Steps<void> {
       const base = versions.newest(write.key)?.value;
       const before = base && (yield* base.decoding());
+      yield* combiningForTable(before);
       let table = before;
       for (const { change, rows } of changesIn(write)) {
         table = applyTableChange(table, decodeTableChange({ change: change!, rows }), write.key);

@@ -51,33 +51,6 @@ export function concatWidening(batches: readonly RecordBatch[]): RecordBatch {
 }
 
 /**
- * The same rows in batches that each start at a multiple of `multiple` rows. Only the rows around the ends of
- * the given batches are copied.
- *
- * @param batches as for `concatBatches`
- */
-export function alignedBatches(batches: readonly RecordBatch[], multiple: number): RecordBatch[] {
-  // The first batch has the metadata.
-  const aligned = batches[0]!.numRows === 0 ? [batches[0]!] : [];
-  let open: RecordBatch[] = [];
-  let openRows = 0;
-  for (const batch of batches) {
-    for (let start = 0; start < batch.numRows; ) {
-      const left = batch.numRows - start;
-      const rows =
-        openRows === 0 && left >= multiple ? left - (left % multiple) : Math.min(left, multiple - openRows);
-      open.push(rows === batch.numRows ? batch : batch.slice(start, start + rows));
-      start += rows;
-      openRows = (openRows + rows) % multiple;
-      if (openRows > 0) continue;
-      aligned.push(concatBatches(open));
-      open = [];
-    }
-  }
-  return open.length === 0 ? aligned : [...aligned, concatBatches(open)];
-}
-
-/**
  * The rows of the ranges, in order, as a new batch with the schema and metadata of `model`. Dictionaries
  * get wider indices if they need them.
  *

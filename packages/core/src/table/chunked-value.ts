@@ -11,13 +11,14 @@
  * - When the chunks are combined into one batch, it replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
-import { alignedBatches, concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";
+import { concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";
 import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
-import { wholeRanges } from "../arrow/ranges.ts";
+import { pushRange, type RowRange, wholeRanges } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./capacity.ts";
 import { continueHistory } from "./change-history.ts";
+import type { Steps } from "./steps.ts";
 
 /** The number of chunks of similar size that are merged into one. */
 const FAN_OUT = 64;
@@ -119,14 +120,32 @@ export class ChunkedValue {
     return this.#last;
   }
 
-  /** Like `chunks`, after the list is replaced with the result of `alignedBatches`. */
-  alignedChunks(multiple: number): readonly RecordBatch[] {
-    const chunks = alignedBatches(this.chunks(), multiple);
-    this.#parent = undefined;
-    for (const chunk of chunks.slice(0, -1))
-      this.#parent = new ChunkedValue(this.#parent, chunk, this.#lineage);
-    this.#last = chunks.at(-1)!;
-    return chunks;
+  /**
+   * Like `toBatch`, into chunks of this many rows, the last one possibly fewer. Each takes a step. The rows
+   * are copied, because a slice would keep all of a log entry in memory. There must be no dictionaries.
+   */
+  *combining(rows: number): Steps<void> {
+    const chunks = this.chunks();
+    if (chunks.every(({ numRows }, i) => numRows === rows || (numRows < rows && i === chunks.length - 1)))
+      return;
+    let combined: ChunkedValue | undefined;
+    let ranges: RowRange[] = [];
+    let done = 0;
+    const filled = chunks.filter(({ numRows }) => numRows > 0);
+    for (const [source, { numRows }] of filled.entries()) {
+      for (let start = 0; start < numRows; ) {
+        const length = Math.min(numRows - start, rows - (done % rows));
+        pushRange(ranges, source, start, length);
+        [start, done] = [start + length, done + length];
+        if (done % rows !== 0 && done < this.numRows) continue;
+        combined = new ChunkedValue(combined, gatherRows(chunks[0]!, filled, ranges), this.#lineage);
+        ranges = [];
+        yield;
+        // Another caller has combined them meanwhile.
+        if (this.#last !== chunks.at(-1)) return;
+      }
+    }
+    [this.#parent, this.#last] = [combined!.#parent, combined!.#last];
   }
 
   /** All rows as a table over the chunks, without a copy. */

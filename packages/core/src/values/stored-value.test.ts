@@ -1,6 +1,25 @@
-import { Bool, Field, Int32, List, RecordBatch, Table, Utf8, vectorFromArray } from "apache-arrow";
+import {
+  Bool,
+  type DataType,
+  Field,
+  Int32,
+  List,
+  RecordBatch,
+  Table,
+  Utf8,
+  vectorFromArray,
+} from "apache-arrow";
 import { expect, test } from "vitest";
-import { appendRows, chunksOf, fromChunks, tableOver, toBatch } from "./stored-value.ts";
+import { encodeBatches } from "../values.ts";
+import {
+  appendRows,
+  chunksOf,
+  combiningForTable,
+  fromChunks,
+  type StoredValue,
+  tableOver,
+  toBatch,
+} from "./stored-value.ts";
 
 const rowOf = (id: number) => ({
   id,
@@ -16,44 +35,62 @@ const TYPES = {
   parts: new List(new Field("item", new Int32(), true)),
 };
 
-function chunksWith(sizes: readonly number[]): RecordBatch[] {
-  let next = 0;
-  return sizes.map((size, number) => {
-    const rows = Array.from({ length: size || 1 }, (_, i): Record<string, unknown> => rowOf(next + i));
-    next += size;
-    const columns = Object.entries(TYPES).map(([name, type]) => [
-      name,
-      vectorFromArray(
-        rows.map((row) => row[name]),
-        type,
-      ),
-    ]);
-    const { schema, data } = new Table(Object.fromEntries(columns)).batches[0]!;
-    return new RecordBatch(schema, data.slice(0, size), new Map([["number", String(number)]]));
-  });
+const ROWS = Array.from({ length: 70_000 }, (_, id): Record<string, unknown> => rowOf(id));
+const columnOf = ([name, type]: [string, DataType]) => [
+  name,
+  vectorFromArray(
+    ROWS.map((row) => row[name]),
+    type,
+  ),
+];
+const ALL = new Table(Object.fromEntries(Object.entries(TYPES).map(columnOf))).batches[0]!;
+
+/** A value with chunks that end at these rows. Each has its number as metadata. */
+function valueWith(ends: readonly number[]): StoredValue {
+  const chunkOf = (end: number, i: number) => {
+    const start = ends[i - 1] ?? 0;
+    return new RecordBatch(ALL.schema, ALL.data.slice(start, end - start), new Map([["number", String(i)]]));
+  };
+  return fromChunks(ends.map(chunkOf));
 }
 
-test.each([[[9001, 3, 5000]], [[4096, 4096]], [[1, 4094, 2, 4097]], [[0, 4097, 7]]])(
-  "a table over chunks of %j rows has their rows, and their positions as ids",
-  (sizes) => {
-    const value = fromChunks(chunksWith(sizes));
+const bytesOf = (value: StoredValue) => Buffer.from(encodeBatches([toBatch(value)]));
+
+test.each([[[9001, 9004, 70_000]], [[32_768, 65_536]], [[0, 32_767, 32_769]]])(
+  "a table over chunks that end at %j has the rows of their batch, and positions as ids",
+  (ends) => {
+    const value = valueWith(ends);
     const table = tableOver(value, 0);
-    const ids = Array.from({ length: value.numRows }, (_, id) => id);
+    const ids = [0, 32_767, 32_768, value.numRows - 1];
     expect(ids.map((id) => table.find(id, "t"))).toEqual(ids);
-    expect(JSON.stringify(table.toBatch().toArray())).toBe(JSON.stringify(ids.map(rowOf)));
+    expect(bytesOf(table).equals(bytesOf(valueWith(ends)))).toBe(true);
     expect(table.toBatch().metadata).toEqual(new Map([["number", "0"]]));
+    const longer = (before: StoredValue) => bytesOf(appendRows(before, ALL.slice(0, 1), undefined, "t"));
+    expect(longer(value).equals(longer(valueWith(ends)))).toBe(true);
+    toBatch(value);
     expect(tableOver(value, 0)).toBe(table);
-    const longer = toBatch(appendRows(value, table.rowsAt([0]), undefined, "t"));
-    expect([...longer.getChild("id")!]).toEqual([...ids, 0]);
   },
 );
 
-test("a table over chunks copies only the rows around their ends, and shares those with the value", () => {
-  const chunks = chunksWith([9000, 3, 3, 9000]);
-  const value = fromChunks(chunks);
-  const buffersOf = (batches: readonly RecordBatch[]) =>
-    batches.map(({ data }) => data.children[0]!.values.buffer);
-  const [given, used] = [buffersOf(chunks), buffersOf(chunksOf(tableOver(value, 0)))];
-  expect(used.map((buffer) => given.indexOf(buffer))).toEqual([0, 0, -1, 3, 3]);
-  expect(buffersOf(chunksOf(value)).filter((buffer) => !used.includes(buffer))).toEqual([]);
+test("the rows are copied in steps and only once, and the old chunks are let go", () => {
+  const value = valueWith([9001, 9004, 70_000]);
+  expect([...combiningForTable(value)]).toHaveLength(3);
+  const buffersOf = (of: StoredValue) =>
+    new Set(chunksOf(of).map(({ data }) => data.children[0]!.values.buffer));
+  const combined = buffersOf(value);
+  expect([...buffersOf(tableOver(value, 0))].map((buffer) => combined.has(buffer))).toEqual([
+    true,
+    true,
+    true,
+  ]);
+  expect(combined.has(ALL.data.children[0]!.values.buffer)).toBe(false);
+});
+
+test("steps that another caller has overtaken leave the value as it is", () => {
+  const value = valueWith([9001, 70_000]);
+  const steps = combiningForTable(value);
+  steps.next();
+  const batch = toBatch(value);
+  expect([...steps]).toEqual([]);
+  expect(toBatch(value)).toBe(batch);
 });

@@ -16,9 +16,13 @@ import { keyNameAfter } from "../row-codec/composite-key.ts";
 import { addSizeBounds, fits, fitsOffsets, type SizeBounds, sizeBoundsOf } from "../table/capacity.ts";
 import { appendChunk, appendedChunks, ChunkedValue } from "../table/chunked-value.ts";
 import { type KeyColumns, keyColumnIndex } from "../table/key-column.ts";
+import { finish, type Steps } from "../table/steps.ts";
 import { Rows } from "./rows.ts";
 
 export type StoredValue = RecordBatch | ChunkedValue | Rows;
+
+/** A multiple of a table's chunk, so that row ids equal positions. */
+const COMBINED_ROWS = 8 * CHUNK_ROWS;
 
 const tablesOfChunks = new WeakMap<ChunkedValue, Rows>();
 
@@ -123,14 +127,22 @@ export function hasRoomFor(value: StoredValue, added: () => readonly RecordBatch
 /** The value as a table by a key column: the same one each time. */
 export function tableOver(value: StoredValue, column: KeyColumns): Rows {
   if (value instanceof Rows && value.column === column) return value;
-  if (!(value instanceof ChunkedValue)) return Rows.over(toBatch(value), column);
+  if (!isCombinedInSteps(value)) return Rows.over(toBatch(value), column);
   if (tablesOfChunks.get(value)?.column !== column) {
-    if (value.chunks().length === 1 || value.numRows <= CHUNK_ROWS || hasDictionaries(value.schema))
-      return Rows.over(value.toBatch(), column);
-    // Combining all chunks would copy a large value in one step.
-    tablesOfChunks.set(value, Rows.overAll(value.alignedChunks(CHUNK_ROWS), column, ""));
+    finish(value.combining(COMBINED_ROWS));
+    tablesOfChunks.set(value, Rows.overAll(value.chunks(), column, ""));
   }
   return tablesOfChunks.get(value)!;
+}
+
+/** Makes in steps the copy of a large value that `tableOver` would make at once. @internal */
+export function* combiningForTable(value: StoredValue | undefined): Steps<void> {
+  if (isCombinedInSteps(value)) yield* value.combining(COMBINED_ROWS);
+}
+
+function isCombinedInSteps(value: StoredValue | undefined): value is ChunkedValue {
+  if (!(value instanceof ChunkedValue) || hasDictionaries(value.schema)) return false;
+  return tablesOfChunks.has(value) || (value.numRows > COMBINED_ROWS && value.chunks().length > 1);
 }
 
 /** As `tableOver`, with the name that its key has after a change by `keyColumn`. */

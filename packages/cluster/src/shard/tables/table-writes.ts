@@ -7,6 +7,7 @@ import {
   applyTableChange,
   changingInSteps,
   checkKeyColumn,
+  combiningForTable,
   conformRows,
   conformWhole,
   decodeDefinition,
@@ -284,6 +285,7 @@ function fitting(
 function* redefined(base: ShardValue | undefined, step: MergeStep, key: string): Steps<ShardValue> {
   const encoded = { change: step.change!, rows: step.rows };
   const before = base && (yield* base.decoding());
+  yield* combiningForTable(before);
   const table = yield* changingDefinition(step, before, (copiesIndexes) =>
     wrapRowErrors(() => applyTableChange(before, decodeTableChange(encoded), key, copiesIndexes)),
   );

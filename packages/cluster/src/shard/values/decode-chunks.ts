@@ -3,6 +3,7 @@ import { isKhonsuError } from "@khonsu/core";
 import {
   applyTableChange,
   changeRows,
+  combiningForTable,
   decodeDefinition,
   decodeTableChange,
   definitionOf,
@@ -43,6 +44,7 @@ export function* withChunks(
   for (let i = leading.length; i < chunks.length; i++) {
     const chunk = chunks[i]!;
     const read = readTableChunk(chunk);
+    if (read?.kind === "definition") yield* combiningForTable(rows);
     // The first change of a table would build its indexes in one step.
     if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
     else if (rows !== undefined && (read?.kind === "change" || read?.kind === "merge"))
@@ -59,6 +61,7 @@ export function* withChunks(
 
 /** Builds the index of the key, unless keys repeat. A request that needs the index reports that. */
 export function* indexingKeys(rows: StoredValue, keyColumn: string): Steps<void> {
+  yield* combiningForTable(rows);
   try {
     const table = tableBy(rows, keyColumn, "");
     if (!table.hasKeyIndex) yield* table.indexingKeys("");
