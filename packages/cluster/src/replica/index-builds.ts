@@ -74,10 +74,14 @@ export class IndexBuilds {
 
   start(write: Write, versions: Versions): void {
     if (this.has(write)) return;
+    const newest = () => versions.newest(write.key)?.value;
     function* building(): Steps<void> {
-      const base = versions.newest(write.key)?.value;
-      const before = base && (yield* base.decoding());
-      yield* combiningForTable(before);
+      const base = newest();
+      yield* combiningForTable(base && (yield* base.decoding()));
+      yield* newest()?.table?.preparingIndexCopies() ?? [];
+      // Commits have continued, and going back to an earlier version would take another copy.
+      const current = newest();
+      const before = current && (yield* current.decoding());
       let table = before;
       for (const { change, rows } of changesIn(write)) {
         table = applyTableChange(table, decodeTableChange({ change: change!, rows }), write.key);

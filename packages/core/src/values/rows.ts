@@ -19,6 +19,7 @@ import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
 import { hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";
+import { preparingCopies } from "../engine/indexes/array-copies.ts";
 import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { Revision } from "../engine/revision.ts";
@@ -336,6 +337,15 @@ export class Rows implements RowTable {
     const next = Rows.of(table);
     if (columns === undefined) [next.#lineage, next.#byteLength] = [this.#lineage, this.#byteLength];
     return next;
+  }
+
+  /**
+   * Shortens a call of `declared`, on this version or a later one, that follows the last step at once.
+   *
+   * @internal
+   */
+  preparingIndexCopies(): Steps<void> {
+    return preparingCopies(this.#revision.table.indexes.flatMap(({ arrays }) => arrays));
   }
 
   /**

@@ -7,6 +7,7 @@
 import type { Bound, IndexRange } from "../../table/index-range.ts";
 import type { SortValue } from "../../table/sort-value.ts";
 import { prefetched } from "../rows/prefetch.ts";
+import { copyOf, type IndexArray } from "./array-copies.ts";
 
 /** The rows of an index. */
 export interface SortedRows {
@@ -94,12 +95,16 @@ export class BTree {
     }
   }
 
+  get arrays(): readonly IndexArray[] {
+    return [this.#prefixes, this.#targets, this.#sizes];
+  }
+
   /** The same tree over other rows with the same entries. */
   copy(rows: SortedRows): BTree {
     const copy = new BTree(rows, 0);
-    copy.#prefixes = this.#prefixes.slice();
-    copy.#targets = this.#targets.slice();
-    copy.#sizes = this.#sizes.slice();
+    copy.#prefixes = copyOf(this.#prefixes);
+    copy.#targets = copyOf(this.#targets);
+    copy.#sizes = copyOf(this.#sizes);
     copy.#nodes = this.#nodes;
     copy.#freeNodes = this.#freeNodes.slice();
     copy.#root = this.#root;

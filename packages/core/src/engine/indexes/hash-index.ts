@@ -1,6 +1,7 @@
 /** Finds row ids by key: open addressing with linear probing, over pairs of a hash and a row id plus one. */
 import type { KeyValue } from "../../arrow/key-value.ts";
 import { textKeyOf } from "../../row-codec/text-key.ts";
+import { copyOf, type IndexArray } from "./array-copies.ts";
 
 /** The rows of an index. The hash table holds no keys, so it compares theirs. */
 export interface KeyedRows {
@@ -21,9 +22,13 @@ export class HashIndex {
     this.#unusedBits = 32 - bits;
   }
 
+  get arrays(): readonly IndexArray[] {
+    return [this.#slots];
+  }
+
   copy(): HashIndex {
     const copy = new HashIndex(0);
-    copy.#slots = this.#slots.slice();
+    copy.#slots = copyOf(this.#slots);
     copy.#unusedBits = this.#unusedBits;
     copy.#size = this.#size;
     return copy;

@@ -11,6 +11,7 @@ import { comparePrefixes, compareValues, type SortValue } from "../../table/sort
 import { finish, type Steps } from "../../table/steps.ts";
 import type { Cells } from "../cells/cell.ts";
 import type { RowStore } from "../rows/row-store.ts";
+import type { IndexArray } from "./array-copies.ts";
 import { BTree, type SortedRows } from "./btree.ts";
 import { sortedRowIds } from "./build-index.ts";
 import { HashIndex, hashOf, type KeyedRows } from "./hash-index.ts";
@@ -70,6 +71,11 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   get hasTree(): boolean {
     return this.#tree !== undefined;
+  }
+
+  /** What `copyFrom` copies of this index. */
+  get arrays(): readonly IndexArray[] {
+    return [...(this.#hash?.arrays ?? []), ...(this.#tree?.arrays ?? [])];
   }
 
   /** @throws the error of the violation */
