@@ -113,9 +113,8 @@ export class ClaimClient {
 function claimsOf(state: ClusterState, claimsTables: boolean): Map<number, Claimed> {
   const placement = state.followKeys() ?? state.host.shards.placement;
   const used = new Map<number, { keys: string[]; ranges: readonly KeyRange[]; rows: RowsRead[] }>();
-  for (const [shard, { reads, ranges, rows = [] }] of state.isolation === "serializable"
-    ? state.validations()
-    : [])
+  const certifiedReads = state.isolation === "serializable" ? state.validations() : [];
+  for (const [shard, { reads, ranges, rows = [] }] of certifiedReads)
     used.set(shard, { keys: reads.map(({ key }) => key), ranges, rows: [...rows] });
   for (const { key, intent, policy } of state.writes.entries) {
     // A shard nearly always resolves the conflicts of the other policies.

@@ -53,7 +53,8 @@ const JOINED_MS = 5000;
 const EARLIER_WRITERS_MS = 750;
 
 interface PendingCertification {
-  readonly request: ShardTransaction;
+  /** Undefined once it has ended. */
+  request: ShardTransaction | undefined;
   /** Infinity while it waits for memory, so that no repeated request overtakes it. */
   since: number;
   /** Undefined before the request is proposed, and once it has ended. */
@@ -78,7 +79,7 @@ export class Certifications {
     if (request.holdMs === 0) return this.#requested.end(request.token);
     await this.#requested.add(request, async (claim) => {
       const proposed = [...this.#inProgress.values()]
-        .filter((each) => this.#requested.keyWritten(claim, each.request) !== undefined)
+        .filter((each) => this.#requested.keyWritten(claim, each.request!) !== undefined)
         .map(({ status }) => status);
       await within<unknown>(runtime, EARLIER_WRITERS_MS, Promise.allSettled(proposed), () => {});
       const isUnlocked = () => log.machine.locks.obstacleTo(claim.footprint) === undefined;
@@ -103,7 +104,7 @@ export class Certifications {
     this.#inProgress.set(id, entry);
     const end = () => {
       // V8 keeps the old tables of a long-lived map, with their entries, until its next full collection.
-      entry.status = undefined;
+      entry.request = entry.status = undefined;
       if (this.#inProgress.get(id) === entry) this.#inProgress.delete(id);
       if (this.#inProgress.size === 0) this.#inProgress = new TransactionMap();
     };
@@ -113,9 +114,10 @@ export class Certifications {
         // A replica that received the command in another way has its result in the state.
         const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
         this.#claims.note(request, status);
-        if (status.kind === "committed") this.#requested.end(id.random);
+        if (status.kind !== "committed") return status;
         // TX-33: the next transaction would otherwise wait for a round trip to this one's client.
-        if (status.kind === "committed") this.#options.advisoryLocks?.end(id.random);
+        this.#options.advisoryLocks?.end(id.random);
+        this.#requested.end(id.random);
         return status;
       },
       (error) => {
@@ -157,8 +159,10 @@ export class Certifications {
 
   #admit(request: Certification): Promise<unknown> {
     const { id } = request;
+    const { consensus, log } = this.#options;
     const claimed = this.#requested.obstacleTo(id, request.request);
-    if (claimed !== undefined && this.#options.log.machine.statusOf(id).kind === "unknown")
+    // A former leader learns of no release.
+    if (claimed !== undefined && consensus.status().isLeader && log.machine.statusOf(id).kind === "unknown")
       return Promise.resolve(refused({ kind: "busy", ...claimed }));
     if (this.#requested.has(id.random)) return this.#propose(request);
     const hold = this.#claims.admit(request);

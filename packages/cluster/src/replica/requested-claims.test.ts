@@ -33,7 +33,8 @@ function setUp() {
   for (const entry of filled.entries) log.apply(0, entry);
   const propose = (entry: Uint8Array) =>
     new Promise((resolve) => runtime.schedule(10, () => resolve(log.apply(0, entry))));
-  const consensus = { propose } as unknown as Consensus;
+  const status = { isLeader: true };
+  const consensus = { propose, status: () => status } as unknown as Consensus;
   const certifications = new Certifications({ log, consensus, runtime, lockMs: 100 });
   const events: string[] = [];
   const note = (event: string) => events.push(`${event} at ${runtime.now() - begun}`);
@@ -73,7 +74,7 @@ function setUp() {
     void certifications
       .outwaitClaim(token)
       .then((hasEnded) => note(`${token} ${hasEnded ? "ended" : "lasts"}`));
-  return { claim, log, outwait, pass, write };
+  return { claim, log, outwait, pass, status, write };
 }
 
 test("only a writer of a claimed row is refused, unless it is older than the claimant", async () => {
@@ -158,4 +159,12 @@ test("a wait for a claim ends with its release or expiry, and otherwise after a 
   expect(await pass(100)).toEqual(["4 ended at 0"]);
   claim(releaseOf(5));
   expect(await pass(1000)).toEqual(["5 ended at 100", "7 ended at 300", "6 lasts at 1000"]);
+});
+
+test("the claims of a former leader refuse nobody", async () => {
+  const { claim, pass, status, write } = setUp();
+  claim(claimOf(5));
+  status.isLeader = false;
+  write([1], 9);
+  expect(await pass(10)).toContain("9 committed at 10");
 });

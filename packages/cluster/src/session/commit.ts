@@ -131,11 +131,7 @@ export async function commitWrites(
     try {
       result = await session.coordinator.commit(id, requests);
       // The same requests keep their age, so claims that begin meanwhile do not hold them back.
-      for (
-        let claim = claimIn(result);
-        claim !== undefined && tx.heldMs < HELD_MAX_MS;
-        claim = claimIn(result)
-      ) {
+      for (let claim = claimToAwait(tx, result); claim !== undefined; claim = claimToAwait(tx, result)) {
         attempt.pending = undefined;
         await outwaitClaim(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
@@ -197,10 +193,12 @@ export async function commitWrites(
   }
 }
 
-/** The claim that has refused a commit (TX-56). */
-function claimIn(result: CommitResult): TransactionId | undefined {
+/** The claim that has refused a commit, unless that has waited too long already (TX-56). */
+function claimToAwait({ heldMs }: ClusterState, result: CommitResult): TransactionId | undefined {
   const refusal = refusalIn(result);
-  return refusal?.kind === "busy" && isClaim(refusal.holder) ? refusal.holder : undefined;
+  return refusal?.kind === "busy" && isClaim(refusal.holder) && heldMs < HELD_MAX_MS
+    ? refusal.holder
+    : undefined;
 }
 
 /** No commit is in flight meanwhile, so it holds no locks, and a timeout leaves no doubt. */

@@ -8,7 +8,7 @@
  * - `FAN_OUT` chunks of similar size are merged into one (the logarithmic method of Bentley and Saxe 1980).
  *   So each row is copied at most three times, and n rows from small appends take about 200 chunks plus one
  *   per 2^18 rows.
- * - When the chunks are combined into one batch, it replaces the list.
+ * - When the chunks are combined, into one batch or into equal ones, the result replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
 import { concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";

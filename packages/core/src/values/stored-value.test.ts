@@ -68,6 +68,7 @@ test.each([[[9001, 9004, 70_000]], [[32_768, 65_536]], [[0, 32_767, 32_769]]])(
     const longer = (before: StoredValue) => bytesOf(appendRows(before, ALL.slice(0, 1), undefined, "t"));
     expect(longer(value).equals(longer(valueWith(ends)))).toBe(true);
     toBatch(value);
+    expect([...combiningForTable(value)]).toEqual([]);
     expect(tableOver(value, 0)).toBe(table);
   },
 );

@@ -137,7 +137,7 @@ export function tableOver(value: StoredValue, column: KeyColumns): Rows {
 
 /** Makes in steps the copy of a large value that `tableOver` would make at once. @internal */
 export function* combiningForTable(value: StoredValue | undefined): Steps<void> {
-  if (isCombinedInSteps(value)) yield* value.combining(COMBINED_ROWS);
+  if (isCombinedInSteps(value) && !tablesOfChunks.has(value)) yield* value.combining(COMBINED_ROWS);
 }
 
 function isCombinedInSteps(value: StoredValue | undefined): value is ChunkedValue {
