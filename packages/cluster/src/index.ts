@@ -242,6 +242,7 @@ export {
 } from "./directory/index.ts";
 export type { DirectoryRequest, DirectoryResponse } from "./directory/request.ts";
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
+export type { ClaimRequest } from "./locks/index.ts";
 export type { PlannedAction } from "./migration/growth/index.ts";
 export { ClusterNode, type ClusterNodeOptions } from "./node/index.ts";
 export { ShardMapPlacement, type ShardMapPlacementOptions } from "./placement/index.ts";

@@ -4,7 +4,8 @@
  * The leader of shard 0 grants the locks (`advisory-locks.ts`), a transaction requests one before it retries
  * (`advisory-lock-client.ts`), and the sessions of a client see each other's locks
  * (`advisory-lock-table.ts`). The locks only save retries. Certification alone decides whether a transaction
- * commits (docs/internals/adr/0019-turns-at-contended-keys.md).
+ * commits (docs/internals/adr/0019-turns-at-contended-keys.md). A writer that keeps losing despite its lock
+ * requests a claim (`claim-client.ts`).
  */
 export { AdvisoryLockTable } from "./advisory-lock-table.ts";
 export {
@@ -13,3 +14,4 @@ export {
   type AdvisoryLockRequest,
   AdvisoryLocks,
 } from "./advisory-locks.ts";
+export type { ClaimRequest } from "./claim-request.ts";
