@@ -17,9 +17,12 @@ interface Served {
 }
 
 const CLUSTERS: readonly (readonly [string, () => Promise<Served>])[] = [
-  ["three nodes in one process", () => LocalCluster.open(3)],
+  ["three nodes in one process", () => LocalCluster.open(3, CALM)],
   ["three processes", () => ProcessCluster.open(3, CALM)],
 ];
+
+/** A coordinator aborts a commit whose prepare takes this long, in milliseconds. */
+const PREPARE_TIMEOUT_MS = 1000;
 
 for (const [name, open] of CLUSTERS) {
   describe(name, () => {
@@ -36,14 +39,26 @@ for (const [name, open] of CLUSTERS) {
       await cluster.close();
     });
 
+    // The cases count attempts, and a stalled disk adds one. Only a case that can have met a timeout is
+    // repeated. Under virtual time, `cluster.test.ts` of the testkit runs each case once.
+    let mayHaveTimedOut = false;
     transactionSuite({
-      test,
+      test: (title, run) =>
+        test(title, () => {
+          mayHaveTimedOut = false;
+          return run().catch((error) => (mayHaveTimedOut ? run() : Promise.reject(error)));
+        }),
       open: async () => {
         await empty(clients[2]!);
         return {
           first: clients[0]!.session(),
           second: clients[1]!.session(),
-          settle: (promise) => promise,
+          settle: (promise) => {
+            const begun = performance.now();
+            return promise.finally(() => {
+              mayHaveTimedOut ||= performance.now() - begun >= PREPARE_TIMEOUT_MS;
+            });
+          },
           close: async () => {},
         };
       },
