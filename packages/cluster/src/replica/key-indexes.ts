@@ -7,8 +7,10 @@
 import { isKhonsuError, type Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
+  combiningForTable,
   decodeQuery,
   type IndexRange,
+  isCopiedForTable,
   isSameKeyName,
   ownKeyOf,
   type Steps,
@@ -113,7 +115,7 @@ export function keyedStepOf(
 export function unindexedKeyOf(operation: KeyOperation, value: ShardValue): string | undefined {
   const keyed = keyedStepOf(operation);
   const keyColumn = (keyed?.isDefaultKey === true ? ownKeyOf(value) : undefined) ?? keyed?.keyColumn;
-  if (keyColumn === undefined || !value.isDecoded) return keyColumn;
+  if (keyColumn === undefined || !value.isDecoded || isCopiedForTable(value.decode())) return keyColumn;
   try {
     return tableBy(value.decode(), keyColumn, "").hasKeyIndex ? undefined : keyColumn;
   } catch (error) {
@@ -151,7 +153,9 @@ function* indexing(value: ShardValue, keyColumn: string): Steps<void> {
 }
 
 function* sorting(value: ShardValue, keyColumn: string, range: IndexRange): Steps<void> {
-  yield* tableBy(yield* value.decoding(), keyColumn, "").sortingFor(range);
+  const rows = yield* value.decoding();
+  yield* combiningForTable(rows);
+  yield* tableBy(rows, keyColumn, "").sortingFor(range);
 }
 
 function both(

@@ -5,7 +5,7 @@ import type { Runtime } from "@khonsu/core";
 import { RowStore } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeQuery, encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
-import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
+import { chunksOf, encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Schema, Table, tableFromArrays, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import {
@@ -155,6 +155,7 @@ async function loaded(...operations: KeyOperation[]): Promise<Replicas> {
   return replicas;
 }
 
+const FIRST_ROW = encodeQuery({ index: "", low: FIRST, high: LAST, isReverse: false, limit: 1 });
 const DONE = ["committed", true];
 const VIOLATED = ["KHONSU_CONSTRAINT_VIOLATED", true];
 
@@ -515,14 +516,26 @@ test("TB-16: upserts by alternating columns index them in slices", async () => {
   expect(await replicas.longestStep(() => replicas.catchUp())).toBeLessThan(INDEXED_ROWS);
 });
 
+test.each<[string, (replicas: Replicas) => Promise<unknown>]>([
+  ["change", (replicas) => replicas.commit(change(FEW))],
+  ["read of a row", (replicas) => replicas.read({ rows: [5] })],
+  ["range read", (replicas) => replicas.read({ query: FIRST_ROW })],
+])("TB-16: the chunks of a value are copied into a table in slices before the first %s", async (_, first) => {
+  const replicas = await loaded(merge(seats(INDEXED_ROWS, INDEXED_ROWS)));
+  const value = replicas.sliced.machine.versions.newest("table")!.value!.decode();
+  const chunkCounts: number[] = [];
+  replicas.runtime.onPause = () => void chunkCounts.push(chunksOf(value).length);
+  await first(replicas);
+  expect([chunkCounts.slice(0, 3), chunkCounts.at(-1)]).toEqual([[2, 2, 2], 3]);
+});
+
 test("TB-16: the first range read sorts the keys in slices, also if a commit arrives", async () => {
   const replicas = await loaded(change(FEW));
-  const query = encodeQuery({ index: "", low: FIRST, high: LAST, isReverse: false, limit: 1 });
   replicas.runtime.pauses = 0;
-  await replicas.read({ query, isCountOnly: true });
+  await replicas.read({ query: FIRST_ROW, isCountOnly: true });
   expect(replicas.runtime.pauses).toBe(0);
   for (const id of range(0, 20)) replicas.direct.commit(change(undefined, [id]));
-  const both = () => Promise.all([replicas.read({ query }), replicas.catchUp()]);
+  const both = () => Promise.all([replicas.read({ query: FIRST_ROW }), replicas.catchUp()]);
   expect(await replicas.longestStep(both)).toBeLessThan(INDEXED_ROWS);
 });
 

@@ -110,10 +110,12 @@ export class ChunkedValue {
   /**
    * All rows in one batch. The chunks are combined at the first call; a single chunk is returned without a
    * copy.
+   *
+   * @param table one over the same chunks. It combines them instead, so that the rows stay in memory once.
    */
-  toBatch(): RecordBatch {
+  toBatch(table?: { toBatch(): RecordBatch }): RecordBatch {
     if (this.#parent !== undefined) {
-      this.#last = concatBatches(this.chunks());
+      this.#last = table?.toBatch() ?? concatBatches(this.chunks());
       this.#parent = undefined;
       lineageOfBatch.set(this.#last, this.#lineage);
     }

@@ -87,6 +87,29 @@ test("the rows are copied in steps and only once, and the old chunks are let go"
   expect(combined.has(ALL.data.children[0]!.values.buffer)).toBe(false);
 });
 
+test("a value that is read by key and then combined has its rows in memory once", () => {
+  const value = valueWith([9001, 70_000]);
+  const table = tableOver(value, 0);
+  const { buffer } = toBatch(value).data.children[0]!.values;
+  const chunks = [...chunksOf(value), ...chunksOf(table)];
+  expect(chunks.every(({ data }) => data.children[0]!.values.buffer === buffer)).toBe(true);
+});
+
+test("a combined value keeps its rows if its table is changed before or afterwards", () => {
+  const changed = (value: StoredValue) => {
+    const row = ALL.slice(5, 6).setChildAt(0, ALL.getChildAt(0)!.slice(6, 7));
+    return toBatch(appendRows(value, row, ALL.schema.names[0] as string, "t"));
+  };
+  const [before, after] = [valueWith([9001, 70_000]), valueWith([9001, 70_000])];
+  const expected = bytesOf(valueWith([9001, 70_000]));
+  tableOver(after, 0);
+  toBatch(after);
+  for (const value of [before, after]) {
+    expect(bytesOf(changed(value)).equals(expected)).toBe(false);
+    expect(bytesOf(value).equals(expected)).toBe(true);
+  }
+});
+
 test("steps that another caller has overtaken leave the value as it is", () => {
   const value = valueWith([9001, 70_000]);
   const steps = combiningForTable(value);

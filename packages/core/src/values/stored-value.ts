@@ -28,7 +28,8 @@ const tablesOfChunks = new WeakMap<ChunkedValue, Rows>();
 
 /** All rows in one batch; combined at the first call and cached. @internal */
 export function toBatch(value: StoredValue): RecordBatch {
-  return value instanceof ChunkedValue || value instanceof Rows ? value.toBatch() : value;
+  if (value instanceof ChunkedValue) return value.toBatch(tablesOfChunks.get(value));
+  return value instanceof Rows ? value.toBatch() : value;
 }
 
 /** All rows as a table. Only parts changed by key since the last call are copied. @internal */
@@ -137,7 +138,12 @@ export function tableOver(value: StoredValue, column: KeyColumns): Rows {
 
 /** Makes in steps the copy of a large value that `tableOver` would make at once. @internal */
 export function* combiningForTable(value: StoredValue | undefined): Steps<void> {
-  if (isCombinedInSteps(value) && !tablesOfChunks.has(value)) yield* value.combining(COMBINED_ROWS);
+  if (isCopiedForTable(value)) yield* value.combining(COMBINED_ROWS);
+}
+
+/** Whether the value is large, and `tableOver` has yet to copy it. @internal */
+export function isCopiedForTable(value: StoredValue | undefined): value is ChunkedValue {
+  return isCombinedInSteps(value) && !tablesOfChunks.has(value);
 }
 
 function isCombinedInSteps(value: StoredValue | undefined): value is ChunkedValue {
