@@ -186,3 +186,12 @@ test("a change of a definition is resent for longer, because the shard may be bu
   expect((await callWith(responses, commit)).result).toEqual({ kind: "inDoubt" });
   expect((await callWith(responses, define)).result).toEqual(ABORTED);
 });
+
+test("the writers that wait for one claim at the same time share a request", async () => {
+  const { asked, result } = await callWith([encodeShardResponse({ kind: "valid" })], async (cluster) => {
+    const wait = (token: number) => cluster.ask(0, { kind: "awaitClaim", token });
+    return [...(await Promise.all([7, 7, 7, 8].map(wait))), await wait(7)];
+  });
+  expect(result).toMatchObject(new Array(5).fill({ kind: "valid" }));
+  expect(asked).toHaveLength(3);
+});

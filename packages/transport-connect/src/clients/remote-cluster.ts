@@ -97,6 +97,8 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   readonly #connections: Connections;
   readonly #runtime: Runtime;
   readonly #timeouts: ClientTimeouts;
+  /** By shard and token. */
+  readonly #claimWaits = new Map<string, Promise<ServedResponse>>();
 
   constructor(placement: KeyPlacement, connections: Connections, runtime: Runtime, timeouts: ClientTimeouts) {
     this.placement = placement;
@@ -106,11 +108,25 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   }
 
   ask(shard: number, request: ShardRequest, timeoutMs = 0): Promise<ServedResponse> {
+    if (request.kind === "awaitClaim") return this.#awaitClaim(shard, request);
     const isWait = request.kind === "changes" || request.kind === "awaitChange";
     const response = this.#callShard(shard, request, timeoutMs, isWait);
     // Renewals continue while the shard applies a large commit, and no caller waits for them.
     const isRenewal = request.kind === "upload" && request.step === "renew";
     return isWait || isRenewal ? response : this.#watched(response);
+  }
+
+  /** The writers that a claim holds back share one request, so that they leave room for other requests. */
+  #awaitClaim(
+    shard: number,
+    request: Extract<ShardRequest, { kind: "awaitClaim" }>,
+  ): Promise<ServedResponse> {
+    const name = `${shard} ${request.token}`;
+    const response =
+      this.#claimWaits.get(name) ??
+      this.#watched(this.#callShard(shard, request, 0, false)).finally(() => this.#claimWaits.delete(name));
+    this.#claimWaits.set(name, response);
+    return response;
   }
 
   #watched<T>(work: Promise<T>): Promise<T> {
@@ -155,7 +171,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
       } catch (error) {
         // A node that cannot reach a replica reports that immediately, and the transaction reads the other
         // shards. A node without row support reports that too, and the transaction falls back to changing
-        // whole tables.
+        // whole tables. One that does not know claims does so too, and the attempt runs without one.
         const isResponse = isSentOnce(request) && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
         if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
         if (this.#runtime.now() >= deadline) throw await this.#unavailable(NO_RESPONSE, error);
