@@ -8,7 +8,7 @@ import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { onlyRowsOf } from "../session/write-intent.ts";
 import type { RowsRead } from "../shard/transaction.ts";
-import { CLAIM_MAX_MS, type ClaimRequest, releaseOf } from "./claim-request.ts";
+import { CLAIM_MAX_MS, type ClaimRequest, type OwnClaim, releaseOf } from "./claim-request.ts";
 
 /** Others wait for a claimant, so it must have had this many conflicts, over this many milliseconds. */
 const CONFLICTS_MIN = 2;
@@ -28,12 +28,55 @@ const CLAIMED_MAX_MS = 2 * CLAIM_MAX_MS;
 
 type Claimed = Pick<ClaimRequest, "keys" | "ranges" | "rows">;
 
-interface Claim {
+const NOTHING: Claimed = { keys: [], ranges: [], rows: [] };
+
+/** The claim of one attempt, in all shards. */
+class Claim implements OwnClaim {
   readonly token: number;
   readonly holdMs: number;
   readonly requestedAt: number;
-  /** Resolves with the shards that may have the claim. */
-  readonly requested: Promise<readonly number[]>;
+  readonly #host: SessionHost;
+  readonly #since: CommitTimestamp;
+  /** By shard. None rejects. */
+  readonly #requests = new Map<number, Promise<void>>();
+  #isReleased = false;
+
+  constructor(host: SessionHost, since: CommitTimestamp, holdMs: number) {
+    this.token = host.randomId();
+    this.holdMs = holdMs;
+    this.requestedAt = host.runtime.now();
+    this.#host = host;
+    this.#since = since;
+  }
+
+  request(shard: number, claimed: Claimed): Promise<void> {
+    const { holdMs, token } = this;
+    const sent = this.#send(shard, { token, since: this.#since, holdMs, ...claimed });
+    this.#requests.set(shard, sent);
+    return sent;
+  }
+
+  async extendTo(shard: number): Promise<boolean> {
+    if (this.#isReleased || this.#requests.has(shard)) return false;
+    await this.request(shard, NOTHING);
+    return true;
+  }
+
+  /** A release that overtook its request would have no effect. */
+  release(): void {
+    this.#isReleased = true;
+    for (const [shard, sent] of this.#requests)
+      void sent.then(() => this.#send(shard, releaseOf(this.token)));
+  }
+
+  async #send(shard: number, request: ClaimRequest): Promise<void> {
+    try {
+      const response = await this.#host.shards.ask(shard, { kind: "claim", request });
+      if (response.kind === "valid" && response.clock !== undefined) this.#host.observe(response.clock);
+    } catch {
+      // Earlier releases reject the request. In an outage the attempt itself fails with the reason.
+    }
+  }
 }
 
 export class ClaimClient {
@@ -45,7 +88,6 @@ export class ClaimClient {
   #outlastedClaims = 0;
   #claimedMs = 0;
   #attemptMs = 0;
-  /** That of the current attempt. */
   #current: Claim | undefined = undefined;
 
   /** Called at the first conflict. */
@@ -55,9 +97,9 @@ export class ClaimClient {
     this.#firstConflictAt = host.runtime.now();
   }
 
-  /** The random part of the id with which the current attempt passes its own claim. */
-  get token(): number | undefined {
-    return this.#current?.token;
+  /** That of the current attempt. */
+  get current(): OwnClaim | undefined {
+    return this.#current;
   }
 
   /** Whether the next attempt needs a claim, and is likely to commit with one. */
@@ -79,33 +121,20 @@ export class ClaimClient {
 
   /** Resolves once the writers that came earlier have ended, and the host has seen their commits. */
   async take(former: ClusterState): Promise<void> {
-    const [token, since] = [this.#host.randomId(), this.#since];
     const holdMs = Math.min(CLAIM_MAX_MS, Math.ceil(2 * this.#attemptMs) + SLACK_MS);
+    const claim = new Claim(this.#host, this.#since, holdMs);
+    this.#current = claim;
     const claims = claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX);
-    const sent = Array.from(claims, ([shard, claimed]) =>
-      this.#send(shard, { token, since, holdMs, ...claimed }),
-    );
-    const requested = Promise.all(sent).then(() => [...claims.keys()]);
-    this.#current = { token, holdMs, requestedAt: this.#host.runtime.now(), requested };
-    await requested;
+    await Promise.all(Array.from(claims, ([shard, claimed]) => claim.request(shard, claimed)));
   }
 
-  /** Releases the claim. A release that overtook its request would have no effect. */
+  /** Releases the claim. */
   end(): void {
-    if (this.#current === undefined) return;
-    const { holdMs, requested, requestedAt, token } = this.#current;
-    this.#claimedMs += Math.min(holdMs, this.#host.runtime.now() - requestedAt);
+    const claim = this.#current;
+    if (claim === undefined) return;
+    this.#claimedMs += Math.min(claim.holdMs, this.#host.runtime.now() - claim.requestedAt);
     this.#current = undefined;
-    void requested.then((shards) => Promise.all(shards.map((shard) => this.#send(shard, releaseOf(token)))));
-  }
-
-  async #send(shard: number, request: ClaimRequest): Promise<void> {
-    try {
-      const response = await this.#host.shards.ask(shard, { kind: "claim", request });
-      if (response.kind === "valid" && response.clock !== undefined) this.#host.observe(response.clock);
-    } catch {
-      // Earlier releases reject the request. In an outage the attempt itself fails with the reason.
-    }
+    claim.release();
   }
 }
 

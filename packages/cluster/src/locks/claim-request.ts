@@ -28,6 +28,19 @@ export interface ClaimRequest {
   readonly rows: readonly RowsRead[];
 }
 
+/** What a commit needs of the claim of its own attempt. */
+export interface OwnClaim {
+  /** The random part of all ids of the commit, by which they pass the claim. */
+  readonly token: number;
+  /**
+   * Claims nothing in a further shard, so that the younger claims there let the commit pass. Two claimants
+   * could otherwise wait for each other.
+   *
+   * @returns false if the claim was requested there before
+   */
+  extendTo(shard: number): Promise<boolean>;
+}
+
 export function releaseOf(token: number): ClaimRequest {
   return { token, since: BEFORE_ANY, holdMs: 0, keys: [], ranges: [], rows: [] };
 }

@@ -18,7 +18,7 @@ import type { CommitRequest } from "../ports/messages.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
-import { pause, within } from "../time/pause.ts";
+import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
@@ -49,9 +49,6 @@ export interface CertificationsOptions {
  */
 const JOINED_MS = 5000;
 
-/** How long a claim waits for proposed writers, and then for prepared ones, in milliseconds. */
-const EARLIER_WRITERS_MS = 750;
-
 interface PendingCertification {
   /** Undefined once it has ended. */
   request: ShardTransaction | undefined;
@@ -73,18 +70,10 @@ export class Certifications {
     this.#requested = new RequestedClaims(options.runtime, options.log);
   }
 
-  /** TX-56: resolves once the writers that came before the claim have ended, or after a bounded time. */
+  /** See `RequestedClaims.add`. */
   async claim(request: ClaimRequest): Promise<void> {
-    const { log, runtime } = this.#options;
-    if (request.holdMs === 0) return this.#requested.end(request.token);
-    await this.#requested.add(request, async (claim) => {
-      const proposed = [...this.#inProgress.values()]
-        .filter((each) => this.#requested.keyWritten(claim, each.request!) !== undefined)
-        .map(({ status }) => status);
-      await within<unknown>(runtime, EARLIER_WRITERS_MS, Promise.allSettled(proposed), () => {});
-      const isUnlocked = () => log.machine.locks.obstacleTo(claim.footprint) === undefined;
-      await log.until(isUnlocked, runtime, EARLIER_WRITERS_MS);
-    });
+    if (request.holdMs === 0) this.#requested.end(request.token);
+    else await this.#requested.add(request, this.#inProgress.values());
   }
 
   /** See `RequestedClaims.outwait`. */

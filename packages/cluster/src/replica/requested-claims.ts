@@ -7,24 +7,31 @@ import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../locks/claim-request.ts";
-import { type Footprint, footprintOf } from "../shard/footprint.ts";
+import { footprintOf } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
-import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { isLargeChange } from "../shard/tables/precomputed.ts";
 import type { ShardTransaction, Write } from "../shard/transaction.ts";
 import { within } from "../time/pause.ts";
 import { NO_ITEMS } from "../wire/codec.ts";
+import type { ShardLog } from "./shard-log.ts";
 
 /** Each commit is compared with each claim. The oldest ones stay, so every transaction gets one in time. */
 const CLAIMS_MAX = 16;
 /** A router gives up a request that waits much longer, in milliseconds. */
 const WAIT_MAX_MS = 1000;
+/** How long a claim waits for proposed writers, and then for prepared ones, in milliseconds. */
+const EARLIER_WRITERS_MS = 750;
 
-export interface Claim {
+/** A transaction whose outcome the leader does not know yet. */
+interface Proposed {
+  readonly request: ShardTransaction | undefined;
+  readonly status: Promise<unknown> | undefined;
+}
+
+interface Claim {
   /** Its timestamp is the age of the transaction, and its random part the token. */
   readonly holder: TransactionId;
   /** What is claimed, as the locks of a reader. */
-  readonly footprint: Footprint;
   readonly locks: LockTable;
   until: number;
   /** Called when the claim is released. */
@@ -34,33 +41,36 @@ export interface Claim {
 /** @internal */
 export class RequestedClaims {
   readonly #runtime: Runtime;
-  readonly #log: { readonly machine: ShardStateMachine };
+  readonly #log: Pick<ShardLog, "machine" | "until">;
   /** The oldest first. */
   #claims: readonly Claim[] = NO_ITEMS;
 
-  constructor(runtime: Runtime, log: { readonly machine: ShardStateMachine }) {
+  constructor(runtime: Runtime, log: Pick<ShardLog, "machine" | "until">) {
     this.#runtime = runtime;
     this.#log = log;
   }
 
   /**
-   * Replaces any claim with the same token. Its time runs once `outwaitWriters` has resolved.
-   *
-   * @param outwaitWriters waits for the writers that came before the claim, for a bounded time
+   * Replaces any claim with the same token. Resolves once the writers that came before it have ended, or
+   * after a bounded time. Its own time runs from then on.
    */
-  async add(request: ClaimRequest, outwaitWriters: (claim: Claim) => Promise<void>): Promise<void> {
+  async add(request: ClaimRequest, proposed: Iterable<Proposed>): Promise<void> {
     const { token, since, holdMs, keys, ranges, rows } = request;
     const holder = { birth: since, random: token, home: 0 };
     const reads = keys.map((key) => ({ key, version: BEFORE_ANY }));
     const footprint = footprintOf({ reads, ranges, rows, writes: NO_ITEMS }, this.#log.machine.versions);
     const until = this.#runtime.now() + CLAIM_MAX_MS;
-    const claim: Claim = { holder, footprint, locks: new LockTable(), until, waiting: new Set() };
+    const claim: Claim = { holder, locks: new LockTable(), until, waiting: new Set() };
     claim.locks.hold(holder, footprint);
     this.end(token);
     this.#claims = [...this.#current(), claim]
       .sort((a, b) => compareTransactionIds(a.holder, b.holder))
       .slice(0, CLAIMS_MAX);
-    await outwaitWriters(claim);
+    const writers = [...proposed].filter((each) => this.#keyWritten(claim, each.request!) !== undefined);
+    const ended = Promise.allSettled(writers.map(({ status }) => status));
+    await within<unknown>(this.#runtime, EARLIER_WRITERS_MS, ended, () => {});
+    const isUnlocked = () => this.#log.machine.locks.obstacleTo(footprint) === undefined;
+    await this.#log.until(isUnlocked, this.#runtime, EARLIER_WRITERS_MS);
     claim.until = this.#runtime.now() + Math.min(holdMs, CLAIM_MAX_MS);
   }
 
@@ -97,14 +107,14 @@ export class RequestedClaims {
     for (const claim of this.#current()) {
       const { birth, random } = claim.holder;
       if (random === id.random || birth >= transaction.proposed) break;
-      const key = this.keyWritten(claim, transaction);
+      const key = this.#keyWritten(claim, transaction);
       if (key !== undefined) return { key, holder: holderOfClaim(random, this.#log.machine.shard) };
     }
     return undefined;
   }
 
   /** A key of the claim that the transaction changes. */
-  keyWritten({ locks }: Claim, { uploads, writes }: ShardTransaction): Obstacle["key"] | undefined {
+  #keyWritten({ locks }: Claim, { uploads, writes }: ShardTransaction): Obstacle["key"] | undefined {
     const keyIn = (write: Write) => {
       const writing = { reads: NO_ITEMS, ranges: NO_ITEMS, writes: [write] };
       return locks.obstacleTo(footprintOf(writing, this.#log.machine.versions))?.key;

@@ -72,9 +72,8 @@ export class ClusterAttempts
     this.#begunAt = this.#bodyBegunAt = this.runtime.now();
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
-    const { hasConflicted = false } = this.#last ?? {};
     try {
-      return hasConflicted ? this.#beginWithLock(options, abort) : this.#begin(options);
+      return this.#last?.refusal === undefined ? this.#begin(options) : this.#beginWithLock(options, abort);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -119,7 +118,7 @@ export class ClusterAttempts
     if (this.#lock !== undefined) return this.#commitWithLock(state, this.#lock, abort);
     if (!this.#mayYield || this.#host.advisoryLocks.isEmpty || !this.#isBlocking(state))
       return this.#host.commit(state, abort);
-    state.hasConflicted = true;
+    state.refusal = "busy";
     return Promise.reject(new ClusterError("KHONSU_WRITE_CONFLICT", YIELDED, { retryable: true }));
   }
 
@@ -133,7 +132,7 @@ export class ClusterAttempts
     lock: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
-    state.claimToken = this.#claim?.token;
+    state.claim = this.#claim?.current;
     state.lockToken = lock.tokenForId();
     const timestamp = await this.#host.commit(state, abort);
     this.end();
@@ -192,7 +191,7 @@ export class ClusterAttempts
   }
 
   pauseBefore(retry: number): number {
-    const isLockNext = this.#last?.hasConflicted === true;
+    const isLockNext = this.#last?.refusal !== undefined;
     if (isLockNext && retry <= UNPAUSED_SLICES) return 0;
     this.#lock?.end();
     return this.#backoff(isLockNext ? retry - UNPAUSED_SLICES : retry);
@@ -205,7 +204,7 @@ export class ClusterAttempts
   noteRetry(): void {
     this.#restarts++;
     // A reader makes nobody wait for long, because it can read a snapshot instead.
-    if (this.#last?.wasOvertaken === true && this.#last.writes.entries.length > 0) {
+    if (this.#last?.refusal === "conflict" && this.#last.writes.entries.length > 0) {
       this.#claim ??= new ClaimClient(this.#host);
       this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - this.#last.heldMs);
     }

@@ -12,6 +12,7 @@ import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tab
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
+import type { OwnClaim } from "../locks/claim-request.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
@@ -114,16 +115,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Whether the only request to a shard was served after a read index. */
   isFresh = false;
   ignoredKeys: readonly string[] = [];
-  /** Whether its commit was refused because of another transaction. */
-  hasConflicted = false;
-  /** Whether that transaction had committed, rather than holding a lock or a claim. */
-  wasOvertaken = false;
+  /** Set if it has lost to another transaction: one that had committed, or the holder of a lock or claim. */
+  refusal: "conflict" | "busy" | undefined = undefined;
   /** How long its commit has waited for the claims of other transactions, in milliseconds. */
   heldMs = 0;
   /** The random part of its next id, by which the commit releases an advisory lock (TX-33). */
   lockToken: number | undefined = undefined;
-  /** The random part of all ids of its commit, by which they pass its own claim (TX-56). */
-  claimToken: number | undefined = undefined;
+  /** Its own claim, if it has one (TX-56). */
+  claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
   readonly #options: ClusterStateOptions;

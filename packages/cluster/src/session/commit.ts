@@ -120,23 +120,20 @@ export async function commitWrites(
       requests = await attempt.uploads.apply(requests);
     }
     deadline ??= runtime.now() + MOVED_MS;
-    // The client has stopped waiting, so nothing more is sent.
-    if (attempt.isAbandoned) throw new Error("The commit was abandoned");
     const home = homeOf(tx, requests, session);
-    const random = tx.claimToken ?? tx.lockToken ?? session.randomId();
+    const random = tx.claim?.token ?? tx.lockToken ?? session.randomId();
     tx.lockToken = undefined;
     let id: TransactionId = { birth: tx.host.clock.next(), random, home };
-    attempt.pending = id;
     let result: CommitResult;
     try {
-      result = await session.coordinator.commit(id, requests);
+      result = await send(session, id, requests, attempt);
       // The same requests keep their age, so claims that begin meanwhile do not hold them back.
       for (let claim = claimToAwait(tx, result); claim !== undefined; claim = claimToAwait(tx, result)) {
         attempt.pending = undefined;
-        await outwaitClaim(tx, claim, attempt);
+        if ((await tx.claim?.extendTo(claim.home)) !== true) await outwaitClaim(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
-        attempt.pending = id = { ...id, birth: tx.host.clock.next() };
-        result = await session.coordinator.commit(id, requests);
+        id = { ...id, birth: tx.host.clock.next() };
+        result = await send(session, id, requests, attempt);
       }
     } catch (error) {
       // Only the coordinator knows the message size limit.
@@ -170,8 +167,7 @@ export async function commitWrites(
       tx.host.clock.doubt();
       throw clockSkew(id);
     }
-    tx.wasOvertaken = refusal?.kind === "conflict";
-    tx.hasConflicted = tx.wasOvertaken || refusal?.kind === "busy";
+    tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
     if (refusal?.kind === "unmergeable" && requests.size > 1) await confirmRefusal(tx, refusal.key);
     const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
     if (isViolation && refusal.index === undefined && !namesViolations) {
@@ -193,6 +189,18 @@ export async function commitWrites(
   }
 }
 
+/** A client that stops waiting while no request is pending reports that nothing was applied. */
+function send(
+  { coordinator }: CommitHost,
+  id: TransactionId,
+  requests: ReadonlyMap<number, ShardTransaction>,
+  attempt: CommitAttempt,
+): Promise<CommitResult> {
+  if (attempt.isAbandoned) throw new Error("The commit was abandoned");
+  attempt.pending = id;
+  return coordinator.commit(id, requests);
+}
+
 /** The claim that has refused a commit, unless that has waited too long already (TX-56). */
 function claimToAwait({ heldMs }: ClusterState, result: CommitResult): TransactionId | undefined {
   const refusal = refusalIn(result);
@@ -209,14 +217,13 @@ async function outwaitClaim(
 ): Promise<void> {
   const { runtime, shards } = tx.host;
   let isHeld = true;
-  while (isHeld && tx.heldMs < HELD_MAX_MS) {
+  while (isHeld && tx.heldMs < HELD_MAX_MS && !attempt.isAbandoned) {
     const begun = runtime.now();
     // If no leader responds, the next commit finds out whether there still is a claim.
     const response = await shards
       .ask(home, { kind: "awaitClaim", token: random })
       .catch(() => pause(runtime, jittered(runtime, NO_LEADER_MS)));
     tx.heldMs += runtime.now() - begun;
-    if (attempt.isAbandoned) throw new Error("The commit was abandoned");
     isHeld = response?.kind === "outdated";
   }
 }
@@ -240,7 +247,7 @@ async function confirmRefusal(tx: ClusterState, refusedKey: string | undefined):
     await (tx.isolation === "serializable" ? validateReads(tx) : validateSome(tx, ofWrittenKeys));
   } catch (error) {
     if (!(error instanceof ClusterError && error.code === "KHONSU_SERIALIZATION_FAILURE")) return;
-    tx.hasConflicted = tx.wasOvertaken = true;
+    tx.refusal = "conflict";
     throw error;
   }
 }

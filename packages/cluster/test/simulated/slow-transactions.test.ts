@@ -341,3 +341,65 @@ test("a claimant passes its own claim again after a function has resolved a conf
     expect(runtime.now() - begun).toBeLessThan(3 * SLOW_MS + 500);
     await stop();
   }));
+
+test.each([0, 1, 2, 3, 4])(
+  "a writer that is aborted %i microtasks after its wait reports the truth",
+  (delay) =>
+    inCluster({ isOnTime: true, nodes: 1 }, async (cluster) => {
+      const { runtime } = cluster;
+      const session = await withTables(cluster);
+      const { clock, coordinators: coordinator, router } = cluster.node(1);
+      const request = { token: 7, since: clock.next(), holdMs: 500, keys: [EVEN], ranges: [], rows: [] };
+      await runtime.settle(router.ask(router.placement.shardOf(EVEN), { kind: "claim", request }));
+      const controller = new AbortController();
+      const abortSoon = async () => {
+        for (let i = 0; i < delay; i++) await undefined;
+        controller.abort();
+      };
+      const ask: typeof router.ask = async (shard, asked) => {
+        const response = await router.ask(shard, asked);
+        if (asked.kind === "awaitClaim") void abortSoon();
+        return response;
+      };
+      const shards = { placement: router.placement, ask };
+      const rival = new ClusterSession({ shards, coordinator, clock, runtime });
+      const writing = rival.transact((tx) => put(9)(tx, 0), { signal: controller.signal });
+      const code = await runtime.settle(writing.catch((error) => error.code));
+      await runtime.elapse(1000);
+      const row = await runtime.settle(session.transact((tx) => get(9)(tx, 0)));
+      expect(code).toBe(row === undefined ? "KHONSU_ABORTED" : "KHONSU_IN_DOUBT");
+    }),
+);
+
+test.each([
+  ["each attempt", 1],
+  ["only the attempt with the claim", 3],
+])("the older of two claimants goes first in a shard where %s writes without a claim", (_, firstToWrite) =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await withTables(cluster);
+    // Shorter bodies would take turns at an advisory lock.
+    const slowMs = 8000;
+    const log: Step = async (tx, seat) =>
+      tx.table(ODD, Seat, { onConflict: "replace" }).upsert({ id: 1, seat });
+    const stop = startWriters(cluster, [put(1), log]);
+    let attempts = 0;
+    const older = session.transact((tx) => {
+      const last = ++attempts < firstToWrite ? put(8) : log;
+      return slowWrite(cluster, slowMs, last)(tx);
+    });
+    await runtime.elapse(300);
+    const body = both(
+      (tx) => tx.read(ODD),
+      () => runtime.sleep(slowMs),
+      put(9),
+    );
+    const younger = cluster
+      .node(2)
+      .session()
+      .transact((tx) => body(tx, 0));
+    await runtime.settle(Promise.all([older, younger]), 120_000);
+    expect(attempts).toBe(3);
+    expect(Math.max(...(await stop()))).toBeLessThan(2.5 * slowMs);
+  }),
+);
