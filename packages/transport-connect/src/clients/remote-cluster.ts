@@ -171,7 +171,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
       } catch (error) {
         // A node that cannot reach a replica reports that immediately, and the transaction reads the other
         // shards. A node without row support reports that too, and the transaction falls back to changing
-        // whole tables. One that does not know claims does so too, and the attempt runs without one.
+        // whole tables. If a claim reaches no leader, the attempt runs without one.
         const isResponse = isSentOnce(request) && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
         if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
         if (this.#runtime.now() >= deadline) throw await this.#unavailable(NO_RESPONSE, error);
