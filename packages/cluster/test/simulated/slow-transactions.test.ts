@@ -4,7 +4,14 @@ import { ClusterSession, type ClusterTransaction, type ClusterTransactOptions } 
 import { type IsolationLevel, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import {
+  batch,
+  EVEN,
+  inCluster,
+  migration,
+  ODD,
+  outsideSession,
+} from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { withinLimit } from "../../../testkit/src/simulator/cluster/values/message-limit.ts";
 
 const SLOW_MS = 2500;
@@ -403,3 +410,27 @@ test.each([
     expect(Math.max(...(await stop()))).toBeLessThan(2.5 * slowMs);
   }),
 );
+
+test("if claimed keys migrate, their writers continue and the next claim goes to the new shard", () =>
+  inCluster({ isOnTime: true, shards: 1 }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await withTables(cluster);
+    const seatOf = async (tx: ClusterTransaction) => (await seats(tx, ODD).get(1))!.seat;
+    const increment = async (tx: ClusterTransaction) => put(1, ODD)(tx, (await seatOf(tx)) + 1);
+    let fastCommits = 0;
+    const stop = startWriters(cluster, [
+      (tx, count) => {
+        fastCommits = count + 1;
+        return increment(tx);
+      },
+    ]);
+    let attempts = 0;
+    const slow = both(seatOf, () => runtime.sleep(SLOW_MS), increment);
+    const writing = outsideSession(cluster).transact((tx) => slow(tx, ++attempts), { maxRetries: 3 });
+    await runtime.elapse(2 * SLOW_MS + 500);
+    await migration(cluster, { kind: "split", shard: 0 });
+    expect([attempts, cluster.placement.shardOf(ODD)]).toEqual([3, 1]);
+    await runtime.settle(writing, 2 * SLOW_MS);
+    expect((await stop())[0]).toBeLessThan(2 * SLOW_MS + 600);
+    expect(await runtime.settle(session.transact(seatOf))).toBe(fastCommits + 1);
+  }));
