@@ -273,8 +273,8 @@ const mutants: readonly Mutant[] = [
     trial: inCluster(SLOW, "older of two claimants"),
     description: "Two claimants wait for each other in different shards.",
     file: cluster("locks/claim-client.ts"),
-    search: "await this.request(shard, NOTHING);",
-    replace: "return false;",
+    search: "this.#isReleased || this.#refusedBy.has(other)",
+    replace: "true",
   },
   {
     name: "tx-56-sent-after-abort",

@@ -3,6 +3,7 @@
  * slow transaction would lose each time to fast ones that never conflict. It then claims what its last
  * attempt used, from the leader of each shard. Without a claim the next attempt starts anyway.
  */
+import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
@@ -37,8 +38,10 @@ class Claim implements OwnClaim {
   readonly requestedAt: number;
   readonly #host: SessionHost;
   readonly #since: CommitTimestamp;
-  /** By shard. None rejects. */
-  readonly #requests = new Map<number, Promise<void>>();
+  /** The last request to each shard. None rejects. */
+  readonly #requests = new Map<number, { readonly claimed: Claimed; readonly sent: Promise<void> }>();
+  /** The shards and tokens of the other claims that have refused the commit. */
+  readonly #refusedBy = new Set<string>();
   #isReleased = false;
 
   constructor(host: SessionHost, since: CommitTimestamp, holdMs: number) {
@@ -49,23 +52,26 @@ class Claim implements OwnClaim {
     this.#since = since;
   }
 
-  request(shard: number, claimed: Claimed): Promise<void> {
-    const { holdMs, token } = this;
-    const sent = this.#send(shard, { token, since: this.#since, holdMs, ...claimed });
-    this.#requests.set(shard, sent);
+  request(shard: number, claimed: Claimed, holdMs = this.holdMs): Promise<void> {
+    const sent = this.#send(shard, { token: this.token, since: this.#since, holdMs, ...claimed });
+    this.#requests.set(shard, { claimed, sent });
     return sent;
   }
 
-  async extendTo(shard: number): Promise<boolean> {
-    if (this.#isReleased || this.#requests.has(shard)) return false;
-    await this.request(shard, NOTHING);
+  async renewAgainst({ home: shard, random }: TransactionId): Promise<boolean> {
+    const other = `${shard} ${random}`;
+    const leftMs = Math.ceil(this.requestedAt + this.holdMs - this.#host.runtime.now());
+    if (this.#isReleased || this.#refusedBy.has(other)) return false;
+    this.#refusedBy.add(other);
+    const claimed = this.#requests.get(shard)?.claimed;
+    await (claimed && leftMs > 0 ? this.request(shard, claimed, leftMs) : this.request(shard, NOTHING));
     return true;
   }
 
   /** A release that overtook its request would have no effect. */
   release(): void {
     this.#isReleased = true;
-    for (const [shard, sent] of this.#requests)
+    for (const [shard, { sent }] of this.#requests)
       void sent.then(() => this.#send(shard, releaseOf(this.token)));
   }
 

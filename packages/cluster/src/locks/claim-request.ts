@@ -33,12 +33,13 @@ export interface OwnClaim {
   /** The random part of all ids of the commit, by which they pass the claim. */
   readonly token: number;
   /**
-   * Claims nothing in a further shard, so that the younger claims there let the commit pass. Two claimants
-   * could otherwise wait for each other.
+   * Requests the claim in the shard of another one that has refused the commit, with no keys if it has none
+   * there. A leader lets the commit pass younger claims only if it knows this one, and it may have lost it.
+   * Two claimants could otherwise wait for each other.
    *
-   * @returns false if the claim was requested there before
+   * @returns false if that claim has refused the commit before, and so is the older one
    */
-  extendTo(shard: number): Promise<boolean>;
+  renewAgainst(other: TransactionId): Promise<boolean>;
 }
 
 export function releaseOf(token: number): ClaimRequest {

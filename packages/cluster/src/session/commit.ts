@@ -130,7 +130,7 @@ export async function commitWrites(
       // The same requests keep their age, so claims that begin meanwhile do not hold them back.
       for (let claim = claimToAwait(tx, result); claim !== undefined; claim = claimToAwait(tx, result)) {
         attempt.pending = undefined;
-        if ((await tx.claim?.extendTo(claim.home)) !== true) await outwaitClaim(tx, claim, attempt);
+        if ((await tx.claim?.renewAgainst(claim)) !== true) await outwaitClaim(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
         id = { ...id, birth: tx.host.clock.next() };
         result = await send(session, id, requests, attempt);

@@ -411,6 +411,37 @@ test.each([
   }),
 );
 
+test("the older of two claimants goes first in a shard whose leader has lost its claim", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = await withTables(cluster);
+    const slowMs = 8000;
+    const stop = startWriters(cluster, [put(1), put(1, ODD)]);
+    const { clock, coordinators: coordinator, router } = cluster.node(1);
+    const shard = router.placement.shardOf(ODD);
+    let isLost = false;
+    const ask: typeof router.ask = (to, asked) => {
+      if (isLost || to !== shard || asked.kind !== "claim") return router.ask(to, asked);
+      isLost = true;
+      return Promise.reject(new Error("The leader has changed"));
+    };
+    const shards = { placement: router.placement, ask };
+    let attempts = 0;
+    const older = new ClusterSession({ shards, coordinator, clock, runtime }).transact((tx) => {
+      attempts++;
+      return slowWrite(cluster, slowMs, put(8, ODD))(tx);
+    });
+    await runtime.elapse(300);
+    const body = both(
+      (tx) => tx.read(ODD),
+      () => runtime.sleep(slowMs),
+      put(9),
+    );
+    await runtime.settle(Promise.all([older, session.transact((tx) => body(tx, 0))]), 120_000);
+    expect([isLost, attempts]).toEqual([true, 3]);
+    await stop();
+  }));
+
 test("if claimed keys migrate, their writers continue and the next claim goes to the new shard", () =>
   inCluster({ isOnTime: true, shards: 1 }, async (cluster) => {
     const { runtime } = cluster;
