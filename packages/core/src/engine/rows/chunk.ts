@@ -138,12 +138,16 @@ export class Chunk {
   /** The offsets of the rows, ascending. */
   offsets(): number[] {
     const offsets: number[] = [];
-    this.writeRowIds(offsets, 0, 0);
+    const end = this.#slots?.length ?? this.#size;
+    for (let offset = 0; offset < end; offset++) if (this.slotOf(offset) >= 0) offsets.push(offset);
     return offsets;
   }
 
-  /** Writes `first` plus the offset of each row, ascending, and returns the position after the last. */
-  writeRowIds(target: Int32Array | number[], start: number, first: number): number {
+  /**
+   * Writes `first` plus the offset of each row, ascending, and returns the position after the last. If it
+   * also filled the array of `offsets`, V8 would run it ten times more slowly.
+   */
+  writeRowIds(target: Int32Array, start: number, first: number): number {
     const end = this.#slots?.length ?? this.#size;
     let at = start;
     for (let offset = 0; offset < end; offset++) if (this.slotOf(offset) >= 0) target[at++] = first + offset;
