@@ -14,10 +14,10 @@ const PARTIAL_COMMITS = inCluster("test/simulated/rescue.test.ts", "every partia
 const REPORT = inCluster("src/session/rescue-report.test.ts");
 const PROGRESS = inCluster("src/replica/progress.test.ts");
 const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
-const SLOW = "test/simulated/slow-transactions.test.ts";
+const SLOW = "test/simulated/slow-transactions.long.test.ts";
 const STARVATION = "test/simulated/starvation.long.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
-const TAKEOVER = inCluster("src/replica/sliced-apply.test.ts", "TB-15: a commit takes over the index");
+const TAKEOVER = inCluster("src/replica/sliced-apply.long.test.ts", "TB-15: a commit takes over the index");
 
 const mutants: readonly Mutant[] = [
   {
@@ -222,7 +222,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-vote-in-place",
-    trial: inCluster("src/replica/sliced-apply.test.ts", "a vote changes no rows in place"),
+    trial: inCluster("src/replica/sliced-apply.long.test.ts", "a vote changes no rows in place"),
     description: "A vote makes its changes in the table that other commits change too.",
     file: cluster("shard/state-machine.ts"),
     search: 'this.#precomputing(request, command.kind === "commit")',

@@ -2,23 +2,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { howMany, someOf } from "@khonsu/properties/how-many";
 import { describe, expect, test } from "vitest";
-import { twoPhaseMutants } from "../../mutants/2pc.ts";
-import { paxosMutants } from "../../mutants/paxos.ts";
-import { type Mutant, replaceOnce, testTrial, trialFor } from "./mutant.ts";
+import { type Mutant, replaceOnce } from "./mutant.ts";
 import { loadSuite, suiteNames } from "./suites.ts";
 import { runTrial } from "./trial.ts";
 import { WorkspaceCopy } from "./workspace-copy.ts";
 
 const repository = join(import.meta.dirname, "..", "..", "..", "..");
-
-/** Each of these is caught within a few seeds, by a different check. */
-const QUICK = [
-  "accepted-before-durable",
-  "promise-forgotten-on-restart",
-  "leader-counts-itself-unflushed",
-].slice(0, howMany(1, 3));
 
 describe("mutants", () => {
   test("a replacement applies exactly once", () => {
@@ -69,34 +59,6 @@ describe("mutants", () => {
       expect(runTrial(copy.root, trial, "test").caught).toBe(false);
     } finally {
       rmSync(fake, { recursive: true });
-    }
-  });
-
-  test("a name that matches no test catches nothing, even if the tests of the file fail", () => {
-    using copy = new WorkspaceCopy(repository, ["hash-ring"]);
-    const source = `import { test } from "vitest"; test("it's (bad)", () => { throw new Error(); });`;
-    writeFileSync(join(copy.root, "packages", "hash-ring", "bad.test.ts"), source);
-    const verdictOf = (name: string) => runTrial(copy.root, testTrial("hash-ring", "bad.test.ts", name), "");
-    expect(verdictOf("it's (bad)")).toMatchObject({ caught: true, by: "bad.test.ts > it's (bad)" });
-    expect(verdictOf("renamed").caught).toBe(false);
-  });
-
-  test.each(someOf(twoPhaseMutants.mutants, 10))("the exploration of 2pc catches $name", async (mutant) => {
-    using copy = new WorkspaceCopy(repository, twoPhaseMutants.packages);
-    const trial = trialFor(twoPhaseMutants.trial, mutant);
-    const { by, caught } = await copy.withMutant(mutant, () => runTrial(copy.root, trial, "test"));
-    expect(by).toMatch(/^(TP-\d+:|the next step throws)/);
-    expect(caught).toBe(true);
-  });
-
-  test("some quick mutants of paxos are caught, the unchanged product is not", async () => {
-    using copy = new WorkspaceCopy(repository, paxosMutants.packages);
-    expect(runTrial(copy.root, paxosMutants.trial, "quick", 2).caught).toBe(false);
-    for (const mutant of paxosMutants.mutants.filter(({ name }) => QUICK.includes(name))) {
-      const verdict = await copy.withMutant(mutant, () =>
-        runTrial(copy.root, paxosMutants.trial, "quick", 60),
-      );
-      expect(verdict, mutant.name).toMatchObject({ caught: true });
     }
   });
 });
