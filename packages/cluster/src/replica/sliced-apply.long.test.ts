@@ -4,7 +4,7 @@
 import type { Runtime } from "@khonsu/core";
 import { RowStore } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import { encodeQuery, encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
+import { defineOf, encodeQuery, encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
 import { chunksOf, encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Schema, Table, tableFromArrays, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test, vi } from "vitest";
@@ -508,6 +508,15 @@ test.each([
   await replicas.restart();
   const { value } = replicas.sliced.machine.versions.newest("table")!;
   expect(await replicas.longestStep(() => summaryOf(value!))).toBe(0);
+});
+
+test("TB-15: a restore prepares the memory for the indexes that a later definition copies", async () => {
+  const steps = [{ ...encodeTableChange(defineOf({ key: "id" })), keyColumn: undefined }];
+  const replicas = await loaded({ kind: "merge", steps }, change(FEW), DEFINE);
+  using slices = vi.spyOn(Object.getPrototypeOf(Int32Array.prototype) as Int32Array, "slice");
+  await replicas.restart();
+  expect(replicas.table.isIndexed).toBe(true);
+  expect(slices.mock.contexts.filter((array) => (array as Int32Array).length > INDEXED_ROWS)).toHaveLength(0);
 });
 
 test("TB-16: upserts by alternating columns index them in slices", async () => {

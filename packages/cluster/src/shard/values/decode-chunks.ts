@@ -13,7 +13,14 @@ import {
   tableOfChunks,
   withDefinition,
 } from "@khonsu/core/tables";
-import { appendRows, fromChunks, type Rows, type StoredValue, toBatch } from "@khonsu/core/values";
+import {
+  appendRows,
+  fromChunks,
+  keyColumnOf,
+  type Rows,
+  type StoredValue,
+  toBatch,
+} from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { decodeRows, partsOf, type RowsChange } from "../rows-change.ts";
 import { readTableChunk } from "./table-chunks.ts";
@@ -44,7 +51,10 @@ export function* withChunks(
   for (let i = leading.length; i < chunks.length; i++) {
     const chunk = chunks[i]!;
     const read = readTableChunk(chunk);
-    if (read?.kind === "definition") yield* combiningForTable(rows);
+    if (read?.kind === "definition")
+      yield* rows && keyColumnOf(rows) !== undefined
+        ? (rows as Rows).preparingIndexCopies()
+        : combiningForTable(rows);
     // The first change of a table would build its indexes in one step.
     if (read?.kind !== "definition" && definitionOf(rows) !== undefined) yield* (rows as Rows).verifying("");
     else if (rows !== undefined && (read?.kind === "change" || read?.kind === "merge"))

@@ -34,6 +34,21 @@ test.each(Object.entries(KINDS))(
   },
 );
 
+test("TB-13: no step moves more rows in a larger table", () => {
+  const rowIds = Int32Array.from(Array(300_000).keys());
+  const valueAt = (row: number) => Math.imul(row, 0x9e3779b1) >> 14;
+  const expected = Array.from(rowIds).sort((a, b) => valueAt(a) - valueAt(b));
+  const before = rowIds.slice();
+  const steps = sortedRowIds(rowIds, 1, valueAt);
+  for (let isDone = false; !isDone; before.set(rowIds)) {
+    isDone = steps.next().done === true;
+    let moved = 0;
+    for (let i = 0; i < rowIds.length; i++) if (rowIds[i] !== before[i]) moved++;
+    expect(moved).toBeLessThanOrEqual(2 ** 17);
+  }
+  expect(rowIds.findIndex((row, i) => row !== expected[i])).toBe(-1);
+});
+
 test("a column that is larger than the heap is sorted", () => {
   const program = `
     import { sortedRowIds } from ${JSON.stringify(new URL("./build-index.ts", import.meta.url))};

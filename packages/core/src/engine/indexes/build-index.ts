@@ -16,6 +16,8 @@ interface Run {
 }
 
 const SLICE_ROWS = 1 << 14;
+/** Merging a row takes less time than reading its value. */
+const MERGED_ROWS = 4 * SLICE_ROWS;
 const RUN_ROWS = 8;
 /** This many base-257 digits fit in the 53 bits of a number. The digit 0 means that the text has ended. */
 const BYTES_PER_KEY = 6;
@@ -125,9 +127,20 @@ class Sorter {
     }
     for (let width = RUN_ROWS, work = 0; width < to - from; width *= 2) {
       for (let low = from; low + width < to; low += 2 * width) {
-        this.#merge(low, low + width, Math.min(low + 2 * width, to));
+        const middle = low + width;
+        const high = Math.min(middle + width, to);
+        if (this.keys[middle - 1]! > this.keys[middle]!) {
+          for (let left = 0; left < width; left += MERGED_ROWS) {
+            if (left > 0) yield;
+            this.#saveLeft(low, left, Math.min(left + MERGED_ROWS, width));
+          }
+          for (let at = low, left = 0; left < width; at += MERGED_ROWS) {
+            if (at > low) yield;
+            left = this.#merge(at, left, width, at + width - left, high);
+          }
+        }
         work += 2 * width;
-        if (work < 4 * SLICE_ROWS) continue;
+        if (work < MERGED_ROWS) continue;
         work = 0;
         yield;
       }
@@ -150,18 +163,29 @@ class Sorter {
     }
   }
 
-  #merge(low: number, middle: number, high: number): void {
+  /** Copies a part of the run that starts at `low`, which a merge overwrites. */
+  #saveLeft(low: number, from: number, to: number): void {
     const { rowIds, keys } = this;
-    if (keys[middle - 1]! <= keys[middle]!) return;
     const leftRowIds = this.#leftRowIds;
     const leftKeys = this.#leftKeys;
-    const length = middle - low;
-    for (let i = 0; i < length; i++) {
+    for (let i = from; i < to; i++) {
       leftRowIds[i] = rowIds[low + i]!;
       leftKeys[i] = keys[low + i]!;
     }
-    for (let at = low, left = 0, right = middle; left < length; at++) {
-      if (right < high && keys[right]! < leftKeys[left]!) {
+  }
+
+  /**
+   * Merges the rests of the saved run and of the one after it, for up to `MERGED_ROWS` rows from `start`.
+   *
+   * @returns the position reached in the saved run
+   */
+  #merge(start: number, leftFrom: number, leftTo: number, rightFrom: number, rightTo: number): number {
+    const { rowIds, keys } = this;
+    const leftRowIds = this.#leftRowIds;
+    const leftKeys = this.#leftKeys;
+    let left = leftFrom;
+    for (let at = start, right = rightFrom; left < leftTo && at < start + MERGED_ROWS; at++) {
+      if (right < rightTo && keys[right]! < leftKeys[left]!) {
         rowIds[at] = rowIds[right]!;
         keys[at] = keys[right++]!;
       } else {
@@ -169,5 +193,6 @@ class Sorter {
         keys[at] = leftKeys[left++]!;
       }
     }
+    return left;
   }
 }

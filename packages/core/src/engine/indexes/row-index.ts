@@ -304,7 +304,7 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   *#buildHash(): Steps<void> {
-    const rowIds = this.#rows.rowIds();
+    const rowIds = yield* this.#rows.listingRowIds();
     const consecutive = new ConsecutiveKeys();
     let start = 0;
     while (this.layout.isPrimary && start < rowIds.length) {
@@ -345,7 +345,7 @@ export class RowIndex implements KeyedRows, SortedRows {
 
   *#buildTree(): Steps<BTree> {
     const valueAt = (rowId: number, part: number) => this.valueAt(rowId, part);
-    const order = yield* sortedRowIds(this.#rows.rowIds(), this.parts, valueAt);
+    const order = yield* sortedRowIds(yield* this.#rows.listingRowIds(), this.parts, valueAt);
     return yield* BTree.build(this, order);
   }
 }

@@ -14,6 +14,7 @@ import { nullColumn } from "../../arrow/null-column.ts";
 import { pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";
 import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
+import { finish, type Steps } from "../../table/steps.ts";
 import { type Cell, type CellRow, type Cells, sizeOfCell } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
@@ -27,6 +28,7 @@ export const ROW_IDS_MAX = 2 ** 30;
 const BITS = CHUNK_BITS;
 /** For each chunk, whose written columns are converted to Arrow as a whole. */
 const GATHERED_ROWS_MIN = 1024;
+const CHUNKS_PER_STEP = 32;
 const REPEATED_SCANS_MAX = 8;
 const PREFETCHED_ROWS_MIN = 4096;
 /** So many rows are requested together. */
@@ -272,10 +274,17 @@ export class RowStore implements Model {
 
   /** Ascending. */
   rowIds(): Int32Array {
+    return finish(this.listingRowIds());
+  }
+
+  /** Like `rowIds`, in steps, during which the rows must not change. */
+  *listingRowIds(): Steps<Int32Array> {
     const rowIds = new Int32Array(this.numRows);
     let count = 0;
-    for (const number of this.chunkNumbers())
+    for (const [i, number] of this.chunkNumbers().entries()) {
+      if (i > 0 && i % CHUNKS_PER_STEP === 0) yield;
       count = this.chunks[number]!.writeRowIds(rowIds, count, number << BITS);
+    }
     return rowIds;
   }
 
