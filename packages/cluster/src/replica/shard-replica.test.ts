@@ -7,7 +7,7 @@ import { ManualRuntime } from "../../test/manual-runtime.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
 import type { Command } from "../shard/command.ts";
-import type { ShardTransaction } from "../shard/transaction.ts";
+import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { HybridClock, MAX_AHEAD_DEFAULT_MS } from "../time/hybrid-clock.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
@@ -31,7 +31,7 @@ function replicaAt(wallClock: number, isLeader = true) {
     callHome: async () => ({ kind: "unknown" }),
     timeouts: DEFAULT_TIMEOUTS,
   });
-  return { replica, proposed, barriers };
+  return { replica, proposed, barriers, log };
 }
 
 const NOW_MS = 1_000_000;
@@ -85,6 +85,24 @@ test.each<readonly [string, CommitRequest]>([
   const { replica, proposed } = replicaAt(NOW_MS);
   const response = await replica.serve({ kind: "commit", request });
   expect(response).toMatchObject({ kind: "unavailable", message: expect.stringContaining("another shard") });
+  expect(proposed).toEqual([]);
+});
+
+test.each<readonly [string, Partial<typeof empty>]>([
+  [
+    "a range of rows without its feature version",
+    { rows: [{ key: "k", keyColumn: "id", rows: [], query: "" }] },
+  ],
+  ["an empty list of rows", { rows: [] }],
+  [
+    "reads under read committed",
+    { isolation: "read-committed", ranges: [{ low: "a", high: "b", isHighIncluded: false }] },
+  ],
+])("a transaction with %s is not proposed, since no replica could decode it", async (_, parts) => {
+  const { replica, proposed, log } = replicaAt(NOW_MS);
+  log.apply(1, encodeCommand({ kind: "featureVersion", version: LATEST_VERSION }));
+  const request = { ...alone, request: { ...empty, isolation: "serializable", ...parts } } as const;
+  expect(await replica.serve({ kind: "commit", request })).toMatchObject({ kind: "unavailable" });
   expect(proposed).toEqual([]);
 });
 

@@ -31,6 +31,7 @@ import { validate } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered } from "../time/pause.ts";
 import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
+import { checkTransaction } from "../wire/hooks/shard-transaction.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { ChangeWaits, isChange } from "./change-waits.ts";
@@ -215,11 +216,12 @@ export class ShardReplica {
    * outcome is not known, or if the shard does not accept such transactions yet.
    *
    * @returns undefined if a timestamp is too far ahead of the clock; then nothing was proposed
-   * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the request is for another shard
+   * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the request is for another shard, or malformed
    */
   certify(request: Certification): Promise<ShardStatus> | undefined {
     const { log } = this.#options;
     assertAddressed(request, log.shard);
+    checkTransaction(request.request);
     const { proposed, observed, snapshot } = request.request;
     // A transaction's outcome is kept until the expiry threshold passes its start timestamp, so that
     // timestamp may not be far ahead either.

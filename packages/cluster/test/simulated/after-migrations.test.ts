@@ -1,5 +1,7 @@
-/** Tests that non-strict reads keep their guarantees after keys have migrated to another shard. */
-import type { ClusterSession } from "@khonsu/cluster";
+/** Tests that transactions and non-strict reads keep their guarantees after their keys have migrated. */
+import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import {
   batch,
@@ -88,3 +90,24 @@ test("SH-14: a commit with a migrated part is visible atomically despite a laggi
     await migration(cluster, { kind: "merge", shard: 1, into: 0 });
     expect(await read(cluster, cluster.node(lagging).session(), keys, "available")).toEqual([1, 1]);
   }));
+
+const Seat = rowType({ id: new Int32(), seat: new Int32() }, { key: "id" });
+
+test.each<[string, (tx: ClusterTransaction) => unknown]>([
+  ["read a row", (tx) => tx.table(ODD, Seat).get(1)],
+  ["counted rows", (tx) => tx.table(ODD, Seat).count({ from: [1] })],
+  ["defined a table", (tx) => tx.defineTable(ODD, { key: "id", indexes: { bySeat: { on: ["seat"] } } })],
+])("a transaction that has %s commits in a new shard, whose feature version it does not know", (_, step) =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const { runtime } = cluster;
+    const session = outsideSession(cluster);
+    await runtime.settle(session.transact((tx) => tx.defineTable(ODD, Seat)));
+    await runtime.settle(session.transact((tx) => tx.table(ODD, Seat).insert({ id: 1, seat: 1 })));
+    const tx = session.begin();
+    await runtime.settle(Promise.resolve(step(tx)));
+    tx.write(EVEN, batch(7));
+    await migration(cluster, { kind: "split", shard: 0 });
+    await runtime.settle(tx.commit());
+    expect(await runtime.settle(session.transact((tx) => tx.has(EVEN)))).toBe(true);
+  }),
+);

@@ -108,10 +108,17 @@ async function reduce<Part, P extends Plan<Part>>(
     kind: shown.kind,
     check: shown.check,
     message: shown.message,
-    stack: shown.cause instanceof Error ? shown.cause.stack : undefined,
+    stack: stacksOf(shown.cause),
     partsBefore: plan.parts.length,
     parts: parts.map((part) => target.describePart(part)),
     trace: final.trace.lines,
     droppedLines: final.trace.droppedLines,
   };
+}
+
+/** With those of its causes, since a driver wraps the error of a state machine. */
+function stacksOf(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const cause = stacksOf(error.cause);
+  return cause === undefined ? error.stack : `${error.stack}\ncaused by ${cause}`;
 }

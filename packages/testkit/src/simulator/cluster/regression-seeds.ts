@@ -34,4 +34,9 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
     seed: "amid-shifts:d-83",
     found: "the simulated operator left a node down that was fenced during startup",
   },
+  {
+    seed: "664c18a4-a-1921",
+    found:
+      "reads of rows went to a new shard without their feature version, and no replica could decode them",
+  },
 ];
