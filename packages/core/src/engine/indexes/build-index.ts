@@ -127,18 +127,9 @@ class Sorter {
     }
     for (let width = RUN_ROWS, work = 0; width < to - from; width *= 2) {
       for (let low = from; low + width < to; low += 2 * width) {
-        const middle = low + width;
-        const high = Math.min(middle + width, to);
-        if (this.keys[middle - 1]! > this.keys[middle]!) {
-          for (let left = 0; left < width; left += MERGED_ROWS) {
-            if (left > 0) yield;
-            this.#saveLeft(low, left, Math.min(left + MERGED_ROWS, width));
-          }
-          for (let at = low, left = 0; left < width; at += MERGED_ROWS) {
-            if (at > low) yield;
-            left = this.#merge(at, left, width, at + width - left, high);
-          }
-        }
+        const high = Math.min(low + 2 * width, to);
+        if (2 * width > MERGED_ROWS) yield* this.#mergingLong(low, width, high);
+        else this.#mergeShort(low, width, high);
         work += 2 * width;
         if (work < MERGED_ROWS) continue;
         work = 0;
@@ -163,6 +154,26 @@ class Sorter {
     }
   }
 
+  /** Merges the run of `width` rows at `low` with the one after it. */
+  #mergeShort(low: number, width: number, high: number): void {
+    if (this.keys[low + width - 1]! <= this.keys[low + width]!) return;
+    this.#saveLeft(low, 0, width);
+    this.#merge(low, 0, width, low + width, high);
+  }
+
+  /** Like `#mergeShort`, in steps. A generator for each short merge would slow the sort. */
+  *#mergingLong(low: number, width: number, high: number): Generator<void, void, void> {
+    if (this.keys[low + width - 1]! <= this.keys[low + width]!) return;
+    for (let left = 0; left < width; left += MERGED_ROWS) {
+      this.#saveLeft(low, left, Math.min(left + MERGED_ROWS, width));
+      yield;
+    }
+    for (let at = low, left = 0; left < width; at += MERGED_ROWS) {
+      left = this.#merge(at, left, width, at + width - left, high);
+      yield;
+    }
+  }
+
   /** Copies a part of the run that starts at `low`, which a merge overwrites. */
   #saveLeft(low: number, from: number, to: number): void {
     const { rowIds, keys } = this;
@@ -184,7 +195,8 @@ class Sorter {
     const leftRowIds = this.#leftRowIds;
     const leftKeys = this.#leftKeys;
     let left = leftFrom;
-    for (let at = start, right = rightFrom; left < leftTo && at < start + MERGED_ROWS; at++) {
+    const end = start + MERGED_ROWS;
+    for (let at = start, right = rightFrom; left < leftTo && at < end; at++) {
       if (right < rightTo && keys[right]! < leftKeys[left]!) {
         rowIds[at] = rowIds[right]!;
         keys[at] = keys[right++]!;
