@@ -19,7 +19,7 @@ import type { Refusal } from "../shard/refusal.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
 import { pause } from "../time/pause.ts";
-import { encodeCommand } from "../wire/command-codec.ts";
+import { encodeChecked } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
 import { estimateMemory, type MemoryBudget } from "./memory-estimate.ts";
@@ -140,7 +140,7 @@ export class Certifications {
     const writes = writesToBuild(request.request, log.machine);
     if (writes.length === 0 || log.machine.statusOf(request.id).kind !== "unknown")
       return this.#admit(request);
-    const announced = writes.map((write) => consensus.propose(encodeCommand({ kind: "build", write })));
+    const announced = writes.map((write) => consensus.propose(encodeChecked({ kind: "build", write })));
     return Promise.all(announced)
       .then(() => log.builds?.offerTo(writes))
       .then(() => this.#admit(request));
@@ -185,7 +185,7 @@ export class Certifications {
 
   #send(request: Certification): Promise<unknown> {
     const { throttle, consensus } = this.#options;
-    const command = encodeCommand(request);
+    const command = encodeChecked(request);
     const admitted = throttle?.admit(request.request.writes, command.length);
     return admitted === undefined
       ? consensus.propose(command)

@@ -94,6 +94,7 @@ test.each<readonly [string, Partial<typeof empty>]>([
     { rows: [{ key: "k", keyColumn: "id", rows: [], query: "" }] },
   ],
   ["an empty list of rows", { rows: [] }],
+  ["a version that is too large", { reads: [{ key: "k", version: (2 ** 53) as CommitTimestamp }] }],
   [
     "reads under read committed",
     { isolation: "read-committed", ranges: [{ low: "a", high: "b", isHighIncluded: false }] },

@@ -30,8 +30,7 @@ import { ROWS_VERSION, requiredVersion } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered } from "../time/pause.ts";
-import { assertAddressed, decodeCommand, encodeCommand } from "../wire/command-codec.ts";
-import { checkTransaction } from "../wire/hooks/shard-transaction.ts";
+import { assertAddressed, encodeChecked } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { ChangeWaits, isChange } from "./change-waits.ts";
@@ -216,12 +215,11 @@ export class ShardReplica {
    * outcome is not known, or if the shard does not accept such transactions yet.
    *
    * @returns undefined if a timestamp is too far ahead of the clock; then nothing was proposed
-   * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the request is for another shard, or malformed
+   * @throws ClusterError `KHONSU_ENTRY_MALFORMED` if the request is for another shard
    */
   certify(request: Certification): Promise<ShardStatus> | undefined {
     const { log } = this.#options;
     assertAddressed(request, log.shard);
-    checkTransaction(request.request);
     const { proposed, observed, snapshot } = request.request;
     // A transaction's outcome is kept until the expiry threshold passes its start timestamp, so that
     // timestamp may not be far ahead either.
@@ -247,7 +245,7 @@ export class ShardReplica {
   }
 
   #propose(command: Command): Promise<unknown> {
-    return this.#options.consensus.propose(encodeCommand(command));
+    return this.#options.consensus.propose(encodeChecked(command));
   }
 
   async #identities({ keys, epoch }: Extract<ShardRequest, { kind: "identities" }>): Promise<ShardResponse> {
@@ -292,10 +290,7 @@ export class ShardReplica {
 
   /** Runs a step of a key migration. */
   async migrate(command: MigrationCommand): Promise<void> {
-    const encoded = encodeCommand(command);
-    // An entry that replicas cannot decode would stop all of them.
-    decodeCommand(encoded);
-    await this.#options.consensus.propose(encoded);
+    await this.#options.consensus.propose(encodeChecked(command));
   }
 
   async #migration({

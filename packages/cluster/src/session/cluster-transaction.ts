@@ -18,6 +18,7 @@ import {
   type TableOptions,
   type WriteOptions,
 } from "@khonsu/core";
+import { checkCount } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,
@@ -541,7 +542,10 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   #put(key: string, intent: Intent, options: WriteOptions | undefined): void {
     if (options !== undefined) checkExpectation(options);
     const { ifVersion, ifAbsent } = options ?? {};
-    const expected = ifVersion ?? (ifAbsent === true ? (0 as CommitTimestamp) : undefined);
+    const given = ifVersion ?? (ifAbsent === true ? 0 : undefined);
+    // The encoding would round any other number, or make an entry that cannot be decoded.
+    const expected =
+      given === undefined ? given : (checkCount("ifVersion", Number(given)) as CommitTimestamp);
     const state = this.#state;
     const policy = mergePolicy(state.policy, options);
     state.operations.write(() => {

@@ -21,6 +21,18 @@ export function decodeCommand(bytes: Uint8Array): Command {
 }
 
 /**
+ * Encodes a command with parts that no decoder has checked, as those of a session on the leader's node. In
+ * the log, an entry that cannot be decoded would stop every replica.
+ *
+ * @throws ClusterError as `decodeCommand`
+ */
+export function encodeChecked(command: Command): Uint8Array {
+  const bytes = encodeCommand(command);
+  decodeCommand(bytes);
+  return bytes;
+}
+
+/**
  * Checks that the command is for this shard. The home shard of a transaction gets no prepare, because its
  * commit is its vote. The leader checks before it proposes: a wrong command in the log would stop every
  * replica.

@@ -62,6 +62,7 @@ export function toTransaction(message: TransactionMessage): ShardTransaction {
   if (rows !== undefined) request.rows = rows;
   if (uploads !== undefined) request.uploads = uploads;
   if (mergeVersion === TABLES_VERSION) request.supportsTables = true;
+  else if (usesTables(request)) throw malformed(`a transaction has version ${mergeVersion}`);
   checkTransaction(request);
   if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);
   return request;
@@ -72,18 +73,8 @@ function otherMergeVersion(version: number): ClusterError {
   return new ClusterError("KHONSU_ENTRY_UNSUPPORTED", text);
 }
 
-/**
- * A leader checks too, because a session on its own node sends no bytes, and an entry that cannot be decoded
- * stops every replica.
- *
- * @throws ClusterError `KHONSU_ENTRY_MALFORMED`
- */
-export function checkTransaction(transaction: ShardTransaction): void {
+function checkTransaction(transaction: ShardTransaction): void {
   const { isolation, reads, ranges, rows = NO_ITEMS, writes } = transaction;
-  // An empty list of rows raises the version, but is decoded as none.
-  if (transaction.supportsTables !== true && (usesTables(transaction) || transaction.rows?.length === 0)) {
-    throw malformed(`a transaction has version ${versionOf(transaction)}`);
-  }
   if (isolation !== "serializable" && reads.length + ranges.length + rows.length > 0) {
     throw malformed(`reads under ${isolation}`);
   }
