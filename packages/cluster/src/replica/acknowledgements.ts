@@ -6,7 +6,7 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
-import { encodeCommand } from "../wire/command-codec.ts";
+import { encodeChecked } from "../wire/command-codec.ts";
 
 /** How long acknowledgements are collected, in milliseconds. It is short compared to the recovery timeout. */
 const COLLECT_MS = 200;
@@ -38,6 +38,6 @@ export class Acknowledgements {
     if (this.#items.length === 0) return;
     const items = this.#items;
     this.#items = [];
-    this.#consensus.propose(encodeCommand({ kind: "acknowledgements", items })).catch(() => {});
+    this.#consensus.propose(encodeChecked({ kind: "acknowledgements", items })).catch(() => {});
   }
 }

@@ -5,7 +5,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
 import { LATEST_VERSION, mergesRows, requiredVersion, type ShardTransaction } from "../shard/transaction.ts";
-import { encodeCommand } from "../wire/command-codec.ts";
+import { encodeChecked } from "../wire/command-codec.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 export interface FeatureSwitchOptions {
@@ -60,7 +60,7 @@ export class FeatureSwitch {
     const { consensus, log } = this.#options;
     if (version > LATEST_VERSION) throw new Error(`This node does not know feature version ${version}`);
     if (version > log.machine.featureVersion)
-      await consensus.propose(encodeCommand({ kind: "featureVersion", version }));
+      await consensus.propose(encodeChecked({ kind: "featureVersion", version }));
   }
 
   async #run(): Promise<void> {

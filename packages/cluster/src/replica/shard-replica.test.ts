@@ -9,7 +9,7 @@ import type { CommitRequest } from "../ports/messages.ts";
 import type { Command } from "../shard/command.ts";
 import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { HybridClock, MAX_AHEAD_DEFAULT_MS } from "../time/hybrid-clock.ts";
-import { encodeCommand } from "../wire/command-codec.ts";
+import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
 import { DEFAULT_TIMEOUTS, ShardReplica } from "./shard-replica.ts";
 
@@ -88,11 +88,16 @@ test.each<readonly [string, CommitRequest]>([
   expect(proposed).toEqual([]);
 });
 
+test("a range of rows is proposed with its feature version, although the client has not set it", async () => {
+  const { replica, proposed, log } = replicaAt(NOW_MS);
+  log.apply(1, encodeCommand({ kind: "featureVersion", version: LATEST_VERSION }));
+  const rows = [{ key: "k", keyColumn: "id", rows: [], query: "" }];
+  const request = { ...alone, request: { ...empty, isolation: "serializable", rows } } as const;
+  await replica.serve({ kind: "commit", request });
+  expect(proposed.map(decodeCommand)).toMatchObject([{ request: { rows, supportsTables: true } }]);
+});
+
 test.each<readonly [string, Partial<typeof empty>]>([
-  [
-    "a range of rows without its feature version",
-    { rows: [{ key: "k", keyColumn: "id", rows: [], query: "" }] },
-  ],
   ["an empty list of rows", { rows: [] }],
   ["a version that is too large", { reads: [{ key: "k", version: (2 ** 53) as CommitTimestamp }] }],
   [

@@ -290,7 +290,7 @@ export class ShardReplica {
 
   /** Runs a step of a key migration. */
   async migrate(command: MigrationCommand): Promise<void> {
-    await this.#options.consensus.propose(encodeChecked(command));
+    await this.#propose(command);
   }
 
   async #migration({

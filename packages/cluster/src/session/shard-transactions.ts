@@ -10,7 +10,6 @@ import {
   OWN_KEY_VERSION,
   type ShardTransaction,
   TABLES_VERSION,
-  usesTables,
   type Write,
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -74,7 +73,7 @@ export async function shardTransactions(
     const rows = tx.reads.rowsOf(shard);
     // Other transactions keep the encoding that every release reads.
     const isPlain = !namesViolations && rows === undefined && writes.every(isOfWholeValue);
-    const request: ShardTransaction = {
+    requests.set(shard, {
       isolation: tx.isolation,
       snapshot,
       proposed,
@@ -91,10 +90,7 @@ export async function shardTransactions(
         : [],
       epoch: keys?.epochOf(shard),
       supportsTables: reportedVersion(shards, shard) >= TABLES_VERSION && !isPlain ? true : undefined,
-    };
-    // Only the former owner of the keys has reported the version. The new one switches to it if necessary.
-    const isMigrated = request.supportsTables === undefined && usesTables(request);
-    requests.set(shard, isMigrated ? { ...request, supportsTables: true } : request);
+    });
   }
   return requests;
 }

@@ -181,7 +181,7 @@ export function mergesRows({ writes }: ShardTransaction): boolean {
 }
 
 /** Whether the transaction has a part that only shards from `TABLES_VERSION` on support. */
-export function usesTables({ rows = [], uploads, writes }: ShardTransaction): boolean {
+function usesTables({ rows = [], uploads, writes }: ShardTransaction): boolean {
   if (uploads !== undefined) return true;
   const isNewStep = (step: Partial<MergeStep & RowsStep>) =>
     step.change !== undefined || step.isPartial || step.isNew;
@@ -225,9 +225,13 @@ function hasStrictChange({ operation }: Write): boolean {
   );
 }
 
-/** The version in the encoding of the transaction. */
-export function versionOf({ supportsTables, rows, writes }: ShardTransaction): number {
-  if (supportsTables === true) return TABLES_VERSION;
+/**
+ * The version in the encoding of the transaction. Its parts may need more than the shard has reported, if the
+ * keys have migrated since they were read. The shard then switches.
+ */
+export function versionOf(transaction: ShardTransaction): number {
+  const { supportsTables, rows, writes } = transaction;
+  if (supportsTables === true || usesTables(transaction)) return TABLES_VERSION;
   return rows !== undefined || writes.some(({ operation }) => operation.kind === "rows")
     ? ROWS_VERSION
     : MERGE_VERSION;
@@ -272,7 +276,7 @@ export interface ShardTransaction {
   readonly epoch?: number | undefined;
   /** Whether the client knows that the shard has `TABLES_VERSION` and expects its rules. */
   readonly supportsTables?: boolean | undefined;
-  /** Only with `supportsTables`. The payloads that they carry are empty in `writes`. Undefined: none. */
+  /** The payloads that they carry are empty in `writes`. Undefined: none. */
   readonly uploads?: readonly UploadReference[] | undefined;
 }
 

@@ -21,8 +21,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
 }
 
 /**
- * Encodes a command with parts that no decoder has checked, as those of a session on the leader's node. In
- * the log, an entry that cannot be decoded would stop every replica.
+ * Encodes a command that is to be proposed. In the log, an entry that cannot be decoded would stop every
+ * replica, and no decoder has checked the parts that come from a session on the leader's node.
  *
  * @throws ClusterError as `decodeCommand`
  */

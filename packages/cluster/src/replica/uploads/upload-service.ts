@@ -8,7 +8,7 @@ import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
 import type { UploadPiece } from "../../shard/uploads/uploads.ts";
-import { encodeCommand } from "../../wire/command-codec.ts";
+import { encodeChecked, encodeCommand } from "../../wire/command-codec.ts";
 import { varintSize } from "../../wire/wire-writer.ts";
 import type { ShardLog } from "../shard-log.ts";
 
@@ -111,7 +111,7 @@ export class UploadService {
   }
 
   #propose(command: Command): Promise<unknown> {
-    return this.#options.consensus.propose(encodeCommand(command));
+    return this.#options.consensus.propose(encodeChecked(command));
   }
 }
 
@@ -125,7 +125,7 @@ export function alignedEntry(piece: UploadPiece): Uint8Array {
   const offset = largestPartOffset(piece) % ALIGNMENT;
   const padding =
     offset === 0 ? undefined : new Uint8Array((2 * ALIGNMENT - PADDING_HEAD_BYTES - offset) % ALIGNMENT);
-  return encodeCommand({ kind: "piece", ...piece, padding });
+  return encodeChecked({ kind: "piece", ...piece, padding });
 }
 
 /** The offset of the largest part in an unpadded entry. Encoding it to find out would copy the parts. */

@@ -128,7 +128,7 @@ export class CommitUploads {
     const writes = mapPayloads(request.writes, (bytes, position) =>
       positions.has(position) ? NO_BYTES : bytes,
     );
-    return { ...request, writes, uploads, supportsTables: true };
+    return { ...request, writes, uploads };
   }
 
   async #upload(payloads: readonly Payload[]): Promise<Uploaded> {

@@ -11,7 +11,6 @@ import {
   type RowsStep,
   type ShardTransaction,
   TABLES_VERSION,
-  usesTables,
   versionOf,
   type Write,
 } from "../../shard/transaction.ts";
@@ -62,7 +61,6 @@ export function toTransaction(message: TransactionMessage): ShardTransaction {
   if (rows !== undefined) request.rows = rows;
   if (uploads !== undefined) request.uploads = uploads;
   if (mergeVersion === TABLES_VERSION) request.supportsTables = true;
-  else if (usesTables(request)) throw malformed(`a transaction has version ${mergeVersion}`);
   checkTransaction(request);
   if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);
   return request;
