@@ -42,6 +42,8 @@ class Claim implements OwnClaim {
   readonly #requests = new Map<number, { readonly claimed: Claimed; readonly sent: Promise<void> }>();
   /** The shards and tokens of the other claims that have refused the commit. */
   readonly #refusedBy = new Set<string>();
+  /** Its time runs from the leaders' responses, which wait for earlier writers. */
+  #grantedAt = 0;
   #isReleased = false;
 
   constructor(host: SessionHost, since: CommitTimestamp, holdMs: number) {
@@ -52,7 +54,12 @@ class Claim implements OwnClaim {
     this.#since = since;
   }
 
-  request(shard: number, claimed: Claimed, holdMs = this.holdMs): Promise<void> {
+  async take(claims: ReadonlyMap<number, Claimed>): Promise<void> {
+    await Promise.all(Array.from(claims, ([shard, claimed]) => this.#request(shard, claimed)));
+    this.#grantedAt = this.#host.runtime.now();
+  }
+
+  #request(shard: number, claimed: Claimed, holdMs = this.holdMs): Promise<void> {
     const sent = this.#send(shard, { token: this.token, since: this.#since, holdMs, ...claimed });
     this.#requests.set(shard, { claimed, sent });
     return sent;
@@ -60,11 +67,11 @@ class Claim implements OwnClaim {
 
   async renewAgainst({ home: shard, random }: TransactionId): Promise<boolean> {
     const other = `${shard} ${random}`;
-    const leftMs = Math.ceil(this.requestedAt + this.holdMs - this.#host.runtime.now());
+    const leftMs = Math.ceil(this.#grantedAt + this.holdMs - this.#host.runtime.now());
     if (this.#isReleased || this.#refusedBy.has(other)) return false;
     this.#refusedBy.add(other);
     const claimed = this.#requests.get(shard)?.claimed;
-    await (claimed && leftMs > 0 ? this.request(shard, claimed, leftMs) : this.request(shard, NOTHING));
+    await (claimed && leftMs > 0 ? this.#request(shard, claimed, leftMs) : this.#request(shard, NOTHING));
     return true;
   }
 
@@ -126,12 +133,10 @@ export class ClaimClient {
   }
 
   /** Resolves once the writers that came earlier have ended, and the host has seen their commits. */
-  async take(former: ClusterState): Promise<void> {
+  take(former: ClusterState): Promise<void> {
     const holdMs = Math.min(CLAIM_MAX_MS, Math.ceil(2 * this.#attemptMs) + SLACK_MS);
-    const claim = new Claim(this.#host, this.#since, holdMs);
-    this.#current = claim;
-    const claims = claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX);
-    await Promise.all(Array.from(claims, ([shard, claimed]) => claim.request(shard, claimed)));
+    this.#current = new Claim(this.#host, this.#since, holdMs);
+    return this.#current.take(claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX));
   }
 
   /** Releases the claim. */

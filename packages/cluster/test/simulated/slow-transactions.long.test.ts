@@ -465,3 +465,32 @@ test("if claimed keys migrate, their writers continue and the next claim goes to
     expect((await stop())[0]).toBeLessThan(2 * SLOW_MS + 600);
     expect(await runtime.settle(session.transact(seatOf))).toBe(fastCommits + 1);
   }));
+
+test("no increment is lost if claimed keys are merged away and their new leader then dies", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    await withTables(cluster);
+    // The leaders are balanced at first.
+    await runtime.elapse(20_000);
+    const [doomed, shard] = [cluster.leaderOf(0)!, cluster.placement.shardOf(ODD)];
+    const [own, rival] = [1, 2, 3].filter((id) => id !== doomed).map((id) => cluster.node(id).session());
+    const seatOf = async (tx: ClusterTransaction) => (await seats(tx, ODD).get(1))!.seat;
+    const increment = async (tx: ClusterTransaction) => put(1, ODD)(tx, (await seatOf(tx)) + 1);
+    let [attempts, fastCommits, isOver] = [0, 0, false];
+    const slow = both(seatOf, () => runtime.sleep(SLOW_MS), increment);
+    const writing = own.transact((tx) => slow(tx, ++attempts), { maxRetries: 4 });
+    const fast = (async () => {
+      for (; !isOver; fastCommits++) {
+        await runtime.sleep(200);
+        await rival.transact(increment);
+      }
+    })();
+    await cluster.until(() => attempts === 3);
+    await migration(cluster, { kind: "merge", shard, into: 0 });
+    expect([attempts, shard, cluster.leaderOf(0)]).toEqual([3, 1, doomed]);
+    cluster.crash(doomed);
+    await runtime.settle(writing, 6 * SLOW_MS);
+    isOver = true;
+    await runtime.settle(fast);
+    expect(await runtime.settle(own.transact(seatOf))).toBe(fastCommits + 1);
+  }));

@@ -1,0 +1,30 @@
+/** Tests for how long a client requests its claims (TX-56). */
+import { expect, test } from "vitest";
+import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { ClaimClient } from "./claim-client.ts";
+import { holderOfClaim } from "./claim-request.ts";
+
+test("a renewal keeps the end of a claim that had to wait for earlier writers", async () => {
+  const runtime = new ManualRuntime();
+  const requests = [];
+  const ask = (_, { request }) => {
+    requests.push(request);
+    return new Promise((resolve) => runtime.schedule(1400, () => resolve({ kind: "valid" })));
+  };
+  const host = { runtime, clock: { next: () => 1 }, randomId: () => 7, shards: { ask } };
+  const former = {
+    isolation: "serializable",
+    followKeys: () => ({}),
+    validations: () => [[0, { reads: [{ key: "k" }], ranges: [] }]],
+    writes: { entries: [] },
+  };
+  const client = new ClaimClient(host);
+  client.noteConflict(1000);
+  void client.take(former);
+  await runtime.pass(1400 + 2000);
+  void client.current.renewAgainst(holderOfClaim(8, 0));
+  expect(requests).toMatchObject([
+    { keys: ["k"], holdMs: 2500 },
+    { keys: ["k"], holdMs: 500 },
+  ]);
+});
