@@ -2,12 +2,12 @@
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { ClaimClient } from "./claim-client.ts";
-import { holderOfClaim } from "./claim-request.ts";
+import { type ClaimRequest, holderOfClaim } from "./claim-request.ts";
 
 test("a renewal keeps the end of a claim that had to wait for earlier writers", async () => {
   const runtime = new ManualRuntime();
-  const requests = [];
-  const ask = (_, { request }) => {
+  const requests: ClaimRequest[] = [];
+  const ask = (_: number, { request }: { request: ClaimRequest }) => {
     requests.push(request);
     return new Promise((resolve) => runtime.schedule(1400, () => resolve({ kind: "valid" })));
   };
@@ -18,11 +18,11 @@ test("a renewal keeps the end of a claim that had to wait for earlier writers", 
     validations: () => [[0, { reads: [{ key: "k" }], ranges: [] }]],
     writes: { entries: [] },
   };
-  const client = new ClaimClient(host);
+  const client = new ClaimClient(host as never);
   client.noteConflict(1000);
-  void client.take(former);
+  void client.take(former as never);
   await runtime.pass(1400 + 2000);
-  void client.current.renewAgainst(holderOfClaim(8, 0));
+  void client.current!.renewAgainst(holderOfClaim(8, 0));
   expect(requests).toMatchObject([
     { keys: ["k"], holdMs: 2500 },
     { keys: ["k"], holdMs: 500 },

@@ -473,7 +473,10 @@ test("no increment is lost if claimed keys are merged away and their new leader 
     // The leaders are balanced at first.
     await runtime.elapse(20_000);
     const [doomed, shard] = [cluster.leaderOf(0)!, cluster.placement.shardOf(ODD)];
-    const [own, rival] = [1, 2, 3].filter((id) => id !== doomed).map((id) => cluster.node(id).session());
+    const [own, rival] = [
+      cluster.node((doomed % 3) + 1).session(),
+      cluster.node(((doomed + 1) % 3) + 1).session(),
+    ];
     const seatOf = async (tx: ClusterTransaction) => (await seats(tx, ODD).get(1))!.seat;
     const increment = async (tx: ClusterTransaction) => put(1, ODD)(tx, (await seatOf(tx)) + 1);
     let [attempts, fastCommits, isOver] = [0, 0, false];
