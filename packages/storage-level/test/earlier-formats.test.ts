@@ -86,3 +86,17 @@ test.each([
   }
   expect(await storeFormatAt(location)).toMatchObject({ version: 5 });
 });
+
+test("tables of version 4 open although their schemas have lost a byte order mark and a lone surrogate", async () => {
+  const location = await unpacked("names of version 4", root);
+  const keys = ["working", "declared", "put"];
+  const rows = [1, 2, 3, 4].map((id) => ({ id, "n\ufffd": 10 * id }));
+  for (const count of [2, 3]) {
+    await using db = await Khonsu.open({ storage: await LevelStorage.open(location) });
+    for (const key of keys) {
+      expect(await db.transact((tx) => [...tx.table(key).rows()])).toEqual(rows.slice(0, count));
+      await db.transact((tx) => tx.table(key).insert(rows[count]!));
+    }
+    expect(await db.transact((tx) => tx.table("declared").by("byN").get(20))).toEqual(rows[1]);
+  }
+});

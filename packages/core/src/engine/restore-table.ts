@@ -3,8 +3,8 @@ import type { RecordBatch } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { decodeDefinition } from "../table/definition.ts";
 import type { RowTable, TableChunk } from "../table/row-table.ts";
+import { storedDefinition, storedKeyName } from "../table/stored-names.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
 import { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
@@ -79,8 +79,8 @@ export function viewOfRows(
   const table = new Table(
     name,
     rows,
-    keyColumn,
-    definition === undefined ? undefined : decodeDefinition(definition),
+    storedKeyName(rows.schema, keyColumn),
+    definition === undefined ? undefined : storedDefinition(rows.schema, definition),
   );
   table.storedChunkRows = chunkPlaces;
   return new TableView(table.history.installed(0, false).commitAt(0));

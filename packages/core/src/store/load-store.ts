@@ -9,7 +9,7 @@ import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
 import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
 import type { StoredEntry } from "../storage/storage.ts";
-import { decodeDefinition } from "../table/definition.ts";
+import { storedDefinition } from "../table/stored-names.ts";
 import { resolveConflict } from "../transaction/conflict-resolution.ts";
 import { checkCount, checkIsolation, DEFAULT_POLICY, mergePolicy } from "../transaction/options.ts";
 import { checkTransactOptions } from "../transaction/transact.ts";
@@ -65,7 +65,7 @@ function loadedValue(entry: StoredEntry): Value {
   const table =
     definition === undefined
       ? new Table(key, rows, stored!.keyColumn, undefined)
-      : declaredTable(rows, decodeDefinition(definition), key).verify();
+      : declaredTable(rows, storedDefinition(rows.schema, definition), key).verify();
   if (stored !== undefined) table.storedChunkRows = stored.chunkPlaces;
   return table;
 }
