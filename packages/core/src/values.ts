@@ -17,6 +17,7 @@ export type { KeyReader, KeyValue } from "./arrow/key-value.ts";
 export type { Layout } from "./arrow/layout.ts";
 export { childTypes, hasLargeOffsets, layoutOf } from "./arrow/layout.ts";
 export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";
+export { nullRowBytes } from "./arrow/null-column.ts";
 export type { RowRange } from "./arrow/ranges.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
 export { retypeBatch } from "./arrow/retype.ts";
@@ -42,6 +43,7 @@ export {
   readFooter,
   type StreamMessage,
 } from "./ipc/stream-message.ts";
+export { StreamWriter, writeStream } from "./ipc/stream-writer.ts";
 export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capacity.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
 export type { KeyColumns } from "./table/key-column.ts";

@@ -6,19 +6,18 @@
  */
 
 import { batchForIpc } from "@khonsu/core";
-import { decodeStream, type EncodedBatch, encodeFlatBatch, nameFields } from "@khonsu/core/values";
 import {
-  DataType,
-  type Field,
-  type RecordBatch,
-  RecordBatchReader,
-  RecordBatchStreamWriter,
-  type Schema,
-} from "apache-arrow";
+  decodeStream,
+  type EncodedBatch,
+  encodeFlatBatch,
+  nameFields,
+  StreamWriter,
+} from "@khonsu/core/values";
+import { DataType, type Field, type RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
 import { Buffer } from "./buffer.ts";
 
 /** Collects the messages of apache-arrow's writer. */
-class MessageWriter extends RecordBatchStreamWriter {
+class MessageWriter extends StreamWriter {
   #pieces: Uint8Array[] = [];
 
   protected override _write(chunk: ArrayBufferView): this {

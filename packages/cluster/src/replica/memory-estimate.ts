@@ -11,11 +11,13 @@ import {
   isHeavy,
   RowList,
 } from "@khonsu/core/tables";
-import { decodeBatches, hasDictionaries, rowCount } from "@khonsu/core/values";
+import { decodeBatches, hasDictionaries, nullRowBytes, rowCount } from "@khonsu/core/values";
+import { DataType, type Field, type RecordBatch } from "apache-arrow";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
+import { NO_ITEMS } from "../wire/codec.ts";
 import { keyedStepOf, unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
 
@@ -35,6 +37,10 @@ const [ROW_BYTES, CELL_BYTES, LOCK_BYTES] = [400, 40, 500];
 const [SLICE_BYTES, SLICED_CELL_BYTES] = [3000, 450];
 /** An entry of an index, or a row while it is sorted. */
 const ENTRY_BYTES = 40;
+/** A new column gets nulls for at least this many rows. */
+const NULL_ROWS_MIN = 4096;
+/** The nulls that complete rows are made, gathered and encoded. */
+const NULL_COPIES = 3;
 /** Less is never refused, so that a full node can still delete rows. */
 export const ESTIMATED_BYTES_MIN = 2 ** 22;
 
@@ -109,12 +115,13 @@ function estimateWrite(
   const table = operation.kind === "put" ? undefined : base?.decode();
   const tableRows = table === undefined ? 0 : rowCount(table);
   const oldRowBytes = tableRows === 0 ? 0 : base!.byteLength / tableRows;
+  const fields = (table ?? base?.table)?.schema.fields ?? NO_ITEMS;
   const payloads = payloadsOf(write, transaction, machine);
   const bytes = payloads.reduce((sum, { length }) => sum + length, 0);
   // TB-16: the first change of a row indexes the key of an undeclared table.
   const lacksKeyIndex = table && definition === "" && unindexedKeyOf(operation, base!) !== undefined;
   // Most writes are not worth decoding: a row has at least one byte.
-  if (!isRedefined && bytes * (ROW_BYTES + oldRowBytes) < ESTIMATED_BYTES_MIN)
+  if (!isRedefined && bytes * (ROW_BYTES + oldRowBytes + nullRowBytes(fields)) < ESTIMATED_BYTES_MIN)
     return lacksKeyIndex ? { heapBytes: 0, bufferBytes: tableRows * ENTRY_BYTES } : undefined;
   const batches = payloads
     .filter(({ length }) => length > 0)
@@ -131,7 +138,7 @@ function estimateWrite(
       ? (tableRows + rows) * built
       : rows * built + (lacksKeyIndex ? tableRows : 0);
   const oldBytes = isByKey ? Math.min(rows, tableRows) * oldRowBytes : 0;
-  const bufferBytes = entries * ENTRY_BYTES + oldBytes;
+  const bufferBytes = entries * ENTRY_BYTES + oldBytes + filledBytes(fields, tableRows, batches);
   // A bulk merge passes its rows through the heap in small steps. Other changes keep all old and new cells.
   const isBulkMerge = isBulk(rows, tableRows) || (!isByKey && isHeavy(bytes, tableRows));
   if (operation.kind !== "rows" && (operation.kind !== "merge" || isBulkMerge))
@@ -144,6 +151,24 @@ function estimateWrite(
   const sliceBytes = isSliced ? SLICE_BYTES + columns * SLICED_CELL_BYTES : 0;
   const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES + sliceBytes;
   return { heapBytes: bytes + rows * rowBytes + oldBytes, bufferBytes };
+}
+
+/**
+ * The nulls of the columns that a write adds to the table, and of those that its rows lack. A null takes as
+ * much room as a vector or another value of fixed width. A definition has its columns in an empty batch.
+ */
+function filledBytes(fields: readonly Field[], tableRows: number, batches: readonly RecordBatch[]): number {
+  const columns = new Map(fields.map((field) => [field.name, field]));
+  let bytes = 0;
+  for (const { numRows, schema } of batches) {
+    const added = schema.fields.filter(({ name }) => !columns.has(name));
+    for (const field of added) columns.set(field.name, field);
+    if (fields.length > 0) bytes += Math.max(tableRows, NULL_ROWS_MIN) * nullRowBytes(added);
+    const given = new Set(schema.fields.flatMap(({ name, type }) => (DataType.isNull(type) ? [] : name)));
+    bytes +=
+      NULL_COPIES * numRows * nullRowBytes([...columns.values()].filter(({ name }) => !given.has(name)));
+  }
+  return bytes;
 }
 
 /** The secondary indexes after a write, and how many of them exist already. */

@@ -3,7 +3,7 @@
 import type { ConflictResolution } from "@khonsu/core";
 import type { AddedRows, PendingRow } from "@khonsu/core/internal";
 import { batchOfProjected, ClientRows, emptyBatchOf, encodeTableChange, RowList } from "@khonsu/core/tables";
-import { decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
+import { checkRows, decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
 import {
   type Baseline,
   type KeyOperation,
@@ -141,5 +141,8 @@ export function namedResolution(onConflict: ConflictResolution): NamedResolution
 }
 
 function encode(value: StoredValue): Uint8Array {
-  return encodeBatches([toBatch(value)]);
+  const batch = toBatch(value);
+  // A shard stores a put unread. Damaged rows would fail every later read of the key, and every backup.
+  checkRows(batch);
+  return encodeBatches([batch]);
 }

@@ -362,7 +362,7 @@ function unmergeable(
   const refusal = { kind: "unmergeable", key, code } as const;
   if (!supportsTables || index === undefined) return refusal;
   // Outcomes are kept for a while, and the value of a key can be long.
-  return { ...refusal, index, value: value!.slice(0, SHOWN_LENGTH_MAX).toWellFormed() };
+  return { ...refusal, index: index.toWellFormed(), value: value!.slice(0, SHOWN_LENGTH_MAX).toWellFormed() };
 }
 
 function* written(

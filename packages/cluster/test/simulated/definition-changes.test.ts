@@ -2,7 +2,7 @@
 
 import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { optional, rowType } from "@khonsu/core";
-import { Int32 } from "apache-arrow";
+import { Dictionary, Int32, makeData, makeVector, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
@@ -195,3 +195,17 @@ test("TB-14: nullability changes once all nodes know it, and other definitions d
     },
   );
 });
+
+test("a put of damaged rows is refused, since no read or backup could return them", () =>
+  inCluster({}, async (cluster) => {
+    const type = new Dictionary(new Utf8(), new Int32());
+    const dictionary = vectorFromArray(["a"], new Utf8());
+    const rows = new Table({
+      v: makeVector(makeData({ type, length: 1, data: Int32Array.of(1), dictionary })),
+    });
+    const writing = cluster
+      .node(1)
+      .session()
+      .transact(async (tx) => tx.write("t", rows));
+    await expect(cluster.runtime.settle(writing)).rejects.toMatchObject({ code: "KHONSU_INVALID_BATCH" });
+  }));

@@ -3,7 +3,7 @@
 
 import type { ClusterTransaction, MemoryEstimate } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
-import { Dictionary, Int32, Utf8 } from "apache-arrow";
+import { Dictionary, Field, FixedSizeBinary, FixedSizeList, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
@@ -120,10 +120,15 @@ test("a shard below feature version 5 gets no build entry", () =>
     await cluster.runtime.settle(session.transact(index), 500);
   }));
 
+const vectors = new Schema([
+  new Field("vector", new FixedSizeList(64, new Field("item", new Int32())), true),
+]);
+const addVectors = (tx: ClusterTransaction) => tx.defineTable(EVEN, { schema: vectors, key: "id" });
 const deleteAll = (tx: ClusterTransaction) => tx.table(EVEN, Seat).deleteRange({});
 
 test.each<[string, keyof MemoryEstimate, (tx: ClusterTransaction) => Promise<unknown>]>([
   ["an index", "bufferBytes", index],
+  ["a new column of vectors", "bufferBytes", addVectors],
   ["the deletion of a range", "heapBytes", deleteAll],
   [
     "a deletion beside a write in another shard",
@@ -147,6 +152,21 @@ test.each<[string, keyof MemoryEstimate, (tx: ClusterTransaction) => Promise<unk
     await runtime.settle(session.transact(body));
   });
 });
+
+test("few bytes of rows are refused if the nulls of their missing columns do not fit", () =>
+  inCluster({ hasMemoryFor: ({ bufferBytes }) => bufferBytes < 2 ** 26 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    const transact = (body: (tx: ClusterTransaction) => unknown) =>
+      cluster.runtime.settle(session.transact(body));
+    const image = new Field("image", new FixedSizeBinary(2 ** 16), true);
+    await transact((tx) =>
+      tx.defineTable(EVEN, { schema: new Schema([...Seat.schema.fields, image]), key: "id" }),
+    );
+    await expect(transact((tx) => tx.append(EVEN, seats.slice(0, 1000)))).rejects.toMatchObject({
+      code: "KHONSU_STORAGE_FULL",
+    });
+    await transact((tx) => tx.append(EVEN, seats.slice(0, 10)));
+  }));
 
 test("large entries that do not fit together are applied one after the other", () => {
   const estimates: number[] = [];

@@ -2,7 +2,7 @@
  * Converts a caller's batch or table into one validated batch of this copy of apache-arrow. Nothing is copied
  * unless a table has several chunks.
  */
-import { RecordBatch, Schema, Table } from "apache-arrow";
+import { RecordBatch, Schema, Table, Vector } from "apache-arrow";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
 import { checkBatch, invalid, isChecked } from "./checks/check-batch.ts";
@@ -30,7 +30,10 @@ export function toRecordBatch(input: RecordBatch | Table): RecordBatch {
   );
 }
 
-function checkedBatch(batch: RecordBatch): RecordBatch {
+function checkedBatch(given: RecordBatch): RecordBatch {
+  // apache-arrow makes a table of empty vectors with these vectors in the place of their data.
+  const hasVectors = given.numRows === 0 && given.data.children.some(Vector.isVector);
+  const batch = hasVectors ? new RecordBatch(given.schema, undefined) : given;
   const own = isForeignBatch(batch) ? adopt(batch) : batch;
   checkBatch(own);
   return own;

@@ -133,10 +133,15 @@ function fieldsFit(
 
 function fieldFits(committed: Field, incoming: Field, named: boolean, anyIndices: boolean): boolean {
   return (
-    (!named || committed.name === incoming.name) &&
+    (!named || committed.name === incoming.name || storedName(committed) === storedName(incoming)) &&
     (committed.nullable || !incoming.nullable) &&
     typeFits(committed.type, incoming.type, anyIndices)
   );
+}
+
+/** The name of a field once it was stored as UTF-8. apache-arrow reads an empty name as null. */
+export function storedName({ name }: Field): string {
+  return String(name ?? "").toWellFormed();
 }
 
 function typeFits(committed: DataType, incoming: DataType, anyIndices: boolean): boolean {
@@ -170,15 +175,15 @@ function entriesFit(committed: Map_, incoming: Map_, anyIndices: boolean): boole
 
 type Attribute = string | number | boolean;
 
-/** The parameters that distinguish two types with the same type id, excluding children. */
+/** The parameters that distinguish two types with the same type id, as they are stored. Without children. */
 function attributesOf(type: DataType): readonly Attribute[] {
   switch (type.typeId) {
     case Type.Int:
-      return [(type as Int).bitWidth, (type as Int).isSigned];
+      return [(type as Int).bitWidth, Boolean((type as Int).isSigned)];
     case Type.Float:
       return [(type as Float).precision];
     case Type.Decimal:
-      return [(type as Decimal).bitWidth, (type as Decimal).precision, (type as Decimal).scale];
+      return [(type as Decimal).bitWidth, (type as Decimal).precision | 0, (type as Decimal).scale | 0];
     case Type.Date:
     case Type.Interval:
     case Type.Duration:
@@ -186,17 +191,17 @@ function attributesOf(type: DataType): readonly Attribute[] {
     case Type.Time:
       return [(type as Time).unit, (type as Time).bitWidth];
     case Type.Timestamp:
-      return [(type as Timestamp).unit, (type as Timestamp).timezone ?? ""];
+      return [(type as Timestamp).unit, String((type as Timestamp).timezone ?? "").toWellFormed()];
     case Type.FixedSizeBinary:
       return [(type as FixedSizeBinary).byteWidth];
     case Type.FixedSizeList:
       return [(type as FixedSizeList).listSize];
     case Type.Map:
-      return [(type as Map_).keysSorted];
+      return [Boolean((type as Map_).keysSorted)];
     case Type.Union:
       return [(type as Union).mode, ...(type as Union).typeIds];
     case Type.Dictionary:
-      return [(type as Dictionary).isOrdered];
+      return [Boolean((type as Dictionary).isOrdered)];
     default:
       return [];
   }

@@ -3,11 +3,12 @@
  * Most schemas in practice are flat. The metadata of their batches differ only in a few numbers. So the
  * schema message, and a template of a batch's metadata, are computed once for each schema.
  */
-import { Data, type DataType, RecordBatchStreamWriter, type Schema, Struct } from "apache-arrow";
+import { Data, type DataType, type Schema, Struct } from "apache-arrow";
 import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { BatchMetadata } from "./batch-metadata.ts";
+import { writeStream } from "./stream-writer.ts";
 
 export type FlatLayout = "bits" | "fixed" | "bytes" | "large-bytes";
 
@@ -77,7 +78,7 @@ function create(schema: Schema): FlatSchema | undefined {
 function messagesOf(schema: Schema, struct: Struct): { message: Uint8Array; metadata: Uint8Array } {
   const columns = schema.fields.map(({ type }) => zeroRow(type));
   const row = makeBatch(schema, struct, 1, columns);
-  const stream = RecordBatchStreamWriter.writeAll([row]).toUint8Array(true);
+  const stream = writeStream([row]);
   const view = new DataView(stream.buffer, stream.byteOffset, stream.byteLength);
   const first = 8 + view.getInt32(4, true);
   const second = first + 8 + view.getInt32(first + 4, true);

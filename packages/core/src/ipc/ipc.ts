@@ -9,7 +9,7 @@
  *     stream | "KHSTREAM" | length of the stream, its low 32 bits | xxHash32 of the stream
  *     (little-endian)
  */
-import { type RecordBatch, RecordBatchStreamWriter, type Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { checkBatch } from "../arrow/checks/check-batch.ts";
 import { KhonsuError } from "../errors.ts";
 import { xxHash32 } from "./checksum.ts";
@@ -17,6 +17,7 @@ import { readFlatStream, rememberStream, writeFlatStream } from "./flat-stream.t
 import { batchesForIpc } from "./ipc-input.ts";
 import { PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 import { readBatchesOf } from "./read-stream.ts";
+import { writeStream } from "./stream-writer.ts";
 import { ROWS_MAX, verifyStream } from "./verify-stream.ts";
 
 const MAGIC = new TextEncoder().encode("KHSTREAM");
@@ -54,7 +55,7 @@ export function encodeStream(
 
 function writeAnyStream(batches: readonly RecordBatch[]): Uint8Array {
   try {
-    return RecordBatchStreamWriter.writeAll(batchesForIpc(batches)).toUint8Array(true);
+    return writeStream(batchesForIpc(batches));
   } catch (cause) {
     throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot encode a batch of ${batches[0]?.schema}`, {
       cause,

@@ -156,6 +156,7 @@ export class RowType<
     const names = Array.isArray(key) && key.length > 0 ? [...key] : [key as string];
     this.#positions = names.map((name) => keyPosition(schema, name));
     if (new Set(names).size < names.length) throw invalidOption("The key lists a column twice");
+    if (!names.join().isWellFormed()) throw invalidOption("The name of the key is not well-formed UTF-16");
     this.keyColumns = names as K[];
     this.keyColumn = (keyName ?? keyNameOf(names)) as K;
     this.isKeyArray = Array.isArray(key);

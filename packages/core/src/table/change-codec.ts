@@ -56,7 +56,8 @@ export function decodeTableChange({ change, rows }: EncodedChange): TableChange 
     isNames(drop) &&
     isNames(dropIndexes)
   ) {
-    return { kind, rename, drop, dropIndexes };
+    // Clients of earlier releases send names that a stored schema cannot hold.
+    return { kind, rename: rename.map(([from, to]) => [from, to.toWellFormed()]), drop, dropIndexes };
   }
   throw malformed();
 }

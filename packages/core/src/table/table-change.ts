@@ -1,6 +1,9 @@
 /** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
 import { DataType, Dictionary, Field, type RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { checkRows } from "../arrow/checks/check-rows.ts";
+import { checkType } from "../arrow/checks/check-type.ts";
 import { withChildFields } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
@@ -81,7 +84,7 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   const indexes = Object.entries(type.indexes ?? {}).map(([name, index]) => {
     refuseUnknownOptions(`the index ${JSON.stringify(name)}`, index, ["on", "unique"]);
     if (!isNames(index.on)) throw invalid(`the index ${JSON.stringify(name)} needs { on: [columns] }`);
-    return { name, on: [...index.on], unique: index.unique === true };
+    return { name, on: storable(index.on), unique: index.unique === true };
   });
   if ("keyColumns" in type)
     return { kind: "define", schema: ownSchema(type.schema), key: type.keyColumns, indexes };
@@ -89,7 +92,8 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   const key = typeof type.key === "string" ? [type.key] : type.key;
   if (!isNames(key) || key.length === 0) throw invalid("key must be a column, or an array of columns");
   const schema = type.schema === undefined ? new Schema([]) : ownSchema(type.schema);
-  return { kind: "define", schema, key: [...key], indexes, reusesNames: type.reuseNames === true };
+  for (const field of schema.fields) checkType(field.type);
+  return { kind: "define", schema, key: storable(key), indexes, reusesNames: type.reuseNames === true };
 }
 
 /** @internal */
@@ -101,7 +105,15 @@ export function alterOf(options: AlterOptions): Alter {
   if (!isRenaming || !isNames(drop) || !isNames(dropIndexes)) {
     throw invalid("rename must be an object of names, and drop and dropIndexes must be arrays of names");
   }
+  storable(Object.values(rename));
   return { kind: "alter", rename: Object.entries(rename), drop: [...drop], dropIndexes: [...dropIndexes] };
+}
+
+/** Copies the column names of a definition. A stored schema would lose a lone surrogate in them (AV-25). */
+function storable(columns: readonly string[]): string[] {
+  const wrong = columns.find((name) => !name.isWellFormed());
+  if (wrong === undefined) return [...columns];
+  throw invalid(`the column name ${JSON.stringify(wrong)} is not well-formed UTF-16`);
 }
 
 /** What a change of the definition depends on. */
@@ -154,6 +166,8 @@ function define(base: TableFacts | undefined, change: Define, name: string): Tab
       `the new column ${JSON.stringify(field.name)} must be optional, since the table has rows`,
     );
   }
+  // A table with a column of a malformed type would accept no more rows.
+  if (added.length > 0) checkRows(emptyBatchOf(new Schema(added)));
   const existing = existingColumns(table.schema, change);
   const fields = [...existing.fields, ...withOwnDictionaryIds(added, table.schema)];
   const schema = added.length === 0 ? existing : new Schema(fields, table.schema.metadata);

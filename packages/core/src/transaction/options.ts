@@ -97,7 +97,10 @@ function overridden(
     throw invalidOption("onConflict", `${RESOLUTIONS.join(", ")}, or a function`, onConflict);
   }
   if (keyColumn === undefined) return { ...base, onConflict };
-  if (keyColumn !== null && (typeof keyColumn !== "string" || keyColumn === "")) {
+  if (
+    keyColumn !== null &&
+    (typeof keyColumn !== "string" || keyColumn === "" || !keyColumn.isWellFormed())
+  ) {
     throw invalidOption("keyColumn", "the name of a column, or null", keyColumn);
   }
   return { onConflict, keyColumn: keyColumn ?? undefined, isKeyColumnRequired: keyColumn !== null };

@@ -1,20 +1,13 @@
 /** Schemas and rows as Arrow streams, on both sides of the process boundary. */
 import { batchForIpc } from "@khonsu/core";
-import { readFlatStream, rememberSchema, writeFlatStream } from "@khonsu/core/values";
-import {
-  type RecordBatch,
-  RecordBatchStreamWriter,
-  type Schema,
-  Table,
-  tableFromIPC,
-  tableToIPC,
-} from "apache-arrow";
+import { readFlatStream, rememberSchema, writeFlatStream, writeStream } from "@khonsu/core/values";
+import { type RecordBatch, type Schema, type Table, tableFromIPC } from "apache-arrow";
 
 /** Below this size, apache-arrow takes longer to write or read a schema than the engine takes to run. */
 const SMALL_BYTES_MAX = 2 ** 16;
 
 export function schemaBytes(schema: Schema): Uint8Array {
-  return tableToIPC(new Table(schema), "stream");
+  return writeStream([], schema);
 }
 
 export function schemaFrom(bytes: Uint8Array): Schema {
@@ -24,7 +17,7 @@ export function schemaFrom(bytes: Uint8Array): Schema {
 export function batchBytes(batch: RecordBatch): Uint8Array {
   const isSmall = batch.data.byteLength <= SMALL_BYTES_MAX;
   const flat = isSmall ? writeFlatStream([batch]) : undefined;
-  return flat ?? RecordBatchStreamWriter.writeAll([batchForIpc(batch)]).toUint8Array(true);
+  return flat ?? writeStream([batchForIpc(batch)]);
 }
 
 /** @returns the batch of a stream that `batchBytes` made */

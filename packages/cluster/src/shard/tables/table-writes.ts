@@ -242,7 +242,7 @@ export function* precomputingRows(
 }
 
 function originOf(sent: readonly Uint8Array[], completed: Uint8Array): Origin {
-  const ranges = rangesOfSize(changedRows(completed), Number.MAX_SAFE_INTEGER);
+  const ranges = wrapRowErrors(() => rangesOfSize(changedRows(completed), Number.MAX_SAFE_INTEGER));
   return {
     hash: sent.reduce((hash, bytes) => xxHash32(bytes, hash), 0),
     size: ranges.reduce(

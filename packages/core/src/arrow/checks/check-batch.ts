@@ -7,6 +7,7 @@ import type { Data, DataType, Dictionary, RecordBatch, Schema } from "apache-arr
 import { KhonsuError } from "../../errors.ts";
 import { childTypes, layoutOf, strideOf } from "../layout.ts";
 import { CHECKED, isMade, type MadeBatch } from "../make-batch.ts";
+import { storedName } from "../schema.ts";
 import { checkType } from "./check-type.ts";
 
 /** The batches that have passed the check. Batches from `makeBatch` record this in a field instead. */
@@ -59,10 +60,11 @@ function labelsOf(batch: RecordBatch): readonly string[] {
   const known = labelsOfSchema.get(schema);
   if (known !== undefined) return known;
   const names = new Set<string>();
-  const labels = schema.fields.map(({ name, type }) => {
+  const labels = schema.fields.map((field) => {
+    const name = storedName(field);
     if (names.has(name)) throw invalid(`two columns are named ${JSON.stringify(name)}`);
     names.add(name);
-    checkType(type);
+    checkType(field.type);
     return `column ${JSON.stringify(name)}`;
   });
   // apache-arrow gives each of its batches a separate schema object, which is not worth caching.

@@ -36,8 +36,8 @@ export const DEPTH_MAX = 256;
  * Checks the type and its nested types.
  *
  * @param depth the nesting depth of the type
- * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if a width, a length or a unit is not valid in Arrow, or if
- * types are nested too deeply
+ * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if a width, a unit or another part is not valid in Arrow, or
+ * if types are nested too deeply
  */
 export function checkType(type: DataType, depth = 0): void {
   const wrong = depth > DEPTH_MAX ? `it is nested deeper than ${DEPTH_MAX} levels` : wrongIn(type);
@@ -76,6 +76,13 @@ function wrongIn(type: DataType): string | undefined {
       return upTo(LENGTH_MAX, (type as FixedSizeBinary).byteWidth, "width in bytes");
     case Type.FixedSizeList:
       return upTo(LENGTH_MAX, (type as FixedSizeList).listSize, "length");
+    case Type.Union:
+      return childTypes(type).length === 0 ? "it has no children" : undefined;
+    case Type.Dictionary: {
+      const { dictionary, id } = type as Dictionary;
+      if (dictionary.typeId === Type.Dictionary) return "its values are a dictionary";
+      return Number.isInteger(Number(id)) ? undefined : `its id is ${id}`;
+    }
     default:
       return undefined;
   }

@@ -1,0 +1,37 @@
+/**
+ * apache-arrow's stream writer, for bytes that apache-arrow reads again. Its reader drops a byte order mark
+ * at the start of a name, so this writer adds a second one there. The reader stays as it is, because stored
+ * tables and log entries refer to their columns by the names that it gives them.
+ */
+import { DataType, Field, type RecordBatch, RecordBatchStreamWriter, Schema } from "apache-arrow";
+
+const BYTE_ORDER_MARK = "\ufeff";
+
+/** @internal */
+export class StreamWriter extends RecordBatchStreamWriter {
+  protected override _writeSchema({ fields, metadata, dictionaries, metadataVersion }: Schema): this {
+    return super._writeSchema(new Schema(fields.map(escapedField), metadata, dictionaries, metadataVersion));
+  }
+}
+
+/** A stream of the batches, which must be results of `batchForIpc` with one schema. @internal */
+export function writeStream(batches: readonly RecordBatch[], schema = batches[0]!.schema): Uint8Array {
+  const writer = new StreamWriter().reset(undefined, schema);
+  for (const batch of batches) writer.write(batch);
+  return writer.finish().toUint8Array(true);
+}
+
+function escapedField({ name, type, nullable, metadata }: Field): Field {
+  return new Field(escaped(name), escapedType(type), nullable, metadata);
+}
+
+function escapedType(type: DataType): DataType {
+  const changed = (parts: object) => Object.assign(Object.create(Object.getPrototypeOf(type)), type, parts);
+  if (DataType.isDictionary(type)) return changed({ dictionary: escapedType(type.dictionary) });
+  if (DataType.isTimestamp(type)) return changed({ timezone: escaped(type.timezone) });
+  return type.children ? changed({ children: type.children.map(escapedField) }) : type;
+}
+
+function escaped<Text extends string | null | undefined>(text: Text): Text | string {
+  return text?.[0] === BYTE_ORDER_MARK ? BYTE_ORDER_MARK + text : text;
+}
