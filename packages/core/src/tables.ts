@@ -66,6 +66,7 @@ export {
   rangeRead,
 } from "./table/index-range.ts";
 export { finish, type Steps } from "./table/steps.ts";
+export { storedDefinition } from "./table/stored-names.ts";
 export {
   alterOf,
   changesNullability,

@@ -15,7 +15,7 @@ export type { DictionaryPolicy } from "./arrow/dictionaries/dictionary-plan.ts";
 export { hasDictionaries, indexCapacity, widestSchema } from "./arrow/dictionaries/index-types.ts";
 export type { KeyReader, KeyValue } from "./arrow/key-value.ts";
 export type { Layout } from "./arrow/layout.ts";
-export { childTypes, hasLargeOffsets, layoutOf } from "./arrow/layout.ts";
+export { childTypes, hasLargeOffsets, layoutOf, someType } from "./arrow/layout.ts";
 export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";
 export { nullRowBytes } from "./arrow/null-column.ts";
 export type { RowRange } from "./arrow/ranges.ts";

@@ -8,12 +8,15 @@ import {
   Dictionary,
   Field,
   FixedSizeList,
+  Float32,
   Int8,
   Int32,
+  List,
   Map_,
   Schema,
   SparseUnion,
   Struct,
+  Table,
   TimestampSecond,
   tableFromArrays,
   Utf8,
@@ -41,6 +44,8 @@ const MALFORMED: readonly DataType[] = [
   new Map_(field("entries", new Struct([field("key", new Utf8())])) as never),
   dictionaryOf(dictionaryOf(new Utf8())),
   dictionaryOf(new Utf8(), 1.5),
+  dictionaryOf(new Utf8(), 2 ** 60),
+  new Dictionary(new Utf8(), new Float32() as never),
   widest(widest(new Int32())),
 ];
 const UNUSUAL: readonly DataType[] = [
@@ -104,6 +109,11 @@ describe.each<[string, () => Promise<Subject>]>([
         code: expect.stringMatching(/^KHONSU_(UNSUPPORTED_TYPE|INVALID_BATCH)$/),
       });
     }
+    const twice = new Schema([field("id", new Int32()), field("a", new Int8()), field("a", new Int8())]);
+    for (const key of ["t/malformed", "t/new"]) {
+      const defining = transact((tx) => tx.defineTable(key, { schema: twice, key: "id" }));
+      await expect(defining).rejects.toThrow('two columns are named "a"');
+    }
     for (const [i, type] of UNUSUAL.entries()) {
       await withRow(`t/unusual${i}`);
       await transact((tx) => add(tx, `t/unusual${i}`, type));
@@ -122,12 +132,23 @@ describe.each<[string, () => Promise<Subject>]>([
     for (const ids of [[1], []]) await transact((tx) => tx.append("t/empty", numbers({ id: ids })));
     expect(await rowsOf("t/empty")).toEqual([{ id: 1 }]);
   });
+
+  test("a table of only a schema with nested columns is written and merged", async () => {
+    const items = new List(field("item", new Struct([field("a", dictionaryOf(new Utf8()))])));
+    const empty = () => new Table(new Schema([field("id", new Int32()), field("items", items)]));
+    await transact((tx) => tx.write("t/nested", empty()));
+    await transact((tx) => tx.append("t/nested", empty()));
+    await transact((tx) => tx.upsert("t/nested", empty()));
+    expect(await rowsOf("t/nested")).toEqual([]);
+  });
 });
 
-test("SQL keeps a byte order mark in a name", async () => {
+test("SQL keeps a byte order mark in a name, and accepts members without names", async () => {
   const subject = await inMemory();
   await subject.store.transact(async (tx) => tx.write("t", numbers({ [MARKED]: [1], id: [5] })), {});
   const result = await sql(subject.store, `select * from t where "${MARKED}" = 1`);
   expect(result.toArray().map((row) => ({ ...row }))).toEqual([{ [MARKED]: 1, id: 5 }]);
+  await sql(subject.store, "create table u as select 1 id, row(1, 2) a");
+  expect(await subject.store.transact(async (tx) => (await tx.read("u"))?.numRows, {})).toBe(1);
   await subject.close();
 });

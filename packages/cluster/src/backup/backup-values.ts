@@ -1,5 +1,5 @@
 /** Reads the values of a backup for a restore, with one frame in memory at a time. */
-import { decodeDefinition, type TableDefinition } from "@khonsu/core/tables";
+import { storedDefinition, type TableDefinition } from "@khonsu/core/tables";
 import { concatWidening } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { BackupManifest } from "./backup-frames.ts";
@@ -38,8 +38,8 @@ export async function* readValues(
 ): AsyncGenerator<BackupValue, void, undefined> {
   const entries = entriesOf(source, options);
   let next = (await entries.next()).value;
-  async function* batches(first: StoredEntry): AsyncGenerator<RecordBatch, void, undefined> {
-    yield* batchesOf(first);
+  async function* batches(first: readonly RecordBatch[]): AsyncGenerator<RecordBatch, void, undefined> {
+    yield* first;
     while (next?.isContinuation === true) {
       yield* batchesOf(next);
       next = (await entries.next()).value;
@@ -49,12 +49,14 @@ export async function* readValues(
     const entry = next;
     next = (await entries.next()).value;
     const { key, value } = entry;
-    const definition = entry.definition === undefined ? undefined : decodeDefinition(entry.definition);
+    const first = batchesOf(entry);
+    const definition =
+      entry.definition === undefined ? undefined : storedDefinition(first[0]!.schema, entry.definition);
     if (value.length > SMALL_BYTES_MAX || next?.isContinuation === true) {
-      yield { kind: "large", key, definition, batches: batches(entry) };
+      yield { kind: "large", key, definition, batches: batches(first) };
       if (next?.isContinuation === true) throw new Error("Invariant: a large value is read to its end");
     } else {
-      yield { kind: "small", key, definition, batch: concatWidening(batchesOf(entry)), bytes: value.length };
+      yield { kind: "small", key, definition, batch: concatWidening(first), bytes: value.length };
     }
   }
 }

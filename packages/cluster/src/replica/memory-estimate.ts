@@ -138,7 +138,9 @@ function estimateWrite(
       ? (tableRows + rows) * built
       : rows * built + (lacksKeyIndex ? tableRows : 0);
   const oldBytes = isByKey ? Math.min(rows, tableRows) * oldRowBytes : 0;
-  const bufferBytes = entries * ENTRY_BYTES + oldBytes + filledBytes(fields, tableRows, batches);
+  const isDeletion = operation.kind === "rows" && operation.steps.every(({ put }) => put === undefined);
+  const nullBytes = isDeletion ? 0 : filledBytes(fields, tableRows, batches);
+  const bufferBytes = entries * ENTRY_BYTES + oldBytes + nullBytes;
   // A bulk merge passes its rows through the heap in small steps. Other changes keep all old and new cells.
   const isBulkMerge = isBulk(rows, tableRows) || (!isByKey && isHeavy(bytes, tableRows));
   if (operation.kind !== "rows" && (operation.kind !== "merge" || isBulkMerge))

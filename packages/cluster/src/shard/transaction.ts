@@ -162,6 +162,9 @@ export const BUILDS_VERSION = HELD_ROWS_VERSION;
 /** The feature version from which a change record may have a short schema. */
 export const SHORT_SCHEMA_VERSION = 6;
 
+/** Rows are completed also if the name of a column begins with a byte order mark. */
+export const MARKED_NAMES_VERSION = SHORT_SCHEMA_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = SHORT_SCHEMA_VERSION;
 

@@ -166,6 +166,10 @@ test("few bytes of rows are refused if the nulls of their missing columns do not
       code: "KHONSU_STORAGE_FULL",
     });
     await transact((tx) => tx.append(EVEN, seats.slice(0, 10)));
+    // The keys of a deletion are not completed.
+    await transact(async (tx) => {
+      for (let id = 0; id < 1000; id++) await tx.table(EVEN).delete(id);
+    });
   }));
 
 test("large entries that do not fit together are applied one after the other", () => {

@@ -2,10 +2,11 @@
  * Converts a caller's batch or table into one validated batch of this copy of apache-arrow. Nothing is copied
  * unless a table has several chunks.
  */
-import { RecordBatch, Schema, Table, Vector } from "apache-arrow";
+import { type Data, RecordBatch, Schema, Table, Vector } from "apache-arrow";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
-import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
-import { checkBatch, invalid, isChecked } from "./checks/check-batch.ts";
+import { adoptSchema, isForeignBatch, ownSchema } from "./adopt-type.ts";
+import { emptyBatchOf } from "./batch-of-columns.ts";
+import { checkBatch, checkSchema, invalid, isChecked } from "./checks/check-batch.ts";
 import { concatBatches } from "./concat.ts";
 import { adoptBatch } from "./retype.ts";
 
@@ -30,10 +31,8 @@ export function toRecordBatch(input: RecordBatch | Table): RecordBatch {
   );
 }
 
-function checkedBatch(given: RecordBatch): RecordBatch {
-  // apache-arrow makes a table of empty vectors with these vectors in the place of their data.
-  const hasVectors = given.numRows === 0 && given.data.children.some(Vector.isVector);
-  const batch = hasVectors ? new RecordBatch(given.schema, undefined) : given;
+function checkedBatch(batch: RecordBatch): RecordBatch {
+  if (batch.numRows === 0 && batch.data.children.some(isIncomplete)) return withoutRows(batch.schema);
   const own = isForeignBatch(batch) ? adopt(batch) : batch;
   checkBatch(own);
   return own;
@@ -42,7 +41,19 @@ function checkedBatch(given: RecordBatch): RecordBatch {
 function fromTable(table: Table): RecordBatch {
   const batches = table.batches.map(checkedBatch);
   if (batches.length > 0) return concatBatches(batches);
-  return checkedBatch(new RecordBatch(new Schema(table.schema.fields, table.schema.metadata), undefined));
+  return withoutRows(table.schema);
+}
+
+/** Without rows, apache-arrow leaves out a column's children, or puts a vector in the place of its data. */
+function isIncomplete(column: Data | undefined): boolean {
+  if (column === undefined || Vector.isVector(column)) return true;
+  return column.children.length < (column.type.children?.length ?? 0) || column.children.some(isIncomplete);
+}
+
+function withoutRows({ fields, metadata }: Schema): RecordBatch {
+  const schema = ownSchema(new Schema(fields, metadata));
+  checkSchema(schema);
+  return emptyBatchOf(schema);
 }
 
 /** Any failure here means that the batch is broken, because it has not been checked yet. */

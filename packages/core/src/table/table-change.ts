@@ -2,9 +2,10 @@
 import { DataType, Dictionary, Field, type RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { checkSchema } from "../arrow/checks/check-batch.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
-import { checkType } from "../arrow/checks/check-type.ts";
 import { withChildFields } from "../arrow/dictionaries/index-types.ts";
+import { storedName } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
@@ -92,7 +93,7 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   const key = typeof type.key === "string" ? [type.key] : type.key;
   if (!isNames(key) || key.length === 0) throw invalid("key must be a column, or an array of columns");
   const schema = type.schema === undefined ? new Schema([]) : ownSchema(type.schema);
-  for (const field of schema.fields) checkType(field.type);
+  if (schema.fields.length > 0) checkSchema(schema);
   return { kind: "define", schema, key: storable(key), indexes, reusesNames: type.reuseNames === true };
 }
 
@@ -236,7 +237,7 @@ function emptyTable(schema: Schema, name: string): TableFacts {
 
 function addedFields(table: TableFacts, schema: Schema, name: string): Field[] {
   return schema.fields.filter((field) => {
-    const present = table.schema.fields.find((each) => each.name === field.name);
+    const present = table.schema.fields.find((each) => storedName(each) === storedName(field));
     if (present !== undefined && !haveSameValues(present.type, field.type))
       throw refusal(
         name,

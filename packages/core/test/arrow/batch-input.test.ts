@@ -42,11 +42,17 @@ describe("batches", () => {
       expect(toRecordBatch(batch)).toBe(batch);
       expect(toRecordBatch(batch)).toBe(batch);
     }
+  });
+
+  test("get the children that apache-arrow leaves out if there are no rows", () => {
     const empty = new RecordBatch(
       new Schema([new Field("l", new List(new Field("item", new Int8(), true)), true)]),
       undefined,
     );
-    expect(toRecordBatch(empty)).toBe(empty);
+    const complete = toRecordBatch(empty);
+    expect(complete.schema).toEqual(empty.schema);
+    expect(complete.data.children).toMatchObject([{ length: 0, children: [{ length: 0 }] }]);
+    expect(toRecordBatch(complete)).toBe(complete);
   });
 
   test.each(TYPE_CASES)(

@@ -1,6 +1,12 @@
 /** Schemas and rows as Arrow streams, on both sides of the process boundary. */
 import { batchForIpc } from "@khonsu/core";
-import { readFlatStream, rememberSchema, writeFlatStream, writeStream } from "@khonsu/core/values";
+import {
+  nameFields,
+  readFlatStream,
+  rememberSchema,
+  writeFlatStream,
+  writeStream,
+} from "@khonsu/core/values";
 import { type RecordBatch, type Schema, type Table, tableFromIPC } from "apache-arrow";
 
 /** Below this size, apache-arrow takes longer to write or read a schema than the engine takes to run. */
@@ -11,7 +17,7 @@ export function schemaBytes(schema: Schema): Uint8Array {
 }
 
 export function schemaFrom(bytes: Uint8Array): Schema {
-  return tableFromIPC(bytes).schema;
+  return readTable(bytes).schema;
 }
 
 export function batchBytes(batch: RecordBatch): Uint8Array {
@@ -26,10 +32,17 @@ export function batchFrom(bytes: Uint8Array): RecordBatch {
 }
 
 export function tableFrom(bytes: Uint8Array): Pick<Table, "schema" | "batches"> {
-  if (bytes.length > SMALL_BYTES_MAX) return tableFromIPC(bytes);
+  if (bytes.length > SMALL_BYTES_MAX) return readTable(bytes);
   const batches = readFlatStream(bytes);
   if (batches !== undefined) return { schema: batches[0]!.schema, batches };
-  const table = tableFromIPC(bytes);
+  const table = readTable(bytes);
   if (table.numRows > 0) rememberSchema(bytes, table.batches[0]!.schema);
+  return table;
+}
+
+/** The members of `row(1, 2)` have empty names. */
+function readTable(bytes: Uint8Array): Table {
+  const table = tableFromIPC(bytes);
+  nameFields(table.schema);
   return table;
 }

@@ -32,12 +32,14 @@ import {
 } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { append, NO_ITEMS } from "../../wire/codec.ts";
+import { refuseMarkedNames } from "../legacy/marked-names.ts";
 import { type DroppedRows, keptSteps, type RowsOperation } from "../row-conflicts.ts";
 import { wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
 import { changedRows, decodeRows, listOf, type Origin, partsOf, type RowsChange } from "../rows-change.ts";
 import {
   type ChangeMode,
   type KeyOperation,
+  MARKED_NAMES_VERSION,
   type MergeBy,
   type MergeStep,
   type RowsStep,
@@ -258,7 +260,7 @@ function fitting(
   bytes: Uint8Array,
   keyColumn: string | undefined,
   key: string,
-  { supportsTables }: WriteMode,
+  { supportsTables, version }: WriteMode,
   { isPartial, isNew }: Pick<RowsStep, "isPartial" | "isNew">,
 ): Uint8Array {
   const isDeclared = base.definition !== undefined;
@@ -278,7 +280,9 @@ function fitting(
       isDeclared || isPartial === true,
       () => isNew === true,
     );
-    return conformed === rows ? bytes : encodeBatches([withUsedValues(conformed, { keepsOrdered: true })]);
+    if (conformed === rows) return bytes;
+    if (version < MARKED_NAMES_VERSION) refuseMarkedNames(table.schema, key);
+    return encodeBatches([withUsedValues(conformed, { keepsOrdered: true })]);
   });
 }
 

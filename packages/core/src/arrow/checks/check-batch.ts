@@ -35,9 +35,8 @@ export function checkBatch(batch: RecordBatch): void {
   if (isChecked(batch)) return;
   const { fields } = batch.schema;
   const columns = batch.data.children;
-  if (fields.length === 0) throw invalid("it has no columns");
-  if (columns.length !== fields.length) throw invalid(`it has ${columns.length} of ${fields.length} columns`);
   const names = labelsOf(batch);
+  if (columns.length !== fields.length) throw invalid(`it has ${columns.length} of ${fields.length} columns`);
   for (let i = 0; i < fields.length; i++) {
     const field = fields[i]!;
     const column = columns[i]!;
@@ -52,21 +51,27 @@ export function checkBatch(batch: RecordBatch): void {
   assertChecked(batch);
 }
 
-const labelsOfSchema = new WeakMap<Schema, readonly string[]>();
-
-/** Checks the names and types of a schema, once. Returns the column labels for error messages. */
-function labelsOf(batch: RecordBatch): readonly string[] {
-  const { schema } = batch;
-  const known = labelsOfSchema.get(schema);
-  if (known !== undefined) return known;
+/** Checks the names and types of the columns. @throws KhonsuError as `checkBatch` */
+export function checkSchema({ fields }: Schema): void {
+  if (fields.length === 0) throw invalid("it has no columns");
   const names = new Set<string>();
-  const labels = schema.fields.map((field) => {
+  for (const field of fields) {
     const name = storedName(field);
     if (names.has(name)) throw invalid(`two columns are named ${JSON.stringify(name)}`);
     names.add(name);
     checkType(field.type);
-    return `column ${JSON.stringify(name)}`;
-  });
+  }
+}
+
+const labelsOfSchema = new WeakMap<Schema, readonly string[]>();
+
+/** Checks the schema, once. Returns the column labels for error messages. */
+function labelsOf(batch: RecordBatch): readonly string[] {
+  const { schema } = batch;
+  const known = labelsOfSchema.get(schema);
+  if (known !== undefined) return known;
+  checkSchema(schema);
+  const labels = schema.fields.map(({ name }) => `column ${JSON.stringify(name)}`);
   // apache-arrow gives each of its batches a separate schema object, which is not worth caching.
   if (isMade(batch)) labelsOfSchema.set(schema, labels);
   return labels;

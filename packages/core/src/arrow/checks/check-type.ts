@@ -79,9 +79,10 @@ function wrongIn(type: DataType): string | undefined {
     case Type.Union:
       return childTypes(type).length === 0 ? "it has no children" : undefined;
     case Type.Dictionary: {
-      const { dictionary, id } = type as Dictionary;
+      const { dictionary, id, indices } = type as Dictionary;
+      if ((indices as DataType).typeId !== Type.Int) return "its indices are not integers";
       if (dictionary.typeId === Type.Dictionary) return "its values are a dictionary";
-      return Number.isInteger(Number(id)) ? undefined : `its id is ${id}`;
+      return Number.isSafeInteger(Number(id)) ? undefined : `its id is ${id}`;
     }
     default:
       return undefined;
