@@ -22,6 +22,7 @@ import { bindingOf, bindTable, silence } from "@khonsu/core/internal";
 import { type BoundOf, emptyTable, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
+import { copyableRow, copyOf } from "./tables/copy-arguments.ts";
 import { findRow } from "./tables/find-row.ts";
 import { certainOwnHead, ownHead } from "./tables/own-head.ts";
 import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
@@ -156,7 +157,7 @@ export class ClusterTable<
    * ```
    */
   insert(row: R | NewRow<R>): Promise<void> {
-    return this.#write((table, given) => table.insert(given), { ...row } as Row, keyOfRow);
+    return this.#write((table, given) => table.insert(given), this.#copyable(row), keyOfRow);
   }
 
   /**
@@ -174,7 +175,7 @@ export class ClusterTable<
     this.#state.checkWritable(this.#scope);
     const type = this.#type;
     const check = (given: Row) => type && bindingOf(type, type.schema).cellsOfRow(given, this.#name);
-    void this.#start((table, given) => table.upsert(given), row as Row, check);
+    void this.#start((table, given) => table.upsert(given), this.#copyable(row), check);
   }
 
   /**
@@ -186,7 +187,7 @@ export class ClusterTable<
    * ```
    */
   update(key: Key, changes: RowChanges<R, K>): Promise<boolean> {
-    const given = [key, { ...changes } as Row] as const;
+    const given = [key, this.#copyable(changes)] as const;
     return this.#write(
       (table, [wanted, columns]) => table.update(wanted, columns),
       given,
@@ -322,6 +323,10 @@ export class ClusterTable<
     }
   }
 
+  #copyable(row: object): Row {
+    return copyableRow(row, this.#type?.format.names);
+  }
+
   #handleFor(operation: TableOperation): AnyTable {
     const [name, policy] = [this.#name, this.#policy];
     const head = () => operation.awaited("head", () => ownHead(this.#state, name));
@@ -347,18 +352,4 @@ export class ClusterTable<
 
 function keyOfRow(row: Row, { isKeyArray, keyColumns }: SomeRowType): unknown {
   return isKeyArray ? keyColumns.map((name) => row[name]) : row[keyColumns[0]!];
-}
-
-/** The caller may change its arguments while the operation waits. */
-function copyOf(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map(copyOf);
-  if (value instanceof Date) return structuredClone(value);
-  if (value instanceof Map) return new Map(copyOf([...value]) as [unknown, unknown][]);
-  // `Buffer.prototype.slice` does not copy.
-  if (ArrayBuffer.isView(value)) return "length" in value ? Uint8Array.prototype.slice.call(value) : value;
-  // Other classes, such as the vectors and rows of apache-arrow, may have private state.
-  const prototype = Object.getPrototypeOf(value);
-  if (prototype !== Object.prototype && prototype !== null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, copyOf(each)]));
 }

@@ -68,12 +68,15 @@ export class QueryBuilder {
   /** The indexed columns, and then the other columns of the key. */
   readonly #columns: readonly string[];
   readonly #converters: readonly ((value: unknown) => SortValue)[];
+  /** The table's name if its key is not that of the row type. Ranges without values still work then. */
+  readonly #otherKeyOf: string | undefined;
 
   constructor(type: AnyRowType, head: TableMetadata, index: string, table: string) {
     const key = head.definition?.key ?? type.keyColumns;
     const on = index === "" ? key : head.definition?.indexes.find(({ name }) => name === index)?.on;
     if (on === undefined) throw unknownIndex(table, index, head.definition);
-    checkSameColumns(index === "" ? type.keyColumns : type.indexes[index]?.on, on, index, table);
+    if (index !== "") checkSameColumns(type.indexes[index]?.on, on, index, table);
+    this.#otherKeyOf = index === "" && keyNameOf(type.keyColumns) !== keyNameOf(on) ? table : undefined;
     // The head may be a table, which the builder must not keep in memory.
     this.#head = { schema: head.schema, definition: head.definition, keyColumn: undefined };
     this.#type = type;
@@ -115,10 +118,12 @@ export class QueryBuilder {
       narrow({ values: decodeCursor(this.#index, after, this.#columns.length), isAfter: !reverse }, !reverse);
     if (until !== undefined)
       narrow({ values: decodeCursor(this.#index, until, this.#columns.length), isAfter: !reverse }, reverse);
-    return { index: this.#index, low, high, isReverse: reverse, limit };
+    return { index: this.#index, low, high, isReverse: Boolean(reverse), limit };
   }
 
   #valuesOf(given: readonly unknown[], option: string): SortValue[] {
+    if (this.#otherKeyOf !== undefined)
+      checkSameColumns(this.#type.keyColumns, this.#on, "", this.#otherKeyOf);
     if (!Array.isArray(given) || given.length > this.#columns.length || given.includes(undefined)) {
       throw invalidRange(`${option} must be an array with values for a prefix of`, this.#columns);
     }

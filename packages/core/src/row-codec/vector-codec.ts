@@ -30,7 +30,8 @@ export function byVector(type: DataType): ValueCodec {
   // A number of milliseconds cannot hold every value of a finer unit.
   const isWholeMilliseconds =
     DataType.isDate(type) || (DataType.isTimestamp(type) && type.unit <= TimeUnit.MILLISECOND);
-  const unitsInMs = DataType.isTimestamp(type) ? UNITS_IN_MS[type.unit] : undefined;
+  const isDate64 = DataType.isDate(type) && type.unit === DateUnit.MILLISECOND;
+  const unitsInMs = DataType.isTimestamp(type) ? UNITS_IN_MS[type.unit] : isDate64 ? 1 : undefined;
   const read = (column: Data, row: number): unknown => {
     // apache-arrow throws for a time this far away, such as SQL's infinity.
     const ms = unitsInMs === undefined ? 0 : Number(column.values[row]) / unitsInMs;

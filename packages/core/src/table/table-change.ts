@@ -70,12 +70,12 @@ export type DefiningType = Pick<SomeRowType, "schema" | "indexes"> & {
 };
 
 /** The change that a call of `defineTable` makes. @internal */
-export function strictDefineOf(type: DefiningType | TableOptions, options: DefineOptions = {}): Define {
-  refuseUnknownOptions("defineTable", options, ["reuseNames"]);
+export function strictDefineOf(type: DefiningType | TableOptions, options?: DefineOptions): Define {
+  refuseUnknownOptions("defineTable", options ?? {}, ["reuseNames"]);
   const change = defineOf(type);
   return {
     ...change,
-    reusesNames: change.reusesNames === true || options.reuseNames === true,
+    reusesNames: change.reusesNames === true || options?.reuseNames === true,
     isStrict: true,
   };
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { optional, rowType } from "@khonsu/core";
 import {
   Binary,
+  DateMillisecond,
   Decimal,
   FixedSizeBinary,
   Float16,
@@ -34,7 +35,47 @@ function exactTick(): RecordBatch {
   );
 }
 
+const Note = rowType({ id: new Int32(), text: optional(new Utf8()) }, { key: "id" });
+
+class Draft {
+  id = 0;
+  #text = "";
+
+  get text(): string {
+    return this.#text;
+  }
+
+  /** It has no column. */
+  get length(): number {
+    return this.#text.length;
+  }
+
+  become(id: number): this {
+    [this.id, this.#text] = [id, `note ${id}`];
+    return this;
+  }
+}
+
 export const ROW_VALUE_CASES: Cases = {
+  "a row may be an instance of a class, with getters, that the caller uses again": async (stores) => {
+    await run(stores, (tx) => tx.table("notes", Note).insert(new Draft().become(1)));
+    await run(stores, async (tx) => {
+      const draft = new Draft();
+      for (const id of [2, 3]) tx.table("notes").upsert(draft.become(id) as never);
+      for (const id of [4, 5]) tx.table("notes", Note).upsert(draft.become(id));
+    });
+    assert.deepEqual(
+      await run(stores, async (tx) => [...(await tx.table("notes", Note).rows())]),
+      [1, 2, 3, 4, 5].map((id) => ({ id, text: `note ${id}` })),
+    );
+  },
+
+  "a date beyond the safe integers can be read again": async (stores) => {
+    const Event = rowType({ id: new Int32(), at: new DateMillisecond() }, { key: "id" });
+    await run(stores, (tx) => tx.table("events", Event).insert({ id: 1, at: 1.7e18 }));
+    assert.deepEqual(await run(stores, (tx) => tx.table("events", Event).get(1)), { id: 1, at: 1.7e18 });
+  },
+
   "update keeps the exact bits of the columns that it does not name": async (stores) => {
     await run(stores, (tx) => tx.write("ticks", exactTick()));
     for (const n of [1, 3]) {

@@ -34,6 +34,7 @@ export const RANGE_CASES: Cases = {
     await run(stores, async (tx) => {
       const ids = async (options: PageOptions) => idsOf((await byCustomer(tx).page(options)).rows);
       assert.deepEqual(await ids({ prefix: [1], reverse: true, limit: 2 }), [3, 2]);
+      assert.deepEqual(await ids({ prefix: [1], reverse: 1 as never }), [3, 2, 1]);
       assert.deepEqual(await ids({ from: [1, "n2"], to: [3] }), [2, 3, 4]);
       assert.deepEqual(await ids({ prefix: [1], to: [1, "n3"] }), [1, 2]);
       assert.deepEqual(await ids({ prefix: [9] }), []);

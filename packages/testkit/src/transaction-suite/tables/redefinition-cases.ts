@@ -162,5 +162,11 @@ export const REDEFINITION_CASES: Cases = {
     ];
     for (const use of uses) await rejectsWith(run(stores, use), MISMATCH);
     assert.deepEqual(idsOf((await run(stores, (tx) => ordersOf(tx).page())).rows), [1, 2]);
+    assert.equal(await run(stores, (tx) => tx.table("orders", OtherKey).count()), 2);
+  },
+
+  "defineTable takes null for its options": async (stores) => {
+    await run(stores, (tx) => tx.defineTable("orders", Order, null as never));
+    assert.equal(await run(stores, (tx) => tx.has("orders")), true);
   },
 };
