@@ -126,6 +126,21 @@ describe.each<[string, () => Promise<Subject>]>([
     }
   });
 
+  test("an ordered dictionary may have narrow dictionaries within its values", async () => {
+    const tags = new Dictionary(
+      new List(field("item", dictionaryOf(new Utf8()))),
+      new Int32(),
+      undefined,
+      true,
+    );
+    const Tagged = rowType({ id: new Int32(), tags }, { key: "id" });
+    const rows = [1, 2, 3].map((id) => ({ id, tags: ["x", `y${id}`] }));
+    await transact((tx) => tx.defineTable("t/tagged", Tagged));
+    for (const row of rows) await transact((tx) => tx.table("t/tagged", Tagged).insert(row as never));
+    // The replicas of a shared store take turns.
+    for (let i = 0; i < 3; i++) expect(JSON.stringify(await rowsOf("t/tagged"))).toBe(JSON.stringify(rows));
+  });
+
   test("a table of empty arrays is written and appended", async () => {
     await transact((tx) => tx.write("t/empty", numbers({ id: [] })));
     expect(await rowsOf("t/empty")).toEqual([]);
@@ -151,4 +166,20 @@ test("SQL keeps a byte order mark in a name, and accepts members without names",
   await sql(subject.store, "create table u as select 1 id, row(1, 2) a");
   expect(await subject.store.transact(async (tx) => (await tx.read("u"))?.numRows, {})).toBe(1);
   await subject.close();
+});
+
+test("AV-24: a dictionary is narrow again once the column that has widened it is dropped", async () => {
+  const { store, close } = await inMemory();
+  const shared = dictionaryOf(new Utf8());
+  const Pair = rowType({ id: new Int32(), many: shared, few: shared }, { key: "id" });
+  const indexBits = () =>
+    store.transact(async (tx) => (await tx.read("t"))!.getChild("few")!.type.indices.bitWidth, {});
+  await store.transact(async (tx) => {
+    await tx.defineTable("t", Pair);
+    for (let id = 0; id < 200; id++) await tx.table("t", Pair).insert({ id, many: `v${id}`, few: "v" });
+  }, {});
+  expect(await indexBits()).toBe(16);
+  await store.transact((tx) => tx.alterTable("t", { drop: ["many"] }), {});
+  expect(await indexBits()).toBe(8);
+  await close();
 });

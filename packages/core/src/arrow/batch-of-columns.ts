@@ -1,6 +1,6 @@
 /** Builds a validated batch from columns whose dictionary indices may be wider than the schema declares. */
 
-import { type Data, DataType, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
+import { type Data, DataType, Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { assertChecked } from "./checks/check-batch.ts";
 import {
   hasDictionaries,
@@ -30,7 +30,12 @@ export function batchOfColumns(declared: Schema, columns: readonly Data[]): Reco
 
 function widened(field: Field, column: Data): Field {
   const { type } = column;
-  if (DataType.isDictionary(type)) return withDictionaryTypes(field, type.indices, type.dictionary);
+  if (DataType.isDictionary(type)) {
+    // Dictionaries within the values may be wider than the column's type says.
+    const values = column.dictionary?.data.find(({ length }) => length > 0);
+    const declared = new Field("", type.dictionary);
+    return withDictionaryTypes(field, type.indices, (values ? widened(declared, values) : declared).type);
+  }
   const children: Field[] = field.type.children ?? [];
   return withChildFields(
     field,

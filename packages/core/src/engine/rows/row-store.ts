@@ -312,7 +312,10 @@ export class RowStore implements Model {
     this.#withChunks(copy, (old, size) =>
       sources.map((at, i) => old[at] ?? columnOver(copy.types[i]!, nullsOf(i, size))),
     );
-    copy.#columns = sources.map((at) => this.#columns?.[at]);
+    // A dropped column may have widened a dictionary that it shared with another (AV-24).
+    const hasDropped = sources.filter((at) => at >= 0).length < this.types.length;
+    const isStale = (i: number) => hasDropped && someType(copy.types[i]!.type, DataType.isDictionary);
+    copy.#columns = sources.map((at, i) => (isStale(i) ? undefined : this.#columns?.[at]));
     if (copy.#ordered === undefined || this.#ordered === undefined) return copy;
     const known = this.#ordered.carrier.data.children;
     const columns = sources.map((at, i) => known[at] ?? nullColumn(copy.types[i]!.type, 0));
