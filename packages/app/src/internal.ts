@@ -12,6 +12,7 @@ export {
 export { isApp } from "./definition.ts";
 export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts";
 export { type ForwardedCall, Forwarder, type ForwardingOptions, serveForwarded } from "./forwarding.ts";
+export { frozenUser } from "./frozen-user.ts";
 export type { QuerySource } from "./live/query-source.ts";
 export { Subscription } from "./live/subscription.ts";
 export { Subscriptions } from "./live/subscriptions.ts";

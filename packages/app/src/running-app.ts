@@ -1,4 +1,5 @@
 /** An app that serves calls on a store. It admits each call, and passes it to a queue or runs it alone. */
+
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import { type Caller, checkAccess, validArguments } from "./admission.ts";
 import type { Api } from "./api.ts";
@@ -11,6 +12,7 @@ import { Confirmations } from "./execution/confirmations.ts";
 import { MutationQueue } from "./execution/mutation-queue.ts";
 import { OutcomeRoutes } from "./execution/outcome-routes.ts";
 import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "./execution/outcomes.ts";
+import { frozenUser } from "./frozen-user.ts";
 import { localApi } from "./live/local-api.ts";
 import { QuerySource } from "./live/query-source.ts";
 import { type Environment, environmentOf, type StartAppOptions } from "./options.ts";
@@ -91,7 +93,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
 
   /** Calls as this user. Arguments and results are copied as they would be over a network. */
   as({ id, issuer = "", claims = {} }: Pick<User, "id"> & Partial<User>): Api<A> {
-    return this.#apiOf({ kind: "user", user: { id, issuer, claims } });
+    return this.#apiOf({ kind: "user", user: frozenUser({ id, issuer, claims }) });
   }
 
   /**

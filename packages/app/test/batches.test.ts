@@ -58,6 +58,31 @@ describe.each(STORES)("on %s", (_, open) => {
     });
   });
 
+  test("an upsert takes a column from a getter", async () => {
+    await using subject = await open();
+    class Rich {
+      owner = "ann";
+      get balance() {
+        return 100;
+      }
+    }
+    const enrich: Body = ({ tables }) => tables.accounts.upsert(new Rich());
+    const { balances, commitCount } = await perform(subject, [increment, enrich, increment]);
+    expect([balances, commitCount]).toEqual([{ ann: 101 }, 1]);
+  });
+
+  test("a call cannot change the claims that the user's next call sees", async () => {
+    await using subject = await open();
+    const roles = ({ user }: Context) => user!.claims.roles as string[];
+    const { running } = await start(
+      bank((context) => roles(context).push("admin"), roles),
+      subject,
+    );
+    const ann = running.as({ id: "ann", claims: { roles: ["guest"] } });
+    await resultsOf(subject, [ann.perform(0)]);
+    expect(await resultsOf(subject, [ann.perform(1)])).toEqual([["guest"]]);
+  });
+
   test("a call that hangs times out, and does not delay the others", async () => {
     await using subject = await open();
     const hang: Body = async (context) => (await add(context, "ann", 100)) && never();

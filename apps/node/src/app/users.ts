@@ -2,9 +2,11 @@
  * Authenticates the users of an app by their JSON Web Tokens. This is deliberately not an `Authenticator`:
  * a caller that one of those accepts may read all data. Only the app's route has an instance (AP-12).
  */
+
 import { createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { CallError, type User } from "@khonsu/app";
+import { frozenUser } from "@khonsu/app/internal";
 import { messageOf } from "@khonsu/core/errors";
 import { createRemoteJWKSet, errors, type JWTVerifyGetKey, jwtVerify } from "jose";
 import { NodeError } from "../node/config/errors.ts";
@@ -72,7 +74,7 @@ export class Users {
     const { sub: id } = claims;
     if (typeof id !== "string" || id === "" || id.length > SUBJECT_LENGTH_MAX)
       throw unauthenticated(`its "sub" is not a string of 1 to ${SUBJECT_LENGTH_MAX} characters`);
-    return Object.freeze({ id, issuer, claims: Object.freeze(claims) });
+    return frozenUser({ id, issuer, claims });
   }
 }
 

@@ -161,7 +161,7 @@ class BatchedTable implements AnyTable {
     try {
       const parts = type.keyColumns.map((name) => row[name]);
       const changes = { ...row };
-      for (const { name } of type.schema.fields) changes[name] ??= null;
+      for (const { name } of type.schema.fields) changes[name] = row[name] ?? null;
       const updating = table.update(type.isKeyArray ? parts : parts[0], changes);
       if (updating === false) table.insert(row);
       if (typeof updating === "boolean") return;

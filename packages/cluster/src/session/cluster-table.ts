@@ -22,7 +22,7 @@ import { bindingOf, bindTable, silence } from "@khonsu/core/internal";
 import { type BoundOf, emptyTable, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
-import { copyableRow, copyOf } from "./tables/copy-arguments.ts";
+import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
 import { findRow } from "./tables/find-row.ts";
 import { certainOwnHead, ownHead } from "./tables/own-head.ts";
 import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
@@ -30,6 +30,7 @@ import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
+type StoredTable = ClusterTable<Row, string, unknown>;
 
 /** An index of a table in a cluster. */
 export interface ClusterIndex<R extends object, V extends IndexValues = Unchecked>
@@ -157,7 +158,9 @@ export class ClusterTable<
    * ```
    */
   insert(row: R | NewRow<R>): Promise<void> {
-    return this.#write((table, given) => table.insert(given), this.#copyable(row), keyOfRow);
+    if (this.#hasConversions)
+      return this.#writeStored((table, type) => table.insert(storedRow(type, row, true)));
+    return this.#write((table, given) => table.insert(given), row as Row, keyOfRow);
   }
 
   /**
@@ -175,7 +178,8 @@ export class ClusterTable<
     this.#state.checkWritable(this.#scope);
     const type = this.#type;
     const check = (given: Row) => type && bindingOf(type, type.schema).cellsOfRow(given, this.#name);
-    void this.#start((table, given) => table.upsert(given), this.#copyable(row), check);
+    if (this.#hasConversions) this.#stored().upsert(storedRow(type!, row, true));
+    else void this.#start((table, given) => table.upsert(given), row as Row, check);
   }
 
   /**
@@ -187,7 +191,11 @@ export class ClusterTable<
    * ```
    */
   update(key: Key, changes: RowChanges<R, K>): Promise<boolean> {
-    const given = [key, this.#copyable(changes)] as const;
+    if (this.#hasConversions)
+      return this.#writeStored((table, type) =>
+        table.update(storedKey(type, key), storedRow(type, changes, false)),
+      );
+    const given = [key, changes as Row] as const;
     return this.#write(
       (table, [wanted, columns]) => table.update(wanted, columns),
       given,
@@ -204,6 +212,7 @@ export class ClusterTable<
    * ```
    */
   delete(key: Key): Promise<void> {
+    if (this.#hasConversions) return this.#writeStored((table, type) => table.delete(storedKey(type, key)));
     return this.#write((table, given) => table.delete(given), key);
   }
 
@@ -304,7 +313,7 @@ export class ClusterTable<
       first = result;
       silence(first.arrival);
     }
-    const copy = copyOf(given) as A;
+    const copy = copyOf(given, this.#hasConversions) as A;
     beforeQueuing?.(copy);
     const finish = () => operation.finish(() => this.#attempt(operation, method, copy), first);
     return operations.modify(finish, (result) => result);
@@ -323,8 +332,23 @@ export class ClusterTable<
     }
   }
 
-  #copyable(row: object): Row {
-    return copyableRow(row, this.#type?.format.names);
+  get #hasConversions(): boolean {
+    return this.#type?.hasConversions === true;
+  }
+
+  /** The same table without the row type's conversions. Its values can be copied, unlike custom ones. */
+  #stored(): StoredTable {
+    return new ClusterTable(
+      this.#state,
+      this.#scope,
+      this.#name,
+      this.#type!.storedType as never,
+      this.#policy,
+    );
+  }
+
+  #writeStored<T>(write: (table: StoredTable, type: SomeRowType) => Promise<T>): Promise<T> {
+    return this.#state.startWrite(this.#scope, () => write(this.#stored(), this.#type!));
   }
 
   #handleFor(operation: TableOperation): AnyTable {

@@ -446,12 +446,14 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     options?: WriteOptions,
   ): Promise<void> {
     const state = this.#state;
+    // The caller may change its options while the key is read.
+    const given = options && { ...options };
     const apply = (value: StoredValue | undefined) => {
       const result = fn(value && toBatch(value));
       // The scope of this handle may have ended, if the update was not awaited.
       const handle = this.handleOf(state.scope);
-      if (result === undefined) handle.delete(key, options);
-      else handle.write(key, result, options);
+      if (result === undefined) handle.delete(key, given);
+      else handle.write(key, result, given);
     };
     return state.startWrite(this.#scope, () => state.operations.modify(() => state.value(key), apply));
   }

@@ -44,14 +44,14 @@ export function queryBuilder<R extends object>(
   index: string,
   table: string,
 ): QueryBuilder {
-  if (lastBuilder?.isFor(type, head, index) === true) return lastBuilder;
+  if (lastBuilder?.isFor(type, head, index, table) === true) return lastBuilder;
   let builders = buildersOfType.get(type);
   if (builders === undefined) {
     builders = new Map();
     buildersOfType.set(type, builders);
   }
   let builder = builders.get(index);
-  if (builder?.isFor(type, head, index) !== true) {
+  if (builder?.isFor(type, head, index, table) !== true) {
     builder = new QueryBuilder(type as unknown as AnyRowType, head, index, table);
     builders.set(index, builder);
   }
@@ -86,8 +86,9 @@ export class QueryBuilder {
     this.#converters = this.#columns.map((column) => converterOf(type, head, column));
   }
 
-  isFor(type: object, { schema, definition }: TableMetadata, index: string): boolean {
+  isFor(type: object, { schema, definition }: TableMetadata, index: string, table: string): boolean {
     const head = this.#head;
+    if (this.#otherKeyOf !== undefined && this.#otherKeyOf !== table) return false;
     return (
       type === this.#type && index === this.#index && schema === head.schema && definition === head.definition
     );
@@ -122,7 +123,7 @@ export class QueryBuilder {
   }
 
   #valuesOf(given: readonly unknown[], option: string): SortValue[] {
-    if (this.#otherKeyOf !== undefined)
+    if (this.#otherKeyOf !== undefined && given?.length !== 0)
       checkSameColumns(this.#type.keyColumns, this.#on, "", this.#otherKeyOf);
     if (!Array.isArray(given) || given.length > this.#columns.length || given.includes(undefined)) {
       throw invalidRange(`${option} must be an array with values for a prefix of`, this.#columns);

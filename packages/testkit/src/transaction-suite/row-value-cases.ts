@@ -1,6 +1,6 @@
 /** The row API keeps stored values intact, and rejects values that it cannot store. */
 import assert from "node:assert/strict";
-import { optional, rowType } from "@khonsu/core";
+import { type ColumnType, optional, rowType } from "@khonsu/core";
 import {
   Binary,
   DateMillisecond,
@@ -50,6 +50,10 @@ class Draft {
     return this.#text.length;
   }
 
+  get title(): string {
+    throw new Error("A draft has no title");
+  }
+
   become(id: number): this {
     [this.id, this.#text] = [id, `note ${id}`];
     return this;
@@ -68,6 +72,49 @@ export const ROW_VALUE_CASES: Cases = {
       await run(stores, async (tx) => [...(await tx.table("notes", Note).rows())]),
       [1, 2, 3, 4, 5].map((id) => ({ id, text: `note ${id}` })),
     );
+  },
+
+  "structs of any class and custom values are taken at the call": async (stores) => {
+    const letters: ColumnType<Set<string>> = {
+      arrowType: new Utf8(),
+      toStored: (value) => [...value].join(""),
+      fromStored: (value) => new Set(value as string),
+    };
+    const note = new Struct(Note.schema.fields);
+    const Card = rowType({ name: letters, tags: letters, note }, { key: "name" });
+    const [name, tags, draft] = [new Set("a"), new Set("x"), new Draft()];
+    await run(stores, (tx) => tx.table("cards", Card).upsert({ name, tags, note: draft.become(1) as never }));
+    await run(stores, async (tx) => {
+      const cards = tx.table("cards", Card);
+      const row = (letter: string, id: number) => ({
+        name: name.add(letter),
+        tags,
+        note: draft.become(id) as never,
+      });
+      const writes = [
+        cards.update(name, { tags: tags.add("y") }),
+        cards.insert(row("b", 2)),
+        cards.upsert(row("c", 3)),
+      ];
+      row("d", 4).tags.add("z");
+      await Promise.all(writes);
+    });
+    const { rows } = await run(stores, (tx) => tx.table("cards", Card).page());
+    assert.deepEqual(
+      rows.map((row) => [[...row.name].join(""), [...row.tags].join(""), { ...row.note }]),
+      ["a", "ab", "abc"].map((key, i) => [key, "xy", { id: i + 1, text: `note ${i + 1}` }]),
+    );
+  },
+
+  "update takes its options at the call": async (stores) => {
+    await run(stores, (tx) => tx.write("notes", Note.toBatch([])));
+    const updating = run(stores, (tx) => {
+      const options = { ifAbsent: true };
+      const result = tx.update("notes", () => Note.toBatch([]), options);
+      options.ifAbsent = false;
+      return result;
+    });
+    await rejectsWith(updating, "KHONSU_VERSION_MISMATCH");
   },
 
   "a date beyond the safe integers can be read again": async (stores) => {

@@ -1,38 +1,43 @@
 /** Copies the arguments of a row operation, which the caller may change while the operation waits. */
+import type { SomeRowType } from "@khonsu/core/tables";
 
 type Row = Record<string, unknown>;
 
-export function copyOf(value: unknown): unknown {
+/**
+ * @param hasCustomValues whether an instance of a class may be the value of a `ColumnType`, and is kept.
+ * Otherwise it is a row or a struct.
+ */
+export function copyOf(value: unknown, hasCustomValues: boolean): unknown {
   if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map(copyOf);
+  const copy = (part: unknown) => copyOf(part, hasCustomValues);
+  if (Array.isArray(value)) return value.map(copy);
   if (value instanceof Date) return structuredClone(value);
-  if (value instanceof Map) return new Map(copyOf([...value]) as [unknown, unknown][]);
+  if (value instanceof Map) return new Map(copy([...value]) as [unknown, unknown][]);
   // `Buffer.prototype.slice` does not copy.
   if (ArrayBuffer.isView(value)) return "length" in value ? Uint8Array.prototype.slice.call(value) : value;
-  // Other classes, such as the vectors and rows of apache-arrow, may have private state.
-  if (!isPlain(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, copyOf(each)]));
-}
-
-/**
- * A row for `copyOf`. An instance of a class, which that leaves alone, is copied here. Its getters may supply
- * columns. They stay hidden from loops, so that one without a column is no error.
- *
- * @param columns undefined if they are not known yet
- */
-export function copyableRow(row: object, columns: readonly string[] | undefined): Row {
-  if (typeof row !== "object" || row === null || isPlain(row)) return { ...row };
-  const hidden = {};
-  for (const name of columns ?? gettersOf(row))
-    Object.defineProperty(hidden, name, { value: copyOf((row as Row)[name]), writable: true });
-  const copy: Row = Object.create(hidden);
-  for (const name in row) copy[name] = copyOf((row as Row)[name]);
-  return copy;
-}
-
-function isPlain(value: object): boolean {
   const prototype = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
+  if (prototype === Object.prototype || prototype === null)
+    return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, copy(each)]));
+  // The vectors, rows and maps of apache-arrow are views of their batch.
+  return hasCustomValues || "toArray" in value ? value : copyOfInstance(value as Row, copy);
+}
+
+/** Getters may supply columns. They stay hidden from loops, so that one without a column is no error. */
+function copyOfInstance(value: Row, copy: (part: unknown) => unknown): Row {
+  const result: Row = {};
+  for (const name of gettersOf(value)) {
+    try {
+      Object.defineProperty(result, name, { value: copy(value[name]), configurable: true });
+    } catch (error) {
+      const get = () => {
+        throw error;
+      };
+      Object.defineProperty(result, name, { get, configurable: true });
+    }
+  }
+  for (const name in value)
+    Object.defineProperty(result, name, { value: copy(value[name]), enumerable: true });
+  return result;
 }
 
 function gettersOf(value: object | null): string[] {
@@ -41,4 +46,28 @@ function gettersOf(value: object | null): string[] {
     ([, { get }]) => get !== undefined,
   );
   return [...own.map(([name]) => name), ...gettersOf(Object.getPrototypeOf(value))];
+}
+
+/**
+ * A row of `type.storedType`. Only its `ColumnType` can tell what a custom value holds.
+ *
+ * @param isWhole false for the changes of an update, which are only its enumerable properties
+ */
+export function storedRow(type: SomeRowType, row: object, isWhole: boolean): Row {
+  const { names } = type.format;
+  const stored: Row = {};
+  for (const name in row) stored[name] = (row as Row)[name];
+  for (const [i, name] of names.entries()) {
+    const value = isWhole ? (row as Row)[name] : stored[name];
+    if (value !== undefined) stored[name] = type.storedValue(i, value);
+  }
+  return stored;
+}
+
+/** As `storedRow`. A key of the wrong form stays as it is, and its operation reports that. */
+export function storedKey(type: SomeRowType, key: unknown): unknown {
+  const { format, isKeyArray, keyColumns } = type;
+  const stored = (part: unknown, i: number) => type.storedValue(format.names.indexOf(keyColumns[i]!), part);
+  if (!isKeyArray) return stored(key, 0);
+  return Array.isArray(key) && key.length === keyColumns.length ? key.map(stored) : key;
 }

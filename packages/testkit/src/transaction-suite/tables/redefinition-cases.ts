@@ -162,7 +162,7 @@ export const REDEFINITION_CASES: Cases = {
     ];
     for (const use of uses) await rejectsWith(run(stores, use), MISMATCH);
     assert.deepEqual(idsOf((await run(stores, (tx) => ordersOf(tx).page())).rows), [1, 2]);
-    assert.equal(await run(stores, (tx) => tx.table("orders", OtherKey).count()), 2);
+    assert.equal(await run(stores, (tx) => tx.table("orders", OtherKey).count({ prefix: [] })), 2);
   },
 
   "defineTable takes null for its options": async (stores) => {
