@@ -231,3 +231,19 @@ test.for([
     { id: 2, name: "c", took: null },
   ]);
 });
+
+test.each([
+  ["double", "0.0", "-0.0"],
+  ["float", "-0.0", "0.0"],
+  ["interval", "1 month", "30 days"],
+  ["struct(a double)", "{''a'': 0.0}", "{''a'': -0.0}"],
+])("a scan sees a %s change from %s to the equal %s", async (type, before, after) => {
+  await run(`create or replace table equal (id int primary key, v ${type})`);
+  await run(`insert into equal select range, '${before}'::${type} from range(100)`);
+  const changed = () => run(`select count(*)::int as n from equal where v::varchar = '${after}'`);
+  // Few rows are updated one by one, and more by a join.
+  for (const n of [0, 1, 9]) {
+    await run(`update equal set v = '${after}'::${type} where id < ${n}`);
+    expect(await changed()).toEqual([{ n }]);
+  }
+});

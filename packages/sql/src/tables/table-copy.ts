@@ -1,6 +1,7 @@
 /** The engine's copy of some columns of one version of a table. */
 import type { TableDifference } from "@khonsu/core/tables";
-import type { RecordBatch } from "apache-arrow";
+import { someType } from "@khonsu/core/values";
+import { DataType, type RecordBatch } from "apache-arrow";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Column } from "./columns.ts";
@@ -63,14 +64,15 @@ export class TableCopy {
   canApply({ rows, updated }: TableDifference, columns: readonly Column[]): boolean {
     // The engine moves a row to the end when it updates a list in it.
     const hasLists = this.columns.some((i) => /\[|MAP\(/.test(columns[i]!.type));
-    return (updated.length === 0 || !hasLists) && rows.data.byteLength <= PIECE_BYTES;
+    const isSkipped = this.columns.some((i) => hasEqualValues(rows.schema.fields[i]!.type));
+    return (updated.length === 0 || !(hasLists || isSkipped)) && rows.data.byteLength <= PIECE_BYTES;
   }
 
   /**
    * Makes this the copy of a later version. No statement may be reading it. It is invalid after a failure.
    */
   async apply(difference: TableDifference, columns: readonly Column[]): Promise<void> {
-    if (!this.canApply(difference, columns)) throw new Error("The copy has got a column of lists meanwhile");
+    if (!this.canApply(difference, columns)) throw new Error("The copy has got another column meanwhile");
     const { rows, ...positions } = difference;
     const ids = this.#ids;
     const [updated, deleted] = [ids.at(positions.updated), ids.at(positions.deleted)];
@@ -160,4 +162,14 @@ class RowIds {
       deletedIds.length === 0 ? this.unused : [...this.unused, ...deletedIds].sort((a, b) => a - b);
     return new RowIds(this.next + added, unused);
   }
+}
+
+/**
+ * The engine skips a new value that equals the old one, as 30 days do a month, and -0 does 0. For a column
+ * of plain floats, its process works around that.
+ */
+function hasEqualValues(type: DataType): boolean {
+  return (
+    !DataType.isFloat(type) && someType(type, (each) => DataType.isInterval(each) || DataType.isFloat(each))
+  );
 }

@@ -63,6 +63,12 @@ export class Tables {
   async #update(path: string, ids: readonly number[], rows: RecordBatch): Promise<void> {
     const connection = this.#connection;
     const names = rows.schema.fields.map(({ name }) => name);
+    // The engine skips a new value that equals the old one, as -0 does 0.
+    const cleared = names.filter((_, i) => hasZeroFloat(rows.data.children[i]!, ids.length));
+    if (cleared.length > 0) {
+      const list = cleared.map((name) => `${name} = 1`).join(", ");
+      await duckdb.query(connection, `UPDATE ${path} SET ${list} WHERE ${hasId(ids)}`);
+    }
     const isBound = (_: number, row: number) => rows.data.children.every((data) => isBoundExactly(data, row));
     if (ids.length <= BOUND_ROWS_MAX && ids.every(isBound)) {
       const list = names.map((name) => `${name} = ?`).join(", ");
@@ -91,6 +97,14 @@ export class Tables {
     this.#last = done.catch(() => undefined);
     return done;
   }
+}
+
+function hasZeroFloat({ type, values }: Data, rows: number): boolean {
+  // The bits of a half float are an integer.
+  return (
+    DataType.isFloat(type) &&
+    values.subarray(0, rows).some((value: number) => value === 0 || value === 0x8000)
+  );
 }
 
 /** Whether the value is the same as a parameter and in a loaded column. */
