@@ -30,7 +30,6 @@ import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
-type StoredTable = ClusterTable<Row, string, unknown>;
 
 /** An index of a table in a cluster. */
 export interface ClusterIndex<R extends object, V extends IndexValues = Unchecked>
@@ -78,6 +77,10 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
 }
 
 type Method<A, T> = (table: AnyTable, given: A, operation: TableOperation) => T;
+/** Copies the arguments of a method as those for `type.storedType`. */
+type ToStored<A> = (type: SomeRowType | undefined, given: A) => A;
+
+const storedWholeRow: ToStored<Row> = (type, row) => storedRow(type, row, true);
 
 export class ClusterTable<
   R extends object,
@@ -158,9 +161,7 @@ export class ClusterTable<
    * ```
    */
   insert(row: R | NewRow<R>): Promise<void> {
-    if (this.#hasConversions)
-      return this.#writeStored((table, type) => table.insert(storedRow(type, row, true)));
-    return this.#write((table, given) => table.insert(given), row as Row, keyOfRow);
+    return this.#write((table, given) => table.insert(given), row as Row, storedWholeRow, keyOfRow);
   }
 
   /**
@@ -176,10 +177,9 @@ export class ClusterTable<
    */
   upsert(row: R | NewRow<R>): void {
     this.#state.checkWritable(this.#scope);
-    const type = this.#type;
+    const type = this.#type?.storedType;
     const check = (given: Row) => type && bindingOf(type, type.schema).cellsOfRow(given, this.#name);
-    if (this.#hasConversions) this.#stored().upsert(storedRow(type!, row, true));
-    else void this.#start((table, given) => table.upsert(given), row as Row, check);
+    void this.#start((table, given) => table.upsert(given), row as Row, storedWholeRow, check);
   }
 
   /**
@@ -191,15 +191,11 @@ export class ClusterTable<
    * ```
    */
   update(key: Key, changes: RowChanges<R, K>): Promise<boolean> {
-    if (this.#hasConversions)
-      return this.#writeStored((table, type) =>
-        table.update(storedKey(type, key), storedRow(type, changes, false)),
-      );
-    const given = [key, changes as Row] as const;
-    return this.#write(
+    return this.#write<readonly [unknown, Row], boolean>(
       (table, [wanted, columns]) => table.update(wanted, columns),
-      given,
-      () => key,
+      [key, changes as Row],
+      (type) => [storedKey(type, key), storedRow(type, changes, false)],
+      ([wanted]) => wanted,
     );
   }
 
@@ -212,8 +208,7 @@ export class ClusterTable<
    * ```
    */
   delete(key: Key): Promise<void> {
-    if (this.#hasConversions) return this.#writeStored((table, type) => table.delete(storedKey(type, key)));
-    return this.#write((table, given) => table.delete(given), key);
+    return this.#write<unknown, void>((table, given) => table.delete(given), key, storedKey);
   }
 
   /**
@@ -285,14 +280,19 @@ export class ClusterTable<
   }
 
   /** @param keyIn the key of the row that the method reads */
-  #write<A, T>(method: Method<A, T>, given: A, keyIn?: (given: A, type: SomeRowType) => unknown): Promise<T> {
+  #write<A, T>(
+    method: Method<A, T>,
+    given: A,
+    toStored?: ToStored<A>,
+    keyIn?: (given: A, type: SomeRowType) => unknown,
+  ): Promise<T> {
     const prefetch = keyIn && ((copy: A) => this.#prefetch(copy, keyIn));
     const afterDefinition: Method<A, T> = (table, copy, operation) => {
       if (this.#state.writes.get(this.#name)?.intent.kind === "put") awaitDefinition(operation, this.#name);
       return method(table, copy, operation);
     };
     return this.#state.startWrite(this.#scope, () => {
-      const result = this.#start(afterDefinition, given, prefetch);
+      const result = this.#start(afterDefinition, given, toStored, prefetch);
       // `Promise.resolve` would subscribe to the queue's promise, as if the caller had handled its failure.
       return result instanceof Promise ? result : Promise.resolve(result);
     });
@@ -301,27 +301,39 @@ export class ClusterTable<
   /**
    * Runs a method at once if it needs no request, and else in the transaction's queue.
    *
+   * @param toStored default: the arguments are copied, except for custom values
    * @param beforeQueuing gets the copy of the arguments that the method will get
    */
-  #start<A, T>(method: Method<A, T>, given: A, beforeQueuing?: (copy: A) => unknown): T | Promise<T> {
+  #start<A, T>(
+    method: Method<A, T>,
+    given: A,
+    toStored?: ToStored<A>,
+    beforeQueuing?: (copy: A) => unknown,
+  ): T | Promise<T> {
     const { operations } = this.#state;
     const operation = new TableOperation(this.#state);
     let first: MissingRead | undefined;
     if (operations.isIdle) {
-      const result = operation.attempt(() => this.#attempt(operation, method, given));
+      const result = operation.attempt(() => this.#attempt(operation, this.#type, method, given));
       if (!(result instanceof MissingRead)) return result;
       first = result;
       silence(first.arrival);
     }
-    const copy = copyOf(given, this.#hasConversions) as A;
+    const type = toStored === undefined ? this.#type : this.#type?.storedType;
+    const copy = toStored === undefined ? (copyOf(given) as A) : toStored(this.#type, given);
     beforeQueuing?.(copy);
-    const finish = () => operation.finish(() => this.#attempt(operation, method, copy), first);
+    const finish = () => operation.finish(() => this.#attempt(operation, type, method, copy), first);
     return operations.modify(finish, (result) => result);
   }
 
-  #attempt<A, T>(operation: TableOperation, method: Method<A, T>, given: A): T {
+  #attempt<A, T>(
+    operation: TableOperation,
+    type: SomeRowType | undefined,
+    method: Method<A, T>,
+    given: A,
+  ): T {
     try {
-      return method(this.#handleFor(operation), given, operation);
+      return method(this.#handleFor(operation, type), given, operation);
     } catch (error) {
       const { isolation, tables } = this.#state;
       const isMismatch = isKhonsuError(error) && error.code === "KHONSU_SCHEMA_MISMATCH";
@@ -332,35 +344,16 @@ export class ClusterTable<
     }
   }
 
-  get #hasConversions(): boolean {
-    return this.#type?.hasConversions === true;
-  }
-
-  /** The same table without the row type's conversions. Its values can be copied, unlike custom ones. */
-  #stored(): StoredTable {
-    return new ClusterTable(
-      this.#state,
-      this.#scope,
-      this.#name,
-      this.#type!.storedType as never,
-      this.#policy,
-    );
-  }
-
-  #writeStored<T>(write: (table: StoredTable, type: SomeRowType) => Promise<T>): Promise<T> {
-    return this.#state.startWrite(this.#scope, () => write(this.#stored(), this.#type!));
-  }
-
-  #handleFor(operation: TableOperation): AnyTable {
+  #handleFor(operation: TableOperation, given: SomeRowType | undefined): AnyTable {
     const [name, policy] = [this.#name, this.#policy];
     const head = () => operation.awaited("head", () => ownHead(this.#state, name));
-    const type = (this.#type ?? rowTypeOf(name, head(), policy.keyColumn)) as SomeRowType<Row>;
+    const type = (given ?? rowTypeOf(name, head(), policy.keyColumn)) as SomeRowType<Row>;
     return new KeyedTable(SHARD_TABLES, operation, this.#scope, name, type, policy);
   }
 
   /** Operations that wait in the queue still fetch their rows in parallel. */
   async #prefetch<A>(given: A, keyIn: (given: A, type: SomeRowType) => unknown): Promise<void> {
-    const [state, name, type] = [this.#state, this.#name, this.#type];
+    const [state, name, type] = [this.#state, this.#name, this.#type?.storedType];
     // Under read committed each read is a new request.
     if (type === undefined || state.operations.isIdle || state.isolation === "read-committed") return;
     try {

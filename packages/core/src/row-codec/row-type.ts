@@ -137,8 +137,7 @@ export class RowType<
   readonly isKeyArray: boolean;
   /** @internal */
   declare readonly mayRoundKeys: boolean;
-  /** @internal */
-  readonly hasConversions: boolean;
+  readonly #hasConversions: boolean;
   #storedType: SomeRowType | undefined = undefined;
   readonly #positions: readonly number[];
   readonly #keyReaders: readonly PlainKeyReader[];
@@ -171,19 +170,20 @@ export class RowType<
       DataType.isTimestamp(schema.fields[position]!.type),
     );
     this.columnTypes = types;
-    this.hasConversions = types.some((type) => type !== undefined);
+    this.#hasConversions = types.some((type) => type !== undefined);
     this.#lastBinding = new RowBinding(this.format, types, schema);
   }
 
   /** The row type of the values that `storedValue` returns. @internal */
   get storedType(): SomeRowType {
+    if (!this.#hasConversions) return this as unknown as SomeRowType;
     const key = this.isKeyArray ? this.keyColumns : this.keyColumns[0]!;
     this.#storedType ??= new RowType(this.schema, key, this.indexes, [], this.keyColumn) as SomeRowType;
     return this.#storedType;
   }
 
   override toBatch(rows: readonly R[]): RecordBatch {
-    return super.toBatch(this.hasConversions ? (rows.map((row) => this.toStored(row)) as R[]) : rows);
+    return super.toBatch(this.#hasConversions ? (rows.map((row) => this.toStored(row)) as R[]) : rows);
   }
 
   /**
@@ -257,7 +257,7 @@ export class RowType<
    * @internal
    */
   toStored(row: object): StoredRow {
-    if (!this.hasConversions) return row as StoredRow;
+    if (!this.#hasConversions) return row as StoredRow;
     const stored: Record<string, unknown> = { ...row };
     for (const [i, name] of this.format.names.entries()) {
       if (this.columnTypes[i] !== undefined && name in stored)
@@ -299,7 +299,7 @@ export class RowType<
 
   #storedPart(position: number, value: unknown): unknown {
     return this.format.columns[position]!.keep(
-      this.hasConversions ? this.storedValue(position, value) : value,
+      this.#hasConversions ? this.storedValue(position, value) : value,
     );
   }
 

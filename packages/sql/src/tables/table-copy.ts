@@ -1,9 +1,9 @@
 /** The engine's copy of some columns of one version of a table. */
 import type { TableDifference } from "@khonsu/core/tables";
-import { someType } from "@khonsu/core/values";
-import { DataType, type RecordBatch } from "apache-arrow";
+import type { Data, RecordBatch } from "apache-arrow";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
+import { interimValue, mayEqualOthers } from "../values/equal-values.ts";
 import type { Column } from "./columns.ts";
 import { engineColumns, PIECE_BYTES, piecesOf, selected } from "./engine-rows.ts";
 
@@ -64,8 +64,10 @@ export class TableCopy {
   canApply({ rows, updated }: TableDifference, columns: readonly Column[]): boolean {
     // The engine moves a row to the end when it updates a list in it.
     const hasLists = this.columns.some((i) => /\[|MAP\(/.test(columns[i]!.type));
-    const isSkipped = this.columns.some((i) => hasEqualValues(rows.schema.fields[i]!.type));
-    return (updated.length === 0 || !(hasLists || isSkipped)) && rows.data.byteLength <= PIECE_BYTES;
+    const isSkipped = (column: Data) =>
+      interimValue(column.type) === undefined && mayEqualOthers(column, updated.length);
+    const canUpdate = () => !hasLists && !this.columns.some((i) => isSkipped(rows.data.children[i]!));
+    return (updated.length === 0 || canUpdate()) && rows.data.byteLength <= PIECE_BYTES;
   }
 
   /**
@@ -162,14 +164,4 @@ class RowIds {
       deletedIds.length === 0 ? this.unused : [...this.unused, ...deletedIds].sort((a, b) => a - b);
     return new RowIds(this.next + added, unused);
   }
-}
-
-/**
- * The engine skips a new value that equals the old one, as 30 days do a month, and -0 does 0. For a column
- * of plain floats, its process works around that.
- */
-function hasEqualValues(type: DataType): boolean {
-  return (
-    !DataType.isFloat(type) && someType(type, (each) => DataType.isInterval(each) || DataType.isFloat(each))
-  );
 }

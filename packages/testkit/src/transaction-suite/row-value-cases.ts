@@ -50,6 +50,19 @@ class Draft {
     return this.#text.length;
   }
 
+  /** Whoever follows every getter never ends. */
+  get next(): Draft {
+    return new Draft().become(this.id + 1);
+  }
+
+  get previous(): Draft {
+    return new Draft().become(this.id - 1);
+  }
+
+  toArray(): unknown[] {
+    return [this.id, this.#text];
+  }
+
   get title(): string {
     throw new Error("A draft has no title");
   }

@@ -1,6 +1,7 @@
 /** Loads and updates the cached tables, which outlive a statement. */
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
 import { type Data, DataType, type RecordBatch } from "apache-arrow";
+import { interimValue, mayEqualOthers } from "../../values/equal-values.ts";
 import { converted } from "../../values/scalar.ts";
 import { scalarAt } from "../../values/scalar-column.ts";
 import { batchFrom } from "../arrow-stream.ts";
@@ -63,12 +64,11 @@ export class Tables {
   async #update(path: string, ids: readonly number[], rows: RecordBatch): Promise<void> {
     const connection = this.#connection;
     const names = rows.schema.fields.map(({ name }) => name);
-    // The engine skips a new value that equals the old one, as -0 does 0.
-    const cleared = names.filter((_, i) => hasZeroFloat(rows.data.children[i]!, ids.length));
-    if (cleared.length > 0) {
-      const list = cleared.map((name) => `${name} = 1`).join(", ");
-      await duckdb.query(connection, `UPDATE ${path} SET ${list} WHERE ${hasId(ids)}`);
-    }
+    const interim = rows.data.children.flatMap((column, i) =>
+      mayEqualOthers(column, ids.length) ? `${names[i]} = ${interimValue(column.type)}` : [],
+    );
+    if (interim.length > 0)
+      await duckdb.query(connection, `UPDATE ${path} SET ${interim.join(", ")} WHERE ${hasId(ids)}`);
     const isBound = (_: number, row: number) => rows.data.children.every((data) => isBoundExactly(data, row));
     if (ids.length <= BOUND_ROWS_MAX && ids.every(isBound)) {
       const list = names.map((name) => `${name} = ?`).join(", ");
@@ -97,14 +97,6 @@ export class Tables {
     this.#last = done.catch(() => undefined);
     return done;
   }
-}
-
-function hasZeroFloat({ type, values }: Data, rows: number): boolean {
-  // The bits of a half float are an integer.
-  return (
-    DataType.isFloat(type) &&
-    values.subarray(0, rows).some((value: number) => value === 0 || value === 0x8000)
-  );
 }
 
 /** Whether the value is the same as a parameter and in a loaded column. */
