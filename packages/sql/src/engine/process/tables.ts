@@ -64,9 +64,10 @@ export class Tables {
   async #update(path: string, ids: readonly number[], rows: RecordBatch): Promise<void> {
     const connection = this.#connection;
     const names = rows.schema.fields.map(({ name }) => name);
-    const interim = rows.data.children.flatMap((column, i) =>
-      mayEqualOthers(column, ids.length) ? `${names[i]} = ${interimValue(column.type)}` : [],
-    );
+    const interim = rows.data.children.flatMap((column, i) => {
+      const value = interimValue(column.type);
+      return value !== undefined && mayEqualOthers(column, ids.length) ? `${names[i]} = ${value}` : [];
+    });
     if (interim.length > 0)
       await duckdb.query(connection, `UPDATE ${path} SET ${interim.join(", ")} WHERE ${hasId(ids)}`);
     const isBound = (_: number, row: number) => rows.data.children.every((data) => isBoundExactly(data, row));
