@@ -53,7 +53,7 @@ const mutants: readonly Mutant[] = [
     name: "is-14-arguments-shared",
     description: "In a cluster, an operation that waits uses arguments that its caller has changed since.",
     file: session("cluster-table.ts"),
-    search: "const copy = copyOf(given) as A;",
+    search: "const copy = toStored === undefined ? (copyOf(given) as A) : toStored(this.#type, given);",
     replace: "const copy = given;",
   },
   {

@@ -50,7 +50,7 @@ class Draft {
     return this.#text.length;
   }
 
-  /** Whoever follows every getter never ends. */
+  /** A copy that followed every getter would never end. */
   get next(): Draft {
     return new Draft().become(this.id + 1);
   }
