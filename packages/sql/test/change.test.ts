@@ -232,6 +232,18 @@ test.for([
   ]);
 });
 
+test.each(["(1, 'b')", "(3, 'b')", "(3, 'c'), (4, 'c')"])(
+  "INSERT OR REPLACE of some columns reports a unique violation by %s as one",
+  async (values) => {
+    await run("create or replace table named (id int primary key, name text unique, n int)");
+    await run("insert into named values (1, 'a', 0), (2, 'b', 0)");
+    await expect(run(`insert or replace into named (id, name) values ${values}`)).rejects.toMatchObject({
+      code: "KHONSU_CONSTRAINT_VIOLATED",
+    });
+    expect(await run("select name from named order by id")).toEqual([{ name: "a" }, { name: "b" }]);
+  },
+);
+
 test.each([
   ["double", "0.0", "-0.0"],
   ["float", "-0.0", "0.0"],

@@ -27,8 +27,8 @@ export function replacesSomeColumns({ table: { columns }, listed }: PlannedTarge
 }
 
 /**
- * Rewrites such a statement with ON CONFLICT, because the engine's OR REPLACE rejects a table with a unique
- * index.
+ * Rewrites such a statement with ON CONFLICT. The engine gets only the key: the store checks unique indexes,
+ * as for an INSERT OR REPLACE of whole rows.
  *
  * @param shape must have a key
  */
@@ -46,7 +46,7 @@ export function asOnConflict(target: PlannedTarget, shape: TableShape): PlannedT
     table: {
       ...table,
       // An inferred key allows null, as UNIQUE does.
-      constraints: table.constraints.length > 0 ? constraints : [{ ...constraints[0]!, name: "inferred" }],
+      constraints: [table.constraints[0] ?? { ...constraints[0]!, name: "inferred" }],
     },
   };
 }
