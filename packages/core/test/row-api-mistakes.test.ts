@@ -161,3 +161,14 @@ test("alterTable names the option if rename is null", async () => {
     message: expect.stringContaining("rename must be an object"),
   });
 });
+
+test("toBatch reads a column from a getter, also beside a custom column", () => {
+  class Visit {
+    readonly id = 1;
+    get at() {
+      return new Date(5);
+    }
+  }
+  const type = rowType({ id: new Int32(), at: optional(date()) }, { key: "id" });
+  expect(type.row(type.toBatch([new Visit()]))).toEqual({ id: 1, at: new Date(5) });
+});

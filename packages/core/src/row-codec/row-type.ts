@@ -183,7 +183,7 @@ export class RowType<
   }
 
   override toBatch(rows: readonly R[]): RecordBatch {
-    return super.toBatch(this.#hasConversions ? (rows.map((row) => this.toStored(row)) as R[]) : rows);
+    return super.toBatch(this.#hasConversions ? (rows.map((row) => this.#toStored(row)) as R[]) : rows);
   }
 
   /**
@@ -251,18 +251,10 @@ export class RowType<
     return this.#lastBinding;
   }
 
-  /**
-   * The row, or some of its columns, with the plain values of the Arrow types.
-   *
-   * @internal
-   */
-  toStored(row: object): StoredRow {
-    if (!this.#hasConversions) return row as StoredRow;
-    const stored: Record<string, unknown> = { ...row };
-    for (const [i, name] of this.format.names.entries()) {
-      if (this.columnTypes[i] !== undefined && name in stored)
-        stored[name] = this.storedValue(i, stored[name]);
-    }
+  /** The row with the plain values of the Arrow types. */
+  #toStored(row: object): StoredRow {
+    const stored = this.format.copy(row as StoredRow);
+    for (const [i, name] of this.format.names.entries()) stored[name] = this.storedValue(i, stored[name]);
     return stored;
   }
 
