@@ -17,7 +17,11 @@ import {
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
 
 export function toPut(value: StoredValue | undefined): KeyOperation {
-  return value === undefined ? { kind: "delete" } : { kind: "put", value: encode(value) };
+  if (value === undefined) return { kind: "delete" };
+  const batch = toBatch(value);
+  // A shard stores a put unread. Damaged rows would fail every later read of the key, and every backup.
+  checkRows(batch);
+  return { kind: "put", value: encode(batch) };
 }
 
 /**
@@ -141,8 +145,5 @@ export function namedResolution(onConflict: ConflictResolution): NamedResolution
 }
 
 function encode(value: StoredValue): Uint8Array {
-  const batch = toBatch(value);
-  // A shard stores a put unread. Damaged rows would fail every later read of the key, and every backup.
-  checkRows(batch);
-  return encodeBatches([batch]);
+  return encodeBatches([toBatch(value)]);
 }

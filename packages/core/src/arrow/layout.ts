@@ -114,3 +114,8 @@ export function someType(type: DataType, test: (type: DataType) => boolean): boo
   if (type.typeId === Type.Dictionary) return someType((type as Dictionary).dictionary, test);
   return childTypes(type).some((child) => someType(child, test));
 }
+
+/** A copy of a type with some other properties. It keeps the class, whose constructors all differ. */
+export function typeWith(type: DataType, properties: object): DataType {
+  return Object.assign(Object.create(Object.getPrototypeOf(type)), type, properties);
+}

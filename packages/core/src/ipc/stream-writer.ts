@@ -4,6 +4,7 @@
  * tables and log entries refer to their columns by the names that it gives them.
  */
 import { DataType, Field, type RecordBatch, RecordBatchStreamWriter, Schema } from "apache-arrow";
+import { typeWith } from "../arrow/layout.ts";
 
 const BYTE_ORDER_MARK = "\ufeff";
 
@@ -26,10 +27,9 @@ function escapedField({ name, type, nullable, metadata }: Field): Field {
 }
 
 function escapedType(type: DataType): DataType {
-  const changed = (parts: object) => Object.assign(Object.create(Object.getPrototypeOf(type)), type, parts);
-  if (DataType.isDictionary(type)) return changed({ dictionary: escapedType(type.dictionary) });
-  if (DataType.isTimestamp(type)) return changed({ timezone: escaped(type.timezone) });
-  return type.children ? changed({ children: type.children.map(escapedField) }) : type;
+  if (DataType.isDictionary(type)) return typeWith(type, { dictionary: escapedType(type.dictionary) });
+  if (DataType.isTimestamp(type)) return typeWith(type, { timezone: escaped(type.timezone) });
+  return type.children ? typeWith(type, { children: type.children.map(escapedField) }) : type;
 }
 
 function escaped<Text extends string | null | undefined>(text: Text): Text | string {

@@ -4,7 +4,7 @@
  * and backups, and a read can restore it.
  */
 import { DataType, Dictionary, Field, Int8, Int16, Int32, Schema, Uint8, Uint16, Uint32 } from "apache-arrow";
-import { childTypes, someType } from "../layout.ts";
+import { childTypes, someType, typeWith } from "../layout.ts";
 
 type IndexType = Dictionary["indices"];
 
@@ -65,8 +65,7 @@ export function withDictionaryTypes(field: Field, indices: IndexType, values: Da
 export function withChildFields(field: Field, children: readonly Field[]): Field {
   const { type } = field;
   if (children.every((child, i) => child === type.children[i])) return field;
-  const changed: DataType = Object.assign(Object.create(Object.getPrototypeOf(type)), type, { children });
-  return new Field(field.name, changed, field.nullable, field.metadata);
+  return new Field(field.name, typeWith(type, { children }), field.nullable, field.metadata);
 }
 
 /** The schema with other fields; the same object if they are its own. */
