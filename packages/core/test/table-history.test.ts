@@ -116,3 +116,37 @@ test("a watch replays commits to one table between which a commit has changed no
     expect([event.timestamp, ...Note.each([event.changes[0]!.batch!])]).toMatchObject([timestamp, { rank }]);
   }
 });
+
+test.each(["oldest", "newest"])("a backlog read from its %s event is decoded about once", async (first) => {
+  const Pair = rowType({ id: new Int32(), a: new Int32(), b: new Int32() }, { key: "id" });
+  const model = Array.from({ length: 30_000 }, (_, id) => ({ id, a: 0, b: 0 }));
+  await using db = await Khonsu.open();
+  await db.transact((tx) => {
+    tx.defineTable("pairs", Pair);
+    tx.append("pairs", Pair.toBatch(model));
+  });
+  const watch = db.watch({ key: "pairs" });
+  const random = new Random(1);
+  const commits = [];
+  for (let step = 1; step <= 300; step++) {
+    const start = random.below(2_000);
+    const put = model.slice(start, start + (step % 3 === 0 ? 1 : 80));
+    const changes = random.chance(50) ? { a: step } : { b: step };
+    await db.transact((tx) => {
+      for (const { id } of put) tx.table("pairs", Pair).update(id, changes);
+    });
+    for (const row of put) Object.assign(row, changes);
+    const rows = step % 50 === 1 ? structuredClone(model.slice(0, 2_100)) : undefined;
+    commits.push({ change: (await watch.next()).value!.changes[0]!, put: structuredClone(put), rows });
+  }
+  await db.transact((tx) => tx.table("pairs", Pair).deleteRange({ to: [1_000] }));
+  const decoding = vi.spyOn(HistorySegment.prototype, "oldRowsOf");
+  for (const { change, put, rows } of first === "oldest" ? commits : commits.toReversed()) {
+    expect([...Pair.each([change.rows!.put])]).toEqual(put);
+    if (rows !== undefined) expect([...Pair.each([change.batch!.slice(0, rows.length)])]).toEqual(rows);
+  }
+  const decoded = decoding.mock.results.reduce((sum, { value }) => sum + value.length, 0);
+  decoding.mockRestore();
+  // Each row is read as a put row, as a possibly deleted one, and for a summary.
+  expect(decoded).toBeLessThan(3 * (1_000 + commits.reduce((sum, { put }) => sum + put.length, 0)));
+});

@@ -80,6 +80,14 @@ export class TableCommit implements Derivation {
   }
 }
 
+/** The first old cells of each row that consecutive segments have changed. See `later-changes.ts`. */
+export interface SegmentSummary {
+  readonly oldRows: Map<number, Cells>;
+  /** The numbers of the chunks with these rows. */
+  readonly chunks: Set<number>;
+  readonly last: HistorySegment;
+}
+
 type CommitState = Pick<TableCommit, "addedFrom" | "hasNewOrder" | "nextRowId" | "numRows">;
 
 const COMMITS_MAX = 32;
@@ -89,8 +97,9 @@ const COMMIT_SLOTS = 4;
 const FIRST_ENTRY = COMMIT_SLOTS * COMMITS_MAX;
 /** An entry has a row id, a tag and a value. The tag is a kind, and above it the position of a column. */
 const ENTRY_SLOTS = 3;
-/** A segment that is this long takes no further commit. */
-const SLOTS_MAX = FIRST_ENTRY + 64 * ENTRY_SLOTS;
+/** A segment with this many entries takes no further commit. */
+const ENTRIES_MAX = 64;
+const SLOTS_MAX = FIRST_ENTRY + ENTRIES_MAX * ENTRY_SLOTS;
 
 const KIND_BITS = 3;
 /** The value is the old cell. */
@@ -108,6 +117,7 @@ const UNCHANGED = 4;
 const BLANK_SLOTS: readonly number[] = Array.from({ length: SLOTS_MAX + 32 }, () => 0.5);
 const RELEASED_SLOTS = [0.5];
 const SPARE_SLOTS_MAX = 32;
+const KEPT_SIZE_MAX = 65_536;
 const spareSlots: number[][] = [];
 
 const scratch = new Uint8Array(SAVED_BYTES_MAX);
@@ -121,6 +131,8 @@ export class HistorySegment implements OldCells {
   readonly table: CommittedTable;
   /** The ordered dictionaries after each of the commits. */
   readonly ordered: OrderedValues | undefined;
+  /** Its position in the chain, from 1. */
+  ordinal = 1;
   commits = 0;
   /** The size of the old cells that are not numbers or words. */
   size = 0;
@@ -129,6 +141,8 @@ export class HistorySegment implements OldCells {
   frozen: RowStore | undefined = undefined;
   /** Whether a view of one of its commits, or of an earlier one, may need it and `next`. */
   isViewed = false;
+  /** Those that start here, from the shortest. Only views make them. */
+  summaries: SegmentSummary[] | undefined = undefined;
   /** These two describe the first commit. */
   #addedFrom: number;
   #hasNewOrder: boolean;
@@ -150,6 +164,11 @@ export class HistorySegment implements OldCells {
 
   get isFull(): boolean {
     return this.commits === COMMITS_MAX || this.#end >= SLOTS_MAX;
+  }
+
+  /** The table keeps its last segment while it is idle, and each view decodes it. So it must not be large. */
+  get isLarge(): boolean {
+    return this.size > KEPT_SIZE_MAX || this.#end > BLANK_SLOTS.length;
   }
 
   /** The cells of a row must follow each other. */
@@ -294,8 +313,6 @@ export class HistorySegment implements OldCells {
 export const CHAIN_WEIGHT_MIN = 4096;
 /** Cells of this size weigh as much as a row. */
 export const BYTES_PER_WEIGHT = 256;
-/** The table keeps its last segment for as long as it is idle, so a larger one gets a successor at once. */
-const KEPT_SIZE_MAX = 65_536;
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
 const FEED_WEIGHT_MAX = 16_384;
 
@@ -341,15 +358,17 @@ export class TableHistory {
   }
 
   /** The segment that takes the old cells of a record, which has an effect and is about to be applied. */
-  segmentFor({ ordered }: ChangeRecord): HistorySegment {
+  segmentFor({ changes, ordered }: ChangeRecord): HistorySegment {
     const last = this.#last;
-    return last !== undefined && ordered === undefined && !last.isFull ? last : this.#extend(ordered);
+    if (last === undefined || ordered !== undefined || last.isFull) return this.#extend(ordered);
+    // The view of each earlier commit in a segment decodes the rest of it.
+    return changes.length > ENTRIES_MAX && last.commits > 0 ? this.#extend(undefined) : last;
   }
 
   /** Called once the record has been applied. */
   committed(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
     segment.addCommit(timestamp);
-    if (this.#feed !== undefined || segment.isViewed || segment.size > KEPT_SIZE_MAX)
+    if (this.#feed !== undefined || segment.isViewed || segment.isLarge)
       this.#follow(segment, record, timestamp);
   }
 
@@ -369,7 +388,7 @@ export class TableHistory {
   #follow(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
     if (this.#feed !== undefined) this.#extendFeed(this.#feed, segment, timestamp);
     if (segment.isViewed) this.#weigh(segment, record);
-    if (segment.size > KEPT_SIZE_MAX && segment === this.#last) this.#extend(undefined);
+    if (segment.isLarge && segment === this.#last) this.#extend(undefined);
   }
 
   #extend(newOrder: ChangeRecord["ordered"]): HistorySegment {
@@ -379,6 +398,7 @@ export class TableHistory {
     const last = this.#last;
     if (last !== undefined) {
       last.next = segment;
+      segment.ordinal = last.ordinal + 1;
       segment.isViewed = last.isViewed;
       if (last.isViewed) this.#chainWeight += last.size / BYTES_PER_WEIGHT;
     }

@@ -7,10 +7,11 @@ import { codecsOf } from "../row-codec/plain-columns.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import { positionsOf } from "../table/key-column.ts";
 import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
-import { type CellRow, type Cells, sizeOfCell, withMissingCells } from "./cells/cell.ts";
-import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
+import { type CellRow, sizeOfCell, withMissingCells } from "./cells/cell.ts";
+import { LaterChanges } from "./later-changes.ts";
+import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import type { HistorySegment, OldRow, TableCommit } from "./table-history.ts";
+import type { TableCommit } from "./table-history.ts";
 
 /** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
 const STORED_CHUNK_BYTES = 2 ** 20;
@@ -20,20 +21,12 @@ const SAMPLED_ROWS = 32;
 export class TableView implements RowTable {
   readonly keyColumn: string;
   readonly #commit: TableCommit;
-  /** The first commit whose old cells are not in `#oldRows`: a segment, and a position in it. */
-  #segment: HistorySegment;
-  #next: number;
-  #hasLaterCommits = false;
-  /** The cells that later commits have changed, by row id. */
-  #oldRows: Map<number, Cells> | undefined = undefined;
-  #changedChunks: Set<number> | undefined = undefined;
+  #later: LaterChanges | undefined = undefined;
 
   constructor(commit: TableCommit) {
     commit.segment.keepForView();
     this.keyColumn = commit.table.keyColumn;
     this.#commit = commit;
-    this.#segment = commit.segment;
-    this.#next = commit.number + 1;
   }
 
   get schema(): Schema {
@@ -63,15 +56,16 @@ export class TableView implements RowTable {
   }
 
   has(rowId: number): boolean {
-    const rows = this.#newerRows();
-    return rowId >= 0 && rowId < this.places && (rows.has(rowId) || this.#oldRows?.has(rowId) === true);
+    const later = this.#laterChanges();
+    return rowId >= 0 && rowId < this.places && (later.rows.has(rowId) || later.hasRow(rowId));
   }
 
   rowsAt(rowIds: readonly number[]): RecordBatch {
-    const rows = this.#newerRows();
+    const later = this.#laterChanges();
+    const { rows } = later;
     const rowAt = (rowId: number) => {
       if (!this.has(rowId)) throw new RangeError(`no row with the id ${rowId}`);
-      const old = this.#oldRows?.get(rowId);
+      const old = later.oldCellsOf(rowId);
       if (!rows.has(rowId)) return old as CellRow;
       return old === undefined ? rows.row(rowId) : (withMissingCells(old, rows.row(rowId)) as CellRow);
     };
@@ -80,10 +74,11 @@ export class TableView implements RowTable {
 
   /** @param size the number of row ids of each chunk: a power of two, at most 4,096 */
   chunk(number: number, size = this.chunkPlaces): TableChunk | undefined {
-    const rows = this.#newerRows();
+    const later = this.#laterChanges();
+    const { rows } = later;
     const first = number * size;
     const chunk = rows.chunks[Math.floor(first / CHUNK_ROWS)];
-    const isChanged = this.#changedChunks?.has(Math.floor(first / CHUNK_ROWS)) === true;
+    const isChanged = later.hasChunk(Math.floor(first / CHUNK_ROWS));
     if (chunk === undefined && !isChanged) return undefined;
     const [rowIds, missing]: [number[], number[]] = [[], []];
     for (let rowId = first; rowId < Math.min(this.places, first + size); rowId++) {
@@ -111,11 +106,13 @@ export class TableView implements RowTable {
 
   /** All rows. The caller must read them at once, and must not change them. */
   rows(): RowStore {
-    const newer = this.#newerRows();
-    if (!this.#hasLaterCommits) return newer;
+    const later = this.#laterChanges();
+    const newer = later.rows;
+    if (later.isEmpty && newer.nextRowId === this.places && newer.ordered === this.#commit.ordered)
+      return newer;
     const rows = newer.copy();
     for (let rowId = this.places; rowId < newer.nextRowId; rowId++) rows.restore(rowId, undefined);
-    for (const [rowId, cells] of this.#oldRows ?? []) rows.restore(rowId, cells);
+    later.undo(rows, this.places);
     rows.nextRowId = this.places;
     rows.ordered = this.#commit.ordered;
     return rows;
@@ -146,28 +143,9 @@ export class TableView implements RowTable {
     return deleted.map((_, row) => (parts.length === 1 ? parts[0]![row] : parts.map((part) => part[row])));
   }
 
-  /** The rows at the end of the chain. Afterwards `#oldRows` has all that differ. */
-  #newerRows(): RowStore {
-    for (let segment = this.#segment; ; segment = segment.next) {
-      if (this.#next < segment.commits) {
-        for (const old of segment.oldRowsOf(this.#next, segment.commits)) this.#addOldRow(old);
-        this.#next = segment.commits;
-        this.#hasLaterCommits = true;
-      }
-      if (segment.next === undefined) return segment.frozen ?? segment.table.rows;
-      this.#segment = segment.next;
-      this.#next = 0;
-    }
-  }
-
-  /** The first change of a cell after the commit has the value that the view shows. */
-  #addOldRow({ rowId, cells }: OldRow): void {
-    if (rowId >= this.places) return;
-    this.#oldRows ??= new Map();
-    this.#changedChunks ??= new Set();
-    const earlier = this.#oldRows.get(rowId);
-    this.#oldRows.set(rowId, earlier === undefined ? cells : withMissingCells(earlier, cells));
-    this.#changedChunks.add(rowId >>> CHUNK_BITS);
+  #laterChanges(): LaterChanges {
+    if (this.#later?.isCurrent !== true) this.#later = new LaterChanges(this.#commit);
+    return this.#later;
   }
 }
 

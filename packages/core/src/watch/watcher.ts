@@ -92,13 +92,14 @@ export interface Watch extends AsyncDisposable {
 
 class KeyChange implements Change {
   readonly key: string;
-  readonly #value: PlainValue | TableView | undefined;
+  readonly #value: CommittedValue | undefined;
   #batch: RecordBatch | undefined = undefined;
   #rows: ChangedRows | undefined = undefined;
 
   constructor(key: string, value: CommittedValue | undefined) {
     this.key = key;
-    this.#value = value instanceof TableCommit ? new TableView(value) : value;
+    this.#value = value;
+    if (value instanceof TableCommit) value.segment.keepForView();
   }
 
   get kind(): "put" | "delete" {
@@ -107,14 +108,16 @@ class KeyChange implements Change {
 
   get batch(): RecordBatch | undefined {
     const value = this.#value;
-    this.#batch ??= value instanceof TableView ? value.rows().toBatch() : value && toBatch(value);
+    this.#batch ??=
+      value instanceof TableCommit ? new TableView(value).rows().toBatch() : value && toBatch(value);
     return this.#batch;
   }
 
   get rows(): ChangedRows | undefined {
-    const view = this.#value;
-    if (!(view instanceof TableView) || view.isNew) return undefined;
-    this.#rows ??= { put: view.putRows(), deletedKeys: view.deletedKeys() };
+    if (this.#rows !== undefined || !(this.#value instanceof TableCommit)) return this.#rows;
+    // The event does not keep the view, which holds what it has decoded.
+    const view = new TableView(this.#value);
+    if (!view.isNew) this.#rows = { put: view.putRows(), deletedKeys: view.deletedKeys() };
     return this.#rows;
   }
 }
