@@ -74,6 +74,19 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     }
   });
 
+  test.each(["--append", "--upsert"])("put %s --primary-key keeps which columns allow null", async (mode) => {
+    const put = (text: string, schema: string, ...flags: string[]) =>
+      run("put", "names", file("names.csv", text), "--primary-key", "id", "--schema", schema, ...flags);
+    await put("id,a,b\n1,x,x\n", "id: int32, a: utf8 not null, b: utf8");
+    const added = await put("id,a,b,c\n2,y,y,y\n", "id: int32, a: utf8, b: utf8 not null, c: utf8", mode);
+    expect(added.status).toBe(0);
+    expect(await must("describe", "names")).toMatch(/a,utf8,false.*b,utf8,true.*c,utf8,true/s);
+    // The text of this file looks like numbers.
+    await must("put", "names", file("names.csv", "id,a,b,c\n3,7,8,9\n"), "--primary-key", "id", mode);
+    expect(await must("get", "names", "--format", "csv")).toBe("id,a,b,c\n1,x,x,\n2,y,y,y\n3,7,8,9\n");
+    await must("delete", "names");
+  });
+
   test("put and txn give UUIDs one spelling, and refuse text that is no UUID or no JSON", async () => {
     const id = (last: number) => `abcdef00-0000-0000-0000-00000000000${last}`;
     const rows = (key: string, doc = "[1]") => file("devices.csv", `id,doc\n${key},${doc}\n`);

@@ -144,8 +144,8 @@ async function commit(
   };
   let committed = 0 as CommitTimestamp;
   const write = async (tx: TransactionContext) => {
-    const declaration = adds && tableOptions(how, rows.schema);
-    if (declaration !== undefined) await tx.defineTable(key, declaration);
+    if (adds !== undefined && how.primaryKey !== undefined)
+      await tx.defineTable(key, tableOptions(how, await newColumns(tx, key, rows.schema))!);
     rows.writeIn(tx, adds === "upsert" ? { ...options, ...(await upsertKey(tx, key, how)) } : options);
     tx.onCommit((timestamp) => {
       committed = timestamp;
@@ -157,6 +157,12 @@ async function commit(
     await rows.drop();
   }
   return { rows: rows.numRows, committed };
+}
+
+/** Declaring the others again would make them optional or required, as they are in the file. */
+async function newColumns(tx: TransactionContext, key: string, schema: Schema): Promise<Schema> {
+  const stored = (await batchTableOf(tx, key)!.head())?.schema.names;
+  return stored === undefined ? schema : schema.select(schema.names.filter((name) => !stored.includes(name)));
 }
 
 /** `--upsert` by a column that is not the key of the table does not restrict a later `--append`. */
