@@ -102,6 +102,13 @@ test("UUID and JSON columns check the text that is added to them", async () => {
   await expect(add(id, "{")).rejects.toThrow(/"{" is not valid JSON/);
   await add(id.toUpperCase(), "1");
   expect(await run(`select body from checks.events where id = '${id}'`)).toEqual([{ body: "1" }]);
+  for (const body of ["1NaN", "{NaN: 1}", '"NaN', '"\\"NaN'])
+    await expect(add(id, body)).rejects.toThrow(/is not valid JSON/);
+  await add(id.replace("d", "e"), '{"NaN": NaN, "\\"": [-Infinity, Infinity], "n": 2}');
+  expect(await run("select body ->> 'n' as n from checks.events order by id")).toEqual([
+    { n: null },
+    { n: "2" },
+  ]);
 });
 
 test("a session can return times in the units in which they were ingested", async () => {

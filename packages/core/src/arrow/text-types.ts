@@ -28,10 +28,11 @@ export function uuidOfDigits(digits: string): string {
   return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-/** @internal */
+/** Like DuckDB, it accepts NaN and Infinity, which Python writes by default. @internal */
 export function isJson(text: string): boolean {
   try {
-    JSON.parse(text);
+    // Inside a string the replacement is harmless, since no escape sequence contains its first character.
+    JSON.parse(text.replace(/NaN|-?Infinity/g, " 0 "));
     return true;
   } catch {
     return false;
