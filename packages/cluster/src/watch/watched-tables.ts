@@ -4,7 +4,7 @@
  */
 import type { ChangedRows } from "@khonsu/core";
 import { columnsOfKey } from "@khonsu/core/tables";
-import { findRows, fromChunks, toBatch } from "@khonsu/core/values";
+import { concatWidening, findRows, narrowed, toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { ChangeSet } from "../shard/changes.ts";
 import { decodeRows, type RowsChange } from "../shard/rows-change.ts";
@@ -59,8 +59,10 @@ export function changedRows(table: ShardValue, changes: readonly RowsChange[]): 
     change.deleted === undefined ? [] : [toBatch(decodeRows(change.deleted))],
   );
   const { keyColumn } = changes[0]!;
+  // The parts may differ in which columns allow null, so an empty batch of the table gives the schema.
+  const model = put.length === 1 ? [] : [findRows(table.decode(), [], keyColumn, "")];
   return {
-    put: put.length === 0 ? findRows(table.decode(), [], keyColumn, "") : toBatch(fromChunks(put)),
+    put: narrowed(concatWidening([...model, ...put])),
     deletedKeys: deleted.flatMap((batch) => plainKeysIn(batch, keyColumn)),
   };
 }

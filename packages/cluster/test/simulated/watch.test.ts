@@ -1,5 +1,5 @@
 import type { ClusterCommitEvent } from "@khonsu/cluster";
-import { type RowTableContext, rowType } from "@khonsu/core";
+import { optional, type RowTableContext, rowType } from "@khonsu/core";
 import { Int32, type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
@@ -187,6 +187,30 @@ test("a watch reports the rows that a commit has changed, with the whole table",
       [6, 6],
     ],
     [[6, 6]],
+  ]);
+  cluster.close();
+});
+
+test("the changed rows of a commit have the table's columns, whichever of its writes allowed null", async () => {
+  const cluster = await TestCluster.open({ seed: 3, nodes: 3, shards: 1 });
+  const { runtime } = cluster;
+  const session = cluster.node(1).session();
+  const Strict = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
+  const Loose = rowType({ id: new Int32(), n: optional(new Int32()) }, { key: "id" });
+  await runtime.settle(session.transact((tx) => tx.table("counts", Loose).upsert({ id: 1, n: 1 })));
+  const reported = take(cluster.node(2).session().watch({ key: "counts" }), 1);
+  await runtime.elapse(500);
+  await runtime.settle(
+    session.transact((tx) => {
+      tx.table("counts", Strict).upsert({ id: 2, n: 2 });
+      tx.upsert("counts", Loose.toBatch([{ id: 3, n: null }]));
+    }),
+  );
+  const { put } = (await runtime.settle(reported))[0]!.changes[0]!.rows!;
+  expect(put.schema.fields[1]!.nullable).toBe(true);
+  expect([...Loose.each([put])]).toEqual([
+    { id: 2, n: 2 },
+    { id: 3, n: null },
   ]);
   cluster.close();
 });
