@@ -101,8 +101,13 @@ async function checked(
   const options = tableOptions(how, first.schema);
   const declared = options && applyTableChange(emptyBatchOf(first.schema), defineOf(options), key);
   async function* batches(): AsyncGenerator<RecordBatch, void, undefined> {
-    yield first;
-    yield* { [Symbol.asyncIterator]: () => iterator };
+    try {
+      yield first;
+      yield* { [Symbol.asyncIterator]: () => iterator };
+    } finally {
+      // Closes the file also if the first batch is refused.
+      await iterator.return?.();
+    }
   }
   return { batches: batches(), definition: definitionOf(declared) };
 }
