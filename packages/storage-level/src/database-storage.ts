@@ -24,6 +24,7 @@ const PROGRESS_BYTES = 2 ** 20;
 export class DatabaseStorage implements Storage {
   readonly takesRows = true;
   readonly takesDefinitions = true;
+  readonly takesMixedIndexTypes = true;
   readonly #database: LevelDatabase;
   readonly #contents: StoreContents;
   readonly #merger: SegmentMerger;

@@ -1,6 +1,6 @@
 /** The class that applications open and join. All data methods are those of the embedded store. */
 import { Khonsu, KhonsuError, type OpenOptions } from "@khonsu/core";
-import { checkTransactOptions, loadStore } from "@khonsu/core/replication";
+import { checkTransactOptions, loadStore, withUniformIndexTypes } from "@khonsu/core/replication";
 import { AbortScope } from "@khonsu/core/transactions";
 import { storeClosed } from "./errors.ts";
 import {
@@ -39,7 +39,8 @@ export class SharedKhonsu extends Khonsu {
   static override async open(options: SharedOpenOptions = {}): Promise<SharedKhonsu> {
     const memory = new SharedMemory(layoutOf(options));
     const handle = handleOf(memory.buffer, memory.layout, options);
-    const own = { ...options, storage: options.storage && publishingStorage(options.storage, memory) };
+    const storage = options.storage && publishingStorage(withUniformIndexTypes(options.storage), memory);
+    const own = { ...options, storage };
     const loaded = await loadStore(own);
     return new SharedKhonsu(
       new ThreadReplica(own, loaded, await Membership.open(handle.id, memory)),

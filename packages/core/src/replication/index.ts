@@ -7,6 +7,7 @@ export { batchOfColumns } from "../arrow/batch-of-columns.ts";
 export { encodeStream } from "../ipc/ipc.ts";
 export { changedAt } from "../isolation/write-set.ts";
 export { StorageFailure } from "../storage/commit-log.ts";
+export { withUniformIndexTypes } from "../storage/uniform-index-types.ts";
 export { type LoadedStore, loadStore } from "../store/load-store.ts";
 export type { Entry } from "../transaction/conflict-policy.ts";
 export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";

@@ -104,6 +104,14 @@ export interface Storage {
   readonly takesDefinitions?: boolean | undefined;
 
   /**
+   * Whether the batches of a `RowTable` may differ in their dictionary index types. The store then need not
+   * count the values of dictionaries. Default: false.
+   *
+   * @internal
+   */
+  readonly takesMixedIndexTypes?: boolean | undefined;
+
+  /**
    * Makes a group of commits durable.
    *
    * - When the call resolves, the commits are durable: they survive a crash of the process and of the

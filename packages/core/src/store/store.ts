@@ -10,6 +10,7 @@ import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
 import { live } from "../live/live-query.ts";
 import { type Runtime, systemRuntime } from "../runtime.ts";
 import type { Storage } from "../storage/storage.ts";
+import { withUniformIndexTypes } from "../storage/uniform-index-types.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions } from "../transaction/conflict-resolution.ts";
@@ -62,7 +63,9 @@ export class Khonsu implements AsyncDisposable {
    *   `KHONSU_STORAGE_FAILED`.
    */
   static async open(options: OpenOptions = {}): Promise<Khonsu> {
-    return new Khonsu(new StoreHost(options, await loadStore(options)), options);
+    const storage = options.storage && withUniformIndexTypes(options.storage);
+    const own = storage === options.storage ? options : { ...options, storage };
+    return new Khonsu(new StoreHost(own, await loadStore(own)), own);
   }
 
   /**

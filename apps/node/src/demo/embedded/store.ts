@@ -78,6 +78,10 @@ class CountingStorage implements Storage {
     return this.#inner.takesRows === true;
   }
 
+  get takesMixedIndexTypes(): boolean {
+    return this.#inner.takesMixedIndexTypes === true;
+  }
+
   get counts(): GroupCounts {
     return { groups: this.#groups, commits: this.#commits };
   }

@@ -85,7 +85,15 @@ export function declaredSchema(schema: Schema): Schema {
  * @internal
  */
 export function widestSchema(schema: Schema): Schema {
-  return withIndexTypes(schema, ({ type }) => indexTypeFor((type as Dictionary).indices, 2 ** 31 - 1));
+  return schemaForSizes(schema, () => 2 ** 31 - 1);
+}
+
+/** The schema with index types that address so many values of each dictionary. */
+export function schemaForSizes(schema: Schema, sizeOf: (id: number) => number): Schema {
+  return withIndexTypes(schema, (field) => {
+    const { indices, id } = field.type as Dictionary;
+    return indexTypeFor(indices, sizeOf(id));
+  });
 }
 
 function withIndexTypes(schema: Schema, indicesOf: (field: Field) => IndexType): Schema {

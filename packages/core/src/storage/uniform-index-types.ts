@@ -1,0 +1,126 @@
+/**
+ * Gives all batches of a key the same dictionary index types, as `Storage` promises (AV-24). A table has no
+ * dictionary of its own, so each batch of its rows gets the narrowest types that fit that batch.
+ */
+import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow";
+import { gatherRows } from "../arrow/concat.ts";
+import { haveSameIndexTypes, schemaForSizes, widestSchema } from "../arrow/dictionaries/index-types.ts";
+import { wholeRanges } from "../arrow/ranges.ts";
+import { type Identity, identityReader } from "../arrow/value-identity.ts";
+import type { TableView } from "../engine/table-view.ts";
+import { BEFORE_ANY } from "../isolation/timestamp.ts";
+import type { RowTable } from "../table/row-table.ts";
+import type { Mutation, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "./storage.ts";
+
+/** Any more values need the widest indices. */
+const COUNTED_VALUES_MAX = 2 ** 16;
+
+/** By dictionary id. Values stay when their rows go, so that the table is not rewritten again and again. */
+type DictionaryValues = Map<number, Set<Identity> | "uncounted">;
+
+interface StoredKey {
+  readonly schema: Schema;
+  /** Undefined before the first change of rows. */
+  readonly values?: DictionaryValues;
+}
+
+/** @internal */
+export function withUniformIndexTypes(storage: Storage): Storage {
+  if (storage.takesRows !== true || storage.takesMixedIndexTypes === true) return storage;
+  const keys = new StoredKeys();
+  return {
+    takesRows: true,
+    takesDefinitions: storage.takesDefinitions,
+    ...(storage.refusal === undefined ? {} : { refusal: () => storage.refusal!() }),
+    load: (visit, options) => storage.load?.((entry) => visit(keys.loaded(entry)), options) ?? BEFORE_ANY,
+    write: (commits: readonly RowsCommitRecord[]) =>
+      storage.write(
+        commits.map(({ timestamp, mutations }) => ({
+          timestamp,
+          mutations: mutations.map((mutation) => keys.written(mutation) as Mutation),
+        })),
+      ),
+    close: () => storage.close?.(),
+  };
+}
+
+/** The keys that have a dictionary whose indices can widen, as the storage has them. */
+class StoredKeys {
+  readonly #keys = new Map<string, StoredKey>();
+
+  loaded(entry: StoredEntry): StoredEntry {
+    this.#replaced(entry.key, (entry.table ?? entry.chunks[0])?.schema);
+    return entry;
+  }
+
+  written(mutation: Mutation | RowsMutation): Mutation | RowsMutation {
+    const { kind, key } = mutation;
+    if (kind === "rows" && canWiden(mutation.table.schema)) return this.#changed(mutation);
+    if (kind !== "append") this.#replaced(key, kind === "put" ? mutation.chunks[0]!.schema : undefined);
+    return mutation;
+  }
+
+  #replaced(key: string, schema: Schema | undefined): void {
+    if (schema !== undefined && schema.dictionaries.size > 0) this.#keys.set(key, { schema });
+    else this.#keys.delete(key);
+  }
+
+  #changed({ kind, key, changes, table }: RowsMutation): RowsMutation {
+    const view = table as TableView;
+    const stored = changes && this.#keys.get(key);
+    const values: DictionaryValues = stored?.values ?? new Map();
+    const rows = stored?.values === undefined ? view.rows().toBatch() : view.putRows();
+    for (const [i, { type }] of view.schema.fields.entries()) addValues(values, type, rows.data.children[i]!);
+    const schema = schemaForSizes(view.schema, (id) => {
+      const known = values.get(id);
+      return known === "uncounted" ? COUNTED_VALUES_MAX + 1 : (known?.size ?? 0);
+    });
+    this.#keys.set(key, { schema, values });
+    const keepsTypes = stored !== undefined && haveSameIndexTypes(stored.schema, schema);
+    const uniform = schema === view.schema ? view : widened(view, schema);
+    return { kind, key, changes: keepsTypes ? changes : undefined, table: uniform };
+  }
+}
+
+function canWiden(schema: Schema): boolean {
+  return widestSchema(schema) !== schema;
+}
+
+/** @param type has the table's dictionary ids */
+function addValues(values: DictionaryValues, type: DataType, { children, dictionary }: Data): void {
+  for (const [i, child] of children.entries()) addValues(values, type.children[i]!.type, child);
+  if (!DataType.isDictionary(type)) return;
+  for (const piece of dictionary?.data ?? []) {
+    addValues(values, type.dictionary, piece);
+    const known = values.get(type.id) ?? new Set();
+    if (known === "uncounted") continue;
+    const identityAt = identityReader(piece);
+    for (let row = 0; row < piece.length && known.size <= COUNTED_VALUES_MAX; row++)
+      known.add(identityAt(row));
+    values.set(type.id, known.size > COUNTED_VALUES_MAX ? "uncounted" : known);
+  }
+}
+
+function widened(view: TableView, schema: Schema): RowTable {
+  const { numRows, keyColumn, definition, chunkPlaces, places } = view;
+  const convert = (rows: RecordBatch) =>
+    gatherRows(
+      { schema, metadata: rows.metadata },
+      rows.numRows === 0 ? [] : [rows],
+      wholeRanges([rows.data]),
+    );
+  return {
+    schema,
+    numRows,
+    keyColumn,
+    definition,
+    chunkPlaces,
+    places,
+    has: (rowId) => view.has(rowId),
+    rowsAt: (rowIds) => convert(view.rowsAt(rowIds)),
+    chunk: (number) => {
+      const chunk = view.chunk(number);
+      return chunk && { ...chunk, rows: convert(chunk.rows) };
+    },
+  };
+}
