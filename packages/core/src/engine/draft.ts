@@ -135,7 +135,7 @@ export class Draft {
 
   #addColumns(table: Table, batch: RecordBatch): void {
     const { ordered } = table.rows;
-    table.append(batch);
+    table.append(batch, !isBulk(batch.numRows, table.numRows));
     noteChanges(table, [], table.rows.ordered !== ordered);
   }
 
@@ -171,12 +171,13 @@ export class Draft {
     if (base === undefined || value === undefined) return undefined;
     if (value instanceof Table && source !== value) return undefined;
     if (value !== base && value instanceof Table) return value.derivation;
-    if (value instanceof Table) return { oldRows: [], addedFrom: value.rows.nextRowId, hasNewOrder: false };
+    if (value instanceof Table)
+      return { lastStep: undefined, addedFrom: value.rows.nextRowId, hasNewOrder: false };
     const isAppended =
       !(base instanceof Table) && (value === base || appendedChunks(base, value) !== undefined);
     return isAppended
       ? {
-          oldRows: [],
+          lastStep: undefined,
           addedFrom: base.numRows,
           hasNewOrder: value !== base && source.rows.ordered !== undefined,
         }
@@ -194,12 +195,10 @@ export class Draft {
 function noteChanges(table: Table, changed: readonly OldRow[], hasNewOrder: boolean): void {
   const { derivation } = table;
   if (derivation === undefined) return;
-  const { addedFrom } = derivation;
-  let all = changed;
-  if (derivation.oldRows.length > 0)
-    all = [...new Map([...derivation.oldRows, ...changed].map((row) => [row.rowId, row])).values()];
-  const oldRows = all.filter(({ rowId }) => rowId < addedFrom);
-  table.derivation = { oldRows, addedFrom, hasNewOrder: hasNewOrder || derivation.hasNewOrder };
+  const { addedFrom, lastStep: previous } = derivation;
+  const oldRows = changed.filter(({ rowId }) => rowId < addedFrom);
+  const lastStep = oldRows.length === 0 ? previous : { oldRows, previous };
+  table.derivation = { lastStep, addedFrom, hasNewOrder: hasNewOrder || derivation.hasNewOrder };
 }
 
 /**

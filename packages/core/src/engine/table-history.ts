@@ -27,28 +27,43 @@ export interface OldRow {
 
 /** How a table differs from an earlier state with the same columns and row ids. */
 export interface Derivation {
-  readonly oldRows: readonly OldRow[];
+  /** Undefined if no row was updated or deleted. */
+  readonly lastStep: DerivationStep | undefined;
   /** All rows with this id or a higher one were added. */
   readonly addedFrom: number;
   /** Whether an ordered dictionary has changed. */
   readonly hasNewOrder: boolean;
 }
 
-/** What commits and their views need of a `Table`. */
+/** A linked list, because the tables of a transaction share their earlier steps. */
+interface DerivationStep {
+  readonly oldRows: readonly OldRow[];
+  readonly previous: DerivationStep | undefined;
+}
+
+/** What views need of a `Table`. They may outlive it, and must not keep its indexes in memory. */
 export interface CommittedTable {
   readonly rows: RowStore;
   readonly schema: Schema;
   readonly definition: TableDefinition | undefined;
-  readonly keyColumn: string;
+  keyColumn: string;
   readonly keyColumns: KeyColumns;
-  readonly timestamp: number;
   readonly storedChunkRows: number;
+}
+
+/** What the history needs of its `Table`. */
+interface HistoryOwner extends CommittedTable {
+  readonly timestamp: number;
   derivation: Derivation | undefined;
-  noCells(): (Cell | undefined)[];
+}
+
+function withoutIndexes(table: HistoryOwner): CommittedTable {
+  const { rows, schema, definition, keyColumn, keyColumns, storedChunkRows } = table;
+  return { rows, schema, definition, keyColumn, keyColumns, storedChunkRows };
 }
 
 /** A commit to a table, and the state after it. `addedFrom` is -1 if the whole table is new. */
-export class TableCommit implements Derivation {
+export class TableCommit {
   readonly segment: HistorySegment;
   /** Its position in the segment. */
   readonly number: number;
@@ -226,6 +241,7 @@ export class HistorySegment implements OldCells {
   oldRowsOf(from: number, to: number): OldRow[] {
     const rows: OldRow[] = [];
     const slots = this.#slots;
+    const noCells = this.table.rows.types.map(() => undefined);
     for (let number = from, at = this.#endOf(from - 1); number < to; number++) {
       let cells: (Cell | undefined)[] = [];
       for (let last = -1; at < this.#endOf(number); ) {
@@ -234,7 +250,7 @@ export class HistorySegment implements OldCells {
         const value = slots[at++]!;
         const [position, kind] = [tag >> KIND_BITS, tag & ((1 << KIND_BITS) - 1)];
         if (rowId !== last) {
-          cells = kind === DELETED && value >= 0 ? (this.#others![value] as Cell[]) : this.table.noCells();
+          cells = kind === DELETED && value >= 0 ? (this.#others![value] as Cell[]) : noCells.slice();
           rows.push({ rowId, isDeleted: kind === DELETED, cells });
           last = rowId;
         }
@@ -324,7 +340,7 @@ export interface FeedEntry {
 }
 
 export class TableHistory {
-  readonly #table: CommittedTable;
+  readonly #table: HistoryOwner;
   /** Undefined before the first commit, and after the chain has ended. */
   #last: HistorySegment | undefined = undefined;
   /** The size of the chain since its first view. */
@@ -334,7 +350,7 @@ export class TableHistory {
   #feedStart = 0;
   #feedWeight = 0;
 
-  constructor(table: CommittedTable) {
+  constructor(table: HistoryOwner) {
     this.#table = table;
   }
 
@@ -345,10 +361,10 @@ export class TableHistory {
    */
   installed(timestamp: number, isDerived: boolean): HistorySegment {
     const table = this.#table;
-    const { oldRows = [], addedFrom = -1, hasNewOrder = false } = (isDerived && table.derivation) || {};
+    const { lastStep, addedFrom = -1, hasNewOrder = false } = (isDerived && table.derivation) || {};
     table.derivation = undefined;
-    const segment = new HistorySegment(table, addedFrom, hasNewOrder, table.rows.ordered);
-    for (const { rowId, isDeleted, cells } of oldRows) {
+    const segment = new HistorySegment(withoutIndexes(table), addedFrom, hasNewOrder, table.rows.ordered);
+    for (const { rowId, isDeleted, cells } of lastChangesIn(lastStep)) {
       if (isDeleted) segment.addDeleted(rowId, cells as CellRow);
       else segment.addRow(rowId);
     }
@@ -368,6 +384,7 @@ export class TableHistory {
   /** Called once the record has been applied. */
   committed(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
     segment.addCommit(timestamp);
+    segment.table.keyColumn = record.keyColumn;
     if (this.#feed !== undefined || segment.isViewed || segment.isLarge)
       this.#follow(segment, record, timestamp);
   }
@@ -394,8 +411,9 @@ export class TableHistory {
   #extend(newOrder: ChangeRecord["ordered"]): HistorySegment {
     const { rows } = this.#table;
     const ordered = newOrder?.values ?? rows.ordered;
-    const segment = new HistorySegment(this.#table, rows.nextRowId, newOrder !== undefined, ordered);
     const last = this.#last;
+    const table = last?.table ?? withoutIndexes(this.#table);
+    const segment = new HistorySegment(table, rows.nextRowId, newOrder !== undefined, ordered);
     if (last !== undefined) {
       last.next = segment;
       segment.ordinal = last.ordinal + 1;
@@ -427,4 +445,15 @@ export class TableHistory {
     this.#feedStart = this.#table.timestamp;
     this.#feedWeight = 0;
   }
+}
+
+/** The last change of each row, in the order of their first changes. */
+function lastChangesIn(last: DerivationStep | undefined): Iterable<OldRow> {
+  if (last?.previous === undefined) return last?.oldRows ?? [];
+  const steps: (readonly OldRow[])[] = [];
+  for (let step: DerivationStep | undefined = last; step !== undefined; step = step.previous)
+    steps.push(step.oldRows);
+  const byRowId = new Map<number, OldRow>();
+  for (const oldRows of steps.reverse()) for (const row of oldRows) byRowId.set(row.rowId, row);
+  return byRowId.values();
 }

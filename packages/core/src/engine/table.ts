@@ -222,11 +222,16 @@ export class Table {
     }
   }
 
-  /** Adds many rows to a private table without copying them. The indexes have to be built again. */
-  append(batch: RecordBatch): void {
+  /**
+   * Adds rows to a private table without copying them. Building its indexes afterwards reports violations.
+   *
+   * @param keepsIndexes whether to extend the indexes that are built, which suits few rows
+   */
+  append(batch: RecordBatch, keepsIndexes = false): void {
+    const first = this.rows.nextRowId;
     this.rows.ordered = this.rows.orderedWith([batch]);
     this.rows.append(batch);
-    for (const index of this.indexes) index.clear();
+    for (const index of this.indexes) if (!keepsIndexes || !index.addFrom(first)) index.clear();
     this.sizeBound = measureSize(this.rows);
   }
 

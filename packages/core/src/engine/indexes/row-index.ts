@@ -179,6 +179,19 @@ export class RowIndex implements KeyedRows, SortedRows {
     this.#tree?.add(this.layout.entryOf(cells), rowId);
   }
 
+  /** Adds the entries of the rows from this id on. Returns false at one that violates the index. */
+  addFrom(first: number): boolean {
+    const hash = this.#hash;
+    if (hash === undefined && this.#tree === undefined) return true;
+    for (let rowId = first; rowId < this.#rows.nextRowId; rowId++) {
+      const cells = this.cellsAt(rowId);
+      if (hash !== undefined && this.#violates(hash, this.#consecutive, rowId, this.layout.keyOf(cells)))
+        return false;
+      this.add(rowId, cells);
+    }
+    return true;
+  }
+
   /** Removes the entry of a row that is about to be deleted. */
   remove(rowId: number): void {
     if (this.#hash !== undefined && rowId >= this.#consecutive.end) this.#unhash(this.#hash, rowId);
@@ -338,9 +351,13 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   #checkNew(hash: HashIndex, consecutive: ConsecutiveKeys, rowId: number, key: KeyValue | null): void {
-    const holder = key === null ? -1 : this.#findIn(hash, consecutive, key);
-    if (key === null ? this.#refusesNull : holder >= 0 && holder !== rowId)
-      throw this.#violation(this, this.cellsAt(rowId));
+    if (this.#violates(hash, consecutive, rowId, key)) throw this.#violation(this, this.cellsAt(rowId));
+  }
+
+  #violates(hash: HashIndex, consecutive: ConsecutiveKeys, rowId: number, key: KeyValue | null): boolean {
+    if (key === null) return this.#refusesNull;
+    const holder = this.#findIn(hash, consecutive, key);
+    return holder >= 0 && holder !== rowId;
   }
 
   *#buildTree(): Steps<BTree> {

@@ -1,0 +1,102 @@
+/** Small operations on a large table neither repeat work on all its rows nor keep copies of its indexes. */
+import { collectGarbage } from "@khonsu/properties/collect-garbage";
+import { Int32, Utf8 } from "apache-arrow";
+import { expect, test, vi } from "vitest";
+import { BTree } from "../src/engine/indexes/btree.ts";
+import { RowIndex } from "../src/engine/indexes/row-index.ts";
+import { RowStore } from "../src/engine/rows/row-store.ts";
+import { Khonsu, rowType } from "../src/index.ts";
+
+const Item = rowType(
+  { id: new Int32(), code: new Int32(), name: new Utf8() },
+  { key: "id", indexes: { byName: { on: ["name"] }, byCode: { on: ["code"], unique: true } } },
+);
+const item = (id: number, code = id) => ({ id, code, name: `n${id % 7}` });
+const items = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => item(from + i));
+
+async function filled(count: number) {
+  const db = await Khonsu.open();
+  await db.transact((tx) => tx.defineTable("t", Item));
+  await db.transact((tx) => {
+    for (const row of items(0, count)) tx.table("t", Item).insert(row);
+  });
+  return db;
+}
+
+test("the history of commits keeps no index of a table that was replaced", async () => {
+  await using db = await filled(100);
+  const fromTimestamp = db.stats().lastCommit;
+  const copying = vi.spyOn(RowIndex.prototype, "copyFrom");
+  await db.transact((tx) => tx.alterTable("t", { rename: { name: "title" } }));
+  const indexes = copying.mock.contexts.map((index) => new WeakRef(index as object));
+  copying.mockRestore();
+  await db.transact((tx) => tx.alterTable("t", { rename: { title: "name" } }));
+  await new Promise((resolve) => setImmediate(resolve));
+  collectGarbage();
+  expect(indexes.map((index) => index.deref() !== undefined)).toEqual([false, false, false]);
+  const { batch } = (await db.watch({ fromTimestamp }).next()).value!.changes[0]!;
+  expect([batch!.numRows, batch!.schema.names]).toEqual([100, ["id", "code", "title"]]);
+});
+
+test("a read after a small append builds no index again", async () => {
+  await using db = await filled(1_000);
+  using building = vi.spyOn(BTree, "build");
+  await db.transact((tx) => {
+    for (let id = 1_000; id < 1_003; id++) {
+      tx.append("t", Item.toBatch([item(id)]));
+      expect(tx.readTable("t")!.numRows).toBe(id + 1);
+    }
+    tx.defineTable("t", { key: "id", indexes: { byBoth: { on: ["name", "code"] } } });
+  });
+  expect(building).toHaveBeenCalledTimes(1);
+  await db.transact((tx) => {
+    const table = tx.table("t", Item);
+    expect([table.get(1_001), table.by("byCode").get(1_002)]).toEqual([item(1_001), item(1_002)]);
+    expect(table.by("byName").page({ prefix: ["n0"], limit: 1_000 }).rows).toEqual(
+      items(0, 1_003).filter(({ name }) => name === "n0"),
+    );
+  });
+});
+
+test.for([
+  ["a stored key", [item(5, 2_000)]],
+  ["a stored unique value", [item(2_000, 5)]],
+  ["its own key", [item(1_000), item(1_000, 2_000)]],
+  ["its own unique value", [item(1_000), item(2_000, 1_000)]],
+] as const)("a read after a small append that repeats %s is refused", async ([, rows]) => {
+  await using db = await filled(1_000);
+  using tx = db.begin();
+  const reading = () => {
+    tx.append("t", Item.toBatch(rows));
+    tx.readTable("t");
+  };
+  expect(reading).toThrow(expect.objectContaining({ code: "KHONSU_CONSTRAINT_VIOLATED" }));
+});
+
+test("reads of older snapshots share the text that one of them has converted", async () => {
+  await using db = await filled(5_000);
+  const texts = new Set();
+  for (let id = 0; id < 3; id++) {
+    using reader = db.begin({ readOnly: true });
+    await db.transact((tx) => tx.table("t", Item).update(id, { code: -1 - id }));
+    using copying = vi.spyOn(RowStore.prototype, "copy");
+    const { batches } = reader.readTable("t")!;
+    expect([copying.mock.calls.length, Item.row(batches[0]!, id)]).toEqual([1, item(id)]);
+    texts.add(batches[1]!.data.children[2]!.values.buffer);
+  }
+  expect(texts.size).toBe(1);
+});
+
+test("a watch gets the last change of each row that several large upserts have changed", async () => {
+  await using db = await filled(10_000);
+  const watch = db.watch({ key: "t" });
+  const named = (from: number, to: number, name: string) => items(from, to).map((row) => ({ ...row, name }));
+  await db.transact((tx) => {
+    tx.upsert("t", Item.toBatch(named(0, 5_000, "first")));
+    tx.upsert("t", Item.toBatch(named(4_000, 9_000, "second")));
+    tx.table("t", Item).delete(1);
+  });
+  const { put, deletedKeys } = (await watch.next()).value!.changes[0]!.rows!;
+  const expected = [...named(0, 4_000, "first"), ...named(4_000, 9_000, "second")].toSpliced(1, 1);
+  expect([[...Item.each([put])], deletedKeys]).toEqual([expected, [1]]);
+});
