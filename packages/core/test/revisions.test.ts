@@ -242,3 +242,21 @@ test("TB-8: an update keeps only its changed cells, and its new index entries ar
   expect(added.mock.calls.map(([{ after }]) => after)).toEqual([[undefined, 2, undefined]]);
   added.mockRestore();
 });
+
+test("paging through an old revision passes the rows that have changed since only once", () => {
+  const ids = Array.from({ length: 2_000 }, (_, id) => id);
+  const old = declared(ids.map((id) => ({ id, group: 0, code: null })));
+  old
+    .apply(
+      ids.map((id) => upsertOf(Item, { id, group: 1, code: null })),
+      [],
+      "t",
+    )
+    .toBatch();
+  using checking = vi.spyOn(UndoLog.prototype, "newestAfter");
+  for (let id = 0; id < ids.length; id += 20) {
+    const page = old.select({ ...ALL, low: { values: [id], isAfter: false }, limit: 20 }, "t");
+    expect(Item.rows(page)).toEqual(ids.slice(id, id + 20).map((id) => ({ id, group: 0, code: null })));
+  }
+  expect(checking.mock.calls.length).toBeLessThan(5 * ids.length);
+});

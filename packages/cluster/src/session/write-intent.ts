@@ -108,15 +108,22 @@ export function defaultKeyStep(intent: Intent | undefined): AddedRows | undefine
   return isAddition(step) && step.isDefaultKey === true ? step : undefined;
 }
 
-/** A transaction that reads many rows back needs the same copy each time, whose result is cached. */
+/** A transaction that reads many rows back needs the same copy of each step, whose result is cached. */
 const copies = new WeakMap<MergeOperation, MergeOperation>();
 
 /** The steps as they are now, for a read that finishes after later writes or a rollback. */
 export function frozen(intent: MergeOperation, key: string): MergeOperation {
-  const steps = stepsOf(intent).map((step) => (step instanceof ClientRows ? step.copyFor(step.table) : step));
-  const known = copies.get(intent) ?? intent;
-  if (known.steps.every((step, i) => step === steps[i])) return known;
-  return copies.set(intent, intentOf(key, steps)).get(intent)!;
+  const path: MergeOperation[] = [];
+  for (let each: MergeOperation | undefined = intent; each !== undefined; each = each.previous)
+    path.push(each);
+  let last: MergeOperation | undefined;
+  for (const each of path.reverse()) {
+    const step = each.step instanceof ClientRows ? each.step.copyFor(each.step.table) : each.step;
+    const known = copies.get(each) ?? each;
+    last = known.step === step && known.previous === last ? known : new MergeOperation(key, step, last);
+    if (last !== known) copies.set(each, last);
+  }
+  return last!;
 }
 
 /** The value of the key for this transaction, given the committed one. */

@@ -69,27 +69,30 @@ export function changesAfter(
   if (refusal !== undefined) return refusal;
   const { versions, watermark } = shard;
   if (after < versions.gcThreshold) return { kind: "snapshot-too-old", floor: versions.gcThreshold };
-  const byTimestamp = new Map<CommitTimestamp, ChangedKey[]>();
+  const commits: { readonly timestamp: CommitTimestamp; readonly changes: ChangedKey[] }[] = [];
+  let upTo = watermark > after ? watermark : after;
+  let bytes = 0;
   for (const version of versions.installedAfter(after, range)) {
     const { older, timestamp, value } = version;
+    if (timestamp > watermark) break;
     // An `ensure` installs the same value again, and deleting an absent key installs nothing. Neither is a
     // change.
-    if (timestamp > watermark || value === older?.value) continue;
+    if (value === older?.value) continue;
+    if (timestamp !== commits.at(-1)?.timestamp) {
+      if (bytes >= CHANGES_BYTES) {
+        upTo = commits.at(-1)!.timestamp;
+        break;
+      }
+      commits.push({ timestamp, changes: [] });
+    }
     let change: ChangedKey =
       toldFrom === undefined ? { key: version.key, value } : describe(version, toldFrom);
     if (!supportsTables && shard.featureVersion >= TABLES_VERSION) change = forEarlierClient(change, value);
-    const changes = byTimestamp.get(timestamp);
-    if (changes === undefined) byTimestamp.set(timestamp, [change]);
-    else changes.push(change);
+    commits.at(-1)!.changes.push(change);
+    bytes += sizeOf(change);
   }
-  const commits: ChangeSet[] = [];
-  let bytes = 0;
-  for (const [timestamp, changes] of [...byTimestamp].sort(([a], [b]) => a - b)) {
-    if (bytes >= CHANGES_BYTES) return { kind: "changes", commits, upTo: commits.at(-1)!.timestamp };
-    commits.push({ timestamp, changes: changes.sort((a, b) => byCodeUnits(a.key, b.key)) });
-    for (const change of changes) bytes += sizeOf(change);
-  }
-  return { kind: "changes", commits, upTo: watermark > after ? watermark : after };
+  for (const { changes } of commits) changes.sort((a, b) => byCodeUnits(a.key, b.key));
+  return { kind: "changes", commits, upTo };
 }
 
 /** The whole table is reported once, and afterwards only its changed rows. */

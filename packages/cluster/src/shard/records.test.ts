@@ -24,6 +24,7 @@ import {
   requiredVersion,
   SHORT_SCHEMA_VERSION,
 } from "./transaction.ts";
+import { ShardValue } from "./values/shard-value.ts";
 
 const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };
 const Item = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
@@ -185,6 +186,25 @@ test("the event of a deletion does not copy the table of its watch", () => {
   const copy = vi.spyOn(RowStore.prototype, "copy");
   expect(changedRows(value!, [{ ...rows![0]!, put: undefined }]).deletedKeys).toEqual([1]);
   expect(copy).not.toHaveBeenCalled();
+});
+
+test.each([false, true])("a watch's response describes only its own commits; restored: %s", (isRestored) => {
+  const log = logOf();
+  const from = log.machine.clock;
+  const large = range(0, 4_000);
+  for (let count = 1; count <= 100; count++) log.commit(change(items(large, count)));
+  const machine = isRestored ? restored(log.machine) : log.machine;
+  const describing = vi.spyOn(ShardValue.prototype, "changes");
+  const timestamps: number[] = [];
+  let responses = 0;
+  for (let after = from; timestamps.length < 100; responses++) {
+    const result = changesAfter(machine, after, EVERYTHING, undefined, from, true);
+    if (result.kind !== "changes") throw new Error(result.kind);
+    timestamps.push(...result.commits.map(({ timestamp }) => timestamp));
+    after = result.upTo;
+  }
+  expect(timestamps).toEqual([...new Set(timestamps)].sort((a, b) => a - b));
+  expect([responses > 2, describing.mock.calls.length]).toEqual([true, 100]);
 });
 
 test.each([true, false])("TX-53: the undo log ends at the GC threshold; in place: %s", (isInPlace) => {

@@ -171,8 +171,9 @@ export class Versions {
   }
 
   /**
-   * The versions in `range` above `timestamp`, which must not be below the GC threshold. It examines only the
-   * versions installed since, unless `timestamp` is from before a restart or before keys began to arrive.
+   * The versions in `range` above `timestamp`, in order. That must not be below the GC threshold. It examines
+   * only the versions installed since, unless `timestamp` is from before a restart or before keys began to
+   * arrive.
    */
   *installedAfter(timestamp: CommitTimestamp, range: KeyRange): Generator<Version<ShardValue>> {
     const recent = this.#recent.after(timestamp);
@@ -181,7 +182,8 @@ export class Versions {
         if (contains(range, version.key) && this.#isOwn(version.chain)) yield version;
       return;
     }
-    for (const { newest } of this.chainsIn(range)) yield* commitsAfter(newest, timestamp);
+    const all = [...this.chainsIn(range)].flatMap(({ newest }) => [...commitsAfter(newest, timestamp)]);
+    yield* all.sort((a, b) => a.timestamp - b.timestamp);
   }
 
   /**

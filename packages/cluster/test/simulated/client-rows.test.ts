@@ -1,6 +1,7 @@
 /** The client of a cluster buffers rows, and merges them with what it reads, as the embedded store does. */
 import type { ClusterSession } from "@khonsu/cluster";
 import { Khonsu, optional, rowType, type TransactionContext } from "@khonsu/core";
+import { Table as EngineTable } from "@khonsu/core/internal";
 import { batchTableOf, keyIndexOf } from "@khonsu/core/tables";
 import { howMany } from "@khonsu/properties/how-many";
 import {
@@ -320,4 +321,16 @@ test("a new row that lacks a required column is never read with a null in it", (
       return tx.table("t", Plain).get(3);
     });
     expect(code).toBe("KHONSU_SCHEMA_MISMATCH");
+  }));
+
+test("appends that alternate with updates are not applied again for each read", () =>
+  inBothStores(async (store) => {
+    using appending = vi.spyOn(EngineTable.prototype, "append");
+    await using tx = store.begin();
+    for (let key = 100; key < 140; key++) {
+      tx.append("t", Plain.toBatch([rowOf(key, 0)]));
+      expect(await tx.table("t", Plain).update(key, { group: key })).toBe(true);
+    }
+    expect(await tx.table("t", Plain).get(120)).toEqual({ ...rowOf(120, 0), group: 120 });
+    expect(appending.mock.calls.length).toBeLessThan(2 * 40);
   }));

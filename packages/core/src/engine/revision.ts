@@ -15,7 +15,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { ChangeRecord } from "./change-record.ts";
-import { HiddenRuns } from "./hidden-runs.ts";
+import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "./hidden-runs.ts";
 import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
@@ -85,6 +85,8 @@ type State = Pick<RowStore, "numRows" | "nextRowId" | "ordered">;
 const copies = new WeakMap<Revision, WeakRef<Revision>>();
 /** The last result of `copyRows` that `rows` has returned. */
 const restored = new WeakMap<Revision, WeakRef<RowStore>>();
+/** Each page of an old revision is a request of its own, and would pass the same changed rows. */
+const hiddenRuns = new WeakMap<Revision, RunsByIndex>();
 
 export class Revision {
   readonly numRows: number;
@@ -123,6 +125,7 @@ export class Revision {
   reader(isCurrent = false): TableReader {
     this.apply();
     const read = isCurrent || this.#stamp < this.#chain.start ? this.#asHead() : this;
+    const hiddenRunsOf = (index: object) => read.#hiddenRunsOf(index);
     return { table: read.table, snapshot: read.#stamp, buffer: undefined, hiddenRunsOf };
   }
 
@@ -304,6 +307,11 @@ export class Revision {
     if (chain.head !== head || chain !== this.#chain) finish(build(this.table));
   }
 
+  #hiddenRunsOf(index: object): HiddenRuns {
+    if (!hiddenRuns.has(this)) hiddenRuns.set(this, new WeakMap());
+    return hiddenRunsIn(hiddenRuns.get(this)!, index, this.#stamp, undefined);
+  }
+
   #follows(earlier: Revision): boolean {
     this.apply();
     const chain = this.#chain;
@@ -374,9 +382,4 @@ function recordOf(table: Table, records: readonly UndoRecord[]): ChangeRecord {
     rowId: key === null || before === undefined ? -1 : table.primary.find(key),
   }));
   return TableWrite.of(table, changes, table.keyColumn, undefined);
-}
-
-/** A reader serves one request, so it has nothing to remember. */
-function hiddenRunsOf(): HiddenRuns {
-  return new HiddenRuns();
 }
