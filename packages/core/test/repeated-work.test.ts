@@ -5,6 +5,7 @@ import { expect, test, vi } from "vitest";
 import { BTree } from "../src/engine/indexes/btree.ts";
 import { RowIndex } from "../src/engine/indexes/row-index.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
+import { TableWaiters } from "../src/engine/waiters.ts";
 import { Khonsu, rowType } from "../src/index.ts";
 
 const Item = rowType(
@@ -99,4 +100,16 @@ test("a watch gets the last change of each row that several large upserts have c
   const { put, deletedKeys } = (await watch.next()).value!.changes[0]!.rows!;
   const expected = [...named(0, 4_000, "first"), ...named(4_000, 9_000, "second")].toSpliced(1, 1);
   expect([[...Item.each([put])], deletedKeys]).toEqual([expected, [1]]);
+});
+
+test("a large commit wakes each waiting transaction once", async () => {
+  await using db = await filled(10);
+  const waits = Array.from({ length: 5 }, () =>
+    db.transact((tx) => tx.check(tx.table("t", Item).count({ from: [10] }) > 0)),
+  );
+  await vi.waitFor(() => expect(db.stats().parkedTransactions).toBe(5));
+  using waking = vi.spyOn(TableWaiters.prototype, "wake");
+  await db.transact((tx) => tx.append("t", Item.toBatch(items(10, 100))));
+  await Promise.all(waits);
+  expect([waking.mock.calls.length, db.stats().parkedTransactions]).toEqual([1, 0]);
 });

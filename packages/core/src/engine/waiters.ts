@@ -28,15 +28,20 @@ export class TableWaiters {
   readonly #ofAllRows = new Set<Wake>();
   readonly #ofCount = new Set<Wake>();
   #size = 0;
+  /** The functions that end the waits which the current change has woken. */
+  readonly #woken = new Set<() => void>();
 
   constructor(table: AwaitedTable) {
     this.#table = table;
   }
 
-  /** Returns a function that ends the wait. */
+  /** Returns a function that ends the wait. So does the first change, since a commit may have many more. */
   add({ keys, ranges, hasAllRows, hasCount }: AwaitedReads, wakeReader: Wake): () => void {
     // One transaction may have several read sets of a table, and each needs its own entries.
-    const wake = () => wakeReader();
+    const wake = () => {
+      this.#woken.add(end);
+      wakeReader();
+    };
     for (const key of keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Wake>()).add(wake));
     const intervals = ranges.map(({ index, low, high }) => {
       const [from, to] = [low, high].map(({ values, isAfter }) => orderedName(index, values, isAfter));
@@ -45,7 +50,10 @@ export class TableWaiters {
     if (hasAllRows) this.#ofAllRows.add(wake);
     if (hasCount) this.#ofCount.add(wake);
     this.#size++;
-    return () => {
+    let isWaiting = true;
+    const end = () => {
+      if (!isWaiting) return;
+      isWaiting = false;
       for (const key of keys) {
         const waiting = this.#byKey.get(key);
         if (waiting?.delete(wake) === true && waiting.size === 0) this.#byKey.delete(key);
@@ -55,10 +63,18 @@ export class TableWaiters {
       this.#ofCount.delete(wake);
       if (--this.#size === 0) this.#table.waiters = undefined;
     };
+    return end;
   }
 
   /** Wakes those whose reads the change affects. */
-  wake({ key, before, after }: UndoRecord): void {
+  wake(record: UndoRecord): void {
+    this.#wakeReaders(record);
+    if (this.#woken.size === 0) return;
+    this.#woken.forEach(call);
+    this.#woken.clear();
+  }
+
+  #wakeReaders({ key, before, after }: UndoRecord): void {
     if (before === undefined && after === undefined) return;
     if (key !== null) this.#byKey.get(key)?.forEach(call);
     if (this.#ofAllRows.size > 0) this.#ofAllRows.forEach(call);

@@ -20,8 +20,8 @@ export class ParkingLot<V> {
   }
 
   /**
-   * @param wake called within each commit that changes the reads. It must not use the store, and must be
-   *   unique to this parked transaction.
+   * @param wake called within the first commit that changes the reads, and perhaps again. It must not use the
+   *   store, and must be unique to this parked transaction.
    * @returns a function that ends the wait, and drops the absent keys that only this transaction relied on
    */
   park({ reads, rowReads }: ActiveTransaction<V>, wake: () => void): () => void {
