@@ -113,3 +113,21 @@ test("a large commit wakes each waiting transaction once", async () => {
   await Promise.all(waits);
   expect([waking.mock.calls.length, db.stats().parkedTransactions]).toEqual([1, 0]);
 });
+
+test("a transaction keeps the indexes of only its last few steps, and still rolls back further", async () => {
+  await using db = await filled(1_000);
+  using tx = db.begin();
+  const copying = vi.spyOn(RowIndex.prototype, "copyFrom");
+  for (let id = 1_000; id < 1_040; id++) {
+    tx.savepoint(`before ${id}`);
+    tx.upsert("t", Item.toBatch([item(id)]), { onConflict: () => "abort" });
+    expect(tx.readTable("t")!.numRows).toBe(id + 1);
+  }
+  const indexes = copying.mock.contexts.map((index) => new WeakRef(index as object));
+  copying.mockRestore();
+  await new Promise((resolve) => setImmediate(resolve));
+  collectGarbage();
+  expect([indexes.length, indexes.filter((index) => index.deref()).length]).toEqual([3 * 40, 3 * 8]);
+  tx.rollbackTo("before 1005");
+  expect([...tx.table("t", Item).rows()]).toEqual(items(0, 1_005));
+});

@@ -82,5 +82,25 @@ test.for([
   await rename(0, 1);
   await reopen();
   expect(wholeWrites).toEqual(["Int8", "Int16", "Int8"]);
+  await rename(0, 200);
+  await rename(0, 5_000, () => "a");
+  expect(wholeWrites.slice(3)).toEqual(["Int16", "Int8"]);
   await db.close();
+});
+
+test("an emptied table keeps the index type that its ordered dictionary needs", async () => {
+  const label = new Dictionary(new Utf8(), new Int8(), 0, true);
+  const Item = rowType({ id: new Int32(), label }, { key: "id" });
+  const schemas: string[] = [];
+  const write = (commits: readonly RowsCommitRecord[]) => {
+    for (const mutation of commits.flatMap(({ mutations }) => mutations))
+      if (mutation.kind === "rows")
+        schemas.push(`${mutation.table.schema}`, `${mutation.table.rowsAt([]).schema}`);
+  };
+  await using db = await Khonsu.open({ storage: { takesRows: true, write } });
+  await db.transact((tx) => {
+    for (let id = 0; id < 200; id++) tx.table("t", Item).insert({ id, label: `v${id}` });
+  });
+  await db.transact((tx) => tx.table("t", Item).deleteRange({}));
+  expect([schemas.length, new Set(schemas).size]).toEqual([4, 1]);
 });

@@ -434,7 +434,7 @@ function isKept({ isIgnored }: PendingRow): boolean {
 
 /** The rows that a snapshot sees with the changes of its transaction, whether or not these could commit. */
 export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: number): RowStore {
-  const rows = table.rowsAt(snapshot).copy();
+  const rows = table.rowsAt(snapshot).copyToRead();
   const ordered = rows.ordered && newOrderOf(rows, buffer.rows, buffer);
   for (const { key, cells, origin } of buffer.rows) {
     const rowId = key === null ? -1 : table.rowIdAt(key, snapshot);

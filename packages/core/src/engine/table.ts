@@ -192,7 +192,7 @@ export class Table {
     const { log } = this;
     const stamp = log.stampAfter(snapshot)!;
     if (log.restored?.stamp === stamp) return log.restored.rows;
-    const rows = this.rows.copy();
+    const rows = this.rows.copyToRead();
     for (const { rowId, before } of log.recordsAfter(snapshot).toReversed())
       if (rowId >= 0) rows.restore(rowId, before);
     rows.ordered = stamp.orderedBefore;

@@ -14,14 +14,18 @@ import type { Mutation, RowsCommitRecord, RowsMutation, Storage, StoredEntry } f
 
 /** Any more values need the widest indices. */
 const COUNTED_VALUES_MAX = 2 ** 16;
+/** All values are counted again after changes of an eighth of the rows. Until then, unused ones count too. */
+const RECOUNT_DIVISOR = 8;
 
-/** By dictionary id. Values stay when their rows go, so that the table is not rewritten again and again. */
-type DictionaryValues = Map<number, Set<Identity> | "uncounted">;
+/** By dictionary id. */
+type DictionaryValues = Map<number, Set<Identity>>;
 
 interface StoredKey {
   readonly schema: Schema;
   /** Undefined before the first change of rows. */
   readonly values?: DictionaryValues;
+  /** The number of rows that have changed since all values were counted. */
+  readonly changedRows?: number;
 }
 
 /** @internal */
@@ -65,20 +69,23 @@ class StoredKeys {
     else this.#keys.delete(key);
   }
 
-  #changed({ kind, key, changes, table }: RowsMutation): RowsMutation {
-    const view = table as TableView;
+  #changed(mutation: RowsMutation): RowsMutation {
+    const { key, changes } = mutation;
+    const view = mutation.table as TableView;
     const stored = changes && this.#keys.get(key);
-    const values: DictionaryValues = stored?.values ?? new Map();
-    const rows = stored?.values === undefined ? view.rows().toBatch() : view.putRows();
-    for (const [i, { type }] of view.schema.fields.entries()) addValues(values, type, rows.data.children[i]!);
-    const schema = schemaForSizes(view.schema, (id) => {
-      const known = values.get(id);
-      return known === "uncounted" ? COUNTED_VALUES_MAX + 1 : (known?.size ?? 0);
-    });
-    this.#keys.set(key, { schema, values });
+    const changedRows =
+      (stored?.changedRows ?? 0) + (changes ? changes.changed.length + view.places - changes.addedFrom : 0);
+    const known = RECOUNT_DIVISOR * changedRows < view.numRows ? stored?.values : undefined;
+    const values: DictionaryValues = known ?? new Map();
+    // Ordered dictionaries keep their values in an empty batch, but not in a whole read of an empty table.
+    for (const { data } of known ? [view.putRows()] : [view.rows().toBatch(), view.rowsAt([])])
+      for (const [i, { type }] of view.schema.fields.entries()) addValues(values, type, data.children[i]!);
+    const schema = schemaForSizes(view.schema, (id) => values.get(id)?.size ?? 0);
+    this.#keys.set(key, { schema, values, changedRows: known ? changedRows : 0 });
     const keepsTypes = stored !== undefined && haveSameIndexTypes(stored.schema, schema);
-    const uniform = schema === view.schema ? view : widened(view, schema);
-    return { kind, key, changes: keepsTypes ? changes : undefined, table: uniform };
+    const table = schema === view.schema ? view : widened(view, schema);
+    // It keeps its change record, which a storage may pass on to `LevelStorage`.
+    return { ...mutation, changes: keepsTypes ? changes : undefined, table };
   }
 }
 
@@ -93,11 +100,10 @@ function addValues(values: DictionaryValues, type: DataType, { children, diction
   for (const piece of dictionary?.data ?? []) {
     addValues(values, type.dictionary, piece);
     const known = values.get(type.id) ?? new Set();
-    if (known === "uncounted") continue;
     const identityAt = identityReader(piece);
     for (let row = 0; row < piece.length && known.size <= COUNTED_VALUES_MAX; row++)
       known.add(identityAt(row));
-    values.set(type.id, known.size > COUNTED_VALUES_MAX ? "uncounted" : known);
+    values.set(type.id, known);
   }
 }
 

@@ -54,6 +54,9 @@ export interface PrebuiltIndexes {
   readonly snapshot: number;
 }
 
+/** A rollback by more steps computes its value from the start. */
+const KEPT_RESULTS = 6;
+
 /** Each value has one counterpart, so that results stay cached and indexes are built once. */
 const tables = new WeakMap<Rows, Table>();
 const views = new WeakMap<Table, Rows>();
@@ -65,6 +68,8 @@ export class MergeOperation {
   /** For a first step that changes rows: those that conflict with the newest commit. */
   conflictingRows: (() => PendingRow[]) | undefined = undefined;
   prebuilt: PrebuiltIndexes | undefined = undefined;
+  /** Whether the transaction has used the result. */
+  isEvaluated = false;
   /** Whether all steps change the definition. */
   readonly isDefinitionOnly: boolean;
   /** Whether a step may replace or delete committed rows. */
@@ -74,6 +79,8 @@ export class MergeOperation {
   readonly #lastDefinition: MergeOperation | undefined;
   readonly #hadInserts: boolean;
   #result: Result | undefined = undefined;
+  /** Whether this step and all earlier ones have had their results dropped. */
+  #isForgotten = false;
 
   constructor(key: string, step: MergeStep, previous?: MergeOperation) {
     this.#key = key;
@@ -144,11 +151,6 @@ export class MergeOperation {
     return earlier === "fail" || (areNamed && (earlier === "ignore" || later === "ignore"));
   }
 
-  /** Whether the transaction has used the result. */
-  get isEvaluated(): boolean {
-    return this.#result !== undefined;
-  }
-
   /**
    * The value after all steps. The result is kept, so that reads between writes cost no more than the writes.
    *
@@ -172,6 +174,8 @@ export class MergeOperation {
         );
     }
     this.#result = { base, changedAt, revision: this.#revision, value: draft.value };
+    [this.isEvaluated, this.#isForgotten] = [true, false];
+    if (known !== undefined) known.#forgetEarlierResults();
     return draft.value;
   }
 
@@ -236,6 +240,16 @@ export class MergeOperation {
     const isMet =
       step instanceof RowBuffer && previous?.isDefinitionOnly && previous.resultOver(table, NEWEST) === table;
     return isMet ? new MergeOperation(this.#key, step) : this;
+  }
+
+  /** Each result may be a table with its own indexes. That of a definition is read again and again. */
+  #forgetEarlierResults(): void {
+    let each = this.previous;
+    for (let kept = 0; kept < KEPT_RESULTS; kept++) each = each?.previous;
+    for (; each !== undefined && !each.#isForgotten; each = each.previous) {
+      each.#isForgotten = true;
+      if (!("change" in each.step)) each.#result = undefined;
+    }
   }
 
   get #revision(): number {

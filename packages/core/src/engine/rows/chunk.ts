@@ -179,11 +179,9 @@ export class Chunk {
   /** All slots of a column. The column is shared from now on, and keeps the result until its next write. */
   arrowColumn(position: number): Data {
     const column = this.columns[position]!;
-    if (column.data !== undefined) return column.data;
-    const converted = column.converted?.deref() ?? columnOver(column.type, column.toArrow(this.#size));
-    if (column.isShared) column.converted = new WeakRef(converted);
-    this.columns[position] = converted;
-    return converted.data!;
+    if (column.data === undefined)
+      this.columns[position] = columnOver(column.type, column.toArrow(this.#size));
+    return this.columns[position]!.data!;
   }
 
   /**

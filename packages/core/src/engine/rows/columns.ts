@@ -40,8 +40,6 @@ export abstract class Column {
   isShared = false;
   /** The Arrow column whose buffers this one reads. It is then shared. */
   data: Data | undefined = undefined;
-  /** The cells of a shared column as an Arrow column, which another copy of the table has made. */
-  converted: WeakRef<Column> | undefined = undefined;
   /** Undefined until a cell is null. */
   protected validity: Uint8Array | undefined = undefined;
   protected readonly capacity: number;

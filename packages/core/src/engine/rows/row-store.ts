@@ -297,6 +297,15 @@ export class RowStore implements Model {
     return copy;
   }
 
+  /** Like `copy`, for a whole read. Converting the columns first serves later copies too. */
+  copyToRead(): RowStore {
+    for (const number of this.#numbers) {
+      const chunk = this.chunks[number]!;
+      if (chunk.numRows > 0) for (const position of this.types.keys()) chunk.arrowColumn(position);
+    }
+    return this.copy();
+  }
+
   /**
    * Like `copy`, with other columns (TB-12).
    *
