@@ -5,6 +5,7 @@ import { expect, test, vi } from "vitest";
 import { BTree } from "../src/engine/indexes/btree.ts";
 import { RowIndex } from "../src/engine/indexes/row-index.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
+import { HistorySegment } from "../src/engine/table-history.ts";
 import { TableWaiters } from "../src/engine/waiters.ts";
 import { Khonsu, rowType } from "../src/index.ts";
 
@@ -130,4 +131,30 @@ test("a transaction keeps the indexes of only its last few steps, and still roll
   expect([indexes.length, indexes.filter((index) => index.deref()).length]).toEqual([3 * 40, 3 * 8]);
   tx.rollbackTo("before 1005");
   expect([...tx.table("t", Item).rows()]).toEqual(items(0, 1_005));
+});
+
+test("the history keeps no old cell that a large upsert leaves as it is", async () => {
+  await using db = await filled(2_000);
+  using keeping = vi.spyOn(HistorySegment.prototype, "addCell");
+  const watch = db.watch({ key: "t" });
+  const changed = items(0, 2_000).map(({ id }) => item(id, id < 1_000 ? id : -id));
+  for (const rows of [changed, items(0, 2_000)])
+    await db.transact((tx) => tx.upsert("t", Item.toBatch(rows)));
+  expect(keeping.mock.calls.length).toBeLessThan(2 * 1_100);
+  const { batch, rows } = (await watch.next()).value!.changes[0]!;
+  expect([[...Item.each([batch!])], [...Item.each([rows!.put])]]).toEqual([changed, changed]);
+});
+
+test("a watched table of large rows is copied only after changes of about its size", async () => {
+  await using db = await filled(0);
+  const put = (from: number, to: number, name: string) =>
+    db.transact((tx) => {
+      for (const row of items(from, to)) tx.table("t", Item).upsert({ ...row, name: name.repeat(2_000) });
+    });
+  await put(0, 2_000, "a");
+  db.watch({ key: "t" });
+  using copying = vi.spyOn(RowStore.prototype, "copy");
+  // Each row is replaced twice, on average.
+  for (let commit = 0; commit < 200; commit++) await put(0, 20, `${commit % 2}`);
+  expect(copying.mock.calls.length).toBeOneOf([1, 2, 3]);
 });

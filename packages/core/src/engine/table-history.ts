@@ -15,6 +15,7 @@ import type { OrderedValues } from "../table/ordered-values.ts";
 import { byteString, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { type OldCells, SAVED_BYTES_MAX } from "./rows/columns.ts";
+import { sampledRowBytes } from "./rows/row-bytes.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
 /** A row before a commit updated or deleted it. */
@@ -133,6 +134,7 @@ const BLANK_SLOTS: readonly number[] = Array.from({ length: SLOTS_MAX + 32 }, ()
 const RELEASED_SLOTS = [0.5];
 const SPARE_SLOTS_MAX = 32;
 const KEPT_SIZE_MAX = 65_536;
+const PACKED_SLOTS_MIN = 8192;
 const spareSlots: number[][] = [];
 
 const scratch = new Uint8Array(SAVED_BYTES_MAX);
@@ -161,7 +163,7 @@ export class HistorySegment implements OldCells {
   /** These two describe the first commit. */
   #addedFrom: number;
   #hasNewOrder: boolean;
-  #slots: number[] = spareSlots.pop() ?? BLANK_SLOTS.slice();
+  #slots: number[] | Float64Array = spareSlots.pop() ?? BLANK_SLOTS.slice();
   #end = FIRST_ENTRY;
   #others: Cell[] | undefined = undefined;
 
@@ -272,6 +274,11 @@ export class HistorySegment implements OldCells {
     return rows;
   }
 
+  /** Moves the slots of a large segment, which takes no further commit, out of the heap and its limit. */
+  pack(): void {
+    if (this.#end > PACKED_SLOTS_MIN) this.#slots = new Float64Array(this.#slots);
+  }
+
   /** Called before a view is made. */
   keepForView(): void {
     for (let each: HistorySegment | undefined = this; each?.isViewed === false; each = each.next)
@@ -289,7 +296,7 @@ export class HistorySegment implements OldCells {
     const hasGrown = slots.length > BLANK_SLOTS.length;
     if (this.next === undefined) this.#slots = hasGrown ? BLANK_SLOTS.slice() : slots;
     else {
-      if (!hasGrown && spareSlots.length < SPARE_SLOTS_MAX) spareSlots.push(slots);
+      if (!hasGrown && spareSlots.length < SPARE_SLOTS_MAX) spareSlots.push(slots as number[]);
       this.#slots = RELEASED_SLOTS;
     }
     this.#addedFrom = slots[last + 2]! | 0;
@@ -345,6 +352,8 @@ export class TableHistory {
   #last: HistorySegment | undefined = undefined;
   /** The size of the chain since its first view. */
   #chainWeight = 0;
+  /** That of the bytes of a row. Undefined until the chain is long. */
+  #rowWeight: number | undefined = undefined;
   /** All commits after `#feedStart`. Undefined until a reader asks. */
   #feed: FeedEntry[] | undefined = undefined;
   #feedStart = 0;
@@ -405,7 +414,9 @@ export class TableHistory {
   #follow(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
     if (this.#feed !== undefined) this.#extendFeed(this.#feed, segment, timestamp);
     if (segment.isViewed) this.#weigh(segment, record);
-    if (segment.isLarge && segment === this.#last) this.#extend(undefined);
+    if (!segment.isLarge) return;
+    segment.pack();
+    if (segment === this.#last) this.#extend(undefined);
   }
 
   #extend(newOrder: ChangeRecord["ordered"]): HistorySegment {
@@ -427,7 +438,12 @@ export class TableHistory {
   #weigh(segment: HistorySegment, record: ChangeRecord): void {
     const { rows } = this.#table;
     this.#chainWeight += 1 + record.changes.length + record.size / BYTES_PER_WEIGHT;
-    if (this.#chainWeight < CHAIN_WEIGHT_MIN + rows.numRows) return;
+    const excess = this.#chainWeight - CHAIN_WEIGHT_MIN - rows.numRows;
+    if (excess < 0) return;
+    // Later writes copy the columns that a frozen copy shares, and the store keeps many such copies.
+    this.#rowWeight ??= sampledRowBytes(rows) / BYTES_PER_WEIGHT;
+    if (excess < this.#rowWeight * rows.numRows) return;
+    this.#rowWeight = undefined;
     segment.frozen = rows.copy();
     this.#last = undefined;
     this.#chainWeight = 0;

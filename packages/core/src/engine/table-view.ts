@@ -7,16 +7,16 @@ import { codecsOf } from "../row-codec/plain-columns.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import { positionsOf } from "../table/key-column.ts";
 import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
-import { type CellRow, sizeOfCell, withMissingCells } from "./cells/cell.ts";
+import { type CellRow, withMissingCells } from "./cells/cell.ts";
 import { LaterChanges } from "./later-changes.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
+import { sampledRowBytes } from "./rows/row-bytes.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import type { TableCommit } from "./table-history.ts";
 
 /** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
 const STORED_CHUNK_BYTES = 2 ** 20;
 const STORED_CHUNK_ROWS_MIN = 64;
-const SAMPLED_ROWS = 32;
 
 export class TableView implements RowTable {
   readonly keyColumn: string;
@@ -151,17 +151,8 @@ export class TableView implements RowTable {
 
 /** How many row ids a stored chunk should have, judging by a sample of the rows. */
 export function storedChunkRowsFor(rows: RowStore): number {
-  const numbers = rows.chunkNumbers();
-  const sampled = new Set([numbers[0], numbers[numbers.length >>> 1], numbers.at(-1)]);
-  const rowIds = [...sampled].flatMap((number) =>
-    number === undefined ? [] : rows.chunks[number]!.offsets().map((offset) => number * CHUNK_ROWS + offset),
-  );
-  const count = Math.min(SAMPLED_ROWS, rowIds.length);
-  let bytes = 0;
-  for (let i = 0; i < count; i++)
-    for (const cell of rows.row(rowIds[Math.floor((i * rowIds.length) / count)]!))
-      bytes += 4 + sizeOfCell(cell);
+  const bytes = sampledRowBytes(rows);
   if (bytes === 0) return CHUNK_ROWS;
-  const size = 2 ** Math.floor(Math.log2((STORED_CHUNK_BYTES * count) / bytes));
+  const size = 2 ** Math.floor(Math.log2(STORED_CHUNK_BYTES / bytes));
   return Math.min(CHUNK_ROWS, Math.max(STORED_CHUNK_ROWS_MIN, size));
 }

@@ -363,8 +363,8 @@ export class Table {
     for (let i = nextCell(cells, 0); i >= 0; i = nextCell(cells, i + 1)) {
       const cell = cells[i]!;
       const column = chunk.columns[i]!;
-      // A shared column is copied only if the cell changes.
-      if (before === undefined && !column.isShared) {
+      // A shared column is copied only if the cell changes, and a large commit keeps only such cells.
+      if (before === undefined && !column.isShared && !segment.isFull) {
         column.replace(slot, cell, segment, rowId, i);
         rows.changed(i);
       } else {
