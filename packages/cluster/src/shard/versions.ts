@@ -171,9 +171,10 @@ export class Versions {
   }
 
   /**
-   * The versions in `range` above `timestamp`, in order. That must not be below the GC threshold. It examines
-   * only the versions installed since, unless `timestamp` is from before a restart or before keys began to
-   * arrive.
+   * The versions in `range` above `timestamp`, oldest first. It examines only the versions installed since,
+   * unless `timestamp` is from before a restart or before keys began to arrive.
+   *
+   * @param timestamp not below the GC threshold
    */
   *installedAfter(timestamp: CommitTimestamp, range: KeyRange): Generator<Version<ShardValue>> {
     const recent = this.#recent.after(timestamp);
