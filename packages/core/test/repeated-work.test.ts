@@ -5,6 +5,7 @@ import { expect, test, vi } from "vitest";
 import { BTree } from "../src/engine/indexes/btree.ts";
 import { RowIndex } from "../src/engine/indexes/row-index.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
+import { Table } from "../src/engine/table.ts";
 import { HistorySegment } from "../src/engine/table-history.ts";
 import { TableWaiters } from "../src/engine/waiters.ts";
 import { Khonsu, rowType } from "../src/index.ts";
@@ -157,4 +158,31 @@ test("a watched table of large rows is copied only after changes of about its si
   // Each row is replaced twice, on average.
   for (let commit = 0; commit < 200; commit++) await put(0, 20, `${commit % 2}`);
   expect(copying.mock.calls.length).toBeOneOf([1, 2, 3]);
+});
+
+test("one large row does not let the history of a watched table grow", async () => {
+  await using db = await filled(2_000);
+  await db.transact((tx) => tx.table("t", Item).update(0, { name: "x".repeat(2 ** 20) }));
+  db.watch({ key: "t" });
+  using copying = vi.spyOn(RowStore.prototype, "copy");
+  for (let commit = 0; commit < 8; commit++)
+    await db.transact((tx) => tx.upsert("t", Item.toBatch(items(1, 1_000))));
+  expect(copying).toHaveBeenCalledTimes(1);
+});
+
+test("repeated rollbacks over many steps compute the steps before the savepoint only once more", async () => {
+  await using db = await filled(100);
+  using tx = db.begin();
+  const step = (id: number) => {
+    tx.upsert("t", Item.toBatch([item(id)]), { onConflict: () => "abort" });
+    expect(tx.readTable("t")!.numRows).toBe(id + 1);
+  };
+  for (let id = 100; id < 120; id++) step(id);
+  tx.savepoint("s");
+  using applying = vi.spyOn(Table.prototype, "apply");
+  for (let round = 0; round < 5; round++) {
+    for (let id = 120; id < 130; id++) step(id);
+    tx.rollbackTo("s");
+  }
+  expect(applying).toHaveBeenCalledTimes(5 * 10 + 20);
 });

@@ -352,8 +352,8 @@ export class TableHistory {
   #last: HistorySegment | undefined = undefined;
   /** The size of the chain since its first view. */
   #chainWeight = 0;
-  /** That of the bytes of a row. Undefined until the chain is long. */
-  #rowWeight: number | undefined = undefined;
+  /** That of the table's bytes. Undefined until the chain is long. */
+  #bytesWeight: number | undefined = undefined;
   /** All commits after `#feedStart`. Undefined until a reader asks. */
   #feed: FeedEntry[] | undefined = undefined;
   #feedStart = 0;
@@ -441,9 +441,9 @@ export class TableHistory {
     const excess = this.#chainWeight - CHAIN_WEIGHT_MIN - rows.numRows;
     if (excess < 0) return;
     // Later writes copy the columns that a frozen copy shares, and the store keeps many such copies.
-    this.#rowWeight ??= sampledRowBytes(rows) / BYTES_PER_WEIGHT;
-    if (excess < this.#rowWeight * rows.numRows) return;
-    this.#rowWeight = undefined;
+    this.#bytesWeight ??= weightOfBytes(rows);
+    if (excess < this.#bytesWeight) return;
+    this.#bytesWeight = undefined;
     segment.frozen = rows.copy();
     this.#last = undefined;
     this.#chainWeight = 0;
@@ -461,6 +461,12 @@ export class TableHistory {
     this.#feedStart = this.#table.timestamp;
     this.#feedWeight = 0;
   }
+}
+
+/** By the median, since one huge row in the sample would make a mean far too high. */
+function weightOfBytes(rows: RowStore): number {
+  const sample = sampledRowBytes(rows).sort((a, b) => a - b);
+  return ((sample[(sample.length - 1) >> 1] ?? 0) * rows.numRows) / BYTES_PER_WEIGHT;
 }
 
 /** The last change of each row, in the order of their first changes. */

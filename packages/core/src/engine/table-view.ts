@@ -110,7 +110,7 @@ export class TableView implements RowTable {
     const newer = later.rows;
     if (later.isEmpty && newer.nextRowId === this.places && newer.ordered === this.#commit.ordered)
       return newer;
-    const rows = newer.copy();
+    const rows = newer.copyToRead();
     for (let rowId = this.places; rowId < newer.nextRowId; rowId++) rows.restore(rowId, undefined);
     later.undo(rows, this.places);
     rows.nextRowId = this.places;
@@ -151,8 +151,9 @@ export class TableView implements RowTable {
 
 /** How many row ids a stored chunk should have, judging by a sample of the rows. */
 export function storedChunkRowsFor(rows: RowStore): number {
-  const bytes = sampledRowBytes(rows);
+  const sample = sampledRowBytes(rows);
+  const bytes = sample.reduce((sum, each) => sum + each, 0);
   if (bytes === 0) return CHUNK_ROWS;
-  const size = 2 ** Math.floor(Math.log2(STORED_CHUNK_BYTES / bytes));
+  const size = 2 ** Math.floor(Math.log2((STORED_CHUNK_BYTES * sample.length) / bytes));
   return Math.min(CHUNK_ROWS, Math.max(STORED_CHUNK_ROWS_MIN, size));
 }

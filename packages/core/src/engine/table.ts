@@ -364,13 +364,13 @@ export class Table {
       const cell = cells[i]!;
       const column = chunk.columns[i]!;
       // A shared column is copied only if the cell changes, and a large commit keeps only such cells.
-      if (before === undefined && !column.isShared && !segment.isFull) {
+      if (before === undefined && !column.isShared) {
+        if (segment.isFull && isUnchanged(column.get(slot), cell)) continue;
         column.replace(slot, cell, segment, rowId, i);
         rows.changed(i);
       } else {
         const old = column.get(slot);
-        // Zero may change its sign.
-        if (old === cell && (old !== 0 || Object.is(old, cell))) continue;
+        if (isUnchanged(old, cell)) continue;
         segment.addCell(rowId, i, old);
         if (before !== undefined) before[i] = old;
         rows.set(chunk, slot, i, cell);
@@ -394,6 +394,11 @@ export class Table {
 
 export function isTableBy(value: object | undefined, keyColumn: string): value is Table {
   return value instanceof Table && value.isKeyedBy(keyColumn);
+}
+
+/** Zero may change its sign. */
+function isUnchanged(old: Cell, cell: Cell): boolean {
+  return old === cell && (old !== 0 || Object.is(old, cell));
 }
 
 /** The first position from `start` on that has a cell, or -1. */

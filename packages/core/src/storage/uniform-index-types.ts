@@ -18,7 +18,7 @@ const COUNTED_VALUES_MAX = 2 ** 16;
 const RECOUNT_DIVISOR = 8;
 
 /** By dictionary id. */
-type DictionaryValues = Map<number, Set<Identity>>;
+type DictionaryValues = Map<number, Set<Identity> | "uncounted">;
 
 interface StoredKey {
   readonly schema: Schema;
@@ -80,7 +80,10 @@ class StoredKeys {
     // Ordered dictionaries keep their values in an empty batch, but not in a whole read of an empty table.
     for (const { data } of known ? [view.putRows()] : [view.rows().toBatch(), view.rowsAt([])])
       for (const [i, { type }] of view.schema.fields.entries()) addValues(values, type, data.children[i]!);
-    const schema = schemaForSizes(view.schema, (id) => values.get(id)?.size ?? 0);
+    const schema = schemaForSizes(view.schema, (id) => {
+      const counted = values.get(id);
+      return counted === "uncounted" ? COUNTED_VALUES_MAX + 1 : (counted?.size ?? 0);
+    });
     this.#keys.set(key, { schema, values, changedRows: known ? changedRows : 0 });
     const keepsTypes = stored !== undefined && haveSameIndexTypes(stored.schema, schema);
     const table = schema === view.schema ? view : widened(view, schema);
@@ -100,10 +103,11 @@ function addValues(values: DictionaryValues, type: DataType, { children, diction
   for (const piece of dictionary?.data ?? []) {
     addValues(values, type.dictionary, piece);
     const known = values.get(type.id) ?? new Set();
+    if (known === "uncounted") continue;
     const identityAt = identityReader(piece);
     for (let row = 0; row < piece.length && known.size <= COUNTED_VALUES_MAX; row++)
       known.add(identityAt(row));
-    values.set(type.id, known);
+    values.set(type.id, known.size > COUNTED_VALUES_MAX ? "uncounted" : known);
   }
 }
 

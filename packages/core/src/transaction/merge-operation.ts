@@ -160,8 +160,14 @@ export class MergeOperation {
     const changedAt = base instanceof Table ? base.timestampAt(snapshot) : 0;
     const pending: MergeStep[] = [];
     let known: MergeOperation | undefined = this;
-    for (; known !== undefined && !known.#hasResultFor(base, changedAt); known = known.previous)
+    for (; known !== undefined && !known.#hasResultFor(base, changedAt); known = known.previous) {
+      if (known.#isForgotten && !this.#isForgotten) {
+        // A rollback has returned here, and may do so again. This result is not dropped a second time.
+        known.resultOver(base, snapshot);
+        break;
+      }
       pending.push(known.step);
+    }
     if (known === this) return this.#result!.value;
     const draft = new Draft(this.#key, base, snapshot, known === undefined ? base : known.#result!.value);
     for (const step of pending.reverse()) {
@@ -174,7 +180,7 @@ export class MergeOperation {
         );
     }
     this.#result = { base, changedAt, revision: this.#revision, value: draft.value };
-    [this.isEvaluated, this.#isForgotten] = [true, false];
+    this.isEvaluated = true;
     if (known !== undefined) known.#forgetEarlierResults();
     return draft.value;
   }

@@ -118,6 +118,7 @@ export function readOwn(state: TransactionState, entry: Entry, isLookup = false)
     state.writes.onRollback(baselineRestorer(state, entry.key));
   const base = readCommitted(state, entry.key, isLookup)?.value;
   if (operation instanceof BufferedRows) return operation.contentsOver(base, state.snapshot);
+  if (base instanceof Table) base.rows.convertColumns();
   const value = (operation as MergeOperation).resultOver(base, state.snapshot);
   // A whole read reports a duplicate in a new unique index, as the commit would.
   if (value instanceof Table) value.verify();

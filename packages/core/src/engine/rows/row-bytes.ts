@@ -5,17 +5,16 @@ import type { RowStore } from "./row-store.ts";
 
 const SAMPLED_ROWS = 32;
 
-/** The average bytes of a row; 0 if the sample has none. */
-export function sampledRowBytes(rows: RowStore): number {
+/** The bytes of each of a few rows. */
+export function sampledRowBytes(rows: RowStore): number[] {
   const numbers = rows.chunkNumbers();
   const sampled = new Set([numbers[0], numbers[numbers.length >>> 1], numbers.at(-1)]);
   const rowIds = [...sampled].flatMap((number) =>
     number === undefined ? [] : rows.chunks[number]!.offsets().map((offset) => number * CHUNK_ROWS + offset),
   );
   const count = Math.min(SAMPLED_ROWS, rowIds.length);
-  let bytes = 0;
-  for (let i = 0; i < count; i++)
-    for (const cell of rows.row(rowIds[Math.floor((i * rowIds.length) / count)]!))
-      bytes += 4 + sizeOfCell(cell);
-  return count === 0 ? 0 : bytes / count;
+  return Array.from({ length: count }, (_, i) => {
+    const cells = rows.row(rowIds[Math.floor((i * rowIds.length) / count)]!);
+    return cells.reduce<number>((sum, cell) => sum + 4 + sizeOfCell(cell), 0);
+  });
 }

@@ -297,13 +297,18 @@ export class RowStore implements Model {
     return copy;
   }
 
-  /** Like `copy`, for a whole read. Converting the columns first serves later copies too. */
+  /** Like `copy`, for a whole read. */
   copyToRead(): RowStore {
+    this.convertColumns();
+    return this.copy();
+  }
+
+  /** Gives all columns their Arrow form, which each copy that is read whole would otherwise make again. */
+  convertColumns(): void {
     for (const number of this.#numbers) {
       const chunk = this.chunks[number]!;
       if (chunk.numRows > 0) for (const position of this.types.keys()) chunk.arrowColumn(position);
     }
-    return this.copy();
   }
 
   /**
