@@ -1,8 +1,10 @@
 /** AV-24: all batches that a storage holds for a key have the same dictionary index types. */
 import { Dictionary, Int8, Int32, type RecordBatch, Table, Utf8 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { RowStore } from "../src/engine/rows/row-store.ts";
 import {
   BEFORE_ANY,
+  type CommitRecord,
   Khonsu,
   list,
   type RowsCommitRecord,
@@ -10,7 +12,7 @@ import {
   type Storage,
   struct,
 } from "../src/index.ts";
-import type { RowTable, TableChunk } from "../src/values.ts";
+import { decodeBatches, encodeBatches, type RowTable, type TableChunk } from "../src/values.ts";
 
 /** Keeps one table as chunks, rewrites only those that change, and joins them at a load. */
 function chunkStorage() {
@@ -103,4 +105,34 @@ test("an emptied table keeps the index type that its ordered dictionary needs", 
   });
   await db.transact((tx) => tx.table("t", Item).deleteRange({}));
   expect([schemas.length, new Set(schemas).size]).toEqual([4, 1]);
+});
+
+test("a storage without rows gets appends until the indices widen, and no read of all rows for each", async () => {
+  const Item = rowType({ id: new Int32(), label: labels() }, { key: "id" });
+  const written: string[] = [];
+  const write = (commits: readonly CommitRecord[]) => {
+    for (const mutation of commits.flatMap(({ mutations }) => mutations))
+      if (mutation.kind !== "delete")
+        written.push(`${mutation.kind} ${mutation.chunks[0]!.schema.fields[1]!.type}`);
+  };
+  await using db = await Khonsu.open({ storage: { write } });
+  const put = (id: number, label: string) => db.transact((tx) => tx.table("t", Item).upsert({ id, label }));
+  await put(0, "v0");
+  await put(1, "v0");
+  await put(2, "v2");
+  // The counted values do not include this one.
+  await put(1, "v1");
+  using reading = vi.spyOn(RowStore.prototype, "toBatch");
+  for (let id = 3; id < 128; id++) await put(id, `v${id}`);
+  expect(reading).toHaveBeenCalledTimes(1);
+  await put(128, "v128");
+  expect(new Set(written.slice(4, -1))).toEqual(new Set(["append Dictionary<Int8, Utf8>"]));
+  expect(written.at(-1)).toBe("put Dictionary<Int16, Utf8>");
+});
+
+test("batches with different index types are encoded with their values", () => {
+  const Item = rowType({ id: new Int32(), label: labels() }, { key: "id" });
+  const rows = Array.from({ length: 300 }, (_, id) => ({ id, label: `v${id}` }));
+  const batches = [Item.toBatch(rows.slice(0, 1)), Item.toBatch(rows.slice(1))];
+  expect([...Item.each(decodeBatches(encodeBatches(batches)))]).toEqual(rows);
 });

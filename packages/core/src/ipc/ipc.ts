@@ -11,6 +11,8 @@
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { checkBatch } from "../arrow/checks/check-batch.ts";
+import { concatWidening } from "../arrow/concat.ts";
+import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { xxHash32 } from "./checksum.ts";
 import { readFlatStream, rememberStream, writeFlatStream } from "./flat-stream.ts";
@@ -55,7 +57,9 @@ export function encodeStream(
 
 function writeAnyStream(batches: readonly RecordBatch[]): Uint8Array {
   try {
-    return writeStream(batchesForIpc(batches));
+    // A stream has one schema, which would cut off the wider indices of a later batch (AV-24).
+    const isUniform = batches.every(({ schema }) => haveSameIndexTypes(batches[0]!.schema, schema));
+    return writeStream(batchesForIpc(isUniform ? batches : [concatWidening(batches)]));
   } catch (cause) {
     throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot encode a batch of ${batches[0]?.schema}`, {
       cause,

@@ -3,10 +3,13 @@
  * the mutation has just those rows.
  */
 
-import { widestSchema } from "../arrow/dictionaries/index-types.ts";
+import type { RecordBatch } from "apache-arrow";
+import { DictionaryCounts } from "../arrow/dictionaries/dictionary-counts.ts";
+import { canWiden } from "../arrow/dictionaries/index-types.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
 import type { TableWrite } from "../engine/row-buffer.ts";
+import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { type CommittedTable, TableCommit } from "../engine/table-history.ts";
 import { TableView } from "../engine/table-view.ts";
@@ -67,6 +70,9 @@ function plainMutation(key: string, base: Value | undefined, value: PlainValue):
   return { kind: "append", key, chunks: added.length > 0 ? added : [chunksOf(value)[0]!.slice(0, 0)] };
 }
 
+/** The dictionary values of the tables that have only grown since their last `put`. */
+const countsOfRows = new WeakMap<RowStore, DictionaryCounts>();
+
 /** For a storage that knows no row ids. */
 function wholeMutation(
   key: string,
@@ -76,8 +82,10 @@ function wholeMutation(
   const { rows, definition } = table;
   const isAppend =
     addedFrom >= 0 && oldRows.length === 0 && !hasNewOrder && definitionOf(base) === definition;
-  if (isAppend && keepsIndexTypes(base!, table))
-    return { kind: "append", key, chunks: [rows.batchFrom(addedFrom)] };
+  const added = isAppend ? rows.batchFrom(addedFrom) : undefined;
+  if (added !== undefined && keepsIndexTypes(base!, table, added))
+    return { kind: "append", key, chunks: [added] };
+  countsOfRows.delete(rows);
   const chunks = rows.batches();
   return definition === undefined
     ? { kind: "put", key, chunks }
@@ -85,8 +93,12 @@ function wholeMutation(
 }
 
 /** All batches of a key have one schema, and new values may widen the index type of a dictionary (AV-24). */
-function keepsIndexTypes(base: Value, { rows, schema }: CommittedTable): boolean {
+function keepsIndexTypes(base: Value, { rows, schema }: CommittedTable, added: RecordBatch): boolean {
   if (!rows.hasDictionaries) return true;
   if (!sameSchema(base.schema, schema)) return false;
-  return sameSchema(widestSchema(schema), schema) || sameSchema(rows.toBatch().schema, schema);
+  if (!canWiden(schema)) return true;
+  const counts = countsOfRows.get(rows) ?? new DictionaryCounts();
+  counts.add(schema, countsOfRows.has(rows) ? added : rows.toBatch());
+  countsOfRows.set(rows, counts);
+  return counts.fit(schema) === schema;
 }

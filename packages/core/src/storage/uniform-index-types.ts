@@ -2,28 +2,23 @@
  * Gives all batches of a key the same dictionary index types, as `Storage` promises (AV-24). A table has no
  * dictionary of its own, so each batch of its rows gets the narrowest types that fit that batch.
  */
-import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { gatherRows } from "../arrow/concat.ts";
-import { haveSameIndexTypes, schemaForSizes, widestSchema } from "../arrow/dictionaries/index-types.ts";
+import { DictionaryCounts } from "../arrow/dictionaries/dictionary-counts.ts";
+import { canWiden, haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
 import { wholeRanges } from "../arrow/ranges.ts";
-import { type Identity, identityReader } from "../arrow/value-identity.ts";
 import type { TableView } from "../engine/table-view.ts";
 import { BEFORE_ANY } from "../isolation/timestamp.ts";
 import type { RowTable } from "../table/row-table.ts";
 import type { Mutation, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "./storage.ts";
 
-/** Any more values need the widest indices. */
-const COUNTED_VALUES_MAX = 2 ** 16;
 /** All values are counted again after changes of an eighth of the rows. Until then, unused ones count too. */
 const RECOUNT_DIVISOR = 8;
-
-/** By dictionary id. */
-type DictionaryValues = Map<number, Set<Identity> | "uncounted">;
 
 interface StoredKey {
   readonly schema: Schema;
   /** Undefined before the first change of rows. */
-  readonly values?: DictionaryValues;
+  readonly values?: DictionaryCounts;
   /** The number of rows that have changed since all values were counted. */
   readonly changedRows?: number;
 }
@@ -76,38 +71,16 @@ class StoredKeys {
     const changedRows =
       (stored?.changedRows ?? 0) + (changes ? changes.changed.length + view.places - changes.addedFrom : 0);
     const known = RECOUNT_DIVISOR * changedRows < view.numRows ? stored?.values : undefined;
-    const values: DictionaryValues = known ?? new Map();
+    const values = known ?? new DictionaryCounts();
     // Ordered dictionaries keep their values in an empty batch, but not in a whole read of an empty table.
-    for (const { data } of known ? [view.putRows()] : [view.rows().toBatch(), view.rowsAt([])])
-      for (const [i, { type }] of view.schema.fields.entries()) addValues(values, type, data.children[i]!);
-    const schema = schemaForSizes(view.schema, (id) => {
-      const counted = values.get(id);
-      return counted === "uncounted" ? COUNTED_VALUES_MAX + 1 : (counted?.size ?? 0);
-    });
+    for (const rows of known ? [view.putRows()] : [view.rows().toBatch(), view.rowsAt([])])
+      values.add(view.schema, rows);
+    const schema = values.fit(view.schema);
     this.#keys.set(key, { schema, values, changedRows: known ? changedRows : 0 });
     const keepsTypes = stored !== undefined && haveSameIndexTypes(stored.schema, schema);
     const table = schema === view.schema ? view : widened(view, schema);
     // It keeps its change record, which a storage may pass on to `LevelStorage`.
     return { ...mutation, changes: keepsTypes ? changes : undefined, table };
-  }
-}
-
-function canWiden(schema: Schema): boolean {
-  return widestSchema(schema) !== schema;
-}
-
-/** @param type has the table's dictionary ids */
-function addValues(values: DictionaryValues, type: DataType, { children, dictionary }: Data): void {
-  for (const [i, child] of children.entries()) addValues(values, type.children[i]!.type, child);
-  if (!DataType.isDictionary(type)) return;
-  for (const piece of dictionary?.data ?? []) {
-    addValues(values, type.dictionary, piece);
-    const known = values.get(type.id) ?? new Set();
-    if (known === "uncounted") continue;
-    const identityAt = identityReader(piece);
-    for (let row = 0; row < piece.length && known.size <= COUNTED_VALUES_MAX; row++)
-      known.add(identityAt(row));
-    values.set(type.id, known.size > COUNTED_VALUES_MAX ? "uncounted" : known);
   }
 }
 

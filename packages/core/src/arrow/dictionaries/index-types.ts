@@ -88,6 +88,11 @@ export function widestSchema(schema: Schema): Schema {
   return schemaForSizes(schema, () => 2 ** 31 - 1);
 }
 
+/** Whether a dictionary could outgrow its index type. */
+export function canWiden(schema: Schema): boolean {
+  return widestSchema(schema) !== schema;
+}
+
 /** The schema with index types that address so many values of each dictionary. */
 export function schemaForSizes(schema: Schema, sizeOf: (id: number) => number): Schema {
   return withIndexTypes(schema, (field) => {
