@@ -3,8 +3,9 @@
  * share one table, so each read goes through its undo log, or through a copy.
  */
 
+import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { howMany } from "@khonsu/properties/how-many";
-import { Int32, Utf8 } from "apache-arrow";
+import { Float64, Int32, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
@@ -259,4 +260,56 @@ test("paging through an old revision passes the rows that have changed since onl
     expect(Item.rows(page)).toEqual(ids.slice(id, id + 20).map((id) => ({ id, group: 0, code: null })));
   }
   expect(checking.mock.calls.length).toBeLessThan(5 * ids.length);
+});
+
+test("the old cells of large rows leave the heap, and earlier revisions still have them", () => {
+  const names = Array.from({ length: 60 }, (_, i) => `f${i}`);
+  const floats = Object.fromEntries(names.map((name) => [name, optional(new Float64())]));
+  const Wide = rowType(
+    { id: new Int32(), group: new Int32(), code: optional(new Utf8()), ...floats },
+    { key: "id" },
+  );
+  const rowOf = (id: number, round: number) => ({
+    id,
+    group: (id + round) % 9,
+    code: `é${id}`.padEnd(id % 500 === 0 ? 9_000 : 0),
+    ...Object.fromEntries(
+      names.map((name, i) => [name, [null, -0, Number.NaN][i - round] ?? id + round + i / 64]),
+    ),
+  });
+  const ids = Array.from({ length: 4_000 }, (_, id) => id);
+  const rowsOf = (round: number) => ids.map((id) => rowOf(id, round));
+  const first = Rows.over(Wide.toBatch(rowsOf(0)), 0)
+    .declared(DEFINITION)
+    .verify("t");
+  const heapUsed = () => {
+    collectGarbage();
+    return process.memoryUsage().heapUsed;
+  };
+  const before = heapUsed();
+  const changed = first.apply(
+    ids.map((id) => upsertOf(Wide, rowOf(id, 1))),
+    [],
+    "t",
+  );
+  const emptied = changed.apply(ids.map(deletionOf), [], "t");
+  expect(emptied.count(ALL, "t")).toBe(0);
+  // As arrays of numbers, the cells would take 17 MB.
+  expect(heapUsed() - before).toBeLessThan(8e6);
+  for (const [round, table] of [first, changed].entries()) {
+    const inGroup = rowsOf(round).filter(({ group }) => group === 3);
+    const query = { ...firstWith("byGroup", [3]), limit: Infinity };
+    expect([...Wide.each([table.select(query, "t")])]).toEqual(inGroup);
+    expect([...Wide.each([table.toBatch()])]).toEqual(rowsOf(round));
+  }
+});
+
+test("a table of large rows is copied only after changes of about its size", () => {
+  const rowOf = (id: number, round: number) => ({ id, group: 0, code: `${id} ${round}`.padEnd(2_000) });
+  const first = Rows.over(Item.toBatch(Array.from({ length: 4_000 }, (_, id) => rowOf(id, 0))), 0);
+  using copying = vi.spyOn(RowStore.prototype, "copy");
+  let table = first;
+  for (let round = 1; round <= 3_000; round++)
+    table = table.apply([upsertOf(Item, rowOf(0, round))], [], "t");
+  expect([table.count(ALL, "t"), first.numRows, copying.mock.calls.length]).toEqual([4_000, 4_000, 0]);
 });

@@ -16,19 +16,18 @@ import type { OrderedValues } from "../table/ordered-values.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "./hidden-runs.ts";
+import { RecordPacker } from "./packed-records.ts";
 import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
-import { BYTES_PER_WEIGHT, CHAIN_WEIGHT_MIN } from "./table-history.ts";
+import { BYTES_PER_WEIGHT, CHAIN_WEIGHT_MIN, weightOfBytes } from "./table-history.ts";
 import type { TableReader } from "./table-reader.ts";
 import type { LogOwner, UndoRecord } from "./undo-log.ts";
 
-/** Any revision may be read, so no records are merged. */
-const OWNER: LogOwner = { expireLater: () => {}, openSnapshots: () => undefined };
 const NO_RECORDS: readonly UndoRecord[] = [];
 
 /** A table, and what its revisions share. */
-class Chain {
+class Chain implements LogOwner {
   readonly table: Table;
   /** The stamp of the revision whose rows the table has. */
   head = 0;
@@ -39,6 +38,9 @@ class Chain {
   #markedAt = 0;
   /** The weight of the changes since the marker. */
   #weight = 0;
+  /** That of the table's bytes. Undefined until the changes weigh much. */
+  #bytesWeight: number | undefined = undefined;
+  readonly #packer = new RecordPacker();
 
   constructor(table: Table) {
     this.table = table;
@@ -46,12 +48,21 @@ class Chain {
 
   apply(record: ChangeRecord): readonly UndoRecord[] {
     const { table } = this;
-    table.apply(record, ++this.head, 0, OWNER)?.release(Number.POSITIVE_INFINITY);
+    table.apply(record, ++this.head, 0, this)?.release(Number.POSITIVE_INFINITY);
     const records = table.log.recordsAfter(this.head - 1);
-    for (const each of records) dropUnchangedCells(each);
     if (this.#marker === undefined) [this.#marker, this.#markedAt] = [new WeakRef(records), this.head];
     this.#weight += records.length + record.size / BYTES_PER_WEIGHT;
     return records;
+  }
+
+  expireLater(): void {}
+
+  /** Any revision may be read, so no records are merged. */
+  openSnapshots(): undefined {}
+
+  compact(record: UndoRecord): UndoRecord {
+    dropUnchangedCells(record);
+    return this.#packer.add(record);
   }
 
   /** Called when the records after a stamp have moved to another array. */
@@ -63,6 +74,7 @@ class Chain {
     if (stamp <= this.start) return;
     this.start = stamp;
     this.table.log.expire(stamp);
+    this.#packer.expire(stamp);
   }
 
   /**
@@ -70,10 +82,13 @@ class Chain {
    * depends on the garbage collector, and decides only whether the table is copied.
    */
   isHeldBack(): boolean {
-    if (this.#weight < CHAIN_WEIGHT_MIN + this.table.numRows) return false;
+    const excess = this.#weight - CHAIN_WEIGHT_MIN - this.table.numRows;
+    if (excess < 0) return false;
+    this.#bytesWeight ??= weightOfBytes(this.table.rows);
+    if (excess < this.#bytesWeight) return false;
     if (this.#marker!.deref() !== undefined) return true;
     this.expire(this.#markedAt);
-    this.#marker = undefined;
+    this.#marker = this.#bytesWeight = undefined;
     this.#weight = 0;
     return false;
   }

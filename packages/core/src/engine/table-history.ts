@@ -464,7 +464,7 @@ export class TableHistory {
 }
 
 /** By the median, since one huge row in the sample would make a mean far too high. */
-function weightOfBytes(rows: RowStore): number {
+export function weightOfBytes(rows: RowStore): number {
   const sample = sampledRowBytes(rows).sort((a, b) => a - b);
   return ((sample[(sample.length - 1) >> 1] ?? 0) * rows.numRows) / BYTES_PER_WEIGHT;
 }

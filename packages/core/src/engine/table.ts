@@ -271,7 +271,7 @@ export class Table {
         this.#delete(rowId);
         hasDeleted = true;
       }
-      if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker !== undefined);
+      if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker);
     }
     if (hasDeleted) for (let i = 0; i < this.indexes.length; i++) this.indexes[i]!.compact();
     if (record.ordered !== undefined) rows.ordered = record.ordered.values;
@@ -315,12 +315,12 @@ export class Table {
     rowId: number,
     before: Cells | undefined,
     stamp: CommitStamp,
-    isLogged: boolean,
+    tracker: LogOwner | undefined,
   ): void {
     if (before !== undefined && cells !== undefined) this.#addCells(before, rowId, this.#entryPositions);
     const rowKey = key === undefined ? this.primary.layout.keyOf(before ?? cells!) : key;
     const undo = new UndoRecord(rowKey, rowId, before, cells, stamp);
-    if (isLogged) this.log.add(undo);
+    if (tracker !== undefined) this.log.add(tracker.compact?.(undo) ?? undo);
     this.waiters?.wake(undo);
   }
 

@@ -19,6 +19,8 @@ import type { RowStore } from "./rows/row-store.ts";
 export interface LogOwner extends Pick<RowTracker, "expireLater"> {
   /** Undefined if any commit may be a snapshot. */
   openSnapshots(): OpenSnapshots | undefined;
+  /** Returns a smaller record that the log keeps in place of a new one. */
+  compact?(record: UndoRecord): UndoRecord;
 }
 
 /** A commit, and the state of the table before it. */
