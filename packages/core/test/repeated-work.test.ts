@@ -186,3 +186,24 @@ test("repeated rollbacks over many steps compute the steps before the savepoint 
   }
   expect(applying).toHaveBeenCalledTimes(5 * 10 + 20);
 });
+
+test("rollbacks to ever new savepoints keep no table for each of them", async () => {
+  await using db = await filled(100);
+  using tx = db.begin();
+  const step = (id: number) => {
+    tx.upsert("t", Item.toBatch([item(id)]), { onConflict: () => "abort" });
+    expect(tx.readTable("t")!.numRows).toBe(id + 1);
+  };
+  const adopting = vi.spyOn(Table.prototype, "adopt");
+  for (let id = 100; id < 130; id++) {
+    step(id);
+    tx.savepoint("s");
+    for (let later = 1; later <= 10; later++) step(id + later);
+    tx.rollbackTo("s");
+  }
+  const tables = adopting.mock.contexts.map((table) => new WeakRef(table as object));
+  adopting.mockRestore();
+  await new Promise((resolve) => setImmediate(resolve));
+  collectGarbage();
+  expect(tables.filter((table) => table.deref()).length).toBeLessThan(12);
+});

@@ -8,6 +8,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
+import { ByteReader } from "../src/engine/cells/cell-codec.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import { UndoLog } from "../src/engine/undo-log.ts";
 import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
@@ -312,4 +313,22 @@ test("a table of large rows is copied only after changes of about its size", () 
   for (let round = 1; round <= 3_000; round++)
     table = table.apply([upsertOf(Item, rowOf(0, round))], [], "t");
   expect([table.count(ALL, "t"), first.numRows, copying.mock.calls.length]).toEqual([4_000, 4_000, 0]);
+});
+
+test("an old read of a large row that has changed often decodes few of its versions", () => {
+  const Note = rowType({ id: new Int32(), a: new Utf8(), b: new Utf8() }, { key: "id" });
+  const rowOf = (round: number) => ({
+    id: 0,
+    a: `${round >> 1}`.padEnd(round % 50 < 2 ? 0 : 600),
+    b: `${(round + 1) >> 1}`.padEnd(600),
+  });
+  const tables = [Rows.over(Note.toBatch([rowOf(0)]), 0)];
+  for (let round = 1; round <= 600; round++)
+    tables.push(tables.at(-1)!.apply([upsertOf(Note, rowOf(round))], [], "t"));
+  expect(tables.at(-1)!.count(ALL, "t")).toBe(1);
+  for (const [round, table] of tables.entries())
+    expect(Note.rows(table.lookUp([0], "t").rows)).toEqual([rowOf(round)]);
+  using decoding = vi.spyOn(ByteReader.prototype, "byteString");
+  tables[0]!.lookUp([0], "t");
+  expect(decoding.mock.calls.length).toBeLessThan(10);
 });

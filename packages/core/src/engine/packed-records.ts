@@ -12,35 +12,31 @@ const CELL_BYTES = 24;
 const PACKED_BYTES_MIN = 512;
 /** Concurrent transactions scan the newest records again and again, so these stay as they are. */
 const UNPACKED_RECORDS = 128;
-const BUFFER_BYTES = 2 ** 16;
-const SHARED_BYTES_MAX = BUFFER_BYTES / 8;
+/** Larger cells get a buffer of their own. */
+const SHARED_BYTES_MAX = 2 ** 13;
+const BUFFER_BYTES_MAX = 2 ** 16;
+/** The updates of a row usually take turns among a few sets of columns. */
+const COMPARED_RECORDS = 8;
+const KNOWN_POSITIONS_MAX = 64;
 
 const writer = new ByteWriter();
-/** Records share a buffer, because each one costs about 200 bytes of heap. */
-let buffer = new Uint8Array(0);
-let used = 0;
 
 class PackedCells {
+  /** A digit for each column, which tells whether it has a cell. */
+  readonly positions: string;
   readonly #columns: number;
   readonly #bytes: Uint8Array;
-  readonly #position: number;
+  readonly #start: number;
 
-  constructor(cells: Cells) {
-    this.#columns = cells.length;
-    encodeCells(writer, cells);
-    const encoded = writer.bytes.subarray(0, writer.length);
-    if (encoded.length > SHARED_BYTES_MAX) [this.#bytes, this.#position] = [encoded.slice(), 0];
-    else {
-      if (used + encoded.length > buffer.length) [buffer, used] = [new Uint8Array(BUFFER_BYTES), 0];
-      buffer.set(encoded, used);
-      [this.#bytes, this.#position] = [buffer, used];
-      used += encoded.length;
-    }
-    writer.clear();
+  constructor(positions: string, columns: number, bytes: Uint8Array, start: number) {
+    this.positions = positions;
+    this.#columns = columns;
+    this.#bytes = bytes;
+    this.#start = start;
   }
 
   unpack(): Cells {
-    return decodeCells(new ByteReader(this.#bytes, this.#position), this.#columns);
+    return decodeCells(new ByteReader(this.#bytes, this.#start), this.#columns);
   }
 }
 
@@ -66,10 +62,16 @@ class LargeRecord extends UndoRecord {
     });
   }
 
-  pack(): void {
-    const { before, after } = this;
-    this.oldCells = before && new PackedCells(before);
-    this.newCells = after && new PackedCells(after);
+  override isCovered(snapshot: number): boolean {
+    const { oldCells } = this;
+    if (!(oldCells instanceof PackedCells)) return false;
+    let { older } = this;
+    for (let i = 0; i < COMPARED_RECORDS && older !== undefined && older.stamp.timestamp > snapshot; i++) {
+      const others = (older as LargeRecord).oldCells;
+      if (others instanceof PackedCells && others.positions === oldCells.positions) return true;
+      older = older.older;
+    }
+    return false;
   }
 }
 
@@ -77,19 +79,60 @@ class LargeRecord extends UndoRecord {
 export class RecordPacker {
   /** Oldest first. */
   readonly #unpacked: LargeRecord[] = [];
+  /** Records share a buffer, because each one costs about 200 bytes of heap. */
+  #buffer: Uint8Array | undefined = undefined;
+  #used = 0;
+  /** So that equal texts are in memory once. */
+  #positions: Map<string, string> | undefined = undefined;
 
   /** Returns the record that the log keeps in place of a new one. */
   add(record: UndoRecord): UndoRecord {
     const { key, rowId, before, after, stamp } = record;
     if (heapBytesOf(before) + heapBytesOf(after) < PACKED_BYTES_MIN) return record;
     const large = new LargeRecord(key, rowId, before, after, stamp);
-    if (this.#unpacked.push(large) > UNPACKED_RECORDS) this.#unpacked.shift()!.pack();
+    if (this.#unpacked.push(large) > UNPACKED_RECORDS) this.#packRecord(this.#unpacked.shift()!);
     return large;
   }
 
   expire(timestamp: number): void {
     const unpacked = this.#unpacked;
     while (unpacked.length > 0 && unpacked[0]!.stamp.timestamp <= timestamp) unpacked.shift();
+    if (unpacked.length === 0) this.#buffer = undefined;
+  }
+
+  #packRecord(record: LargeRecord): void {
+    const { before, after } = record;
+    record.oldCells = before && this.#pack(before);
+    record.newCells = after && this.#pack(after);
+  }
+
+  #pack(cells: Cells): PackedCells {
+    encodeCells(writer, cells);
+    const [bytes, start] = this.#reserve(writer.length);
+    bytes.set(writer.bytes.subarray(0, writer.length), start);
+    writer.clear();
+    return new PackedCells(this.#positionsOf(cells), cells.length, bytes, start);
+  }
+
+  #reserve(length: number): [bytes: Uint8Array, start: number] {
+    if (length > SHARED_BYTES_MAX) return [new Uint8Array(length), 0];
+    if (this.#buffer === undefined || this.#used + length > this.#buffer.length) {
+      this.#buffer = new Uint8Array(
+        Math.min(BUFFER_BYTES_MAX, 2 * (this.#buffer?.length ?? SHARED_BYTES_MAX)),
+      );
+      this.#used = 0;
+    }
+    this.#used += length;
+    return [this.#buffer, this.#used - length];
+  }
+
+  #positionsOf(cells: Cells): string {
+    let text = "";
+    for (let i = 0; i < cells.length; i++) text += cells[i] === undefined ? "0" : "1";
+    if (this.#positions === undefined || this.#positions.size > KNOWN_POSITIONS_MAX)
+      this.#positions = new Map();
+    if (!this.#positions.has(text)) this.#positions.set(text, text);
+    return this.#positions.get(text)!;
   }
 }
 

@@ -174,6 +174,7 @@ export class Table {
   #oldRow(rowId: number, newest: UndoRecord, snapshot: number): Cell[] | undefined {
     const cells = rowId < 0 ? (this.noCells() as Cell[]) : this.rows.row(rowId);
     for (let record = newest; ; record = record.older!) {
+      if (record.isCovered(snapshot)) continue;
       const { before } = record;
       for (let i = 0; before !== undefined && i < cells.length; i++)
         if (before[i] !== undefined) cells[i] = before[i]!;

@@ -85,6 +85,11 @@ export class UndoRecord {
     this.nextInBucket = undefined;
   }
 
+  /** Whether an older record after the snapshot is known to have all columns of `before`. */
+  isCovered(_snapshot: number): boolean {
+    return false;
+  }
+
   /** Whether `before` is the row that the snapshot sees. */
   isFirstAfter(snapshot: number): boolean {
     return (

@@ -81,11 +81,15 @@ export class MergeOperation {
   #result: Result | undefined = undefined;
   /** Whether this step and all earlier ones have had their results dropped. */
   #isForgotten = false;
+  readonly #first: MergeOperation;
+  /** Only in the first step: the forgotten one that has a result again. */
+  #recomputed: MergeOperation | undefined = undefined;
 
   constructor(key: string, step: MergeStep, previous?: MergeOperation) {
     this.#key = key;
     this.step = step;
     this.previous = previous;
+    this.#first = previous === undefined ? this : previous.#first;
     this.isDefinitionOnly = "change" in step && (previous?.isDefinitionOnly ?? true);
     this.replacesRows =
       previous?.replacesRows === true || ("keyColumn" in step && step.keyColumn !== undefined);
@@ -162,8 +166,7 @@ export class MergeOperation {
     let known: MergeOperation | undefined = this;
     for (; known !== undefined && !known.#hasResultFor(base, changedAt); known = known.previous) {
       if (known.#isForgotten && !this.#isForgotten) {
-        // A rollback has returned here, and may do so again. This result is not dropped a second time.
-        known.resultOver(base, snapshot);
+        known.#recompute(base, snapshot);
         break;
       }
       pending.push(known.step);
@@ -248,14 +251,26 @@ export class MergeOperation {
     return isMet ? new MergeOperation(this.#key, step) : this;
   }
 
-  /** Each result may be a table with its own indexes. That of a definition is read again and again. */
+  /** A rollback has returned to this step, and may do so again. Only the last such result stays. */
+  #recompute(base: Value | undefined, snapshot: number): void {
+    this.resultOver(base, snapshot);
+    const former = this.#first.#recomputed;
+    if (former !== undefined && former !== this) former.#dropResult();
+    this.#first.#recomputed = this;
+  }
+
   #forgetEarlierResults(): void {
     let each = this.previous;
     for (let kept = 0; kept < KEPT_RESULTS; kept++) each = each?.previous;
     for (; each !== undefined && !each.#isForgotten; each = each.previous) {
       each.#isForgotten = true;
-      if (!("change" in each.step)) each.#result = undefined;
+      each.#dropResult();
     }
+  }
+
+  /** Each result may be a table with its own indexes. That of a definition is read again and again. */
+  #dropResult(): void {
+    if (!("change" in this.step)) this.#result = undefined;
   }
 
   get #revision(): number {
