@@ -91,7 +91,7 @@ export function decodeChanges(reader: ByteReader, columns: number): RowChange[] 
 const noCells: Cells[] = [];
 const COPIED_COLUMNS_MAX = 256;
 
-function newCells(columns: number): (Cell | undefined)[] {
+export function newCells(columns: number): (Cell | undefined)[] {
   if (columns > COPIED_COLUMNS_MAX) return new Array<Cell | undefined>(columns).fill(undefined);
   noCells[columns] ??= Array.from({ length: columns }, () => undefined);
   return noCells[columns].slice();

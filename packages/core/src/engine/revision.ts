@@ -14,13 +14,13 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { finish, type Steps } from "../table/steps.ts";
+import { ChainWeight } from "./chain-weight.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "./hidden-runs.ts";
 import { RecordPacker } from "./packed-records.ts";
 import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
-import { BYTES_PER_WEIGHT, CHAIN_WEIGHT_MIN, weightOfBytes } from "./table-history.ts";
 import type { TableReader } from "./table-reader.ts";
 import type { LogOwner, UndoRecord } from "./undo-log.ts";
 
@@ -37,9 +37,7 @@ class Chain implements LogOwner {
   #marker: WeakRef<readonly UndoRecord[]> | undefined = undefined;
   #markedAt = 0;
   /** The weight of the changes since the marker. */
-  #weight = 0;
-  /** That of the table's bytes. Undefined until the changes weigh much. */
-  #bytesWeight: number | undefined = undefined;
+  readonly #weight = new ChainWeight();
   readonly #packer = new RecordPacker();
 
   constructor(table: Table) {
@@ -51,7 +49,7 @@ class Chain implements LogOwner {
     table.apply(record, ++this.head, 0, this)?.release(Number.POSITIVE_INFINITY);
     const records = table.log.recordsAfter(this.head - 1);
     if (this.#marker === undefined) [this.#marker, this.#markedAt] = [new WeakRef(records), this.head];
-    this.#weight += records.length + record.size / BYTES_PER_WEIGHT;
+    this.#weight.add(records.length, record.size);
     return records;
   }
 
@@ -82,14 +80,11 @@ class Chain implements LogOwner {
    * depends on the garbage collector, and decides only whether the table is copied.
    */
   isHeldBack(): boolean {
-    const excess = this.#weight - CHAIN_WEIGHT_MIN - this.table.numRows;
-    if (excess < 0) return false;
-    this.#bytesWeight ??= weightOfBytes(this.table.rows);
-    if (excess < this.#bytesWeight) return false;
+    if (!this.#weight.exceeds(this.table.rows)) return false;
     if (this.#marker!.deref() !== undefined) return true;
     this.expire(this.#markedAt);
-    this.#marker = this.#bytesWeight = undefined;
-    this.#weight = 0;
+    this.#marker = undefined;
+    this.#weight.reset();
     return false;
   }
 }

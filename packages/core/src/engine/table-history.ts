@@ -13,9 +13,9 @@ import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { byteString, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
-import type { ChangeRecord } from "./change-record.ts";
+import { ChainWeight } from "./chain-weight.ts";
+import { type ChangeRecord, newCells } from "./change-record.ts";
 import { type OldCells, SAVED_BYTES_MAX } from "./rows/columns.ts";
-import { sampledRowBytes } from "./rows/row-bytes.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
 /** A row before a commit updated or deleted it. */
@@ -243,7 +243,7 @@ export class HistorySegment implements OldCells {
   oldRowsOf(from: number, to: number): OldRow[] {
     const rows: OldRow[] = [];
     const slots = this.#slots;
-    const noCells = this.table.rows.types.map(() => undefined);
+    const columns = this.table.rows.types.length;
     for (let number = from, at = this.#endOf(from - 1); number < to; number++) {
       let cells: (Cell | undefined)[] = [];
       for (let last = -1; at < this.#endOf(number); ) {
@@ -252,7 +252,7 @@ export class HistorySegment implements OldCells {
         const value = slots[at++]!;
         const [position, kind] = [tag >> KIND_BITS, tag & ((1 << KIND_BITS) - 1)];
         if (rowId !== last) {
-          cells = kind === DELETED && value >= 0 ? (this.#others![value] as Cell[]) : noCells.slice();
+          cells = kind === DELETED && value >= 0 ? (this.#others![value] as Cell[]) : newCells(columns);
           rows.push({ rowId, isDeleted: kind === DELETED, cells });
           last = rowId;
         }
@@ -332,10 +332,6 @@ export class HistorySegment implements OldCells {
   }
 }
 
-/** A chain is not cut before it has this many rows and commits. */
-export const CHAIN_WEIGHT_MIN = 4096;
-/** Cells of this size weigh as much as a row. */
-export const BYTES_PER_WEIGHT = 256;
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
 const FEED_WEIGHT_MAX = 16_384;
 
@@ -351,9 +347,7 @@ export class TableHistory {
   /** Undefined before the first commit, and after the chain has ended. */
   #last: HistorySegment | undefined = undefined;
   /** The size of the chain since its first view. */
-  #chainWeight = 0;
-  /** That of the table's bytes. Undefined until the chain is long. */
-  #bytesWeight: number | undefined = undefined;
+  readonly #chainWeight = new ChainWeight();
   /** All commits after `#feedStart`. Undefined until a reader asks. */
   #feed: FeedEntry[] | undefined = undefined;
   #feedStart = 0;
@@ -429,7 +423,7 @@ export class TableHistory {
       last.next = segment;
       segment.ordinal = last.ordinal + 1;
       segment.isViewed = last.isViewed;
-      if (last.isViewed) this.#chainWeight += last.size / BYTES_PER_WEIGHT;
+      if (last.isViewed) this.#chainWeight.add(0, last.size);
     }
     this.#last = segment;
     return segment;
@@ -437,16 +431,11 @@ export class TableHistory {
 
   #weigh(segment: HistorySegment, record: ChangeRecord): void {
     const { rows } = this.#table;
-    this.#chainWeight += 1 + record.changes.length + record.size / BYTES_PER_WEIGHT;
-    const excess = this.#chainWeight - CHAIN_WEIGHT_MIN - rows.numRows;
-    if (excess < 0) return;
-    // Later writes copy the columns that a frozen copy shares, and the store keeps many such copies.
-    this.#bytesWeight ??= weightOfBytes(rows);
-    if (excess < this.#bytesWeight) return;
-    this.#bytesWeight = undefined;
+    this.#chainWeight.add(1 + record.changes.length, record.size);
+    if (!this.#chainWeight.exceeds(rows)) return;
     segment.frozen = rows.copy();
     this.#last = undefined;
-    this.#chainWeight = 0;
+    this.#chainWeight.reset();
   }
 
   #extendFeed(feed: FeedEntry[], segment: HistorySegment, timestamp: number): void {
@@ -461,12 +450,6 @@ export class TableHistory {
     this.#feedStart = this.#table.timestamp;
     this.#feedWeight = 0;
   }
-}
-
-/** By the median, since one huge row in the sample would make a mean far too high. */
-export function weightOfBytes(rows: RowStore): number {
-  const sample = sampledRowBytes(rows).sort((a, b) => a - b);
-  return ((sample[(sample.length - 1) >> 1] ?? 0) * rows.numRows) / BYTES_PER_WEIGHT;
 }
 
 /** The last change of each row, in the order of their first changes. */
