@@ -5,6 +5,7 @@
  */
 import { DataType, Dictionary, Field, Int8, Int16, Int32, Schema, Uint8, Uint16, Uint32 } from "apache-arrow";
 import { childTypes, someType, typeWith } from "../layout.ts";
+import { memoize } from "../memoize.ts";
 
 type IndexType = Dictionary["indices"];
 
@@ -89,9 +90,7 @@ export function widestSchema(schema: Schema): Schema {
 }
 
 /** Whether a dictionary could outgrow its index type. */
-export function canWiden(schema: Schema): boolean {
-  return widestSchema(schema) !== schema;
-}
+export const canWiden: (schema: Schema) => boolean = memoize((schema) => widestSchema(schema) !== schema);
 
 /** The schema with index types that address so many values of each dictionary. */
 export function schemaForSizes(schema: Schema, sizeOf: (id: number) => number): Schema {
