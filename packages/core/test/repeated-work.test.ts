@@ -8,7 +8,7 @@ import { RowStore } from "../src/engine/rows/row-store.ts";
 import { Table } from "../src/engine/table.ts";
 import { HistorySegment } from "../src/engine/table-history.ts";
 import { TableWaiters } from "../src/engine/waiters.ts";
-import { Khonsu, rowType } from "../src/index.ts";
+import { Khonsu, rowType, type Transaction } from "../src/index.ts";
 
 const Item = rowType(
   { id: new Int32(), code: new Int32(), name: new Utf8() },
@@ -24,6 +24,12 @@ async function filled(count: number) {
     for (const row of items(0, count)) tx.table("t", Item).insert(row);
   });
   return db;
+}
+
+/** Adds the next row, and reads the table. The resolver makes each upsert a step of its own. */
+function step(tx: Transaction, id: number) {
+  tx.upsert("t", Item.toBatch([item(id)]), { onConflict: () => "abort" });
+  expect(tx.readTable("t")!.numRows).toBe(id + 1);
 }
 
 test("the history of commits keeps no index of a table that was replaced", async () => {
@@ -122,8 +128,7 @@ test("a transaction keeps the indexes of only its last few steps, and still roll
   const copying = vi.spyOn(RowIndex.prototype, "copyFrom");
   for (let id = 1_000; id < 1_040; id++) {
     tx.savepoint(`before ${id}`);
-    tx.upsert("t", Item.toBatch([item(id)]), { onConflict: () => "abort" });
-    expect(tx.readTable("t")!.numRows).toBe(id + 1);
+    step(tx, id);
   }
   const indexes = copying.mock.contexts.map((index) => new WeakRef(index as object));
   copying.mockRestore();
@@ -173,15 +178,11 @@ test("one large row does not let the history of a watched table grow", async () 
 test("repeated rollbacks over many steps compute the steps before the savepoint only once more", async () => {
   await using db = await filled(100);
   using tx = db.begin();
-  const step = (id: number) => {
-    tx.upsert("t", Item.toBatch([item(id)]), { onConflict: () => "abort" });
-    expect(tx.readTable("t")!.numRows).toBe(id + 1);
-  };
-  for (let id = 100; id < 120; id++) step(id);
+  for (let id = 100; id < 120; id++) step(tx, id);
   tx.savepoint("s");
   using applying = vi.spyOn(Table.prototype, "apply");
   for (let round = 0; round < 5; round++) {
-    for (let id = 120; id < 130; id++) step(id);
+    for (let id = 120; id < 130; id++) step(tx, id);
     tx.rollbackTo("s");
   }
   expect(applying).toHaveBeenCalledTimes(5 * 10 + 20);
@@ -190,15 +191,11 @@ test("repeated rollbacks over many steps compute the steps before the savepoint 
 test("rollbacks to ever new savepoints keep no table for each of them", async () => {
   await using db = await filled(100);
   using tx = db.begin();
-  const step = (id: number) => {
-    tx.upsert("t", Item.toBatch([item(id)]), { onConflict: () => "abort" });
-    expect(tx.readTable("t")!.numRows).toBe(id + 1);
-  };
   const adopting = vi.spyOn(Table.prototype, "adopt");
   for (let id = 100; id < 130; id++) {
-    step(id);
+    step(tx, id);
     tx.savepoint("s");
-    for (let later = 1; later <= 10; later++) step(id + later);
+    for (let later = 1; later <= 10; later++) step(tx, id + later);
     tx.rollbackTo("s");
   }
   const tables = adopting.mock.contexts.map((table) => new WeakRef(table as object));
