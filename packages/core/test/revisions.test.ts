@@ -11,7 +11,7 @@ import { Random } from "../../testkit/src/values/index.ts";
 import { ByteReader } from "../src/engine/cells/cell-codec.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import { UndoLog } from "../src/engine/undo-log.ts";
-import { isKhonsuError, optional, RowCodec, rowType } from "../src/index.ts";
+import { isKhonsuError, list, optional, RowCodec, rowType, struct } from "../src/index.ts";
 import { FIRST, firstWith, type IndexQuery, isInRange, LAST } from "../src/table/index-range.ts";
 import { comparePrefixes } from "../src/table/sort-value.ts";
 import { finish } from "../src/table/steps.ts";
@@ -263,6 +263,11 @@ test("paging through an old revision passes the rows that have changed since onl
   expect(checking.mock.calls.length).toBeLessThan(5 * ids.length);
 });
 
+function heapUsed() {
+  collectGarbage();
+  return process.memoryUsage().heapUsed;
+}
+
 test("the old cells of large rows leave the heap, and earlier revisions still have them", () => {
   const names = Array.from({ length: 60 }, (_, i) => `f${i}`);
   const floats = Object.fromEntries(names.map((name) => [name, optional(new Float64())]));
@@ -283,10 +288,6 @@ test("the old cells of large rows leave the heap, and earlier revisions still ha
   const first = Rows.over(Wide.toBatch(rowsOf(0)), 0)
     .declared(DEFINITION)
     .verify("t");
-  const heapUsed = () => {
-    collectGarbage();
-    return process.memoryUsage().heapUsed;
-  };
   const before = heapUsed();
   const changed = first.apply(
     ids.map((id) => upsertOf(Wide, rowOf(id, 1))),
@@ -303,6 +304,33 @@ test("the old cells of large rows leave the heap, and earlier revisions still ha
     expect([...Wide.each([table.select(query, "t")])]).toEqual(inGroup);
     expect([...Wide.each([table.toBatch()])]).toEqual(rowsOf(round));
   }
+});
+
+const NUMBERS = Array.from({ length: 400 }, (_, i) => `n${i}`);
+
+test.for([
+  {
+    what: "one of many columns",
+    columns: Object.fromEntries(NUMBERS.map((name) => [name, new Int32()])),
+    cellsOf: (round: number) => Object.fromEntries(NUMBERS.map((name, i) => [name, i === 0 ? round : i])),
+  },
+  {
+    what: "a list of structs",
+    columns: { path: list(struct({ x: new Float64() })) },
+    cellsOf: (round: number) => ({ path: Array.from({ length: 60 }, (_, i) => ({ x: round + i / 64 })) }),
+  },
+])("the undo records of a change of $what leave the heap", ({ columns, cellsOf }) => {
+  const Row = rowType({ id: new Int32(), ...columns }, { key: "id" });
+  const [old, changed] = [cellsOf(0), cellsOf(1)];
+  const ids = Array.from({ length: 2_000 }, (_, id) => id);
+  const first = Rows.over(Row.toBatch(ids.map((id) => ({ id, ...old }))), 0);
+  const before = heapUsed();
+  let table = first;
+  for (const id of ids) table = table.apply([upsertOf(Row, { id, ...changed })], [], "t");
+  expect(table.count(ALL, "t")).toBe(ids.length);
+  // As arrays, the cells would take over 12 MB.
+  expect(heapUsed() - before).toBeLessThan(6e6);
+  expect(Row.rows(first.lookUp([0], "t").rows)).toEqual([{ id: 0, ...old }]);
 });
 
 test("a table of large rows is copied only after changes of about its size", () => {

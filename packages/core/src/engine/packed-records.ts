@@ -8,7 +8,9 @@ import { decodeCells, encodeCells } from "./change-record.ts";
 import { UndoRecord } from "./undo-log.ts";
 
 /** A number with a fraction is an object of its own. */
-const CELL_BYTES = 24;
+const CELL_BYTES = 16;
+/** An array has one for each column, also for those without a cell. */
+const SLOT_BYTES = 8;
 const PACKED_BYTES_MIN = 512;
 /** Concurrent transactions scan the newest records again and again, so these stay as they are. */
 const UNPACKED_RECORDS = 128;
@@ -137,8 +139,11 @@ export class RecordPacker {
 }
 
 function heapBytesOf(cells: Cells = []): number {
-  let bytes = 0;
-  for (let i = 0; i < cells.length; i++)
-    if (cells[i] !== undefined) bytes += CELL_BYTES + sizeOfCell(cells[i]);
+  let bytes = SLOT_BYTES * cells.length;
+  for (let i = 0; i < cells.length; i++) {
+    const cell = cells[i];
+    if (cell !== undefined)
+      bytes += CELL_BYTES + (Array.isArray(cell) ? heapBytesOf(cell) : sizeOfCell(cell));
+  }
   return bytes;
 }
