@@ -188,7 +188,24 @@ test("repeated rollbacks over many steps compute the steps before the savepoint 
   expect(applying).toHaveBeenCalledTimes(5 * 10 + 20);
 });
 
-test("rollbacks to ever new savepoints keep no table for each of them", async () => {
+test("rollbacks to an inner savepoint keep the result at the outer one", async () => {
+  await using db = await filled(100);
+  using tx = db.begin();
+  for (let id = 100; id < 200; id++) step(tx, id);
+  tx.savepoint("outer");
+  using applying = vi.spyOn(Table.prototype, "apply");
+  for (let round = 0; round < 5; round++) {
+    step(tx, 200);
+    tx.savepoint("inner");
+    for (let id = 201; id < 211; id++) step(tx, id);
+    tx.rollbackTo("inner");
+    step(tx, 201);
+    tx.rollbackTo("outer");
+  }
+  expect(applying.mock.calls.length).toBeLessThan(5 * 14 + 2 * 101);
+});
+
+test.for([false, true])("rollbacks to ever new savepoints keep few tables (read: %s)", async (reads) => {
   await using db = await filled(100);
   using tx = db.begin();
   const adopting = vi.spyOn(Table.prototype, "adopt");
@@ -197,6 +214,7 @@ test("rollbacks to ever new savepoints keep no table for each of them", async ()
     tx.savepoint("s");
     for (let later = 1; later <= 10; later++) step(tx, id + later);
     tx.rollbackTo("s");
+    if (reads) expect(tx.readTable("t")!.numRows).toBe(id + 1);
   }
   const tables = adopting.mock.contexts.map((table) => new WeakRef(table as object));
   adopting.mockRestore();

@@ -54,8 +54,16 @@ export interface PrebuiltIndexes {
   readonly snapshot: number;
 }
 
-/** A rollback by more steps computes its value from the start. */
-const KEPT_RESULTS = 6;
+/**
+ * The steps that keep their results, least recently used first. Those that a rollback had to compute again
+ * have a list of their own, so that the steps after a savepoint do not evict its result once more.
+ */
+interface KeptResults {
+  readonly latest: MergeOperation[];
+  readonly recomputed: MergeOperation[];
+}
+
+const KEPT_RESULTS_MAX = { latest: 8, recomputed: 3 };
 
 /** Each value has one counterpart, so that results stay cached and indexes are built once. */
 const tables = new WeakMap<Rows, Table>();
@@ -79,11 +87,10 @@ export class MergeOperation {
   readonly #lastDefinition: MergeOperation | undefined;
   readonly #hadInserts: boolean;
   #result: Result | undefined = undefined;
-  /** Whether this step and all earlier ones have had their results dropped. */
-  #isForgotten = false;
+  #wasEvicted = false;
   readonly #first: MergeOperation;
-  /** Only in the first step: the forgotten one that has a result again. */
-  #recomputed: MergeOperation | undefined = undefined;
+  /** Only in the first step. */
+  #kept: KeptResults | undefined = undefined;
 
   constructor(key: string, step: MergeStep, previous?: MergeOperation) {
     this.#key = key;
@@ -165,8 +172,9 @@ export class MergeOperation {
     const pending: MergeStep[] = [];
     let known: MergeOperation | undefined = this;
     for (; known !== undefined && !known.#hasResultFor(base, changedAt); known = known.previous) {
-      if (known.#isForgotten && !this.#isForgotten) {
-        known.#recompute(base, snapshot);
+      // A rollback has returned to this step, and may do so again.
+      if (known.#wasEvicted && !this.#wasEvicted) {
+        known.resultOver(base, snapshot);
         break;
       }
       pending.push(known.step);
@@ -184,7 +192,8 @@ export class MergeOperation {
     }
     this.#result = { base, changedAt, revision: this.#revision, value: draft.value };
     this.isEvaluated = true;
-    if (known !== undefined) known.#forgetEarlierResults();
+    if (known !== undefined) known.#keepResult();
+    if (this.previous !== undefined) this.#keepResult();
     return draft.value;
   }
 
@@ -251,26 +260,17 @@ export class MergeOperation {
     return isMet ? new MergeOperation(this.#key, step) : this;
   }
 
-  /** A rollback has returned to this step, and may do so again. Only the last such result stays. */
-  #recompute(base: Value | undefined, snapshot: number): void {
-    this.resultOver(base, snapshot);
-    const former = this.#first.#recomputed;
-    if (former !== undefined && former !== this) former.#dropResult();
-    this.#first.#recomputed = this;
-  }
-
-  #forgetEarlierResults(): void {
-    let each = this.previous;
-    for (let kept = 0; kept < KEPT_RESULTS; kept++) each = each?.previous;
-    for (; each !== undefined && !each.#isForgotten; each = each.previous) {
-      each.#isForgotten = true;
-      each.#dropResult();
-    }
-  }
-
   /** Each result may be a table with its own indexes. That of a definition is read again and again. */
-  #dropResult(): void {
-    if (!("change" in this.step)) this.#result = undefined;
+  #keepResult(): void {
+    if ("change" in this.step) return;
+    this.#first.#kept ??= { latest: [], recomputed: [] };
+    const list = this.#wasEvicted ? "recomputed" : "latest";
+    const kept = this.#first.#kept[list];
+    if (kept.includes(this)) kept.splice(kept.indexOf(this), 1);
+    if (kept.push(this) <= KEPT_RESULTS_MAX[list]) return;
+    const evicted = kept.shift()!;
+    evicted.#result = undefined;
+    evicted.#wasEvicted = true;
   }
 
   get #revision(): number {
