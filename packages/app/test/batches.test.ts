@@ -205,6 +205,21 @@ test.each(["inspect", "perform"] as const)(
   },
 );
 
+test("a call that runs alone is retried for as long as its time lasts", async () => {
+  await using subject = await embedded();
+  let runs = 0;
+  const outdated: Body = async (context) => {
+    context.tx.savepoint("alone");
+    const balance = await increment(context);
+    if (++runs <= 150)
+      await subject.store.transact((tx) =>
+        tx.table("accounts", Account).upsert({ owner: "ann", balance: runs }),
+      );
+    return balance;
+  };
+  expect((await perform(subject, [outdated], { timeoutMs: 60_000 })).results).toEqual([151]);
+});
+
 test("a refused batch is halved until the cause stands alone", async () => {
   await using store = await embedded();
   const { subject, poison } = poisoned(store, new KhonsuError("KHONSU_SCHEMA_MISMATCH", "Refused"));
@@ -222,7 +237,7 @@ test("a batch that keeps conflicting is halved", async () => {
     void subject.store.transact((tx) => tx.table("accounts", Account).upsert({ owner: "bob", balance: 0 }));
   };
   const { results } = await perform(subject, [increment, conflict, increment], { timeoutMs: 50_000 });
-  expect(results).toEqual([1, "KHONSU_FUNCTION_FAILED", 2]);
+  expect(results).toEqual([1, "KHONSU_TIMEOUT", 2]);
 });
 
 test("a commit in doubt never runs again, and its errors are not sent", async () => {

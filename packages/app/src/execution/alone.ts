@@ -84,7 +84,9 @@ export class AloneRunner {
     const { outcome } = call;
     const controller = new AbortController();
     const readOnly = call.definition.kind === "query";
-    const options = { ...SERIALIZABLE, readOnly, timeout: limits.timeoutMs, signal: controller.signal };
+    // Conflicts are no failure of the function, so only its time limits the retries.
+    const bounds = { maxRetries: Number.POSITIVE_INFINITY, timeout: limits.timeoutMs };
+    const options = { ...SERIALIZABLE, ...bounds, readOnly, signal: controller.signal };
     let committed: string | undefined;
     this.#running.add(controller);
     try {
