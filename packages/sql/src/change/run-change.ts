@@ -73,7 +73,7 @@ async function attempt(
   plan: Plan,
   parameters: RecordBatch | undefined,
 ): Promise<Changed> {
-  const { snapshot } = context;
+  const { snapshot, signal } = context;
   const target = changeable(plan);
   const { table } = target;
   const shape = planned(await currentShape(snapshot, table));
@@ -98,7 +98,7 @@ async function attempt(
       rows = await insertResolving(keyed, resolving, runResolving, readAll);
     } else {
       rows =
-        runDirect(plan, shape, undefined, parameters) ??
+        (await runDirect(plan, shape, undefined, parameters, signal)) ??
         (await run(table.isRead ? await readAll() : undefined));
       const added = fittedFrom(rows, 0, shape.schemaOfRows);
       if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
@@ -114,7 +114,7 @@ async function attempt(
       );
     const some = isKeyLost ? undefined : await fetchByKey(snapshot, plan, shape, parameters);
     const value = some === undefined ? await readAll() : valueOfRows(some);
-    rows = (some && runDirect(plan, shape, some, parameters)) ?? (await run(value));
+    rows = (some && (await runDirect(plan, shape, some, parameters, signal))) ?? (await run(value));
     ownStart = 1 + positionsOf(table.columns, target.assigned).length;
     if (rows.numRows > 0) await writeChanged(snapshot, target, shape, value, some === undefined, rows);
   }

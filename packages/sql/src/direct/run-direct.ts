@@ -3,9 +3,11 @@
  * The result is the one that the engine would return. Anything that could round, overflow or fail makes it
  * give up before it has an effect, and the engine then runs the statement (SQ-8).
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { type Data, DataType, Int64, Precision, type RecordBatch, type Schema } from "apache-arrow";
 import { batchFromTyped } from "../change/fitted.ts";
+import { aborted } from "../engine/engine.ts";
 import { resolveConstant } from "../parameters.ts";
 import type { Plan } from "../query/plan.ts";
 import type { TableShape } from "../tables/table-shape.ts";
@@ -14,10 +16,12 @@ import { columnValue } from "../values/column-value.ts";
 import { compareScalars, converted, type Scalar, valueTypeOf } from "../values/scalar.ts";
 import { columnOf, scalarAt } from "../values/scalar-column.ts";
 import { logicalTypeOf, sqlTypeOf } from "../values/sql-type.ts";
-import type { Assignments, DirectStatement, Expression } from "./parse-direct.ts";
+import type { Assignments, Comparison, DirectStatement, Expression } from "./parse-direct.ts";
 
 /** The engine is faster for more comparisons or values than this. */
 const STEPS_MAX = 20_000;
+/** The engine runs the statement again for each row of parameters, which takes as long as these steps. */
+const STEPS_PER_RUN = 3_000;
 const NEEDS_ENGINE = new Error("The statement needs the engine");
 
 type Cell = Scalar | null;
@@ -40,16 +44,17 @@ interface Computed {
  * @param parameters the statement runs once for each row
  * @returns the result of a query, or what `Scratch.text` describes; undefined if the engine has to run it
  */
-export function runDirect(
+export async function runDirect(
   plan: Plan,
   shape: TableShape,
   rows: RecordBatch | undefined,
   parameters: RecordBatch | undefined,
-): RecordBatch | undefined {
+  signal?: AbortSignal,
+): Promise<RecordBatch | undefined> {
   const hasValues = (parameters?.numCols ?? 0) === plan.parameters.fields.length && parameters?.numRows !== 0;
   if (plan.direct === undefined || !hasValues) return undefined;
   try {
-    return new Evaluation(plan, shape, rows, parameters).result();
+    return await new Evaluation(plan, shape, rows, parameters).result(signal);
   } catch (error) {
     if (error === NEEDS_ENGINE) return undefined;
     throw error;
@@ -84,9 +89,9 @@ class Evaluation {
     this.#parameters = parameters;
   }
 
-  result(): RecordBatch {
+  async result(signal: AbortSignal | undefined): Promise<RecordBatch> {
     const { target, schema } = this.#plan;
-    const rows = this.#affectedRows();
+    const rows = await this.#affectedRows(signal);
     const output = this.#output(rows, schema);
     if (target === undefined) return batchOfColumns(schema, output);
     const isInsert = this.#rows === undefined;
@@ -96,16 +101,23 @@ class Evaluation {
     return batchFromTyped([...(isInsert ? [] : [columnOf(new Int64(), positions)]), ...columns, ...output]);
   }
 
-  #affectedRows(): readonly Row[] {
+  async #affectedRows(signal: AbortSignal | undefined): Promise<readonly Row[]> {
     const { assignments } = this.#statement;
     const kind = this.#plan.target?.kind;
     const current = new Map<number, Row>();
     for (let position = 0; position < (this.#rows?.numRows ?? 0); position++)
       current.set(position, { position, assigned: new Map() });
     const affected: Row[] = [];
-    for (; this.#run < (this.#parameters?.numRows ?? 1); this.#run++) {
+    const runs = this.#parameters?.numRows ?? 1;
+    const candidates = runs > 1 && current.size > 1 ? this.#lookUpIn(current) : () => [...current.values()];
+    for (let pauseAt = STEPS_MAX; this.#run < runs; this.#run++) {
+      if (this.#steps > pauseAt) {
+        await nextTurn();
+        if (signal?.aborted) throw aborted(signal);
+        pauseAt = this.#steps + STEPS_MAX;
+      }
       if (this.#rows === undefined) for (const row of this.#newRows()) affected.push(row);
-      for (const old of [...current.values()].filter(this.#condition())) {
+      for (const old of candidates().filter(this.#condition())) {
         const row = kind === "update" ? this.#updated(old, assignments[0]!) : old;
         if (kind === "delete") current.delete(row.position);
         else current.set(row.position, row);
@@ -116,6 +128,30 @@ class Evaluation {
         this.#convert(this.#evaluate(value, undefined).cell, column);
     }
     return affected;
+  }
+
+  /** Finds the rows that a run can match, by its equalities on columns that no run changes. */
+  #lookUpIn(current: ReadonlyMap<number, Row>): () => readonly Row[] {
+    const { where, assignments } = this.#statement;
+    const equalities = where.filter(
+      ({ column, signs }) => signs.every((sign) => sign === 0) && !assignments[0]?.has(column),
+    );
+    const extended = (name: string, cell: Cell) => `${name}\0${cell?.value}`;
+    const byName = Map.groupBy(current.values(), (row) =>
+      equalities.reduce((name, { column }) => extended(name, this.#cell(row, column, 0)), ""),
+    );
+    return () => {
+      let names = [""];
+      for (const equality of equalities) {
+        const values = this.#valuesOf(equality);
+        this.#count(names.length * values.length);
+        names = names.flatMap((name) => values.map((value) => extended(name, value)));
+      }
+      return [...new Set(names)]
+        .flatMap((name) => byName.get(name) ?? [])
+        .flatMap(({ position }) => current.get(position) ?? [])
+        .sort((a, b) => a.position - b.position);
+    };
   }
 
   #newRows(): readonly Row[] {
@@ -141,14 +177,19 @@ class Evaluation {
   }
 
   #condition(): (row: Row) => boolean {
-    const tests = this.#statement.where.map(({ column, signs, constants }) => {
-      const values = constants.flatMap((constant) => this.#convert(this.#constant(constant), column) ?? []);
+    const tests = this.#statement.where.map((comparison) => {
+      const { column, signs } = comparison;
+      const values = this.#valuesOf(comparison);
       return (row: Row) => {
         const cell = this.#cell(row, column, values.length);
         return cell !== null && values.some((value) => signs.includes(compareScalars(cell, value)));
       };
     });
     return (row) => tests.every((test) => test(row));
+  }
+
+  #valuesOf({ column, constants }: Comparison): readonly Scalar[] {
+    return constants.flatMap((constant) => this.#convert(this.#constant(constant), column) ?? []);
   }
 
   /**
@@ -219,7 +260,7 @@ class Evaluation {
 
   #count(steps: number): void {
     this.#steps += steps;
-    if (this.#steps > STEPS_MAX) throw NEEDS_ENGINE;
+    if (this.#steps > STEPS_MAX + this.#run * STEPS_PER_RUN) throw NEEDS_ENGINE;
   }
 }
 

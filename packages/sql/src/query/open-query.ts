@@ -108,7 +108,7 @@ async function openQueryInputs(
   const shape = await currentShape(snapshot, plan.tables[0]!);
   if (shape === undefined) return undefined;
   const found = await fetchByKey(snapshot, plan, shape, parameters);
-  const direct = found && runDirect(plan, shape, found, parameters);
+  const direct = found && (await runDirect(plan, shape, found, parameters));
   if (direct !== undefined) return { direct, release: () => {} };
   return openInputs(cache, snapshot, plan.tables, found && valueOfRows(found));
 }
