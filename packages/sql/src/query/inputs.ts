@@ -69,7 +69,7 @@ export async function openInputs(
       }
       leases.push(lease);
       setup.push(
-        `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS SELECT ${selectList(table, lease)} FROM ${lease.source};`,
+        `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS ${viewOf(table, lease)};`,
       );
     }
     return { setup: setup.join("\n"), rows: leases[0]?.inline?.rows, release };
@@ -92,13 +92,15 @@ async function leaseAll(
 }
 
 /** All columns under their names. Reading one that the engine does not have fails the statement (SQ-1). */
-function selectList({ columns, raw }: PlannedTable, lease: Lease): string {
-  return columns
-    .map((column, i) => {
-      const { name, type } = column;
-      const copied = raw?.includes(i) ? `c${i}` : copiedValue(column, i);
-      const value = lease.columns.has(i) ? copied : `error('${NOT_LOADED}')::${type}`;
-      return `${value} AS ${quotedName(name)}`;
-    })
-    .join(", ");
+function viewOf({ columns, raw }: PlannedTable, lease: Lease): string {
+  // Columns of one type share a failing expression, because the engine takes 0.1 ms for each on every run.
+  const aliases = new Map<string, string>();
+  const named = columns.map((column, i) => {
+    const copied = raw?.includes(i) ? `c${i}` : copiedValue(column, i);
+    const value = lease.columns.has(i) ? copied : `error('${NOT_LOADED}')::${column.type}`;
+    if (!aliases.has(value)) aliases.set(value, `v${i}`);
+    return `${aliases.get(value)} AS ${quotedName(column.name)}`;
+  });
+  const values = Array.from(aliases, ([value, alias]) => `${value} AS ${alias}`);
+  return `SELECT ${named.join(", ")} FROM (SELECT ${values.join(", ")} FROM ${lease.source})`;
 }
