@@ -105,6 +105,20 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     await log.propose(command("it continues"));
   });
 
+  test("short commands that rebuild much of the state lead to one checkpoint", async () => {
+    const { logs, open } = nodeOf(1);
+    const { log, application } = await open({ kind: "found", voters: voters.slice(0, 1) });
+    const checkpoint = () => logs.get(0)!.report().checkpoint;
+    await log.propose(command("cheap"));
+    expect(checkpoint()).toBe(0);
+    Object.assign(application, { rebuiltBytes: () => 2 ** 26 });
+    await log.propose(command("expensive"));
+    await expect.poll(checkpoint).toBeGreaterThan(0);
+    const first = checkpoint();
+    for (let i = 0; i < 10; i++) await log.propose(command("cheap"));
+    expect(checkpoint()).toBe(first);
+  });
+
   test("a replica catches up with reads whose ranges are limited to a few entries", async () => {
     const { log } = await nodeOf(1).open();
     for (let i = 0; i < 40; i++) await log.propose(command(`entry ${i}`));

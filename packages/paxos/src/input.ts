@@ -49,7 +49,7 @@ export type Input =
    * `isFull` says that the driver lets the replica take no more entries meanwhile (PX-7).
    */
   | { readonly kind: "paused"; readonly at: Slot | undefined; readonly isFull?: boolean }
-  /** Requests a `takeCheckpoint` now, to replace one that the driver has ignored. */
+  /** Requests a `takeCheckpoint` now, for example to replace one that the driver has ignored. */
   | { readonly kind: "checkpointRequested" }
   /**
    * The checkpoint that `takeCheckpoint` requested at `slot` is durable. It has `size` bytes, preface first,

@@ -160,7 +160,7 @@ export class Replica {
       this.roles.replay.onPaused(at, isFull);
       this.roles.leadership.onPaused();
     },
-    checkpointRequested: () => this.roles.learner.requestCheckpointAgain(),
+    checkpointRequested: () => this.roles.learner.onCheckpointRequested(),
     checkpointTaken: ({ slot, size, checksum }) => this.roles.checkpoints.onTaken(slot, size, checksum),
     chunkRead: ({ to, slot, offset, bytes }) => this.roles.checkpoints.onChunkRead(to, slot, offset, bytes),
     entriesRead: ({ to, first, entries }) => {

@@ -129,3 +129,22 @@ test("a checkpoint as large as the log is postponed until the state shrinks, eve
   await driver.close();
   expect([checkpoint, trimmed]).toEqual([applied, applied]);
 });
+
+test("short commands that rebuild much of the state lead to one checkpoint", async () => {
+  const clock = clockOfTurns();
+  let rebuilt = 0;
+  const driver = await openAlone(new MemoryDisk().open(), clock, {
+    apply: () => (rebuilt += 2 ** 24),
+    savedBytes: () => 2 ** 24,
+    rebuiltBytes: () => rebuilt,
+  });
+  const unsaved: number[] = [];
+  for (let sequence = 1; sequence <= 4; sequence++) {
+    await driver.propose({ client: 1, sequence, command: Uint8Array.of(1) });
+    await new Promise<void>((resolve) => clock.after(1000, resolve));
+    const { applied, checkpoint } = driver.status();
+    unsaved.push(applied - checkpoint);
+  }
+  await driver.close();
+  expect(unsaved.slice(1)).toEqual([unsaved[0]! + 1, 0, 1]);
+});

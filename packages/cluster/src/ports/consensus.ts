@@ -33,6 +33,11 @@ export interface LogApplication {
    */
   savedBytes?(): number;
   /**
+   * How many bytes of the state all commands so far have rebuilt, as a short command that creates an index
+   * does. It never decreases. A replay repeats that work, so these bytes bring the next checkpoint closer.
+   */
+  rebuiltBytes?(): number;
+  /**
    * Replaces the state with checkpoint data: the concatenated chunks of `save`. The commands that followed
    * that `save` are applied next.
    */

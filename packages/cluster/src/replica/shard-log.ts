@@ -13,10 +13,12 @@ import type { Command } from "../shard/command.ts";
 import { migrationOf } from "../shard/shard-migration.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
+import { changesDefinition } from "../shard/transaction.ts";
 import { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
+import { NO_ITEMS } from "../wire/codec.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
 import { IndexBuilds } from "./index-builds.ts";
 import { KeyIndexes } from "./key-indexes.ts";
@@ -46,6 +48,7 @@ export class ShardLog implements LogApplication {
   /** Resolves once the tables of all complete passes of a migration are indexed. */
   #indexingArrived: Promise<void> | undefined = undefined;
   #preparations = 0;
+  #rebuiltBytes = 0;
   #epoch = 0;
   #takenUpTo: CommitTimestamp | undefined = undefined;
   #lastPiece: number | undefined = undefined;
@@ -148,6 +151,9 @@ export class ShardLog implements LogApplication {
     const { epoch, state: before } = migration;
     // Afterwards the commits of the source shard are among them, and a higher GC threshold hides some.
     const ownCommits = decoded.kind === "take" ? versions.recentCommits() : undefined;
+    const request = decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined;
+    for (const write of request?.writes ?? NO_ITEMS)
+      if (changesDefinition(write)) this.#rebuiltBytes += versions.newest(write.key)?.value?.byteLength ?? 0;
     const applied = this.#machine.apply(decoded);
     if (migration.epoch !== epoch) {
       const commits = ownCommits ?? versions.recentCommits();
@@ -159,9 +165,7 @@ export class ShardLog implements LogApplication {
       this.#lastPiece = xxHash32(command, 0);
       if (wasPrepared && decoded.upTo !== undefined && versions.hasArrivedTables) this.#indexArrived();
     }
-    this.loadSampler.note(
-      decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined,
-    );
+    this.loadSampler.note(request);
     const { participants = [], timestamp = BEFORE_ANY } = applied.installed ?? {};
     if (participants.length > 1) {
       const others = participants.filter((shard) => shard !== this.shard);
@@ -202,6 +206,10 @@ export class ShardLog implements LogApplication {
       uploads.byteLength +
       RECORD_BYTES * (versions.keyCount + outcomeCount)
     );
+  }
+
+  rebuiltBytes(): number {
+    return this.#rebuiltBytes;
   }
 
   restore(checkpointData: Uint8Array): void {

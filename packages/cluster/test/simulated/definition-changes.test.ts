@@ -209,3 +209,20 @@ test("a put of damaged rows is refused, since no read or backup could return the
       .transact(async (tx) => tx.write("t", rows));
     await expect(cluster.runtime.settle(writing)).rejects.toMatchObject({ code: "KHONSU_INVALID_BATCH" });
   }));
+
+test("only a change of the definition counts its table towards the next checkpoint", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    const { log } = cluster.node(1).replicaOf(0)!;
+    const rebuiltAfter = async (body: (tx: ClusterTransaction) => unknown) => {
+      await cluster.runtime.settle(session.transact(body));
+      await cluster.runtime.elapse(1000);
+      return log.rebuiltBytes();
+    };
+    const rows = Before.toBatch(Array.from({ length: 1_000 }, (_, id) => ({ id, seat: id })));
+    expect(await rebuiltAfter((tx) => tx.defineTable("t", Before))).toBe(0);
+    expect(await rebuiltAfter((tx) => tx.append("t", rows))).toBe(0);
+    const bytes = await rebuiltAfter((tx) => tx.alterTable("t", { rename: { seat: "place" } }));
+    expect(bytes).toBeGreaterThanOrEqual(8 * 1_000);
+    expect(await rebuiltAfter((tx) => tx.table("t", After).update(1, { place: 0 }))).toBe(bytes);
+  }));

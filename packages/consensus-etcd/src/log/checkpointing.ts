@@ -38,6 +38,7 @@ export class Checkpointing {
   readonly #options: CheckpointingOptions;
   /** The commands and bytes since the last checkpoint by any replica. */
   #since = { commands: 0, bytes: 0 };
+  #rebuiltAtCheckpoint = 0;
   /** The sizes of the last entries that were applied, in order. */
   #sizes: number[] = [];
   #saving: Promise<void> | undefined = undefined;
@@ -61,6 +62,7 @@ export class Checkpointing {
 
   /** Called when this replica or another has written a checkpoint. */
   onWritten(): void {
+    this.#rebuiltAtCheckpoint = this.#rebuiltBytes;
     this.#since = { commands: 0, bytes: 0 };
   }
 
@@ -75,10 +77,15 @@ export class Checkpointing {
     await this.#saving;
   }
 
+  get #rebuiltBytes(): number {
+    return this.#options.application.rebuiltBytes?.() ?? 0;
+  }
+
   get #isDue(): boolean {
     const { checkpoints, isLeader, limits } = this.#options;
     const timeouts = isLeader() ? 1 : 2;
-    const { bytes, commands } = this.#since;
+    const { commands } = this.#since;
+    const bytes = this.#since.bytes + this.#rebuiltBytes - this.#rebuiltAtCheckpoint;
     // A large checkpoint is not rewritten for a few commands.
     const hasMany = commands >= timeouts * limits.checkpointCommands && bytes * 16 >= checkpoints.bytes;
     return hasMany || bytes >= timeouts * Math.max(limits.checkpointBytes, checkpoints.bytes);

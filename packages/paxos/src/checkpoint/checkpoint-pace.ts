@@ -45,6 +45,11 @@ export class CheckpointPace {
     this.options = options;
   }
 
+  /** Whether an entry was applied since the last `restart`. */
+  get hasEntries(): boolean {
+    return this.entriesSince > 0;
+  }
+
   /** Counts an applied entry of `bytes`. */
   onApplied(bytes: number): void {
     this.entriesSince++;

@@ -2,7 +2,7 @@
  * Decides whether a checkpoint would shorten startup. The replica requests checkpoints based on the size of
  * the previous one (`checkpoint-pace.ts`). While the state grows with the log, as during an import, the next
  * checkpoint would be as large as everything it replaces. Only the application knows that, so the driver
- * postpones such a checkpoint.
+ * postpones such a checkpoint. It also requests one after short commands that are expensive to replay.
  */
 
 import { ENTRY_BYTES, LOG_TO_CHECKPOINT_RATIO, LONG_LOG_BYTES } from "../checkpoint/checkpoint-pace.ts";
@@ -12,14 +12,19 @@ import type { StateMachine } from "./interfaces.ts";
 const SMALL_BYTES = 2 ** 20;
 /** Once startup takes seconds, a checkpoint only needs to replace this many times its own size. */
 const GAIN_MIN = 1.5;
+/** Rebuilding this much of the state takes about a second. */
+const REBUILT_BYTES_MIN = 2 ** 25;
+
+type Application = Pick<StateMachine, "savedBytes" | "rebuiltBytes">;
 
 export class CheckpointGain {
-  private readonly application: Pick<StateMachine, "savedBytes">;
+  private readonly application: Application;
   /** The bytes that startup would read: the last checkpoint and the log since. */
   private startBytes = 0;
+  private rebuiltAtCheckpoint = 0;
   private isPostponed = false;
 
-  constructor(application: Pick<StateMachine, "savedBytes">) {
+  constructor(application: Application) {
     this.application = application;
   }
 
@@ -30,6 +35,7 @@ export class CheckpointGain {
   /** Records a checkpoint of the current state. */
   onCheckpoint(bytes: number): void {
     this.startBytes = bytes;
+    this.rebuiltAtCheckpoint += this.rebuiltBytes;
     this.isPostponed = false;
   }
 
@@ -41,9 +47,14 @@ export class CheckpointGain {
     return !this.isPostponed;
   }
 
-  /** Whether a postponed checkpoint is now worthwhile. Until it is written, the log keeps deleted data. */
+  /** Whether the driver requests a checkpoint. While one is postponed, the log keeps deleted data. */
   get isDue(): boolean {
-    return this.isPostponed && this.pays(this.checkpointBytes);
+    return (this.isPostponed || this.rebuiltBytes >= REBUILT_BYTES_MIN) && this.pays(this.checkpointBytes);
+  }
+
+  /** Since the last checkpoint. */
+  private get rebuiltBytes(): number {
+    return (this.application.rebuiltBytes?.() ?? 0) - this.rebuiltAtCheckpoint;
   }
 
   private get checkpointBytes(): number {
@@ -51,7 +62,8 @@ export class CheckpointGain {
   }
 
   private pays(checkpointBytes: number): boolean {
-    const gain = this.startBytes < LONG_LOG_BYTES ? LOG_TO_CHECKPOINT_RATIO : GAIN_MIN;
-    return checkpointBytes <= Math.max(SMALL_BYTES, this.startBytes / gain);
+    const startBytes = this.startBytes + this.rebuiltBytes;
+    const gain = startBytes < LONG_LOG_BYTES ? LOG_TO_CHECKPOINT_RATIO : GAIN_MIN;
+    return checkpointBytes <= Math.max(SMALL_BYTES, startBytes / gain);
   }
 }

@@ -46,6 +46,11 @@ export interface StateMachine {
    * postponed.
    */
   savedBytes?(): number;
+  /**
+   * How many bytes of the state all commands so far have rebuilt, as a short command that creates an index
+   * does. It never decreases. A replay repeats that work, so these bytes bring the next checkpoint closer.
+   */
+  rebuiltBytes?(): number;
   /** Replaces the state with checkpoint data whose chunks have been concatenated. */
   restore(checkpointData: Uint8Array): void;
   /**

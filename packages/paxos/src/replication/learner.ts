@@ -139,9 +139,10 @@ export class Learner {
     this.events.configured(at, configuration);
   }
 
-  /** Does nothing if a checkpoint was written or received since the last request. */
-  requestCheckpointAgain(): void {
-    if (this.requested.size > 0) this.requestCheckpoint();
+  /** Does nothing if the state is that of the last checkpoint, or is being replaced by a peer's. */
+  onCheckpointRequested(): void {
+    const hasChanged = this.requested.size > 0 || this.pace.hasEntries;
+    if (hasChanged && this.restoringTo === undefined) this.requestCheckpoint();
   }
 
   private requestCheckpoint(): void {
