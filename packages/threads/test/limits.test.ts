@@ -1,7 +1,7 @@
 /** Eviction, the limits of a store, and its end. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { KhonsuError, MemoryStorage, type Storage } from "@khonsu/core";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { type SharedHandle, SharedKhonsu } from "../src/index.ts";
 import { SharedMemory } from "../src/log/shared-memory.ts";
 import { balances, commitNow, createAccounts, deposit, filled, look, numberAt } from "./data.ts";
@@ -178,6 +178,18 @@ test("a watch omits commits that another member has already acknowledged", async
   await using watch = other.watch();
   await db.transact((tx) => tx.write("after", filled(1)));
   expect((await watch.next()).value?.changes[0]?.key).toBe("after");
+});
+
+test("a value that a member never gets to send does not count as the opener's lag", async () => {
+  await using db = await SharedKhonsu.open({ storage: new MemoryStorage(), maxLagBytes: 2 ** 20 });
+  await using ended = await SharedKhonsu.join(db.handle);
+  await using other = await SharedKhonsu.join(db.handle);
+  using posting = vi.spyOn(BroadcastChannel.prototype, "postMessage").mockImplementationOnce(() => {
+    throw new Error("terminated");
+  });
+  await expect(ended.transact((tx) => tx.write("large", filled(1, 2 ** 20)))).rejects.toThrow();
+  expect(posting).toHaveBeenCalledOnce();
+  await other.transact((tx) => tx.write("small", filled(1)));
 });
 
 test("storage rejections and failures reach all members", async () => {

@@ -93,8 +93,9 @@ export class Mailbox {
       this.#outgoing.set(receiver, channel);
     }
     const envelope: Envelope = { message, kibibytes: Math.ceil(bytes / 1024) };
-    Atomics.add(this.#memory.records[receiver]!, Field.backlog, envelope.kibibytes);
     channel.postMessage(envelope);
+    // Only a receipt subtracts the bytes, so a sender that is terminated before its post must not add them.
+    Atomics.add(this.#memory.records[receiver]!, Field.backlog, envelope.kibibytes);
   }
 
   /** Receives all messages that have been posted. */
