@@ -1,4 +1,5 @@
 /** A statement by key with many rows of parameters runs without the engine, and gives its results (SQ-8). */
+import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { afterAll, beforeEach, expect, test, vi } from "vitest";
 import { Engine } from "../src/engine/engine.ts";
 import { Random } from "./duckdb/random.ts";
@@ -51,13 +52,36 @@ test.for([
   expect(await outcome("t", "")).toEqual(await outcome("u", " and true"));
 });
 
+test("the rows of a long insert into a wide table do not stay in the heap", async () => {
+  const columns = Array.from({ length: 100 }, (_, i) => `c${i} int`);
+  await run(`create table wide (x int primary key, label text, n int, ${columns})`);
+  const statement = await session.prepare("insert into wide (x, label, n) values (?, 'a', ?)");
+  const parameters = rows(
+    "a: int32, b: int32",
+    ...Array.from({ length: 10_000 }, (_, i) => ({ a: i, b: i < 5_000 ? null : i })),
+  );
+  const used: number[] = [];
+  const measure = () => {
+    collectGarbage();
+    used.push(process.memoryUsage().heapUsed);
+    timer = setImmediate(measure);
+  };
+  let timer = setImmediate(measure);
+  await statement.change(parameters).finally(() => clearImmediate(timer));
+  // As objects, the rows would take over 30 MB.
+  expect(used.at(-1)! - used[0]!).toBeLessThan(10e6);
+  expect(await run("select count(label) as labels, min(n) as n from wide")).toEqual([
+    { labels: 10_000n, n: 5_000 },
+  ]);
+});
+
 test("a long statement lets other work run, and can be cancelled", async () => {
   const statement = await session.prepare("insert into t values (?, ?, ?)");
   const controller = new AbortController();
   call.mockClear();
   setImmediate(() => controller.abort());
   const inserting = statement.change(
-    triples(20_000, (i) => [i, i, i]),
+    triples(40_000, (i) => [i, i, i]),
     { signal: controller.signal },
   );
   await expect(inserting).rejects.toMatchObject({ code: "KHONSU_ABORTED" });

@@ -4,6 +4,7 @@
  * give up before it has an effect, and the engine then runs the statement (SQ-8).
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { concatBatches } from "@khonsu/core";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { type Data, DataType, Int64, Precision, type RecordBatch, type Schema } from "apache-arrow";
 import { batchFromTyped } from "../change/fitted.ts";
@@ -22,6 +23,11 @@ import type { Assignments, Comparison, DirectStatement, Expression } from "./par
 const STEPS_MAX = 20_000;
 /** The engine runs the statement again for each row of parameters, which takes as long as these steps. */
 const STEPS_PER_RUN = 3_000;
+/** After this many steps the affected rows become columns, which leave the heap, and other work runs. */
+const SLICE_STEPS = 100_000;
+/** The fetched rows and their assigned values stay in the heap until the last run. */
+const HELD_CELLS_MAX = 200_000;
+const NONE: ReadonlyMap<number, Cell> = new Map();
 const NEEDS_ENGINE = new Error("The statement needs the engine");
 
 type Cell = Scalar | null;
@@ -90,8 +96,29 @@ class Evaluation {
   }
 
   async result(signal: AbortSignal | undefined): Promise<RecordBatch> {
+    const fetched = this.#rows?.numRows ?? 0;
+    if (fetched * (1 + (this.#statement.assignments[0]?.size ?? 0)) > HELD_CELLS_MAX) throw NEEDS_ENGINE;
+    const current = new Map<number, Row>();
+    for (let position = 0; position < fetched; position++)
+      current.set(position, { position, assigned: NONE });
+    const runs = this.#parameters?.numRows ?? 1;
+    const candidates = runs > 1 && fetched > 1 ? this.#lookUpIn(current) : () => [...current.values()];
+    const width = this.#shape.columns.length;
+    const slices: RecordBatch[] = [];
+    for (;;) {
+      const affected: Row[] = [];
+      const end = this.#steps + SLICE_STEPS;
+      for (; this.#run < runs && this.#steps + affected.length * width < end; this.#run++)
+        this.#runOnce(current, candidates(), affected);
+      slices.push(this.#batchOf(affected));
+      if (this.#run === runs) return slices.length === 1 ? slices[0]! : concatBatches(slices);
+      await nextTurn();
+      if (signal?.aborted) throw aborted(signal);
+    }
+  }
+
+  #batchOf(rows: readonly Row[]): RecordBatch {
     const { target, schema } = this.#plan;
-    const rows = await this.#affectedRows(signal);
     const output = this.#output(rows, schema);
     if (target === undefined) return batchOfColumns(schema, output);
     const isInsert = this.#rows === undefined;
@@ -101,33 +128,20 @@ class Evaluation {
     return batchFromTyped([...(isInsert ? [] : [columnOf(new Int64(), positions)]), ...columns, ...output]);
   }
 
-  async #affectedRows(signal: AbortSignal | undefined): Promise<readonly Row[]> {
+  /** Changes `current`, and adds to `affected`. */
+  #runOnce(current: Map<number, Row>, candidates: readonly Row[], affected: Row[]): void {
     const { assignments } = this.#statement;
     const kind = this.#plan.target?.kind;
-    const current = new Map<number, Row>();
-    for (let position = 0; position < (this.#rows?.numRows ?? 0); position++)
-      current.set(position, { position, assigned: new Map() });
-    const affected: Row[] = [];
-    const runs = this.#parameters?.numRows ?? 1;
-    const candidates = runs > 1 && current.size > 1 ? this.#lookUpIn(current) : () => [...current.values()];
-    for (let pauseAt = STEPS_MAX; this.#run < runs; this.#run++) {
-      if (this.#steps > pauseAt) {
-        await nextTurn();
-        if (signal?.aborted) throw aborted(signal);
-        pauseAt = this.#steps + STEPS_MAX;
-      }
-      if (this.#rows === undefined) for (const row of this.#newRows()) affected.push(row);
-      for (const old of candidates().filter(this.#condition())) {
-        const row = kind === "update" ? this.#updated(old, assignments[0]!) : old;
-        if (kind === "delete") current.delete(row.position);
-        else current.set(row.position, row);
-        affected.push(row);
-      }
-      // The engine reports a constant that does not fit even if no row matches.
-      for (const [column, value] of kind === "update" ? assignments[0]! : [])
-        this.#convert(this.#evaluate(value, undefined).cell, column);
+    if (this.#rows === undefined) for (const row of this.#newRows()) affected.push(row);
+    for (const old of candidates.filter(this.#condition())) {
+      const row = kind === "update" ? this.#updated(old, assignments[0]!) : old;
+      if (kind === "delete") current.delete(row.position);
+      else current.set(row.position, row);
+      affected.push(row);
     }
-    return affected;
+    // The engine reports a constant that does not fit even if no row matches.
+    for (const [column, value] of kind === "update" ? assignments[0]! : [])
+      this.#convert(this.#evaluate(value, undefined).cell, column);
   }
 
   /** Finds the rows that a run can match, by its equalities on columns that no run changes. */
@@ -156,7 +170,7 @@ class Evaluation {
 
   #newRows(): readonly Row[] {
     const lists = this.#statement.assignments;
-    const none: Row = { position: -1, assigned: new Map() };
+    const none: Row = { position: -1, assigned: NONE };
     return lists.map((list) => {
       const all = this.#shape.columns.map(({ default: value, isText }, i): [number, Expression] => {
         if (isText) throw NEEDS_ENGINE;
@@ -181,7 +195,7 @@ class Evaluation {
       const { column, signs } = comparison;
       const values = this.#valuesOf(comparison);
       return (row: Row) => {
-        const cell = this.#cell(row, column, values.length);
+        const cell = this.#cell(row, column, Math.max(1, values.length));
         return cell !== null && values.some((value) => signs.includes(compareScalars(cell, value)));
       };
     });
