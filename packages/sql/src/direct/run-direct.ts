@@ -39,6 +39,11 @@ interface Row {
   readonly assigned: ReadonlyMap<number, Cell>;
 }
 
+/** The constants of each comparison in the current run, converted to its column, without nulls. */
+type Compared = readonly (readonly Scalar[])[];
+/** Returns at least the rows that match in the current run, in order. */
+type Candidates = (compared: Compared) => readonly Row[];
+
 /** A value with the types of the columns that it was computed from. */
 interface Computed {
   readonly cell: Cell;
@@ -109,9 +114,9 @@ class Evaluation {
       const affected: Row[] = [];
       const end = this.#steps + SLICE_STEPS;
       for (; this.#run < runs && this.#steps + affected.length * width < end; this.#run++)
-        this.#runOnce(current, candidates(), affected);
+        this.#runOnce(current, candidates, affected);
       slices.push(this.#batchOf(affected));
-      if (this.#run === runs) return slices.length === 1 ? slices[0]! : concatBatches(slices);
+      if (this.#run === runs) return concatBatches(slices);
       await nextTurn();
       if (signal?.aborted) throw aborted(signal);
     }
@@ -129,11 +134,12 @@ class Evaluation {
   }
 
   /** Changes `current`, and adds to `affected`. */
-  #runOnce(current: Map<number, Row>, candidates: readonly Row[], affected: Row[]): void {
-    const { assignments } = this.#statement;
+  #runOnce(current: Map<number, Row>, candidates: Candidates, affected: Row[]): void {
+    const { where, assignments } = this.#statement;
     const kind = this.#plan.target?.kind;
     if (this.#rows === undefined) for (const row of this.#newRows()) affected.push(row);
-    for (const old of candidates.filter(this.#condition())) {
+    const compared = where.map((comparison) => this.#valuesOf(comparison));
+    for (const old of candidates(compared).filter((row) => this.#matches(row, compared))) {
       const row = kind === "update" ? this.#updated(old, assignments[0]!) : old;
       if (kind === "delete") current.delete(row.position);
       else current.set(row.position, row);
@@ -145,19 +151,19 @@ class Evaluation {
   }
 
   /** Finds the rows that a run can match, by its equalities on columns that no run changes. */
-  #lookUpIn(current: ReadonlyMap<number, Row>): () => readonly Row[] {
+  #lookUpIn(current: ReadonlyMap<number, Row>): Candidates {
     const { where, assignments } = this.#statement;
-    const equalities = where.filter(
-      ({ column, signs }) => signs.every((sign) => sign === 0) && !assignments[0]?.has(column),
+    const equalities = where.flatMap(({ column, signs }, i) =>
+      signs.every((sign) => sign === 0) && !assignments[0]?.has(column) ? [{ column, i }] : [],
     );
     const extended = (name: string, cell: Cell) => `${name}\0${cell?.value}`;
     const byName = Map.groupBy(current.values(), (row) =>
       equalities.reduce((name, { column }) => extended(name, this.#cell(row, column, 0)), ""),
     );
-    return () => {
+    return (compared) => {
       let names = [""];
-      for (const equality of equalities) {
-        const values = this.#valuesOf(equality);
+      for (const { i } of equalities) {
+        const values = compared[i]!;
         this.#count(names.length * values.length);
         names = names.flatMap((name) => values.map((value) => extended(name, value)));
       }
@@ -190,16 +196,12 @@ class Evaluation {
     return { position: row.position, assigned };
   }
 
-  #condition(): (row: Row) => boolean {
-    const tests = this.#statement.where.map((comparison) => {
-      const { column, signs } = comparison;
-      const values = this.#valuesOf(comparison);
-      return (row: Row) => {
-        const cell = this.#cell(row, column, Math.max(1, values.length));
-        return cell !== null && values.some((value) => signs.includes(compareScalars(cell, value)));
-      };
+  #matches(row: Row, compared: Compared): boolean {
+    return this.#statement.where.every(({ column, signs }, i) => {
+      const values = compared[i]!;
+      const cell = this.#cell(row, column, Math.max(1, values.length));
+      return cell !== null && values.some((value) => signs.includes(compareScalars(cell, value)));
     });
-    return (row) => tests.every((test) => test(row));
   }
 
   #valuesOf({ column, constants }: Comparison): readonly Scalar[] {
