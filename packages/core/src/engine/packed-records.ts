@@ -26,19 +26,17 @@ const writer = new ByteWriter();
 class PackedCells {
   /** A digit for each column, which tells whether it has a cell. */
   readonly positions: string;
-  readonly #columns: number;
   readonly #bytes: Uint8Array;
   readonly #start: number;
 
-  constructor(positions: string, columns: number, bytes: Uint8Array, start: number) {
+  constructor(positions: string, bytes: Uint8Array, start: number) {
     this.positions = positions;
-    this.#columns = columns;
     this.#bytes = bytes;
     this.#start = start;
   }
 
   unpack(): Cells {
-    return decodeCells(new ByteReader(this.#bytes, this.#start), this.#columns);
+    return decodeCells(new ByteReader(this.#bytes, this.#start), this.positions.length);
   }
 }
 
@@ -113,7 +111,7 @@ export class RecordPacker {
     const [bytes, start] = this.#reserve(writer.length);
     bytes.set(writer.bytes.subarray(0, writer.length), start);
     writer.clear();
-    return new PackedCells(this.#positionsOf(cells), cells.length, bytes, start);
+    return new PackedCells(this.#positionsOf(cells), bytes, start);
   }
 
   #reserve(length: number): [bytes: Uint8Array, start: number] {
