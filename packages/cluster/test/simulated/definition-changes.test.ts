@@ -222,7 +222,7 @@ test("only a change of the definition counts its table towards the next checkpoi
     const rows = Before.toBatch(Array.from({ length: 1_000 }, (_, id) => ({ id, seat: id })));
     expect(await rebuiltAfter((tx) => tx.defineTable("t", Before))).toBe(0);
     expect(await rebuiltAfter((tx) => tx.append("t", rows))).toBe(0);
-    const bytes = await rebuiltAfter((tx) => tx.alterTable("t", { rename: { seat: "place" } }));
+    const bytes = await rebuiltAfter((tx) => tx.alterTable("t", { rename: { seat: "berth" } }));
     expect(bytes).toBeGreaterThanOrEqual(8 * 1_000);
-    expect(await rebuiltAfter((tx) => tx.table("t", After).update(1, { place: 0 }))).toBe(bytes);
+    expect(await rebuiltAfter((tx) => tx.table("t").update(1, { berth: 0 }))).toBe(bytes);
   }));
