@@ -205,6 +205,24 @@ test("rollbacks to an inner savepoint keep the result at the outer one", async (
   expect(applying.mock.calls.length).toBeLessThan(5 * 14 + 2 * 101);
 });
 
+test("a search through five levels of savepoints applies each step once", async () => {
+  await using db = await filled(100);
+  using tx = db.begin();
+  for (let id = 100; id < 200; id++) step(tx, id);
+  using applying = vi.spyOn(Table.prototype, "apply");
+  const search = (id: number) => {
+    tx.savepoint("s");
+    for (let choice = 0; choice < 3; choice++) {
+      step(tx, id);
+      if (id < 204) search(id + 1);
+      tx.rollbackTo("s");
+    }
+    tx.release("s");
+  };
+  search(200);
+  expect(applying).toHaveBeenCalledTimes(3 + 9 + 27 + 81 + 243);
+});
+
 test.for([false, true])("rollbacks to ever new savepoints keep few tables (read: %s)", async (reads) => {
   await using db = await filled(100);
   using tx = db.begin();

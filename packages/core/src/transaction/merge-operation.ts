@@ -55,13 +55,10 @@ export interface PrebuiltIndexes {
 }
 
 /**
- * The steps that keep their results, least recently used first. Those that a rollback had to compute again
+ * The steps that keep their results, in the order of the steps. Those that a rollback had to compute again
  * have a list of their own, so that the steps after a savepoint do not evict its result once more.
  */
-interface KeptResults {
-  readonly latest: MergeOperation[];
-  readonly recomputed: MergeOperation[];
-}
+type KeptResults = Record<"latest" | "recomputed", MergeOperation[]>;
 
 const KEPT_RESULTS_MAX = { latest: 8, recomputed: 3 };
 
@@ -89,6 +86,7 @@ export class MergeOperation {
   #result: Result | undefined = undefined;
   #wasEvicted = false;
   readonly #first: MergeOperation;
+  readonly #position: number;
   /** Only in the first step. */
   #kept: KeptResults | undefined = undefined;
 
@@ -97,6 +95,7 @@ export class MergeOperation {
     this.step = step;
     this.previous = previous;
     this.#first = previous === undefined ? this : previous.#first;
+    this.#position = previous === undefined ? 0 : previous.#position + 1;
     this.isDefinitionOnly = "change" in step && (previous?.isDefinitionOnly ?? true);
     this.replacesRows =
       previous?.replacesRows === true || ("keyColumn" in step && step.keyColumn !== undefined);
@@ -190,9 +189,9 @@ export class MergeOperation {
           keyColumnOver(step, draft.value),
         );
     }
+    if (known !== undefined) known.#keepResult();
     this.#result = { base, changedAt, revision: this.#revision, value: draft.value };
     this.isEvaluated = true;
-    if (known !== undefined) known.#keepResult();
     if (this.previous !== undefined) this.#keepResult();
     return draft.value;
   }
@@ -264,10 +263,15 @@ export class MergeOperation {
   #keepResult(): void {
     if ("change" in this.step) return;
     this.#first.#kept ??= { latest: [], recomputed: [] };
-    const list = this.#wasEvicted ? "recomputed" : "latest";
-    const kept = this.#first.#kept[list];
-    if (kept.includes(this)) kept.splice(kept.indexOf(this), 1);
-    if (kept.push(this) <= KEPT_RESULTS_MAX[list]) return;
+    // The steps after this one were rolled back or replaced.
+    for (const list of Object.values(this.#first.#kept))
+      while (list.length > 0 && list.at(-1)!.#position >= this.#position) {
+        const later = list.pop()!;
+        if (later !== this) later.#result = undefined;
+      }
+    const name = this.#wasEvicted ? "recomputed" : "latest";
+    const kept = this.#first.#kept[name];
+    if (kept.push(this) <= KEPT_RESULTS_MAX[name]) return;
     const evicted = kept.shift()!;
     evicted.#result = undefined;
     evicted.#wasEvicted = true;
