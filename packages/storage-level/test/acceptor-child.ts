@@ -1,7 +1,7 @@
 /**
  * The process that `acceptor-crash.test.ts` kills while it writes to acceptor logs. Each write accepts and
- * decides one slot of a group. Every tenth write makes a checkpoint current and trims the log. The process
- * prints "open", and then the group and slot of each acknowledged write.
+ * decides one slot of a group. Every tenth write makes a checkpoint current and trims the log; every other
+ * checkpoint gets a file. The process prints "open", and then the group and slot of each acknowledged write.
  */
 import { writeSync } from "node:fs";
 import type { AcceptorStorage, DurableRecord, Recovered, Slot, WriteId } from "@khonsu/paxos";
@@ -28,14 +28,14 @@ async function work(group: number, storage: AcceptorStorage, recovered: Recovere
     await persist(...recordsOf(slot));
     writeSync(1, `${group} ${slot}\n`);
     if (slot % 10 !== 0) continue;
-    const { checkpoint, checkpointData } = checkpointDataAt(slot, 2000);
+    const { checkpoint, checkpointData } = checkpointDataAt(slot, slot % 20 === 0 ? 2 ** 19 : 2000);
     await storage.saveImage(slot, checkpointData);
     await persist({ kind: "checkpoint", checkpoint, trimmed: (slot - 5) as Slot });
   }
 }
 
 if (process.argv[2] !== undefined && process.argv[1] === import.meta.filename) {
-  const log = await LevelAcceptorLog.open(process.argv[2]);
+  const log = await LevelAcceptorLog.open(process.argv[2], { usesValueFiles: () => true });
   const storages = Array.from({ length: GROUPS }, (_, group) => log.group(String(group)));
   const recovered = await Promise.all(storages.map((storage) => storage.recover()));
   writeSync(1, "open\n");

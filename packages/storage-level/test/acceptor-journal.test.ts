@@ -94,7 +94,7 @@ test("no acknowledged batch is lost or undone, whenever LevelDB stops accepting 
         if (options.sync) await disk.batch(operations, options);
       },
     };
-    const database = await withJournal(root, failing, SMALL);
+    const database = (await withJournal(root, failing, SMALL))!;
     for (const [i, value] of (await database.getMany(keys)).entries()) {
       expect(possible[i]).toContain(value?.length);
       possible[i] = [value?.length];
@@ -117,7 +117,7 @@ test("no acknowledged batch is lost or undone, whenever LevelDB stops accepting 
 test("a batch in progress is in LevelDB after the close, and a later one is rejected", async () => {
   const disk = memoryDatabase();
   await (await LevelAcceptorLog.over(disk)).close();
-  const database = await withJournal(root, disk);
+  const database = (await withJournal(root, disk))!;
   const keys = [Uint8Array.of(9, 1), Uint8Array.of(9, 2)];
   const put = (key: Uint8Array) => database.batch([{ type: "put", key, value: key }], { sync: true });
   const results = await Promise.allSettled([put(keys[0]!), database.close(), put(keys[1]!)]);

@@ -1,4 +1,4 @@
-// Mutants of a table's log and checkpoint in `LevelStorage`, and of loading a table.
+// Mutants of a table's log and checkpoint in `LevelStorage`, of loading a table, and of value files.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 import { threadsMutants } from "./threads.ts";
@@ -111,6 +111,27 @@ const mutants: readonly Mutant[] = [
     search: "loaded.nextRowId > loaded.numRows ? loaded.rowIds() : undefined",
     replace: "undefined",
   },
+  {
+    name: "value-file-not-listed-durably",
+    description: "A batch refers to a file whose directory entry may still be lost.",
+    file: source("acceptor/value-files.ts"),
+    search: "await syncDirectory(this.#location);",
+    replace: "",
+  },
+  {
+    name: "value-file-of-unfinished-write-used",
+    description: "After a crash, any file of a key counts as the one in use.",
+    file: source("acceptor/value-files.ts"),
+    search: "numberIn(values[i]) === number",
+    replace: "values[i] !== undefined",
+  },
+  {
+    name: "value-files-hidden-by-stop",
+    description: "A clean stop gives a log with files a version that earlier releases open.",
+    file: source("acceptor/log-journal.ts"),
+    search: "format === FILES_LOG_FORMAT ? format : LOG_FORMAT",
+    replace: "LOG_FORMAT",
+  },
 ];
 
 export const storageMutants: MutantSuite = {
@@ -118,7 +139,7 @@ export const storageMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "threads", args: "row-ids" },
-    { root: "storage-level", args: "test/tables earlier-formats replay" },
+    { root: "storage-level", args: "test/tables earlier-formats replay acceptor-files" },
   ),
   mutants,
 };

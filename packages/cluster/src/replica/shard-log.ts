@@ -13,7 +13,7 @@ import type { Command } from "../shard/command.ts";
 import { migrationOf } from "../shard/shard-migration.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
-import { changesDefinition } from "../shard/transaction.ts";
+import { changesDefinition, VALUE_FILES_VERSION } from "../shard/transaction.ts";
 import { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
@@ -210,6 +210,10 @@ export class ShardLog implements LogApplication {
 
   rebuiltBytes(): number {
     return this.#rebuiltBytes;
+  }
+
+  excludesEarlierReleases(): boolean {
+    return this.#machine.featureVersion >= VALUE_FILES_VERSION;
   }
 
   restore(checkpointData: Uint8Array): void {

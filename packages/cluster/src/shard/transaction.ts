@@ -165,6 +165,9 @@ export const SHORT_SCHEMA_VERSION = 6;
 /** Rows are completed also if the name of a column begins with a byte order mark. */
 export const MARKED_NAMES_VERSION = SHORT_SCHEMA_VERSION;
 
+/** A node that knows this version also reads format 4 of its acceptor log. */
+export const VALUE_FILES_VERSION = SHORT_SCHEMA_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = SHORT_SCHEMA_VERSION;
 

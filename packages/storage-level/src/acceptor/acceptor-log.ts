@@ -17,12 +17,18 @@ import { openWhole } from "./envelope.ts";
 import { FoundRecords } from "./found-records.ts";
 import { addAll, GroupCommit } from "./group-commit.ts";
 import { GroupLog } from "./group-log.ts";
-import { JOURNALED_LOG_FORMAT, LOG_FORMAT, withJournal } from "./log-journal.ts";
+import { LOG_FORMAT, LOG_FORMATS, withJournal } from "./log-journal.ts";
 import { LOG_TAG, rangeOf } from "./log-keys.ts";
+import { ValueFiles } from "./value-files.ts";
 
 export interface AcceptorLogOptions {
   /** Called with the duration of each synced write in milliseconds, for metrics. */
   readonly onSync?: ((milliseconds: number) => void) | undefined;
+  /**
+   * Asked before each large record is written: whether it may go to a file beside LevelDB, which then does
+   * not rewrite it. The first such file gives the log format 4. Default: never, and so with `over`.
+   */
+  readonly usesValueFiles?: (() => boolean) | undefined;
 }
 
 export class LevelAcceptorLog {
@@ -75,11 +81,14 @@ export class LevelAcceptorLog {
     let database = below;
     try {
       await createIfEmpty(below);
-      if (location !== undefined) database = await withJournal(location, below);
+      const journaled = location === undefined ? undefined : await withJournal(location, below);
+      const files =
+        journaled && new ValueFiles(location!, journaled, options.usesValueFiles ?? (() => false));
+      database = files ?? below;
       const totals = new Totals();
       const found = new FoundRecords(database);
-      const formats = location === undefined ? [LOG_FORMAT] : [LOG_FORMAT, JOURNALED_LOG_FORMAT];
-      const head = await verify(database, formats, totals, found);
+      const head = await verify(database, location === undefined ? [LOG_FORMAT] : LOG_FORMATS, totals, found);
+      await files?.recover();
       return new LevelAcceptorLog(database, totals, found, head.timestamp, options);
     } catch (error) {
       await database.close();

@@ -15,23 +15,30 @@ import { WriteBatch } from "../write-batch.ts";
 /** LevelDB has the whole log. */
 export const LOG_FORMAT: Format = { format: "khonsu-acceptor-log", version: 2 };
 /** The journal may have votes that LevelDB lacks. A release without journal support rejects this version. */
-export const JOURNALED_LOG_FORMAT: Format = { ...LOG_FORMAT, version: 3 };
+const JOURNALED_LOG_FORMAT: Format = { ...LOG_FORMAT, version: 3 };
+/** Large values may be in files. The log keeps this version and its journal when it is closed. */
+const FILES_LOG_FORMAT: Format = { ...LOG_FORMAT, version: 4 };
+export const LOG_FORMATS: readonly Format[] = [LOG_FORMAT, JOURNALED_LOG_FORMAT, FILES_LOG_FORMAT];
+
+export interface JournaledLog extends LevelDatabase {
+  /** Sets the version that allows files. No batch may be in progress. */
+  advanceFormat(): Promise<void>;
+}
 
 const LIMITS: JournalLimits = { fileBytesMax: 2 ** 22, batchBytesMax: 2 ** 19, gatheredBytes: 2 ** 20 };
 const SYNCED = { sync: true };
 
-/** `database` with the journal in `location`. A database of another format is returned unchanged. */
+/** `database` with the journal in `location`. Undefined if it has another format. */
 export async function withJournal(
   location: string,
   database: LevelDatabase,
   limits = LIMITS,
-): Promise<LevelDatabase> {
+): Promise<JournaledLog | undefined> {
   const said = formatIn((await database.getMany([FORMAT_KEY]))[0]);
-  if (said === undefined) return database;
-  const isNeeded = isSame(said, JOURNALED_LOG_FORMAT);
-  if (!isNeeded && !isSame(said, LOG_FORMAT)) return database;
+  const format = said && LOG_FORMATS.find((known) => isSame(known, said));
+  if (format === undefined) return undefined;
   const contents = await readJournal(location);
-  if (contents === undefined && isNeeded) throw corrupt(`the journal in ${location} is lost`);
+  if (contents === undefined && format !== LOG_FORMAT) throw corrupt(`the journal in ${location} is lost`);
   const below: Below = {
     database: { ...database, batch: (operations) => database.batch(operations, SYNCED) },
     flush: async () => {},
@@ -41,16 +48,16 @@ export async function withJournal(
       ? await JournaledDatabase.create(location, below, limits)
       : await JournaledDatabase.resume(location, contents, below, limits);
   try {
-    await mark(journaled, JOURNALED_LOG_FORMAT);
+    if (format === LOG_FORMAT) await mark(journaled, JOURNALED_LOG_FORMAT);
   } catch (error) {
     await journaled.withoutJournal();
     throw error;
   }
-  return untilClosed(journaled);
+  return untilClosed(journaled, format === FILES_LOG_FORMAT ? format : LOG_FORMAT);
 }
 
 /** The database whose `close` empties the journal. Nothing may enter the journal after that. */
-function untilClosed(journaled: JournaledDatabase): LevelDatabase {
+function untilClosed(journaled: JournaledDatabase, closedFormat: Format): JournaledLog {
   let last = Promise.resolve();
   let isClosed = false;
   return {
@@ -60,12 +67,17 @@ function untilClosed(journaled: JournaledDatabase): LevelDatabase {
       last = isClosed ? Promise.reject(new Error("The log is closed")) : journaled.batch(operations);
       return last;
     },
+    advanceFormat: () => {
+      if (closedFormat !== FILES_LOG_FORMAT) last = mark(journaled, FILES_LOG_FORMAT);
+      closedFormat = FILES_LOG_FORMAT;
+      return last;
+    },
     getMany: (keys) => journaled.getMany(keys),
     iterator: (options) => journaled.iterator(options),
     close: async () => {
       isClosed = true;
       // If the disk fails here, the log keeps its version and its journal, as after a crash.
-      await last.then(() => mark(journaled, LOG_FORMAT)).catch(() => {});
+      await last.then(() => mark(journaled, closedFormat)).catch(() => {});
       await journaled.close();
     },
   };

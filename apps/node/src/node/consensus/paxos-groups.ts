@@ -50,6 +50,7 @@ export interface PaxosGroupsOptions {
 
 interface HostedGroup {
   readonly log: ReplicatedLog;
+  readonly application: LogApplication;
   readonly close: () => Promise<void>;
 }
 
@@ -71,7 +72,10 @@ export class PaxosGroups implements HostedGroups {
   async start(): Promise<void> {
     const { directory, onSync } = this.#options;
     await claimLogs(directory, "paxos");
-    this.#disk = await LevelAcceptorLog.open(directory, { onSync });
+    // Files would prevent a downgrade of this node, so they wait until one of its shards does that too.
+    const usesValueFiles = () =>
+      [...this.#groups.values()].some(({ application }) => application.excludesEarlierReleases?.());
+    this.#disk = await LevelAcceptorLog.open(directory, { onSync, usesValueFiles });
   }
 
   readonly open = async (
@@ -107,7 +111,7 @@ export class PaxosGroups implements HostedGroups {
         onFenced: (error) => this.#onFenced(group, error),
       });
       const close = (): Promise<void> => log.close().finally(() => storage.close());
-      this.#groups.set(group, { log, close });
+      this.#groups.set(group, { log, application, close });
       return log;
     } catch (error) {
       await storage.close();
