@@ -10,7 +10,7 @@ import { listTables } from "./tables/catalog.ts";
 import { withCatalog } from "./tables/listing.ts";
 import { nameOf } from "./tables/names.ts";
 import { SqlTransaction } from "./transaction.ts";
-import type { SqlCall, Work } from "./work.ts";
+import { inTurn, type SqlCall, type Work } from "./work.ts";
 
 export interface SqlTable {
   readonly schema: string;
@@ -42,7 +42,11 @@ export class SqlSession {
   }
 
   /** @throws SqlError if the statement is wrong, or names a table that does not exist */
-  async prepare(text: string, call: SqlCall = {}): Promise<SqlStatement> {
+  prepare(text: string, call: SqlCall = {}): Promise<SqlStatement> {
+    return inTurn(call, (own) => this.#prepare(text, own));
+  }
+
+  async #prepare(text: string, call: SqlCall): Promise<SqlStatement> {
     const { plans } = await this.#host.get();
     const plan = await this.#work.read(call, (snapshot) => plans.get(snapshot, text, call.signal));
     return new SqlStatement(this.#host, this.#work, plan);
@@ -53,7 +57,15 @@ export class SqlSession {
    *
    * @param parameters the values for `?`, or by name for `$name`
    */
-  async execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<ExecuteResult> {
+  execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<ExecuteResult> {
+    return inTurn(call, (own) => this.#execute(text, parameters, own));
+  }
+
+  async #execute(
+    text: string,
+    parameters: Parameters | undefined,
+    call: ExecuteCall,
+  ): Promise<ExecuteResult> {
     const running = await this.#host.get();
     const { plan, result } = await openQuery(
       running,

@@ -11,7 +11,7 @@ import { type Plan, planStatement } from "./query/plan.ts";
 import { resultOf } from "./query/run-query.ts";
 import { storedUnits } from "./query/time-units.ts";
 import { SqlError } from "./sql-error.ts";
-import type { SqlCall, Work } from "./work.ts";
+import { inTurn, type SqlCall, type Work } from "./work.ts";
 
 export class SqlStatement {
   readonly #host: EngineHost;
@@ -23,7 +23,7 @@ export class SqlStatement {
     this.#host = host;
     this.#work = work;
     this.#plan = plan;
-    this.schema = (work.keepsTimeUnits ? storedUnits(plan)?.schema : undefined) ?? plan.schema;
+    this.schema = this.#plannedSchema();
     this.parameters = plan.parameters;
   }
 
@@ -61,13 +61,22 @@ export class SqlStatement {
     // The columns of PIVOT are not known before it runs.
     if (this.schema.fields.length === 0 || sameSchema(result.schema, this.schema)) return result;
     await result.close();
-    const message =
-      "The types of the result depend on the values of parameters: write their types, as in ?::DOUBLE";
+    const message = sameSchema(this.#plannedSchema(), this.schema)
+      ? "The types of the result depend on the values of parameters: write their types, as in ?::DOUBLE"
+      : "The columns of a table have changed since the statement was prepared: prepare it again";
     throw new SqlError("KHONSU_SQL_INVALID", message);
   }
 
+  #plannedSchema(): Schema {
+    return (this.#work.keepsTimeUnits ? storedUnits(this.#plan)?.schema : undefined) ?? this.#plan.schema;
+  }
+
   /** As `query`, and the result has its own schema, which depends on the types of the parameters. */
-  async run(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<SnapshotResult> {
+  run(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<SnapshotResult> {
+    return inTurn(call, (own) => this.#run(parameters, own));
+  }
+
+  async #run(parameters: RecordBatch | undefined, call: SqlCall): Promise<SnapshotResult> {
     if (!this.hasRows) throw new SqlError("KHONSU_SQL_INVALID", "The statement is a change and has no rows");
     if (this.kind === "change")
       return { ...resultOf((await this.#change(parameters, call)).rows!), readAt: undefined };
@@ -90,7 +99,7 @@ export class SqlStatement {
    * @throws SqlError; errors of the store, such as `KHONSU_WRITE_CONFLICT`
    */
   async change(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<number> {
-    return (await this.#change(parameters, call)).count;
+    return (await inTurn(call, (own) => this.#change(parameters, own))).count;
   }
 
   async #change(parameters: RecordBatch | undefined, call: SqlCall): Promise<Changed> {
