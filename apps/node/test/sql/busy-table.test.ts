@@ -1,8 +1,9 @@
-/** Statements that read a whole table, or the names of all tables, finish beside writers of other rows. */
+/** Statements of a cluster's client beside writers of other rows, other statements, and other tables. */
 import { rowType } from "@khonsu/core";
+import { rowsOf } from "@khonsu/files/values";
 import { SqlDatabase, type SqlSession } from "@khonsu/sql";
 import { Int32 } from "apache-arrow";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { oneNode } from "../model/subjects.ts";
 
 const Row = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
@@ -66,4 +67,65 @@ test("an ingest creates a table or adds to the busy one, and the tables are list
     return session.tables();
   });
   expect(tables.map(({ name }) => name)).toContain("ingested");
+});
+
+test("statements of one transaction that are started together run in order", async () => {
+  const session = database.openSession();
+  const texts = [
+    "create table counts (id int primary key, n int, m int)",
+    "insert into counts values (1, 0, 0)",
+    "insert into counts values (1, 5, 5)",
+    "update counts set n = n + 1 where id = 1",
+    "update counts set n = abs(n) + 1",
+    "update counts set m = n where id = 1",
+  ];
+  const results = await client.transact((tx) =>
+    Promise.all(texts.map((text) => session.execute(text, [], { tx }).catch(({ code }) => code))),
+  );
+  expect(results.map((result) => result.changed ?? result)).toEqual([
+    0,
+    1,
+    "KHONSU_CONSTRAINT_VIOLATED",
+    1,
+    1,
+    1,
+  ]);
+  const transaction = await session.begin();
+  const statement = await session.prepare(texts[3]!);
+  await Promise.all([
+    ...[1, 2, 3].map(() => statement.change(undefined, { transaction })),
+    transaction.commit(),
+  ]);
+  expect(await client.transact((tx) => tx.table("counts").get(1))).toEqual({ id: 1, n: 5, m: 2 });
+});
+
+test("lists of tables show the transaction's changes, and fetch no other rows", async () => {
+  const session = database.openSession();
+  for (const name of ["changed", "dropped", "untouched"])
+    await session.execute(`create table listed.${name} as select 1 as id`);
+  using tx = client.begin();
+  await session.execute("insert into listed.changed values (2)", [], { tx });
+  await session.execute("drop table listed.dropped", [], { tx });
+  const [scanning, reading] = [vi.spyOn(tx, "scan"), vi.spyOn(tx, "readTable")];
+  await session.execute("create table listed.created (code int primary key)", [], { tx });
+  const text = "select name, rows from khonsu_tables where schema = 'listed'";
+  const { rows } = await session.execute(text, [], { tx });
+  const listed = [];
+  for await (const batch of rows!) listed.push(...rowsOf(batch));
+  expect(listed).toEqual([
+    { name: "changed", rows: 2n },
+    { name: "created", rows: 0n },
+    { name: "untouched", rows: 1n },
+  ]);
+  expect((await session.tables({ tx })).find(({ name }) => name === "created")!.primaryKey).toEqual(["code"]);
+  expect(scanning).not.toHaveBeenCalled();
+  expect(reading).not.toHaveBeenCalledWith("listed/untouched");
+});
+
+test("a prepared query reports that the columns of its table have changed", async () => {
+  const session = database.openSession();
+  await session.execute("create table altered (id int primary key)");
+  const statement = await session.prepare("from altered");
+  await session.execute("alter table altered add column n int");
+  await expect(statement.query(undefined)).rejects.toThrow("prepare it again");
 });

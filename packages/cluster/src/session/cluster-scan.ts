@@ -70,7 +70,7 @@ function pageKeys(limit: number, shards: number): number {
 }
 
 /** The keys that the transaction has written so far, within `range`, in order. */
-function ownKeys(state: ClusterState, range: KeyRange, isReverse: boolean): string[] {
+export function ownKeys(state: ClusterState, range: KeyRange, isReverse: boolean): string[] {
   return state.writes.entries
     .filter(({ key, intent }) => intent.kind !== "ensure" && contains(range, key))
     .map(({ key }) => key)

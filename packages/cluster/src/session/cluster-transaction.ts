@@ -308,7 +308,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   /** @internal */
   listTables(options: ListOptions = {}): Promise<TableSummary[]> {
     this.#state.checkUsable(this.#scope);
-    return listTables(this.#state, options);
+    return listTables(this.#state, options, (key) => this.#value(key));
   }
 
   /**

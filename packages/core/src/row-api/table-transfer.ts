@@ -44,7 +44,7 @@ export interface TableTransfer {
     definition: TableDefinition | undefined,
     options?: WriteOptions,
   ): void;
-  /** Lists tables in key order. Only for a transaction that has not written anything. */
+  /** Lists tables in key order. Of those that the transaction has written it reads all rows. */
   listTables(options?: ListOptions): MaybePromise<TableSummary[]>;
 }
 

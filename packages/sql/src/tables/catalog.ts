@@ -7,6 +7,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { quotedText } from "../text/quote.ts";
 import { columnsOf } from "./columns.ts";
+import { summariesOf } from "./listing.ts";
 import { MAIN, nameOf } from "./names.ts";
 
 /** Schema metadata of a table that CREATE TABLE made without a key. No key is inferred for it. */
@@ -24,11 +25,9 @@ export interface ListedTable {
 
 /** All tables in the order of their keys. */
 export async function listTables(tx: TransactionContext): Promise<readonly ListedTable[]> {
-  const found: Pick<ListedTable, "key" | "schema" | "rows">[] = [];
-  for await (const [key, { schema, numRows }] of tx.scan())
-    found.push({ key, schema: ownSchema(schema), rows: numRows });
   const tables: ListedTable[] = [];
-  for (const each of found) {
+  for (const summary of await summariesOf(tx)) {
+    const each = { key: summary.key, schema: ownSchema(summary.schema), rows: summary.rows };
     const table = batchTableOf(tx, each.key);
     const { keyColumn, definition } = (await table?.head()) ?? {};
     const { fields, metadata } = each.schema;
@@ -118,11 +117,20 @@ const VIEWS: ReadonlyMap<string, View> = new Map(
 );
 
 /** @param name a view of `information_schema`; undefined for the list of SHOW TABLES */
+export function catalogSchema(name: string | undefined): Schema {
+  return parseSchema(viewNamed(name).columns);
+}
+
+/** @param name as for `catalogSchema` */
 export async function readCatalog(tx: TransactionContext, name: string | undefined): Promise<RecordBatch> {
+  return batchOfRows(viewNamed(name).rows(await listTables(tx)), catalogSchema(name));
+}
+
+function viewNamed(name: string | undefined): View {
   const view = name === undefined ? LIST : VIEWS.get(name);
   if (view === undefined) {
     const message = `There is no table information_schema.${name}; there is ${[...VIEWS.keys()].join(", ")}`;
     throw new SqlError("KHONSU_TABLE_ABSENT", message);
   }
-  return batchOfRows(view.rows(await listTables(tx)), parseSchema(view.columns));
+  return view;
 }

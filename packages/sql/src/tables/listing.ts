@@ -3,21 +3,25 @@
  * transaction with one may never commit in a busy cluster. It runs outside the transaction if it can.
  */
 import type { TransactionContext } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
+import { type TableSummary, transferOf } from "@khonsu/core/tables";
 import type { SqlStore } from "../store.ts";
 import type { Snapshot } from "./snapshot.ts";
 
+type Summary = Pick<TableSummary, "key" | "schema" | "rows">;
 type Body<R> = (tx: TransactionContext) => Promise<R>;
 
 /** The keys of all tables. They can include some that the transaction has dropped, or does not see yet. */
 export async function tableKeys({ tx, written, store }: Snapshot): Promise<readonly string[]> {
-  if (store !== undefined) {
-    const stored = await unvalidated(store, async (own) => transferOf(own).listTables());
-    return [...new Set([...stored.map(({ key }) => key), ...written])];
-  }
-  const keys: string[] = [];
-  for await (const [key] of tx.scan()) keys.push(key);
-  return keys;
+  const stored = await (store === undefined ? summariesOf(tx) : unvalidated(store, summariesOf));
+  return [...new Set([...stored.map(({ key }) => key), ...written])];
+}
+
+/** All tables in the order of their keys. Only a store of another project has to fetch their rows. */
+export async function summariesOf(tx: TransactionContext): Promise<readonly Summary[]> {
+  if ("listTables" in tx) return transferOf(tx).listTables();
+  const found: Summary[] = [];
+  for await (const [key, { schema, numRows }] of tx.scan()) found.push({ key, schema, rows: numRows });
+  return found;
 }
 
 /** Runs a read of the catalog, which has to show the earlier changes of an explicit transaction. */

@@ -9,6 +9,7 @@ import {
 import { ownSchema } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import { quotedName } from "../text/quote.ts";
+import { catalogSchema } from "./catalog.ts";
 import { type Column, columnsOf } from "./columns.ts";
 import type { TableRef } from "./names.ts";
 import type { Snapshot } from "./snapshot.ts";
@@ -28,8 +29,8 @@ export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<Tabl
   const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
   const head = await table?.head();
   if (head !== undefined) return cachedShapeOf(head);
-  const value = await readValue(snapshot, ref);
-  return value && { schemaOfRows: value.schema, columns: columnsOf(value.schema), head, constraints: [] };
+  const schema = ref.isList ? catalogSchema(ref.view) : (await readValue(snapshot, ref))?.schema;
+  return schema && { schemaOfRows: schema, columns: columnsOf(schema), head, constraints: [] };
 }
 
 /** The versions of a table share their schema object until its columns change. */

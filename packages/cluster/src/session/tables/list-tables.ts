@@ -1,12 +1,20 @@
-/** Lists the committed tables of a cluster at the transaction's snapshot, without fetching their rows. */
+/** Lists the tables of a cluster. It fetches only the rows of those that the transaction has written. */
+import type { MaybePromise } from "@khonsu/core";
 import type { KeyRange } from "@khonsu/core/isolation";
-import { decodeDefinition, type ListOptions, selectionOf, type TableSummary } from "@khonsu/core/tables";
+import {
+  decodeDefinition,
+  definitionOf,
+  type ListOptions,
+  selectionOf,
+  type TableSummary,
+} from "@khonsu/core/tables";
 import { scanPlan } from "@khonsu/core/transactions";
-import { decodeBatches } from "@khonsu/core/values";
+import { chunksOf, decodeBatches, type StoredValue } from "@khonsu/core/values";
 import { Schema } from "apache-arrow";
 import type { RangeResult } from "../../shard/read.ts";
 import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
+import { ownKeys } from "../cluster-scan.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
 import { reportedVersion, versionOfShard } from "../feature-versions.ts";
 import { holds, type Part, partsOf } from "../parts.ts";
@@ -14,9 +22,34 @@ import { holds, type Part, partsOf } from "../parts.ts";
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;
 
-export async function listTables(state: ClusterState, options: ListOptions): Promise<TableSummary[]> {
+/** @param read returns a value with the transaction's writes */
+export async function listTables(
+  state: ClusterState,
+  options: ListOptions,
+  read: (key: string) => MaybePromise<StoredValue | undefined>,
+): Promise<TableSummary[]> {
   const { bytesMin = 0 } = options;
   const { range } = scanPlan(selectionOf(options));
+  // The list shows the writes that were issued before it.
+  if (!state.operations.isIdle) await state.operations.read(async () => {});
+  const own = new Set(ownKeys(state, range, false));
+  const tables = (await committedTables(state, range, bytesMin)).filter(({ key }) => !own.has(key));
+  for (const key of own) {
+    const value = await read(key);
+    if (value === undefined) continue;
+    const { numRows: rows, schema } = value;
+    const definition = definitionOf(value);
+    const bytes = chunksOf(value).reduce((sum, { data }) => sum + data.byteLength, 0);
+    if (definition !== undefined || bytes >= bytesMin) tables.push({ key, rows, bytes, schema, definition });
+  }
+  return tables.sort((a, b) => byCodeUnits(a.key, b.key));
+}
+
+async function committedTables(
+  state: ClusterState,
+  range: KeyRange,
+  bytesMin: number,
+): Promise<TableSummary[]> {
   const { placement } = state.host.shards;
   const tables: TableSummary[] = [];
   const pending = partsOf(placement, range).map((part) => ({ part, range }));
@@ -45,7 +78,7 @@ export async function listTables(state: ClusterState, options: ListOptions): Pro
       for (const heir of state.partsReplacing(part)) pending.push({ part: heir, range });
     }
   }
-  return tables.sort((a, b) => byCodeUnits(a.key, b.key));
+  return tables;
 }
 
 /**
