@@ -6,11 +6,12 @@ import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { SqlStatement } from "./statement.ts";
+import { inOrder } from "./statement-order.ts";
 import { listTables } from "./tables/catalog.ts";
 import { withCatalog } from "./tables/listing.ts";
 import { nameOf } from "./tables/names.ts";
 import { SqlTransaction } from "./transaction.ts";
-import { inTurn, type SqlCall, type Work } from "./work.ts";
+import type { SqlCall, Work } from "./work.ts";
 
 export interface SqlTable {
   readonly schema: string;
@@ -43,7 +44,7 @@ export class SqlSession {
 
   /** @throws SqlError if the statement is wrong, or names a table that does not exist */
   prepare(text: string, call: SqlCall = {}): Promise<SqlStatement> {
-    return inTurn(call, (own) => this.#prepare(text, own));
+    return inOrder(call, (own) => this.#prepare(text, own));
   }
 
   async #prepare(text: string, call: SqlCall): Promise<SqlStatement> {
@@ -58,7 +59,7 @@ export class SqlSession {
    * @param parameters the values for `?`, or by name for `$name`
    */
   execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<ExecuteResult> {
-    return inTurn(call, (own) => this.#execute(text, parameters, own));
+    return inOrder(call, (own) => this.#execute(text, parameters, own));
   }
 
   async #execute(

@@ -11,7 +11,8 @@ import { type Plan, planStatement } from "./query/plan.ts";
 import { resultOf } from "./query/run-query.ts";
 import { storedUnits } from "./query/time-units.ts";
 import { SqlError } from "./sql-error.ts";
-import { inTurn, type SqlCall, type Work } from "./work.ts";
+import { inOrder } from "./statement-order.ts";
+import type { SqlCall, Work } from "./work.ts";
 
 export class SqlStatement {
   readonly #host: EngineHost;
@@ -73,7 +74,7 @@ export class SqlStatement {
 
   /** As `query`, and the result has its own schema, which depends on the types of the parameters. */
   run(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<SnapshotResult> {
-    return inTurn(call, (own) => this.#run(parameters, own));
+    return inOrder(call, (own) => this.#run(parameters, own));
   }
 
   async #run(parameters: RecordBatch | undefined, call: SqlCall): Promise<SnapshotResult> {
@@ -99,7 +100,7 @@ export class SqlStatement {
    * @throws SqlError; errors of the store, such as `KHONSU_WRITE_CONFLICT`
    */
   async change(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<number> {
-    return (await inTurn(call, (own) => this.#change(parameters, own))).count;
+    return (await inOrder(call, (own) => this.#change(parameters, own))).count;
   }
 
   async #change(parameters: RecordBatch | undefined, call: SqlCall): Promise<Changed> {

@@ -1,9 +1,9 @@
 /** A transaction of several statements. */
 import type { IsolationLevel, OpenTransaction } from "@khonsu/core";
 import { canMean } from "./query/similar-ref.ts";
+import { inOrder } from "./statement-order.ts";
 import type { SqlStore } from "./store.ts";
 import { keyOf } from "./tables/names.ts";
-import { inTurn } from "./work.ts";
 
 /** What a statement works on, with the keys that the transaction has written. */
 export interface OpenSnapshot {
@@ -50,7 +50,7 @@ export class SqlTransaction {
 
   /** @throws KhonsuError such as `KHONSU_WRITE_CONFLICT`; nothing is committed then */
   async commit(): Promise<void> {
-    await inTurn({ transaction: this }, async () => this.#open?.tx.commit());
+    await inOrder({ transaction: this }, async () => this.#open?.tx.commit());
   }
 
   async rollback(): Promise<void> {

@@ -1,5 +1,6 @@
 /** Runs work of a session on a snapshot: that of the caller's transaction, or one of its own. */
 import type { IsolationLevel, TransactionContext } from "@khonsu/core";
+import { inOrder } from "./statement-order.ts";
 import type { SqlStore } from "./store.ts";
 import type { Snapshot } from "./tables/snapshot.ts";
 import type { SqlTransaction } from "./transaction.ts";
@@ -16,12 +17,6 @@ export interface SqlCall {
    * @internal
    */
   readonly snapshot?: WorkSnapshot | undefined;
-  /**
-   * Set for the parts of a statement that already has its turn in the transaction.
-   *
-   * @internal
-   */
-  readonly hasTurn?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -30,24 +25,6 @@ export interface WorkSnapshot extends Snapshot {
 }
 
 type Body<R> = (snapshot: WorkSnapshot) => Promise<R>;
-
-/** Resolves after the last statement that was started in each transaction. */
-const lastStatements = new WeakMap<SqlTransaction | TransactionContext, Promise<unknown>>();
-
-/**
- * Runs a statement after the earlier ones of its transaction (SQ-10). A change reads rows, waits, and
- * then writes them, so it would undo what another one wrote meanwhile.
- */
-export function inTurn<C extends SqlCall, R>(call: C, statement: (call: C) => Promise<R>): Promise<R> {
-  const transaction = call.transaction ?? call.tx;
-  if (transaction === undefined || call.hasTurn) return statement(call);
-  const last = lastStatements.get(transaction) ?? Promise.resolve();
-  const result = last.then(() => statement({ ...call, hasTurn: true }));
-  lastStatements.set(transaction, result.then(ignore, ignore));
-  return result;
-}
-
-function ignore(): void {}
 
 /** Runs the writes of one statement, and undoes them all if one fails (TB-7). */
 export async function atomically<R>(tx: TransactionContext, body: () => Promise<R>): Promise<R> {
@@ -76,11 +53,11 @@ export class Work {
 
   /** The body may run more than once, as in `transact`. */
   read<R>(call: SqlCall, body: Body<R>): Promise<R> {
-    return inTurn(call, () => this.#run(call, true, body));
+    return inOrder(call, () => this.#run(call, true, body));
   }
 
   write<R>(call: SqlCall, body: Body<R>): Promise<R> {
-    return inTurn(call, () => this.#run(call, false, body));
+    return inOrder(call, () => this.#run(call, false, body));
   }
 
   #run<R>({ transaction, tx, snapshot, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {
