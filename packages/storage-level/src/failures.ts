@@ -35,7 +35,7 @@ export function readFailure(error: unknown): KhonsuError {
   return failed("Cannot read the database", cause);
 }
 
-/** The code of a LevelDB error. */
+/** The code of an error of LevelDB or of the file system. */
 export function levelCodeOf(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }

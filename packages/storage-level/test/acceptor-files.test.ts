@@ -1,4 +1,6 @@
 /** Large values of an acceptor log in files of their own (AL-7). */
+
+import { promises } from "node:fs";
 import {
   type FileHandle,
   mkdtemp,
@@ -9,6 +11,7 @@ import {
   truncate,
   writeFile,
 } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
@@ -134,15 +137,18 @@ test("files of unfinished writes are removed, and others' files are not", async 
   expect(await files()).toEqual([...used, "notes.value"]);
 });
 
-test.each<[string, (path: string) => Promise<void>]>([
-  ["lost", (path) => rm(path)],
-  ["cut short", (path) => truncate(path, LARGE)],
-])("a log is rejected, and keeps its other files, if one is %s", async (_, damage) => {
+test.each<[string, (path: string) => Promise<void>, string]>([
+  ["lost", (path) => rm(path), "-1.value is lost"],
+  ["cut short", (path) => truncate(path, LARGE), "do not add up"],
+])("a log is rejected, and keeps its other files, if one is %s", async (_, damage, cause) => {
   await (await filled()).log.close();
   await writeFile(join(location, "0699-4.value"), "");
   await damage(join(location, (await files())[0]!));
   const before = await files();
-  await expect(opened()).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
+  await expect(opened()).rejects.toMatchObject({
+    code: "KHONSU_STORAGE_CORRUPT",
+    message: expect.stringContaining(cause),
+  });
   expect(await files()).toEqual(before);
 });
 
@@ -152,6 +158,54 @@ test("a changed byte in a file damages only its entry", async () => {
   await writeFile(path, (await readFile(path)).fill(0, 1000, 1001));
   await using open = await opened();
   expect(open.slots).toEqual([2, 3]);
+});
+
+/** Makes the next sync of any file fail. */
+async function failingSync(code: string) {
+  await using handle = await openFile(import.meta.filename);
+  return vi
+    .spyOn(Object.getPrototypeOf(handle), "sync")
+    .mockRejectedValueOnce(Object.assign(new Error(code), { code }));
+}
+
+test("a value goes to LevelDB while there are no file descriptors, and a full disk leaves no file", async () => {
+  {
+    await using open = await filled();
+    const accept = (slot: number) =>
+      open.write({
+        kind: "accepted",
+        ballot: ballotOf(1),
+        first: slot as Slot,
+        entries: [commandAt(slot, "x".repeat(LARGE))],
+      });
+    using _ = await failingSync("EMFILE");
+    await accept(4);
+    await failingSync("ENOSPC");
+    await expect(accept(5)).rejects.toThrow("ENOSPC");
+    await expect(open.storage.readEntries!(4 as Slot, 5 as Slot)).resolves.toHaveLength(1);
+  }
+  expect(await files()).toHaveLength(2);
+});
+
+test("a read waits for a file descriptor", async () => {
+  await using open = await filled();
+  const error = Object.assign(new Error("EMFILE"), { code: "EMFILE" });
+  const reading = vi.spyOn(promises, "readFile").mockRejectedValueOnce(error);
+  syncBuiltinESMExports();
+  try {
+    await expect(open.storage.readEntries!(1 as Slot, 1 as Slot)).resolves.toHaveLength(1);
+    expect(reading).toHaveBeenCalledTimes(2);
+  } finally {
+    reading.mockRestore();
+    syncBuiltinESMExports();
+  }
+});
+
+test("a closed log creates no file", async () => {
+  const { log, storage } = await filled();
+  await log.close();
+  await expect(storage.saveImage(checkpoint.slot, checkpointData)).rejects.toThrow("closed");
+  expect(await files()).toHaveLength(2);
 });
 
 test("a file is durable before its batch, and outlives a batch that fails to replace it", async () => {

@@ -37,7 +37,7 @@ export interface LogApplication {
    * does. It never decreases. A replay repeats that work, so these bytes bring the next checkpoint closer.
    */
   rebuiltBytes?(): number;
-  /** Whether releases before 0.3.0 already refuse this state, so that a log need not stay readable by them. */
+  /** Whether releases before 0.3.0 already refuse this state, so that they need not read the log either. */
   excludesEarlierReleases?(): boolean;
   /**
    * Replaces the state with checkpoint data: the concatenated chunks of `save`. The commands that followed

@@ -60,18 +60,19 @@ export async function withJournal(
 function untilClosed(journaled: JournaledDatabase, closedFormat: Format): JournaledLog {
   let last = Promise.resolve();
   let isClosed = false;
+  const unlessClosed = (write: () => Promise<void>) => {
+    last = isClosed ? Promise.reject(new Error("The log is closed")) : write();
+    return last;
+  };
   return {
     pristine: false,
     isJournaled: true,
-    batch: (operations) => {
-      last = isClosed ? Promise.reject(new Error("The log is closed")) : journaled.batch(operations);
-      return last;
-    },
-    advanceFormat: () => {
-      if (closedFormat !== FILES_LOG_FORMAT) last = mark(journaled, FILES_LOG_FORMAT);
-      closedFormat = FILES_LOG_FORMAT;
-      return last;
-    },
+    batch: (operations) => unlessClosed(() => journaled.batch(operations)),
+    advanceFormat: () =>
+      unlessClosed(async () => {
+        if (closedFormat !== FILES_LOG_FORMAT) await mark(journaled, FILES_LOG_FORMAT);
+        closedFormat = FILES_LOG_FORMAT;
+      }),
     getMany: (keys) => journaled.getMany(keys),
     iterator: (options) => journaled.iterator(options),
     close: async () => {

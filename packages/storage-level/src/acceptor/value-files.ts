@@ -4,7 +4,9 @@
  */
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import type { LevelDatabase } from "../database.ts";
+import { corrupt, levelCodeOf } from "../failures.ts";
 import { syncDirectory } from "../journal/durable-file.ts";
 import type { BatchOperation } from "../write-batch.ts";
 import type { JournaledLog } from "./log-journal.ts";
@@ -16,6 +18,11 @@ const KEY_BYTES_MAX = 100;
 /** The size of a file's number in LevelDB. Every other value is longer. */
 const NUMBER_BYTES = 6;
 const FILE_NAME = /^((?:[0-9a-f]{2})+)-(\d+)\.value$/;
+const OPEN_FILES_MAX = 8;
+const READ_PAUSE_MS = 100;
+const READ_ATTEMPTS_MAX = 600;
+
+type Put = Extract<BatchOperation, { readonly type: "put" }>;
 
 export class ValueFiles implements LevelDatabase {
   readonly #location: string;
@@ -60,8 +67,11 @@ export class ValueFiles implements LevelDatabase {
 
   async getMany(keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     const values = await this.#database.getMany(keys);
-    // One file at a time, because a read of many values could exhaust the file descriptors.
-    for (const [i, value] of values.entries()) values[i] = await this.#read(keys[i]!, value);
+    for (const [i, stored] of values.entries()) {
+      const path = this.#pathOf(keys[i]!, stored);
+      // A file is missing if a batch has just deleted its record.
+      if (path !== undefined) values[i] = await read(path);
+    }
     return values;
   }
 
@@ -69,8 +79,10 @@ export class ValueFiles implements LevelDatabase {
     options: Parameters<LevelDatabase["iterator"]>[0],
   ): AsyncIterable<[Uint8Array, Uint8Array]> {
     for await (const [key, stored] of this.#database.iterator(options)) {
-      const value = await this.#read(key, stored);
-      if (value !== undefined) yield [key, value];
+      const path = this.#pathOf(key, stored);
+      const value = path === undefined ? stored : await read(path);
+      if (value === undefined) throw corrupt(`the file ${path} is lost`);
+      yield [key, value];
     }
   }
 
@@ -79,7 +91,7 @@ export class ValueFiles implements LevelDatabase {
     await this.#database.close();
   }
 
-  #needsFile(operation: BatchOperation): operation is BatchOperation & { readonly type: "put" } {
+  #needsFile(operation: BatchOperation): operation is Put {
     return (
       operation.type === "put" &&
       operation.value.byteLength >= VALUE_BYTES_MIN &&
@@ -89,40 +101,47 @@ export class ValueFiles implements LevelDatabase {
   }
 
   async #batchWithFiles(operations: readonly BatchOperation[]): Promise<void> {
-    const added: { readonly name: string; readonly value: Uint8Array }[] = [];
+    const numbers = await this.#writeFiles(operations.filter((each) => this.#needsFile(each)));
     const replaced: string[] = [];
     const stored = operations.map((operation): BatchOperation => {
-      const key = hex(operation.key);
+      const [key, number] = [hex(operation.key), numbers.get(operation)];
       if (this.#files.has(key)) replaced.push(this.#files.get(key)!);
       this.#files.delete(key);
-      if (!this.#needsFile(operation)) return operation;
+      if (number === undefined) return operation;
+      this.#files.set(key, nameOf(key, number));
       const value = Buffer.alloc(NUMBER_BYTES);
-      value.writeUIntLE(this.#nextNumber, 0, NUMBER_BYTES);
-      const name = nameOf(key, this.#nextNumber++);
-      this.#files.set(key, name);
-      added.push({ name, value: operation.value });
-      return { ...operation, value };
+      value.writeUIntLE(number, 0, NUMBER_BYTES);
+      return { type: "put", key: operation.key, value };
     });
-    if (added.length > 0) {
-      await this.#database.advanceFormat();
-      const options = { flag: "wx", flush: true };
-      await Promise.all(
-        added.map(({ name, value }) => writeFile(join(this.#location, name), value, options)),
-      );
-      await syncDirectory(this.#location);
-    }
     await this.#database.batch(stored, { sync: true });
     for (const name of replaced) this.#remove(name);
   }
 
-  /** A missing file counts as a missing record: a batch has just deleted it, or the check at open fails. */
-  #read(key: Uint8Array, stored: Uint8Array | undefined) {
-    const number = numberIn(stored);
-    if (number === undefined) return stored;
-    return readFile(join(this.#location, nameOf(hex(key), number))).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return undefined;
+  /** The numbers of the durable files. None if file descriptors run out: LevelDB then gets the values. */
+  async #writeFiles(puts: readonly Put[]): Promise<ReadonlyMap<BatchOperation, number>> {
+    const numbers = new Map(puts.map((put) => [put, this.#nextNumber++]));
+    if (puts.length === 0) return numbers;
+    await this.#database.advanceFormat();
+    const nameFor = (put: Put) => nameOf(hex(put.key), numbers.get(put)!);
+    const write = (put: Put) =>
+      writeFile(join(this.#location, nameFor(put)), put.value, { flag: "wx", flush: true });
+    try {
+      for (let from = 0; from < puts.length; from += OPEN_FILES_MAX)
+        for (const result of await Promise.allSettled(puts.slice(from, from + OPEN_FILES_MAX).map(write)))
+          if (result.status === "rejected") throw result.reason;
+      await syncDirectory(this.#location);
+      return numbers;
+    } catch (error) {
+      // On a full disk, LevelDB needs this room to open again.
+      for (const put of puts) this.#remove(nameFor(put));
+      if (lacksDescriptors(error)) return new Map();
       throw error;
-    });
+    }
+  }
+
+  #pathOf(key: Uint8Array, stored: Uint8Array | undefined): string | undefined {
+    const number = numberIn(stored);
+    return number === undefined ? undefined : join(this.#location, nameOf(hex(key), number));
   }
 
   /** No write waits for this. After a failure the next `recover` tries again. */
@@ -141,4 +160,21 @@ function numberIn(stored: Uint8Array | undefined): number | undefined {
 
 function hex({ buffer, byteOffset, byteLength }: Uint8Array): string {
   return Buffer.from(buffer, byteOffset, byteLength).toString("hex");
+}
+
+/** Undefined if the file is missing. A failure would stop the replica, so it waits for a file descriptor. */
+async function read(path: string): Promise<Uint8Array | undefined> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await readFile(path);
+    } catch (error) {
+      if (levelCodeOf(error) === "ENOENT") return undefined;
+      if (!lacksDescriptors(error) || attempt === READ_ATTEMPTS_MAX) throw error;
+      await pause(READ_PAUSE_MS);
+    }
+  }
+}
+
+function lacksDescriptors(error: unknown): boolean {
+  return levelCodeOf(error) === "EMFILE" || levelCodeOf(error) === "ENFILE";
 }
