@@ -76,3 +76,12 @@ test("the log retained below a checkpoint is bounded by its size and by the opti
     { numRuns: howMany(50, 200) },
   );
 });
+
+test("of large entries only 64 MiB are retained below a smaller checkpoint", () => {
+  const log = new Log(NO_SLOT);
+  const entry = sealCommand({ client: 1, sequence: 1, command: new Uint8Array(2 ** 22) }, 1 as Slot);
+  for (let at = 1; at <= 100; at++) log.set(at as Slot, ZERO_BALLOT, entry);
+  expect([0, 2 ** 27].map((bytes) => 100 - trimmedBelow(log, 100 as Slot, bytes, options()))).toEqual([
+    16, 32,
+  ]);
+});

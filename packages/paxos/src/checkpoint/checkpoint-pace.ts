@@ -29,10 +29,11 @@ export const LOG_TO_CHECKPOINT_RATIO = 3;
  */
 export const LONG_LOG_BYTES = 2 ** 28;
 /**
- * At least this many entries are retained for slightly lagging replicas, since a checkpoint would replace
- * their whole state.
+ * However small the checkpoint is, the log is retained up to both of these limits for slightly lagging
+ * replicas, since a checkpoint would replace their whole state.
  */
 const MOMENT_ENTRIES = 1024;
+const MOMENT_BYTES = 2 ** 26;
 
 export class CheckpointPace {
   private readonly options: ResolvedOptions;
@@ -101,7 +102,7 @@ export function trimmedBelow(
   let bytes = 0;
   while (through > lowest) {
     bytes += log.sizeAt(through);
-    if (bytes > checkpointBytes && slot - through >= MOMENT_ENTRIES) break;
+    if (bytes > checkpointBytes && (slot - through >= MOMENT_ENTRIES || bytes > MOMENT_BYTES)) break;
     through = slotAfter(through, -1);
   }
   return through;
