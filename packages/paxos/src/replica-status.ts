@@ -31,6 +31,7 @@ export function statusOf(roles: Roles, fencedBecause: string | undefined): Statu
     checkpoint: checkpoints.slot,
     applied: learner.applied,
     decided: learner.decided,
+    groupDecided: roles.catchUp.target,
     last: context.log.last,
     chain: learner.chain,
     chainAt: learner.applied,
@@ -47,6 +48,11 @@ export function statusOf(roles: Roles, fencedBecause: string | undefined): Statu
     readsWaiting: reads.length,
     inFlight: leader?.inFlight ?? 0,
     matched: [...own, ...(leader?.matched ?? [])].sort((a, b) => a.replica - b.replica),
+    lags:
+      leader?.matched.map(({ replica, through }) => ({
+        replica,
+        entries: Math.max(0, context.log.last - through, leader.lagOf(replica)),
+      })) ?? [],
     fetching:
       progress === undefined
         ? undefined

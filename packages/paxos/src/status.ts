@@ -32,6 +32,8 @@ export interface Status {
   readonly checkpoint: Slot;
   readonly applied: Slot;
   readonly decided: Slot;
+  /** The highest decided index that this replica has heard of. It may lack the entries above `decided`. */
+  readonly groupDecided: Slot;
   /** The highest slot in which an entry was accepted. */
   readonly last: Slot;
   /** The chain checksum of the log up to `chainAt`, which is the applied index. */
@@ -58,8 +60,10 @@ export interface Status {
   readonly readsWaiting: number;
   /** Entries that the leader has proposed and that are not decided. */
   readonly inFlight: number;
-  /** For a leader: the last slot that each member has durably accepted. */
+  /** For a leader: the last slot that each member has durably accepted. It may lack earlier ones. */
   readonly matched: readonly { readonly replica: ReplicaId; readonly through: Slot }[];
+  /** For a leader: how many entries each other member has yet to accept, or to learn as decided. */
+  readonly lags: readonly { readonly replica: ReplicaId; readonly entries: number }[];
   /** The received bytes and the size of a checkpoint that is being fetched. */
   readonly fetching: { readonly slot: Slot; readonly received: number; readonly size: number } | undefined;
   /** Ticks since this replica started. */

@@ -197,3 +197,25 @@ test("PX-10 a checkpoint that is not durable yet is not offered, and is not requ
   cluster.tickUntil(caughtUp(cluster, lagging));
   expect(offers.length).toBeGreaterThan(0);
 });
+
+test("a follower that accepts new entries but lacks earlier ones is reported as lagging", () => {
+  const cluster = running(0);
+  const leader = cluster.leaders[0]!;
+  const follower = cluster.node(IDS.find((id) => id !== leader.id)!);
+  cluster.crash(follower.id);
+  for (let i = 1; i <= 30; i++) propose(cluster, leader.id, 1, i, `c${i}`);
+  cluster.tick(5);
+  cluster.restart(follower.id);
+  const deliver = cluster.deliver.bind(cluster);
+  cluster.deliver = () =>
+    cluster.network[0]!.message.kind === "fetch" ? void cluster.network.shift() : deliver();
+  cluster.tick(5);
+  propose(cluster, leader.id, 1, 31, "c31");
+  cluster.tick(5);
+  const { applied, groupDecided } = follower.replica.status();
+  const lagAtLeader = () =>
+    leader.replica.status().lags.find(({ replica }) => replica === follower.id)!.entries;
+  expect([groupDecided - applied, lagAtLeader()]).toEqual([31, 31]);
+  cluster.deliver = deliver;
+  cluster.tickUntil(() => lagAtLeader() === 0);
+});

@@ -160,7 +160,7 @@ export interface HostedShardStatus {
   /** The index below which entries were deleted, and the index of the checkpoint that replaces them. */
   readonly trimmed: number;
   readonly checkpoint: number;
-  /** How many decided entries are not applied here. */
+  /** How many decided entries are not applied here, including those that have not arrived. */
   readonly lag: number;
   /** Whether the replica is still replaying its log or catching up, as after a restart. */
   readonly recovering?: boolean;

@@ -129,19 +129,15 @@ export class PaxosGroups implements HostedGroups {
     if (log === undefined) return undefined;
     const status = log.describe();
     const { applied, checkpoint, decided, fencedBecause, fetching, inFlight, role, trimmed } = status;
-    const others = status.matched.filter(({ replica }) => replica !== status.replica);
     return {
       role,
       applied,
       decided,
       trimmed,
       checkpoint,
-      lag: decided - applied,
+      lag: status.groupDecided - applied,
       recovering: status.recovering,
-      followers: others.map(({ replica, through }) => ({
-        node: nodeOf(replica),
-        lag: Math.max(0, status.last - through),
-      })),
+      followers: status.lags.map(({ replica, entries }) => ({ node: nodeOf(replica), lag: entries })),
       queued: status.proposalsQueued + status.proposalsForwarded,
       inFlight,
       fetching: fetching === undefined ? null : { received: fetching.received, size: fetching.size },
