@@ -12,7 +12,7 @@ import { type AdvisoryLockRequest, AdvisoryLocks } from "../locks/advisory-locks
 import { TakenDigest } from "../migration/received-digest.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest, ShardRequest, ShardResponse } from "../ports/messages.ts";
-import { changesAfter } from "../shard/changes.ts";
+import { changesAfter, hasLargeValue } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
 import {
   mayBeLate,
@@ -29,7 +29,7 @@ import type { RowsRead } from "../shard/transaction.ts";
 import { ROWS_VERSION, requiredVersion } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { jittered } from "../time/pause.ts";
+import { jittered, pause } from "../time/pause.ts";
 import { assertAddressed, encodeChecked } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
@@ -115,6 +115,8 @@ export class ShardReplica {
   readonly #features: FeatureSwitch;
   readonly #staleReads: StaleReads;
   readonly #digest: TakenDigest;
+  /** Resolves when the last waiting watch may be sent a large value. */
+  #largeChanges: Promise<void> = Promise.resolve();
   #advancing: { readonly to: CommitTimestamp; readonly done: Promise<void> } | undefined = undefined;
 
   constructor(options: ShardReplicaOptions) {
@@ -551,6 +553,12 @@ export class ShardReplica {
     for (let leftMs = timeouts.changeMs; leftMs > 0; leftMs -= positionMs) {
       await log.until(isDone, runtime, Math.min(leftMs, positionMs));
       if (isTelling() || checked > after) break;
+    }
+    if (hasLargeValue(result)) {
+      // One commit wakes all watches. Encoding their responses in one turn would hold up the heartbeats.
+      this.#largeChanges = this.#largeChanges.then(() => pause(runtime, 0));
+      await this.#largeChanges;
+      result = changesAfter(log.machine, checked, range, epoch, toldFrom, supportsTables);
     }
     if (result.kind === "early") throw new Error("The shard does not have its keys yet");
     if (result.kind !== "moved") return result;

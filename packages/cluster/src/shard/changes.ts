@@ -95,6 +95,11 @@ export function changesAfter(
   return { kind: "changes", commits, upTo };
 }
 
+export function hasLargeValue(result: ChangesResult): boolean {
+  const isLarge = ({ value }: ChangedKey) => value !== undefined && value.byteLength >= CHANGES_BYTES;
+  return result.kind === "changes" && result.commits.some(({ changes }) => changes.some(isLarge));
+}
+
 /** The whole table is reported once, and afterwards only its changed rows. */
 function describe(version: Version<ShardValue>, toldFrom: CommitTimestamp): ChangedKey {
   const [{ key, value }, older] = [version, previousOf(version)];

@@ -217,7 +217,8 @@ export class WireWriter {
 
   #reserve(bytes: number): void {
     if (this.#length + bytes <= this.#buffer.length) return;
-    const grown = new Uint8Array(Math.max(2 * this.#buffer.length, this.#length + bytes));
+    // A little room after a large value keeps the fields that follow it from doubling the buffer.
+    const grown = new Uint8Array(Math.max(2 * this.#buffer.length, this.#length + bytes + (bytes >>> 9)));
     grown.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = grown;
   }

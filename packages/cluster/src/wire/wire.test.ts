@@ -84,3 +84,10 @@ test("a field of any type is skipped, unless it is truncated", () => {
   group.field();
   expect(() => group.skip()).toThrow(Error);
 });
+
+test("a short field after a large one does not double the buffer", () => {
+  const writer = new WireWriter();
+  writer.bytes(1, new Uint8Array(2 ** 20));
+  writer.bytes(2, new Uint8Array(100));
+  expect(writer.capacity).toBeLessThan(1.01 * 2 ** 20);
+});

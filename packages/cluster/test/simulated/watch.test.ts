@@ -214,3 +214,27 @@ test("the changed rows of a commit have the table's columns, whichever of its wr
   ]);
   cluster.close();
 });
+
+test("watches get a large table one at a time, from one encoding", async () => {
+  const cluster = await TestCluster.open({ seed: 5, nodes: 1, shards: 1, replicas: 1 });
+  const { runtime } = cluster;
+  const session = cluster.node(1).session();
+  const ids = Int32Array.from({ length: 150_000 }, (_, id) => id);
+  for (const id of [ids.slice(0, 75_000), ids.slice(75_000)])
+    await runtime.settle(session.transact((tx) => tx.append("t", tableFromArrays({ id, value: id }))));
+  const order: string[] = [];
+  const events = Array.from({ length: 4 }, async () => {
+    const [event] = await take(session.watch({ key: "t" }), 1);
+    order.push("event");
+    runtime.schedule(0, () => order.push("other work"));
+    return event!.changes[0]!.batch!.numRows;
+  });
+  await runtime.elapse(500);
+  await runtime.settle(session.transact((tx) => tx.table("t").update(0, { value: 7 })));
+  expect(await runtime.settle(Promise.all(events))).toEqual(Array(4).fill(ids.length));
+  expect(order.indexOf("other work")).toBeLessThan(order.lastIndexOf("event"));
+  expect(order).toContain("other work");
+  const { value } = cluster.node(1).replicas[0]!.log.machine.versions.newest("t")!;
+  expect(new Set([...value!.rows(), ...value!.rows()]).size).toBe(1);
+  cluster.close();
+});

@@ -59,7 +59,7 @@ import {
   type ValueForm,
 } from "./table-chunks.ts";
 
-/** The combined rows of a larger value are encoded for each read, so that a replica holds no second copy. */
+/** A replica holds no second copy of a larger value. It shares the encoded rows only until a collection. */
 const CACHED_BYTES_MAX = 2 ** 20;
 
 /** Most versions never need theirs, because the undo log answers. */
@@ -89,7 +89,7 @@ export class ShardValue {
    * Undefined: the value was written as a whole.
    */
   #changedFrom: number | undefined = undefined;
-  #rows: Uint8Array | undefined;
+  #rows: Uint8Array | WeakRef<Uint8Array> | undefined;
   #hasDictionaries: boolean | undefined;
 
   private constructor(
@@ -493,8 +493,9 @@ export class ShardValue {
     if (streams !== undefined) return streams;
     // A table caches the batch that combines its rows, which would be a second copy of a large one.
     const isCombined = this.byteLength <= CACHED_BYTES_MAX || this.usesDictionaries;
-    const rows = this.#rows ?? encodeBatches(isCombined ? [toBatch(this.decode())] : chunksOf(this.decode()));
-    if (rows.length <= CACHED_BYTES_MAX) this.#rows = rows;
+    const known = this.#rows instanceof WeakRef ? this.#rows.deref() : this.#rows;
+    const rows = known ?? encodeBatches(isCombined ? [toBatch(this.decode())] : chunksOf(this.decode()));
+    if (known === undefined) this.#rows = rows.length <= CACHED_BYTES_MAX ? rows : new WeakRef(rows);
     return [rows];
   }
 
