@@ -2,7 +2,8 @@
 import { Khonsu } from "@khonsu/core";
 import { rowsOf } from "@khonsu/files/values";
 import type { Table } from "apache-arrow";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
+import { Engine } from "../src/engine/engine.ts";
 import { live, sql } from "../src/index.ts";
 import { rows } from "./fixture.ts";
 
@@ -61,4 +62,16 @@ test("an abort ends a live query that waits", async () => {
   const end = query.next();
   controller.abort();
   expect(await end).toEqual({ done: true, value: undefined });
+});
+
+test("a statement on many tables is planned with few calls of the engine", async () => {
+  const names = Array.from({ length: 40 }, (_, n) => `part${n}`);
+  await db.transact((tx) => {
+    for (const [n, name] of [...names, "hidden"].entries()) tx.write(name, rows("n: int32", { n }));
+  });
+  using calls = vi.spyOn(Engine.prototype, "call");
+  const parts = [...names, "PART1", "hidden", "range(0)"].map((name) => `from ${name}`).join(" union all ");
+  const text = `with hidden as (select 1000 as n) select sum(n)::int as sum from (${parts}) where 'a' is distinct from ''`;
+  expect(plain(await sql(db, text))).toEqual([{ sum: 780 + 1 + 1000 }]);
+  expect(calls.mock.calls.filter(([kind]) => kind === "plan")).toHaveLength(17);
 });

@@ -55,6 +55,9 @@ export type PlannedTarget = ChangeTarget & { readonly table: PlannedTable };
 
 type Found = Omit<PlannedTable, "needed" | "isRead">;
 
+/** Each attempt creates all tables found so far, so finding many of them one by one takes quadratic time. */
+const TABLES_BEFORE_GUESS = 16;
+
 /** @throws SqlError */
 export async function planStatement(
   engine: Engine,
@@ -143,6 +146,20 @@ export async function planStatement(
     if (target?.resolves && isSame(table, nameIn(target.parts)) && table.constraints.length === 0)
       throw new SqlError("KHONSU_SQL_INVALID", needsKey("ON CONFLICT or OR IGNORE").message);
     found.push(table);
+    if (found.length === TABLES_BEFORE_GUESS) await addNamedTables(snapshot, tokens, found);
+  }
+}
+
+/** Adds the tables named after FROM or JOIN. A name that means something else only costs a read. */
+async function addNamedTables(snapshot: Snapshot, tokens: readonly Token[], found: Found[]): Promise<void> {
+  for (const [i, token] of tokens.entries()) {
+    if (!(isWord(token, "from") || isWord(token, "join")) || tokens[i + 1]?.kind === "string") continue;
+    const { parts } = nameAt(tokens, i + 1);
+    if (parts.length === 0 || parts.length > 2 || isReserved(parts)) continue;
+    const [name, ref] = [nameIn(parts), refOf(parts)];
+    if (ref.key === undefined || found.some((table) => isSame(table, name))) continue;
+    const shape = await readShape(snapshot, ref);
+    if (shape !== undefined) found.push({ ...name, ref, ...shape });
   }
 }
 
@@ -175,8 +192,12 @@ const SHOW_TABLES = `SELECT * FROM ${LIST} ORDER BY ALL`;
 /** Schemas that the engine reserves. */
 const TAKEN = ["information_schema", "pg_catalog", "system", "temp"];
 
+function isReserved(parts: readonly string[]): boolean {
+  return parts.length > 1 && TAKEN.includes(parts[0]!.toLowerCase());
+}
+
 async function findTable(snapshot: Snapshot, parts: readonly string[]): Promise<Found> {
-  if (parts.length > 1 && TAKEN.includes(parts[0]!.toLowerCase())) {
+  if (isReserved(parts)) {
     const better = quotedName(parts.join("/"));
     throw new SqlError(
       "KHONSU_TABLE_ABSENT",
