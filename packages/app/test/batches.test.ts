@@ -1,6 +1,6 @@
 /** AP-3 to AP-6, AP-9: how calls share transactions, and how one that misbehaves is kept from the others. */
-import { Khonsu, KhonsuError } from "@khonsu/core";
-import { describe, expect, test } from "vitest";
+import { Khonsu, KhonsuError, Transaction } from "@khonsu/core";
+import { describe, expect, test, vi } from "vitest";
 import { z } from "zod";
 import { AppError, type AppLimits, type AppStore, app, startApp } from "../src/index.ts";
 import { Account, add, type Body, bank, type Context } from "./bank.ts";
@@ -261,12 +261,9 @@ test("a commit in doubt never runs again, and its errors are not sent", async ()
 test("a call whose read takes long leaves its batch", async () => {
   await using subject = await embedded();
   const has = () => subject.runtime.sleep(400).then(() => true);
-  const store: AppStore = {
-    live: (body, options) => subject.store.live(body, options),
-    transact: (body, options) => subject.store.transact((tx) => body(Object.assign(tx, { has })), options),
-  };
+  using _ = vi.spyOn(Transaction.prototype, "has").mockImplementation(has as never);
   const bodies: Body[] = [increment, ({ tx }) => tx.has("remote"), increment];
-  const { results, durations } = await perform({ ...subject, store }, bodies, { stallMs: 50 });
+  const { results, durations } = await perform(subject, bodies, { stallMs: 50 });
   expect([results, durations]).toEqual([
     [1, true, 2],
     [50, 450, 50],
@@ -344,4 +341,18 @@ test("calls beyond the limits are refused at once, and closing ends those that w
   await running.close();
   expect(await Promise.all(calls)).toEqual(["KHONSU_UNAVAILABLE", "KHONSU_UNAVAILABLE", "KHONSU_OVERLOADED"]);
   await expect(running.internal.all()).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
+});
+
+test.for(STORES)("AP-2 on %s a branch that outlives a refused call writes nothing", async ([, open]) => {
+  await using subject = await open();
+  const refused: Body = async ({ tables, tx }) => {
+    // This makes the call run alone.
+    tx.delete("other");
+    const branch = async () => {
+      for (let balance = 0; balance < 50; balance++) await tables.accounts.upsert({ owner: "ann", balance });
+    };
+    await Promise.all([branch(), Promise.reject(new AppError("SOLD_OUT"))]);
+  };
+  const { results, balances } = await perform(subject, [refused]);
+  expect([results, balances]).toEqual([["SOLD_OUT"], {}]);
 });

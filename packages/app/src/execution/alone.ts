@@ -24,8 +24,6 @@ import {
   writeOwnRow,
 } from "./outcomes.ts";
 
-const SAVEPOINT = "khonsu.call";
-
 export class AloneRunner {
   readonly #store: AppStore;
   readonly #environment: Environment;
@@ -43,16 +41,17 @@ export class AloneRunner {
     let thrown: unknown;
     const body = async (tx: TransactionContext) => {
       thrown = undefined;
-      const onCommit = tx.onCommit.bind(tx);
-      tx.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
-      tx.savepoint(SAVEPOINT);
       try {
-        return await runBody(call, tx, this.#environment);
+        // Its handle ends with it, so branches of a failed body that still run cannot write any more.
+        return await tx.nested((own) => {
+          const onCommit = own.onCommit.bind(own);
+          own.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
+          return runBody(call, own, this.#environment);
+        });
       } catch (error) {
         if (!isAppError(error)) throw error;
         // AP-2: the store would pass on an error whose reads it cannot validate, but not such a result.
         thrown = error;
-        tx.rollbackTo(SAVEPOINT);
         return failureReply(call.name, error, this.#environment);
       }
     };
