@@ -37,6 +37,8 @@ export async function* scanCluster(
     // The first page fixes the snapshot. The other shards are then read concurrently.
     const peeked = first === undefined ? [] : await first.peek();
     cursors = peeked.concat(...(await Promise.all(rest.map((cursor) => cursor.peek()))));
+    // The consumer may have issued writes since the last key.
+    if (!state.operations.isIdle) await state.operations.read(async () => {});
     check();
     const next = earliest(cursors, own[0], isReverse);
     if (next === undefined) {

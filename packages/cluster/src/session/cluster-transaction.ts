@@ -18,7 +18,7 @@ import {
   type TableOptions,
   type WriteOptions,
 } from "@khonsu/core";
-import { checkCount } from "@khonsu/core/internal";
+import { checkCount, silence } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,
@@ -122,10 +122,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * @throws KhonsuError `KHONSU_INVALID_KEY`, `KHONSU_TRANSACTION_CLOSED`, `KHONSU_TRANSACTION_BUSY`;
    *   ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_SNAPSHOT_TOO_OLD`, `KHONSU_CLOCK_SKEW`.
    */
-  async read(key: string): Promise<RecordBatch | undefined> {
-    this.#state.checkUsable(this.#scope);
-    const value = await this.#value(key);
-    return value === undefined ? undefined : toBatch(value);
+  read(key: string): Promise<RecordBatch | undefined> {
+    return silence(this.#read(key, (value) => value && toBatch(value)));
   }
 
   /**
@@ -136,10 +134,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * const table = await client.transact((tx) => tx.readTable("readings"));
    * ```
    */
-  async readTable(key: string): Promise<Table | undefined> {
-    this.#state.checkUsable(this.#scope);
-    const value = await this.#value(key);
-    return value === undefined ? undefined : toTable(value);
+  readTable(key: string): Promise<Table | undefined> {
+    return silence(this.#read(key, (value) => value && toTable(value)));
   }
 
   /**
@@ -152,9 +148,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * });
    * ```
    */
-  async has(key: string): Promise<boolean> {
-    this.#state.checkUsable(this.#scope);
-    return (await this.#value(key, true)) !== undefined;
+  has(key: string): Promise<boolean> {
+    return silence(this.#read(key, (value) => value !== undefined, true));
   }
 
   /**
@@ -167,7 +162,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * await client.transact((tx) => tx.write("settings", batch, { ifVersion }));
    * ```
    */
-  async version(key: string): Promise<CommitTimestamp | undefined> {
+  version(key: string): Promise<CommitTimestamp | undefined> {
+    return silence(this.#version(key));
+  }
+
+  async #version(key: string): Promise<CommitTimestamp | undefined> {
     this.#state.checkUsable(this.#scope);
     const seen = await this.#state.committed(key);
     return seen.value === undefined ? undefined : seen.version;
@@ -308,7 +307,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   /** @internal */
   listTables(options: ListOptions = {}): Promise<TableSummary[]> {
     this.#state.checkUsable(this.#scope);
-    return listTables(this.#state, options, (key) => this.#value(key));
+    return listTables(this.#state, options, (key) => this.#read(key, (value) => value));
   }
 
   /**
@@ -398,7 +397,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * const description = await client.transact((tx) => tx.describeTable("orders"));
    * ```
    */
-  override async describeTable(key: string): Promise<TableDescription | undefined> {
+  override describeTable(key: string): Promise<TableDescription | undefined> {
+    return silence(this.#describe(key));
+  }
+
+  async #describe(key: string): Promise<TableDescription | undefined> {
     const state = this.#state;
     state.checkUsable(this.#scope);
     checkKey(key);
@@ -563,7 +566,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     });
   }
 
-  #value(key: string, isLookup = false): Promise<StoredValue | undefined> {
-    return this.#state.operations.read(() => this.#state.value(key, isLookup));
+  async #read<T>(key: string, convert: (value: StoredValue | undefined) => T, isLookup = false): Promise<T> {
+    this.#state.checkUsable(this.#scope);
+    return convert(await this.#state.operations.read(() => this.#state.value(key, isLookup)));
   }
 }

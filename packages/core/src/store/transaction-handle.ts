@@ -278,7 +278,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    */
   rollback(): void {
     const { status, host } = this.state;
-    if (status === "open") {
+    if (status === "open" && !this.state.isCommitWaiting) {
       if (host.stopped === undefined) this.state.checkManualEnd(this.scope, "roll back");
       this.state.rollback(undefined);
     } else if (status === "committing" && isResolverRunning()) {
@@ -287,10 +287,10 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   }
 
   [Symbol.dispose](): void {
-    this.state.rollback(undefined);
+    if (!this.state.isCommitWaiting) this.state.rollback(undefined);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.state.rollback(undefined);
+    this[Symbol.dispose]();
   }
 }

@@ -33,17 +33,26 @@ interface Failure {
 
 const ignore = (): void => {};
 
+/** The operations that the body has called, or those that one operation has called while it ran. */
+interface Calls {
+  /** Resolves when the last of them has taken effect or failed. Undefined if none is waiting. */
+  tail: Promise<void> | undefined;
+}
+
 export class OperationQueue {
-  /** Resolves when the last queued operation has taken effect or failed. Undefined if none is waiting. */
-  #tail: Promise<void> | undefined = undefined;
-  /** Whether the head of the queue is running. Operations that it calls take effect immediately. */
-  #isApplying = false;
+  /** Those of the operation that is running, or else those of the body. */
+  #calls: Calls = { tail: undefined };
   #isFinishing = false;
   readonly #failures: Failure[] = [];
 
   /** Whether an operation that is called now takes effect immediately. */
   get isIdle(): boolean {
-    return this.#tail === undefined || this.#isApplying;
+    return this.#calls.tail === undefined;
+  }
+
+  /** Whether the commit has begun to wait for the operations. */
+  get isFinishing(): boolean {
+    return this.#isFinishing;
   }
 
   /** Runs a synchronous write after all earlier operations. A deferred failure rejects `finish`. */
@@ -52,27 +61,31 @@ export class OperationQueue {
       apply();
       return;
     }
-    const applied = this.#tail!.then(() => this.#apply(apply));
-    this.#push(applied.catch((error) => this.#failures.push({ error, promise: undefined })));
+    const inner: Calls = { tail: undefined };
+    const applied = this.#calls.tail!.then(() => this.#apply(inner, apply));
+    const failed = (error: unknown) => this.#failures.push({ error, promise: undefined });
+    this.#push(applied.catch(failed), inner);
   }
 
   /** Starts a read after all earlier operations. Later operations do not wait for its result. */
   read<T>(start: () => Promise<T>): Promise<T> {
     if (this.isIdle) return start();
-    const started = this.#tail!.then(() => ({ result: this.#apply(start) }));
-    this.#push(started);
+    const inner: Calls = { tail: undefined };
+    const started = this.#calls.tail!.then(() => ({ result: this.#apply(inner, start) }));
+    this.#push(started, inner);
     return started.then(({ result }) => result);
   }
 
   /** Reads, and then writes. Later operations wait for both steps. */
   modify<T, R>(read: () => Promise<T>, apply: (value: T) => R): Promise<R> {
-    const reading = this.isIdle ? read() : this.#tail!.then(() => this.#apply(read));
-    const result = reading.then((value) => this.#apply(() => apply(value)));
+    const inner: Calls = { tail: undefined };
+    const reading = this.#calls.tail?.then(() => this.#apply(inner, read)) ?? this.#apply(inner, read);
+    const result = reading.then((value) => this.#apply(inner, () => apply(value)));
     const promise = new ObservedPromise<R>((resolve, reject) => result.then(resolve, reject));
     silence(promise);
     const failed = (error: unknown) =>
       this.#failures.push({ error, promise: this.#isFinishing ? undefined : promise });
-    this.#push(result.catch(failed));
+    this.#push(result.catch(failed), inner);
     return promise;
   }
 
@@ -89,37 +102,36 @@ export class OperationQueue {
    * Undefined if there is nothing to wait for or to report.
    */
   finish(): Promise<void> | undefined {
-    if (this.#tail === undefined && this.#failures.length === 0) return undefined;
+    if (this.isIdle && this.#failures.length === 0) return undefined;
     return this.#finish();
   }
 
   async #finish(): Promise<void> {
     this.#isFinishing = true;
-    while (this.#tail !== undefined) await this.#tail;
+    while (!this.isIdle) await this.#calls.tail;
     const failure = this.#failures.find(({ promise }) => promise?.isObserved !== true);
     if (failure !== undefined) throw failure.error;
   }
 
-  #apply<R>(apply: () => R): R {
-    const wasApplying = this.#isApplying;
-    this.#isApplying = true;
+  #apply<R>(inner: Calls, apply: () => R): R {
+    const outer = this.#calls;
+    this.#calls = inner;
     try {
       return apply();
     } finally {
-      this.#isApplying = wasApplying;
+      this.#calls = outer;
     }
   }
 
-  #push(done: Promise<unknown>): void {
-    // An operation that the head has called runs outside the queue, which must wait for both.
-    const both = this.#isApplying ? Promise.allSettled([this.#tail, done]) : done;
-    const end = () => {
-      if (this.#tail === tail) this.#tail = undefined;
+  /** An operation ends after those that it has called, such as the writes in the function of an `update`. */
+  #push(done: Promise<unknown>, inner: Calls): void {
+    const calls = this.#calls;
+    const clear = () => {
+      if (calls.tail === tail) calls.tail = undefined;
     };
-    const tail: Promise<void> = both.then(end, end);
-    this.#tail = tail;
-    // What the head calls next must not overtake this operation.
-    this.#isApplying = false;
+    const end = () => (inner.tail === undefined ? clear() : inner.tail.then(clear));
+    const tail: Promise<void> = done.then(end, end);
+    calls.tail = tail;
   }
 }
 

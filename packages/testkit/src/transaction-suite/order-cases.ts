@@ -36,6 +36,7 @@ export const ORDER_CASES: Cases = {
       // Without a row type, each read has a second step, which finds the transaction rolled back.
       const table = tx.table("accounts");
       void [table.get(1), table.rows(), table.page(), table.count()];
+      void [tx.read("a"), tx.readTable("b"), tx.has("c"), tx.version("d"), tx.describeTable("accounts")];
       throw new Error("gave up");
     });
     await assert.rejects(failing, /gave up/);
@@ -78,6 +79,49 @@ export const ORDER_CASES: Cases = {
       );
     });
     assert.deepEqual(await allAccounts(stores), [account(1, 1), account(2, 2)]);
+  },
+
+  "the calls within the function of an update come before later calls of the body": async (stores) => {
+    await openAccounts(stores);
+    await setUp(stores, { a: 0 });
+    await run(stores, (tx) => {
+      const add = (id: number) =>
+        void tx.update("a", (batch) => {
+          void accountsOf(tx).insert(account(id));
+          return one(valueIn(batch)! + id);
+        });
+      add(10);
+      add(100);
+      tx.savepoint("s");
+      add(1000);
+      tx.rollbackTo("s");
+    });
+    assert.equal(await look(stores, "a"), 110);
+    assert.deepEqual(
+      await allAccounts(stores),
+      [1, 2, 10, 100].map((id) => account(id)),
+    );
+  },
+
+  "a running scan follows updates that were not awaited": async (stores) => {
+    await setUp(stores, { "s/1": 1, "s/2": 1, "s/3": 1 });
+    await run(stores, async (tx) => {
+      for await (const [key, batch] of tx.scan({ prefix: "s/" }))
+        if (key !== "s/3")
+          void tx.update(`s/${Number(key[2]) + 1}`, (next) => one(valueIn(next)! + valueIn(batch)!));
+    });
+    assert.equal(await look(stores, "s/3"), 3);
+  },
+
+  "a rollback or disposal does not cancel a commit that waits for operations": async (stores) => {
+    await openAccounts(stores);
+    const tx = stores.first.begin();
+    void accountsOf(tx).update(1, { n: 3 });
+    const committed = tx.commit();
+    tx.rollback();
+    tx[Symbol.dispose]();
+    await stores.settle(committed);
+    assert.deepEqual(await allAccounts(stores), [account(1, 3), account(2)]);
   },
 
   "a failed operation that was not awaited rolls the transaction back": async (stores) => {
