@@ -23,6 +23,7 @@ export type Basis = VersionIdentity | "not found" | "unread";
 export class ReadLog {
   readonly #keys = new Map<string, SeenKey>();
   readonly #ranges = new Map<number, KeyRange[]>();
+  #listed: Set<string> | undefined = undefined;
   readonly rows = new RowReads();
   /** For advisory locks (TX-33). */
   readonly lockable = new ReadRanges();
@@ -60,6 +61,7 @@ export class ReadLog {
   basisOf(shard: number, key: string): Basis {
     const seen = this.#keys.get(key);
     if (seen !== undefined) return seen.version;
+    if (this.#listed?.has(key)) return "unread";
     return this.rangesOf(shard).some((range) => contains(range, key)) ? "not found" : "unread";
   }
 
@@ -72,6 +74,12 @@ export class ReadLog {
     const table = this.#table;
     const hasMoved = table !== undefined && table.migrations.length > 0;
     this.#keys.set(key, hasMoved ? { ...seen, shard: table.shardOf(key) } : seen);
+  }
+
+  /** Records a key that a list of tables has found in its range, without a value or a version. */
+  addListed(key: string): void {
+    this.#listed ??= new Set();
+    this.#listed.add(key);
   }
 
   /** Bases later writes of a key on an earlier read of it, if there was one (RW-11). */
