@@ -20,6 +20,9 @@ export interface SqlTable {
   readonly primaryKey: readonly string[];
 }
 
+/** Other queries are recognized only by planning, which has to follow earlier changes. */
+const PLAIN_QUERY = /^\s*(select|from)\b/i;
+
 export type { IngestTarget };
 
 /** What a statement did: a query has rows, a change the number of rows that it changed. */
@@ -44,7 +47,7 @@ export class SqlSession {
 
   /** @throws SqlError if the statement is wrong, or names a table that does not exist */
   prepare(text: string, call: SqlCall = {}): Promise<SqlStatement> {
-    return inOrder(call, (own) => this.#prepare(text, own));
+    return inOrder(call, (own) => this.#prepare(text, own), true);
   }
 
   async #prepare(text: string, call: SqlCall): Promise<SqlStatement> {
@@ -59,7 +62,9 @@ export class SqlSession {
    * @param parameters the values for `?`, or by name for `$name`
    */
   execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<ExecuteResult> {
-    return inOrder(call, (own) => this.#execute(text, parameters, own));
+    // The callback may run statements itself, so the parts before and after it wait separately.
+    if (call.beforeChange !== undefined) return this.#execute(text, parameters, call);
+    return inOrder(call, (own) => this.#execute(text, parameters, own), PLAIN_QUERY.test(text));
   }
 
   async #execute(
@@ -101,7 +106,10 @@ export class SqlSession {
     batches: AsyncIterable<RecordBatch>,
     call: SqlCall = {},
   ): Promise<number> {
-    return ingest(this.#work, target, orEmpty(batches, schema), call);
+    // The batches may come from statements of the same transaction, so only its commit waits for all of them.
+    const rows = ingest(this.#work, target, orEmpty(batches, schema), call);
+    call.transaction?.commitAfter(rows);
+    return rows;
   }
 
   /** All tables in the order of their keys, with `columns` only if asked for. */

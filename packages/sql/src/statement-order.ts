@@ -1,25 +1,69 @@
 /**
- * Runs the statements of a transaction one at a time (SQ-10). A change reads rows, waits, and then writes
- * them, so it would undo what another one wrote meanwhile.
+ * Runs the statements of a transaction in the order of their calls (SQ-10). A change reads rows, waits, and
+ * then writes them, so it would undo what another one wrote meanwhile.
  */
+import type { TransactionContext } from "@khonsu/core";
+import { aborted } from "./engine/engine.ts";
 
 interface Call {
   readonly transaction?: object | undefined;
-  readonly tx?: object | undefined;
+  readonly tx?: TransactionContext | undefined;
+  readonly signal?: AbortSignal | undefined;
   /** Set for the parts of a statement that has already waited for the earlier ones. */
   readonly isOrdered?: boolean;
 }
 
-/** Resolves after the last statement that was started in each transaction. */
-const lastStatements = new WeakMap<object, Promise<void>>();
-
-export function inOrder<C extends Call, R>(call: C, statement: (call: C) => Promise<R>): Promise<R> {
-  const transaction = call.transaction ?? call.tx;
-  if (transaction === undefined || call.isOrdered) return statement(call);
-  const last = lastStatements.get(transaction) ?? Promise.resolve();
-  const result = last.then(() => statement({ ...call, isOrdered: true }));
-  lastStatements.set(transaction, result.then(ignore, ignore));
-  return result;
+/** Each is absent once it has resolved. */
+interface Unfinished {
+  /** Resolves after all statements so far. */
+  all?: Promise<void> | undefined;
+  /** Resolves after the last change, and all statements before it. */
+  changes?: Promise<void> | undefined;
 }
 
-function ignore(): void {}
+const transactions = new WeakMap<object, Unfinished>();
+
+/** @param isQuery whether the statement is known to change nothing, so that it may overlap other queries */
+export function inOrder<C extends Call, R>(
+  call: C,
+  statement: (call: C) => Promise<R>,
+  isQuery = false,
+): Promise<R> {
+  const transaction = call.transaction ?? call.tx;
+  if (transaction === undefined || call.isOrdered) return statement(call);
+  const unfinished = transactions.get(transaction) ?? {};
+  transactions.set(transaction, unfinished);
+  const earlier = isQuery ? unfinished.changes : unfinished.all;
+  const { promise: own, resolve } = Promise.withResolvers<void>();
+  const all = unfinished.all?.then(() => own) ?? own;
+  unfinished.all = all;
+  if (!isQuery) unfinished.changes = all;
+  void all.then(() => {
+    if (unfinished.all === all) unfinished.all = undefined;
+    if (unfinished.changes === all) unfinished.changes = undefined;
+  });
+  const run = async () => {
+    const signal = earlier === undefined ? call.signal : signalOfWaiting(call);
+    if (earlier !== undefined) await unlessAborted(earlier, signal);
+    return statement({ ...call, signal, isOrdered: true });
+  };
+  return run().finally(resolve);
+}
+
+/** A rollback to an earlier savepoint also ends the statement, which would write after it otherwise. */
+function signalOfWaiting({ signal, tx }: Call): AbortSignal | undefined {
+  if (tx === undefined) return signal;
+  const undone = new AbortController();
+  tx.onRollback(() => undone.abort(new Error("The statement was rolled back before it ended")));
+  return signal === undefined ? undone.signal : AbortSignal.any([signal, undone.signal]);
+}
+
+function unlessAborted(earlier: Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
+  if (signal === undefined) return earlier;
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(aborted(signal));
+    if (signal.aborted) return abort();
+    signal.addEventListener("abort", abort, { once: true });
+    void earlier.then(resolve).then(() => signal.removeEventListener("abort", abort));
+  });
+}

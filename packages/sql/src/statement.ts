@@ -74,7 +74,7 @@ export class SqlStatement {
 
   /** As `query`, and the result has its own schema, which depends on the types of the parameters. */
   run(parameters: RecordBatch | undefined, call: SqlCall = {}): Promise<SnapshotResult> {
-    return inOrder(call, (own) => this.#run(parameters, own));
+    return inOrder(call, (own) => this.#run(parameters, own), this.kind === "query");
   }
 
   async #run(parameters: RecordBatch | undefined, call: SqlCall): Promise<SnapshotResult> {

@@ -16,6 +16,8 @@ export class SqlTransaction {
   readonly #store: SqlStore;
   readonly #isolation: IsolationLevel | undefined;
   #open: OpenSnapshot | undefined;
+  #ingests: Promise<unknown> | undefined = undefined;
+  #isCommitting = false;
 
   /** @internal */
   constructor(store: SqlStore, isolation: IsolationLevel | undefined) {
@@ -50,10 +52,17 @@ export class SqlTransaction {
 
   /** @throws KhonsuError such as `KHONSU_WRITE_CONFLICT`; nothing is committed then */
   async commit(): Promise<void> {
+    this.#isCommitting = true;
+    if (this.#ingests !== undefined) await this.#ingests;
     await inOrder({ transaction: this }, async () => this.#open?.tx.commit());
   }
 
+  /** @internal */
+  commitAfter(ingest: Promise<unknown>): void {
+    this.#ingests = Promise.allSettled([this.#ingests, ingest]);
+  }
+
   async rollback(): Promise<void> {
-    this.#open?.tx.rollback();
+    if (!this.#isCommitting) this.#open?.tx.rollback();
   }
 }

@@ -53,11 +53,11 @@ export class Work {
 
   /** The body may run more than once, as in `transact`. */
   read<R>(call: SqlCall, body: Body<R>): Promise<R> {
-    return inOrder(call, () => this.#run(call, true, body));
+    return inOrder(call, (own) => this.#run(own, true, body), true);
   }
 
   write<R>(call: SqlCall, body: Body<R>): Promise<R> {
-    return inOrder(call, () => this.#run(call, false, body));
+    return inOrder(call, (own) => this.#run(own, false, body));
   }
 
   #run<R>({ transaction, tx, snapshot, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {

@@ -5,6 +5,7 @@ import type { Table } from "apache-arrow";
 import { afterAll, expect, test, vi } from "vitest";
 import { Engine } from "../src/engine/engine.ts";
 import { live, sql } from "../src/index.ts";
+import { inOrder } from "../src/statement-order.ts";
 import { rows } from "./fixture.ts";
 
 const db = await Khonsu.open();
@@ -74,4 +75,16 @@ test("a statement on many tables is planned with few calls of the engine", async
   const text = `with hidden as (select 1000 as n) select sum(n)::int as sum from (${parts}) where 'a' is distinct from ''`;
   expect(plain(await sql(db, text))).toEqual([{ sum: 780 + 1 + 1000 }]);
   expect(calls.mock.calls.filter(([kind]) => kind === "plan")).toHaveLength(17);
+});
+
+test("queries of one transaction overlap each other, and no change", async () => {
+  const transaction = {};
+  const events: string[] = [];
+  const statement = (name: string) => async () => {
+    events.push(name);
+    await new Promise(setImmediate);
+    events.push("end");
+  };
+  await Promise.all([..."qqcqqc"].map((name) => inOrder({ transaction }, statement(name), name === "q")));
+  expect(events.join(" ")).toBe("q q end end c end q q end end c end");
 });

@@ -99,6 +99,49 @@ test("statements of one transaction that are started together run in order", asy
   expect(await client.transact((tx) => tx.table("counts").get(1))).toEqual({ id: 1, n: 5, m: 2 });
 });
 
+test("a waiting statement ends with its signal, or with a rollback to an earlier savepoint", async () => {
+  const session = database.openSession();
+  await session.execute("create table waiting as select 1 as id, 0 as n");
+  await client.transact(async (tx) => {
+    const update = (signal?: AbortSignal) => session.execute("update waiting set n = 7", [], { tx, signal });
+    tx.savepoint("s");
+    const [failing, undone] = [session.execute("from absent", [], { tx }), update()];
+    const ends: string[] = [];
+    await Promise.all([
+      failing.catch(() => ends.push("failed") && tx.rollbackTo("s")),
+      undone.catch(({ code }) => ends.push(code)),
+      update(AbortSignal.abort()).catch(() => ends.push("signalled")),
+    ]);
+    expect(ends).toEqual(["signalled", "failed", "KHONSU_ABORTED"]);
+  });
+  expect((await client.transact((tx) => tx.read("waiting")))!.get(0)!.n).toBe(0);
+});
+
+test("a commit waits for an ingest that statements of its transaction feed, and no rollback overtakes it", async () => {
+  const session = database.openSession();
+  const transaction = await session.begin();
+  const beforeChange = async () => void (await session.tables({ transaction }));
+  await session.execute("create table fed as select 1 as id", [], { transaction, beforeChange });
+  const statement = await session.prepare("select 2 as id");
+  async function* batches() {
+    yield* await statement.query(undefined, { transaction });
+  }
+  const target = { table: "fed", ifAbsent: "fail", ifPresent: "append" } as const;
+  const ingested = session.ingest(target, statement.schema, batches(), { transaction });
+  await Promise.all([ingested, transaction.commit(), transaction.rollback()]);
+  expect((await client.transact((tx) => tx.read("fed")))!.numRows).toBe(2);
+});
+
+test("under read committed a list of tables makes no later write conflict", async () => {
+  const session = database.openSession();
+  await session.execute("create table shown as select 1 as n");
+  using tx = client.begin({ isolation: "read-committed" });
+  await session.tables({ tx });
+  tx.delete("shown");
+  await tx.commit();
+  expect(await client.transact((tx) => tx.has("shown"))).toBe(false);
+});
+
 test("lists of tables show the transaction's changes, and fetch no other rows", async () => {
   const session = database.openSession();
   for (const name of ["changed", "dropped", "untouched"])

@@ -8,7 +8,7 @@ import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
-import type { Engine } from "../engine/engine.ts";
+import { aborted, type Engine } from "../engine/engine.ts";
 import { currentShape, currentValue, openInputs, valueOfRows } from "../query/inputs.ts";
 import { fetchByKey } from "../query/key-access.ts";
 import { type Plan, type PlannedTarget, positionsOf, withAllColumns } from "../query/plan.ts";
@@ -101,6 +101,7 @@ async function attempt(
         (await runDirect(plan, shape, undefined, parameters, signal)) ??
         (await run(table.isRead ? await readAll() : undefined));
       const added = fittedFrom(rows, 0, shape.schemaOfRows);
+      if (signal?.aborted) throw aborted(signal);
       if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
     }
   } else {
@@ -116,6 +117,7 @@ async function attempt(
     const value = some === undefined ? await readAll() : valueOfRows(some);
     rows = (some && (await runDirect(plan, shape, some, parameters, signal))) ?? (await run(value));
     ownStart = 1 + positionsOf(table.columns, target.assigned).length;
+    if (signal?.aborted) throw aborted(signal);
     if (rows.numRows > 0) await writeChanged(snapshot, target, shape, value, some === undefined, rows);
   }
   if (target.returning === undefined) return { count: rows.numRows };
