@@ -356,3 +356,18 @@ test.for(STORES)("AP-2 on %s a branch that outlives a refused call writes nothin
   const { results, balances } = await perform(subject, [refused]);
   expect([results, balances]).toEqual([["SOLD_OUT"], {}]);
 });
+
+test.for(STORES)(
+  "on %s a call that runs alone keeps its calls that were not awaited, and its error",
+  async ([, open]) => {
+    await using subject = await open();
+    const notAwaited: Body = ({ tables, tx }) =>
+      void tx.update("other", () => void tables.accounts.upsert({ owner: "ann", balance: 1 }));
+    const refused: Body = ({ tx }) => {
+      tx.delete("other");
+      return Promise.all([tx.nested(never), Promise.reject(new AppError("SOLD_OUT"))]);
+    };
+    const { results, balances } = await perform(subject, [notAwaited, refused]);
+    expect([results, balances]).toEqual([[undefined, "SOLD_OUT"], { ann: 1 }]);
+  },
+);

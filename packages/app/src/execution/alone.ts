@@ -1,5 +1,6 @@
 /** Runs a call as a transaction of its own. Queries always do, and mutations that cannot share one. */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
+import type { TransactionHandle } from "@khonsu/core/transactions";
 import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
 import { refusal } from "../reply.ts";
@@ -39,19 +40,26 @@ export class AloneRunner {
   async run(call: Call): Promise<string> {
     if (this.#isClosed) return UNAVAILABLE;
     let thrown: unknown;
+    // Its handle ends with it, so branches of a failed body that still run cannot write any more.
+    const nested = async (tx: TransactionContext & Partial<Pick<TransactionHandle, "finishOperations">>) => {
+      const onCommit = tx.onCommit.bind(tx);
+      tx.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
+      try {
+        const reply = await runBody(call, tx, this.#environment);
+        await tx.finishOperations?.();
+        return reply;
+      } catch (error) {
+        if (isAppError(error)) thrown = error;
+        throw error;
+      }
+    };
     const body = async (tx: TransactionContext) => {
       thrown = undefined;
       try {
-        // Its handle ends with it, so branches of a failed body that still run cannot write any more.
-        return await tx.nested((own) => {
-          const onCommit = own.onCommit.bind(own);
-          own.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
-          return runBody(call, own, this.#environment);
-        });
+        return await tx.nested(nested);
       } catch (error) {
         if (!isAppError(error)) throw error;
         // AP-2: the store would pass on an error whose reads it cannot validate, but not such a result.
-        thrown = error;
         return failureReply(call.name, error, this.#environment);
       }
     };

@@ -278,7 +278,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    */
   rollback(): void {
     const { status, host } = this.state;
-    if (status === "open" && !this.state.isCommitWaiting) {
+    if (status === "open") {
       if (host.stopped === undefined) this.state.checkManualEnd(this.scope, "roll back");
       this.state.rollback(undefined);
     } else if (status === "committing" && isResolverRunning()) {
@@ -286,8 +286,13 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     }
   }
 
+  /** Waits for the calls that were not awaited, as the commit does. @internal */
+  finishOperations(): Promise<void> | undefined {
+    return this.state.finishOperations();
+  }
+
   [Symbol.dispose](): void {
-    if (!this.state.isCommitWaiting) this.state.rollback(undefined);
+    this.state.rollback(undefined);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

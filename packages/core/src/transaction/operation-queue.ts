@@ -50,11 +50,6 @@ export class OperationQueue {
     return this.#calls.tail === undefined;
   }
 
-  /** Whether the commit has begun to wait for the operations. */
-  get isFinishing(): boolean {
-    return this.#isFinishing;
-  }
-
   /** Runs a synchronous write after all earlier operations. A deferred failure rejects `finish`. */
   write(apply: () => void): void {
     if (this.isIdle) {

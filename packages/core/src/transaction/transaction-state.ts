@@ -182,11 +182,6 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     return this.queue?.finish();
   }
 
-  /** Whether a manual commit waits for operations. Until they end, the status remains "open". @internal */
-  get isCommitWaiting(): boolean {
-    return !this.isManaged && this.queue?.isFinishing === true;
-  }
-
   /** Whether a body that has returned leaves nothing to wait for. @internal */
   get isReadyToCommit(): boolean {
     return this.status === "open" && !this.wantsRetry && this.queue === undefined && this.scope === 0;
