@@ -65,6 +65,8 @@ const CHECKED_ROWS_MAX = 16_384;
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;
   readonly #scope: number;
+  /** While `commit` waits for operations, they need the status "open", which would allow a rollback. */
+  #isCommitWaiting = false;
 
   /** @internal */
   constructor(state: ClusterState, scope: number) {
@@ -512,12 +514,33 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     this.#state.checkManualEnd(this.#scope, "commit");
     const finishing = this.#state.finishOperations();
     if (finishing !== undefined) {
-      await finishing.catch((error) => {
+      this.#isCommitWaiting = true;
+      try {
+        await finishing;
+      } catch (error) {
         this.#state.rollback(undefined);
         throw error;
-      });
+      } finally {
+        this.#isCommitWaiting = false;
+      }
     }
     return this.#state.host.commit(this.#state);
+  }
+
+  /**
+   * Ends the transaction without a change. It does nothing after a call of `commit`.
+   *
+   * @example
+   * ```ts
+   * client.begin().rollback();
+   * ```
+   */
+  override rollback(): void {
+    if (!this.#isCommitWaiting) super.rollback();
+  }
+
+  override [Symbol.dispose](): void {
+    if (!this.#isCommitWaiting) super[Symbol.dispose]();
   }
 
   /**

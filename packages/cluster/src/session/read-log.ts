@@ -23,7 +23,8 @@ export type Basis = VersionIdentity | "not found" | "unread";
 export class ReadLog {
   readonly #keys = new Map<string, SeenKey>();
   readonly #ranges = new Map<number, KeyRange[]>();
-  #listed: Set<string> | undefined = undefined;
+  /** The ranges that were read by lists of tables. They say nothing about the version of a key. */
+  #listed: Set<KeyRange> | undefined = undefined;
   readonly rows = new RowReads();
   /** For advisory locks (TX-33). */
   readonly lockable = new ReadRanges();
@@ -61,8 +62,8 @@ export class ReadLog {
   basisOf(shard: number, key: string): Basis {
     const seen = this.#keys.get(key);
     if (seen !== undefined) return seen.version;
-    if (this.#listed?.has(key)) return "unread";
-    return this.rangesOf(shard).some((range) => contains(range, key)) ? "not found" : "unread";
+    const isScanned = this.rangesOf(shard).some((range) => contains(range, key) && !this.#listed?.has(range));
+    return isScanned ? "not found" : "unread";
   }
 
   /** The keys that were read individually, not as part of a range. */
@@ -76,10 +77,10 @@ export class ReadLog {
     this.#keys.set(key, hasMoved ? { ...seen, shard: table.shardOf(key) } : seen);
   }
 
-  /** Records a key that a list of tables has found in its range, without a value or a version. */
-  addListed(key: string): void {
+  addListedRange(part: Part, range: KeyRange): void {
     this.#listed ??= new Set();
-    this.#listed.add(key);
+    this.#listed.add(range);
+    this.addRange(part, range);
   }
 
   /** Bases later writes of a key on an earlier read of it, if there was one (RW-11). */

@@ -60,11 +60,10 @@ async function committedTables(
       if (page === undefined) continue;
       const { covered, entries, isCut, summaries } = page;
       state.followKeys();
-      state.reads.addRange(part, covered);
+      state.reads.addListedRange(part, covered);
       if (isCut) pending.push({ part, range: { ...range, low: `${covered.high}\u0000` } });
       const found = summaries ?? entries.map(({ key, value }) => ({ key, ...summaryOf(value!) }));
       for (const { key, rows, bytes, definition, columns } of found.filter(({ key }) => holds(part, key))) {
-        state.reads.addListed(key);
         const schema = columns.length === 0 ? new Schema([]) : decodeBatches(columns)[0]!.schema;
         tables.push({
           key,
