@@ -6,7 +6,7 @@ import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { SqlStatement } from "./statement.ts";
-import { inOrder } from "./statement-order.ts";
+import { inCallback, inOrder, unlessAborted } from "./statement-order.ts";
 import { listTables } from "./tables/catalog.ts";
 import { withCatalog } from "./tables/listing.ts";
 import { nameOf } from "./tables/names.ts";
@@ -62,8 +62,6 @@ export class SqlSession {
    * @param parameters the values for `?`, or by name for `$name`
    */
   execute(text: string, parameters?: Parameters, call: ExecuteCall = {}): Promise<ExecuteResult> {
-    // The callback may run statements itself, so the parts before and after it wait separately.
-    if (call.beforeChange !== undefined) return this.#execute(text, parameters, call);
     return inOrder(call, (own) => this.#execute(text, parameters, own), PLAIN_QUERY.test(text));
   }
 
@@ -81,7 +79,7 @@ export class SqlSession {
       (plan) => parameterRow(plan, parameters),
     );
     if (result !== undefined) return { rows: result };
-    await call.beforeChange?.();
+    if (call.beforeChange !== undefined) await inCallback(call, call.beforeChange.bind(call));
     const statement = new SqlStatement(this.#host, this.#work, plan);
     const row = parameterRow(plan, parameters);
     return statement.hasRows
@@ -108,7 +106,7 @@ export class SqlSession {
   ): Promise<number> {
     // The batches may come from statements of the same transaction, so only its commit waits for all of them.
     const rows = ingest(this.#work, target, orEmpty(batches, schema), call);
-    call.transaction?.commitAfter(rows);
+    call.transaction?.commitAfter(unlessAborted(Promise.allSettled([rows]), call.signal));
     return rows;
   }
 

@@ -22,6 +22,8 @@ interface Unfinished {
 }
 
 const transactions = new WeakMap<object, Unfinished>();
+/** Whether a failed statement is rolling back its own writes, which ends no other statement. */
+let isUndoingStatement = false;
 
 /** @param isQuery whether the statement is known to change nothing, so that it may overlap other queries */
 export function inOrder<C extends Call, R>(
@@ -43,22 +45,60 @@ export function inOrder<C extends Call, R>(
     if (unfinished.changes === all) unfinished.changes = undefined;
   });
   const run = async () => {
-    const signal = earlier === undefined ? call.signal : signalOfWaiting(call);
+    const signal = earlier === undefined || isQuery ? call.signal : signalOfWaiting(call, own);
     if (earlier !== undefined) await unlessAborted(earlier, signal);
     return statement({ ...call, signal, isOrdered: true });
   };
   return run().finally(resolve);
 }
 
+/** Runs a callback of a running statement. The statements that it starts do not wait for that one. */
+export async function inCallback(call: Call, callback: () => Promise<void>): Promise<void> {
+  const transaction = call.transaction ?? call.tx;
+  if (transaction === undefined) return callback();
+  const outer = transactions.get(transaction)!;
+  const inner: Unfinished = {};
+  transactions.set(transaction, inner);
+  try {
+    await callback();
+  } finally {
+    transactions.set(transaction, outer);
+    await inner.all;
+  }
+}
+
+/** Runs the writes of one statement, and undoes them all if one fails (TB-7). */
+export async function atomically<R>(tx: TransactionContext, body: () => Promise<R>): Promise<R> {
+  const name = "khonsu:statement";
+  tx.savepoint(name);
+  try {
+    return await body();
+  } catch (error) {
+    isUndoingStatement = true;
+    tx.rollbackTo(name);
+    throw error;
+  } finally {
+    isUndoingStatement = false;
+    tx.release(name);
+  }
+}
+
 /** A rollback to an earlier savepoint also ends the statement, which would write after it otherwise. */
-function signalOfWaiting({ signal, tx }: Call): AbortSignal | undefined {
+function signalOfWaiting({ signal, tx }: Call, ended: Promise<void>): AbortSignal | undefined {
   if (tx === undefined) return signal;
-  const undone = new AbortController();
-  tx.onRollback(() => undone.abort(new Error("The statement was rolled back before it ended")));
+  let undone: AbortController | undefined = new AbortController();
+  // The rows of a statement that has ended may still be read.
+  void ended.then(() => {
+    undone = undefined;
+  });
+  tx.onRollback(() => {
+    if (!isUndoingStatement) undone?.abort(new Error("The statement was rolled back before it ended"));
+  });
   return signal === undefined ? undone.signal : AbortSignal.any([signal, undone.signal]);
 }
 
-function unlessAborted(earlier: Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
+/** @param earlier must not reject */
+export function unlessAborted(earlier: Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
   if (signal === undefined) return earlier;
   return new Promise((resolve, reject) => {
     const abort = () => reject(aborted(signal));

@@ -52,14 +52,18 @@ export class SqlTransaction {
 
   /** @throws KhonsuError such as `KHONSU_WRITE_CONFLICT`; nothing is committed then */
   async commit(): Promise<void> {
-    this.#isCommitting = true;
+    // The source of an ingest may stall, so a rollback still takes effect meanwhile.
     if (this.#ingests !== undefined) await this.#ingests;
+    this.#isCommitting = true;
     await inOrder({ transaction: this }, async () => this.#open?.tx.commit());
   }
 
   /** @internal */
   commitAfter(ingest: Promise<unknown>): void {
-    this.#ingests = Promise.allSettled([this.#ingests, ingest]);
+    const all = Promise.allSettled([this.#ingests, ingest]).then(() => {
+      if (this.#ingests === all) this.#ingests = undefined;
+    });
+    this.#ingests = all;
   }
 
   async rollback(): Promise<void> {

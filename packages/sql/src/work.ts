@@ -26,20 +26,6 @@ export interface WorkSnapshot extends Snapshot {
 
 type Body<R> = (snapshot: WorkSnapshot) => Promise<R>;
 
-/** Runs the writes of one statement, and undoes them all if one fails (TB-7). */
-export async function atomically<R>(tx: TransactionContext, body: () => Promise<R>): Promise<R> {
-  const name = "khonsu:statement";
-  tx.savepoint(name);
-  try {
-    return await body();
-  } catch (error) {
-    tx.rollbackTo(name);
-    throw error;
-  } finally {
-    tx.release(name);
-  }
-}
-
 export class Work {
   readonly store: SqlStore;
   readonly isolation: IsolationLevel | undefined;

@@ -75,6 +75,9 @@ test("a statement on many tables is planned with few calls of the engine", async
   const text = `with hidden as (select 1000 as n) select sum(n)::int as sum from (${parts}) where 'a' is distinct from ''`;
   expect(plain(await sql(db, text))).toEqual([{ sum: 780 + 1 + 1000 }]);
   expect(calls.mock.calls.filter(([kind]) => kind === "plan")).toHaveLength(17);
+  expect(
+    JSON.stringify(calls.mock.calls.map(([, request]) => "setup" in request && request.setup)),
+  ).not.toContain("hidden");
 });
 
 test("queries of one transaction overlap each other, and no change", async () => {

@@ -117,7 +117,7 @@ test("a waiting statement ends with its signal, or with a rollback to an earlier
   expect((await client.transact((tx) => tx.read("waiting")))!.get(0)!.n).toBe(0);
 });
 
-test("a commit waits for an ingest that statements of its transaction feed, and no rollback overtakes it", async () => {
+test("a commit waits for an ingest that statements of its transaction feed", async () => {
   const session = database.openSession();
   const transaction = await session.begin();
   const beforeChange = async () => void (await session.tables({ transaction }));
@@ -128,8 +128,43 @@ test("a commit waits for an ingest that statements of its transaction feed, and 
   }
   const target = { table: "fed", ifAbsent: "fail", ifPresent: "append" } as const;
   const ingested = session.ingest(target, statement.schema, batches(), { transaction });
-  await Promise.all([ingested, transaction.commit(), transaction.rollback()]);
+  await Promise.all([ingested, transaction.commit()]);
   expect((await client.transact((tx) => tx.read("fed")))!.numRows).toBe(2);
+});
+
+test("a change with a callback precedes the commit, and a rollback does not overtake that", async () => {
+  const session = database.openSession();
+  const transaction = await session.begin();
+  const call = { transaction, beforeChange: async () => {} };
+  const created = session.execute("create table called as select 1 as id", [], call);
+  await Promise.all([created, transaction.commit(), transaction.rollback()]);
+  expect(await client.transact((tx) => tx.has("called"))).toBe(true);
+});
+
+test("a definition that fails ends no statement that was started meanwhile", async () => {
+  const session = database.openSession();
+  using tx = client.begin();
+  let later: Promise<unknown> | undefined;
+  const savepoint = tx.savepoint.bind(tx);
+  tx.savepoint = (name) => {
+    savepoint(name);
+    later ??= session.execute("create table later as select 1 as id", [], { tx });
+  };
+  await expect(session.execute("create table orders (id int)", [], { tx })).rejects.toThrow("already");
+  expect(await later).toEqual({ changed: 1 });
+});
+
+test("under read committed a list of tables hides no conflict of a later scan", async () => {
+  const session = database.openSession();
+  const create = () => session.execute("create table scanned as select 1 as n");
+  await create();
+  using tx = client.begin({ isolation: "read-committed" });
+  await session.tables({ tx });
+  await session.execute("drop table scanned");
+  expect((await tx.scan({ prefix: "scanned" }).next()).done).toBe(true);
+  await create();
+  tx.delete("scanned");
+  await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
 });
 
 test("under read committed a list of tables makes no later write conflict", async () => {

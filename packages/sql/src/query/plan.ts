@@ -152,10 +152,15 @@ export async function planStatement(
 
 /** Adds the tables named after FROM or JOIN. A name that means something else only costs a read. */
 async function addNamedTables(snapshot: Snapshot, tokens: readonly Token[], found: Found[]): Promise<void> {
+  const isListed = (token: Token | undefined) =>
+    isWord(token, "with") || isWord(token, "recursive") || isSymbol(token, ",");
+  // Among these are all names of common table expressions.
+  const own = new Set(tokens.flatMap(({ text }, i) => (isListed(tokens[i - 1]) ? text.toLowerCase() : [])));
   for (const [i, token] of tokens.entries()) {
     if (!(isWord(token, "from") || isWord(token, "join")) || tokens[i + 1]?.kind === "string") continue;
     const { parts } = nameAt(tokens, i + 1);
     if (parts.length === 0 || parts.length > 2 || isReserved(parts)) continue;
+    if (parts.length === 1 && own.has(parts[0]!.toLowerCase())) continue;
     const [name, ref] = [nameIn(parts), refOf(parts)];
     if (ref.key === undefined || found.some((table) => isSame(table, name))) continue;
     const shape = await readShape(snapshot, ref);
