@@ -25,7 +25,9 @@ describe("of a running cluster", () => {
   afterAll(() => cluster.close());
 
   test("commands, even a watch, end without an error if the reader of their output has gone", async () => {
-    const watch = ["status", "--watch", "--address", cluster.node(1).address];
+    const { address } = cluster.node(1);
+    await untilReported(address, ({ verdict }) => verdict.level === "well");
+    const watch = ["status", "--watch", "--address", address];
     for (const args of [["help", "put"], watch])
       expect(await runKhonsuUnread(...args)).toEqual({ status: 0, stderr: "" });
   });
