@@ -91,3 +91,14 @@ test("queries of one transaction overlap each other, and no change", async () =>
   await Promise.all([..."qqcqqc"].map((name) => inOrder({ transaction }, statement(name), name === "q")));
   expect(events.join(" ")).toBe("q q end end c end q q end end c end");
 });
+
+test.for(["read", "scan"])("under read committed SHOW TABLES hides no change since a %s", async (kind) => {
+  await using db = await Khonsu.open();
+  await sql(db, "create table job as select 1 as n");
+  using tx = db.begin({ isolation: "read-committed" });
+  const rows = kind === "read" ? tx.read("job")! : [...tx.scan()][0]![1];
+  await sql(db, "update job set n = 2");
+  await sql(db, "show tables", [], { tx });
+  tx.write("job", rows);
+  await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
+});

@@ -20,6 +20,8 @@ export interface RangeRead extends KeyRange {
   asOf: CommitTimestamp;
   /** Keys for which the scan returned the transaction's own write and not the committed value. */
   readonly hidden: readonly string[];
+  /** Whether the program did not get the values, as from a list of tables (RW-11). */
+  readonly isLookup?: boolean;
 }
 
 interface CommittedRangeRead extends KeyRange {

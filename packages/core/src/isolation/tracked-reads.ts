@@ -66,10 +66,15 @@ export class TrackedReads<V> {
    * Records that `transaction` has read `range`. A scan widens the result, and adds to `hidden`, as it
    * continues.
    */
-  trackRange(transaction: ActiveTransaction<V>, range: KeyRange, hidden: readonly string[]): RangeRead {
+  trackRange(
+    transaction: ActiveTransaction<V>,
+    range: KeyRange,
+    hidden: readonly string[],
+    isLookup = false,
+  ): RangeRead {
     const seesNewest = transaction.isReadCommitted;
     const asOf = seesNewest ? this.#transactions.lastCommit : transaction.snapshotAt;
-    const read: RangeRead = { ...range, asOf, hidden };
+    const read: RangeRead = { ...range, asOf, hidden, isLookup };
     if (transaction.isTracked) readSetOf(transaction).addRange(read);
     return read;
   }

@@ -392,7 +392,7 @@ export function baselineOf<V>(transaction: ActiveTransaction<V>, key: string): C
   if (!transaction.isReadCommitted) return transaction.snapshotAt;
   let readAt = transaction.reads?.lastReadAt?.get(key);
   for (const range of transaction.reads?.ranges ?? []) {
-    const isRead = contains(range, key) && !range.hidden.includes(key);
+    const isRead = !range.isLookup && contains(range, key) && !range.hidden.includes(key);
     if (isRead && (readAt === undefined || range.asOf > readAt)) readAt = range.asOf;
   }
   return readAt ?? ANY_COMMIT;

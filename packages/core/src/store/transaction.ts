@@ -7,7 +7,13 @@ import type { RecordBatch, Table } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { declaredTable } from "../engine/draft.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
-import { arrowTableOf, batchesOfContents, batchOfContents, definitionOf } from "../engine/value.ts";
+import {
+  arrowTableOf,
+  batchesOfContents,
+  batchOfContents,
+  type Contents,
+  definitionOf,
+} from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
 import { append, upsert } from "../row-api/added-rows.ts";
@@ -350,15 +356,11 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   listTables(options: ListOptions = {}): TableSummary[] {
     const { bytesMin = 0 } = options;
     const tables: TableSummary[] = [];
-    const keys =
+    const found: Iterable<readonly [string, Contents | undefined]> =
       options.key === undefined
-        ? Array.from(
-            scan(this.#state, this.#scope, selectionOf(options), () => {}),
-            ([key]) => key,
-          )
-        : [options.key];
-    for (const key of keys) {
-      const value = readContents(this.#state, this.#scope, key);
+        ? scan(this.#state, this.#scope, selectionOf(options), (contents) => contents, true)
+        : [[options.key, readContents(this.#state, this.#scope, options.key, true)]];
+    for (const [key, value] of found) {
       if (value === undefined) continue;
       const definition = definitionOf(definingValue(this.#state, key));
       const bytes = batchesOfContents(value).reduce((sum, { data }) => sum + data.byteLength, 0);

@@ -12,15 +12,19 @@ import { readAllOf, readOwn } from "./reads.ts";
 import type { ScanOptions } from "./transaction-context.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
-/** The options are checked at once, and the keys are read as the caller iterates. */
+/**
+ * The options are checked at once, and the keys are read as the caller iterates. `TrackedReads.track`
+ * describes `isLookup`.
+ */
 export function scan<T>(
   state: TransactionState,
   scope: number,
   options: ScanOptions,
   present: (contents: Contents) => T,
+  isLookup = false,
 ): IterableIterator<readonly [string, T]> {
   state.checkUsable(scope);
-  return scanRange(state, scope, scanPlan(options), present);
+  return scanRange(state, scope, scanPlan(options), present, isLookup);
 }
 
 function* scanRange<T>(
@@ -28,11 +32,13 @@ function* scanRange<T>(
   scope: number,
   { range, isReverse, limit }: ScanPlan,
   present: (contents: Contents) => T,
+  isLookup: boolean,
 ): Generator<readonly [string, T], void, undefined> {
   const { reads } = state.host.manager;
   const own = ownKeys(state, range, isReverse);
   const committed = committedKeys(state, range, isReverse);
   const hidden: string[] = [];
+  const track = (part: KeyRange) => reads.trackRange(state.active, part, hidden, isLookup);
   let seen: RangeRead | undefined;
   let nextCommitted = committed.next();
   let nextOwn = 0;
@@ -48,19 +54,19 @@ function* scanRange<T>(
     const entry = state.entry(key);
     let value: Contents | undefined;
     if (entry !== undefined && entry.operation.kind !== "ensure") {
-      value = readOwn(state, entry);
+      value = readOwn(state, entry, isLookup);
       hidden.push(key);
     } else if (chain !== undefined && !isOwn) {
       const version = reads.visible(state.active, chain.newest);
       value = readAllOf(state, version);
-      if (value !== undefined) reads.track(state.active, version);
+      if (value !== undefined) reads.track(state.active, version, isLookup);
     }
     if (value === undefined) {
       if (!isOwn) nextCommitted = committed.next();
       continue;
     }
     count++;
-    if (seen === undefined) seen = reads.trackRange(state.active, partUpTo(range, key, isReverse), hidden);
+    if (seen === undefined) seen = track(partUpTo(range, key, isReverse));
     else if (isReverse) seen.low = key;
     else seen.high = key;
     yield [key, present(value)];
@@ -70,7 +76,7 @@ function* scanRange<T>(
     if (!isOwn) nextCommitted = committed.next();
   }
   if (count < limit) {
-    if (seen === undefined) reads.trackRange(state.active, range, hidden);
+    if (seen === undefined) track(range);
     else Object.assign(seen, range);
   }
 }
