@@ -67,4 +67,4 @@ export { altersWrite, failOnConflict } from "./transaction/conflict-policy.ts";
 export { type AddedRows, isAddition, MergeOperation } from "./transaction/merge-operation.ts";
 export { silence } from "./transaction/operation-queue.ts";
 export { checkCount } from "./transaction/options.ts";
-export { andThen } from "./transaction/promise.ts";
+export { andThen, untilAborted } from "./transaction/promise.ts";

@@ -1,4 +1,5 @@
 /** A session: prepares statements, begins transactions, and stores whole tables. */
+import { untilAborted } from "@khonsu/core/internal";
 import { orEmpty } from "@khonsu/core/tables";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { type IngestTarget, ingest } from "./change/ingest.ts";
@@ -6,7 +7,7 @@ import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { SqlStatement } from "./statement.ts";
-import { inCallback, inOrder, unlessAborted } from "./statement-order.ts";
+import { inCallback, inOrder } from "./statement-order.ts";
 import { listTables } from "./tables/catalog.ts";
 import { withCatalog } from "./tables/listing.ts";
 import { nameOf } from "./tables/names.ts";
@@ -106,7 +107,7 @@ export class SqlSession {
   ): Promise<number> {
     // The batches may come from statements of the same transaction, so only its commit waits for all of them.
     const rows = ingest(this.#work, target, orEmpty(batches, schema), call);
-    call.transaction?.commitAfter(unlessAborted(Promise.allSettled([rows]), call.signal));
+    call.transaction?.commitAfter(untilAborted(rows, call.signal));
     return rows;
   }
 

@@ -3,6 +3,7 @@
  * then writes them, so it would undo what another one wrote meanwhile.
  */
 import type { TransactionContext } from "@khonsu/core";
+import { untilAborted } from "@khonsu/core/internal";
 import { aborted } from "./engine/engine.ts";
 
 interface Call {
@@ -46,7 +47,7 @@ export function inOrder<C extends Call, R>(
   });
   const run = async () => {
     const signal = earlier === undefined || isQuery ? call.signal : signalOfWaiting(call, own);
-    if (earlier !== undefined) await unlessAborted(earlier, signal);
+    if (earlier !== undefined) await untilAborted(earlier, signal, aborted);
     return statement({ ...call, signal, isOrdered: true });
   };
   return run().finally(resolve);
@@ -95,15 +96,4 @@ function signalOfWaiting({ signal, tx }: Call, ended: Promise<void>): AbortSigna
     if (!isUndoingStatement) undone?.abort(new Error("The statement was rolled back before it ended"));
   });
   return signal === undefined ? undone.signal : AbortSignal.any([signal, undone.signal]);
-}
-
-/** @param earlier must not reject */
-export function unlessAborted(earlier: Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
-  if (signal === undefined) return earlier;
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(aborted(signal));
-    if (signal.aborted) return abort();
-    signal.addEventListener("abort", abort, { once: true });
-    void earlier.then(resolve).then(() => signal.removeEventListener("abort", abort));
-  });
 }

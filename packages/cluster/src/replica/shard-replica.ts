@@ -558,6 +558,7 @@ export class ShardReplica {
       // One commit wakes all watches. Encoding their responses in one turn would hold up the heartbeats.
       this.#largeChanges = this.#largeChanges.then(() => pause(runtime, 0));
       await this.#largeChanges;
+      // Versions of the earlier result may have been purged meanwhile.
       result = changesAfter(log.machine, checked, range, epoch, toldFrom, supportsTables);
     }
     if (result.kind === "early") throw new Error("The shard does not have its keys yet");

@@ -24,7 +24,7 @@ export async function* scanCluster(
 ): AsyncGenerator<readonly [string, RecordBatch], void, undefined> {
   const { range, isReverse, limit } = plan;
   // The scan sees the writes that were issued before it.
-  if (!state.operations.isIdle) await state.operations.read(async () => {});
+  if (!state.operations.isIdle) await state.operations.earlier();
   const parts = partsOf(state.host.shards.placement, range);
   const page = pageKeys(limit, parts.length);
   let cursors = parts.map((part) => new ShardCursor(state, part, range, isReverse, page));
@@ -38,7 +38,7 @@ export async function* scanCluster(
     const peeked = first === undefined ? [] : await first.peek();
     cursors = peeked.concat(...(await Promise.all(rest.map((cursor) => cursor.peek()))));
     // The consumer may have issued writes since the last key.
-    if (!state.operations.isIdle) await state.operations.read(async () => {});
+    if (!state.operations.isIdle) await state.operations.earlier();
     check();
     const next = earliest(cursors, own[0], isReverse);
     if (next === undefined) {

@@ -50,6 +50,11 @@ export class OperationQueue {
     return this.#calls.tail === undefined;
   }
 
+  /** Resolves after all earlier operations. */
+  earlier(): Promise<void> {
+    return this.read(async () => {});
+  }
+
   /** Runs a synchronous write after all earlier operations. A deferred failure rejects `finish`. */
   write(apply: () => void): void {
     if (this.isIdle) {

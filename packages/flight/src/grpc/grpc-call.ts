@@ -11,6 +11,7 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import { messageOf } from "@khonsu/core/errors";
+import { untilAborted } from "@khonsu/core/internal";
 import { FlightError } from "../flight-error.ts";
 import { timeoutOf } from "./deadline.ts";
 import { readMessages } from "./read-messages.ts";
@@ -218,15 +219,6 @@ export class GrpcCall {
     this.#forget();
     if (!this.signal.aborted) this.#abort.abort(reason);
   }
-}
-
-function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const onAbort = () => reject(signal.reason);
-    if (signal.aborted) onAbort();
-    else signal.addEventListener("abort", onAbort, { once: true });
-    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-  });
 }
 
 /**

@@ -31,7 +31,7 @@ export async function listTables(
   const { bytesMin = 0 } = options;
   const { range } = scanPlan(selectionOf(options));
   // The list shows the writes that were issued before it.
-  if (!state.operations.isIdle) await state.operations.read(async () => {});
+  if (!state.operations.isIdle) await state.operations.earlier();
   const own = new Set(ownKeys(state, range, false));
   const tables = (await committedTables(state, range, bytesMin)).filter(({ key }) => !own.has(key));
   for (const key of own) {
