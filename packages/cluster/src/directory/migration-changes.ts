@@ -86,10 +86,9 @@ export function beginMigration(
     ...state,
     migrations: { ...migrations, last: migration.number, inFlight: migration, isCancelled: false },
   };
-  if (target !== undefined) {
-    const isPossible = target !== source && shardsOf(state).includes(target);
-    return isPossible ? next : misfit(`shard ${target} cannot take them`);
-  }
+  if (target === source) return misfit(`shard ${source} already has them: name another target`);
+  if (target !== undefined)
+    return shardsOf(state).includes(target) ? next : misfit(`there is no shard ${target}`);
   return to < SHARDS_MAX ? withShard(next, to, founders) : misfit(`all ${SHARDS_MAX} shard numbers are used`);
 }
 

@@ -262,6 +262,46 @@ test("a migration completes although clients write faster than pieces can be cop
     expect(isDone).toBe(true);
   }));
 
+test.for([
+  ["in one commit", 2 ** 21, 0],
+  ["by an upload", 2 ** 22, 0],
+  ["in small commits, although no pass is short", 2 ** 18, 5],
+] as const)("a migration completes while a table is rewritten %s", ([how, bytes, others]) =>
+  withGuest(async (world) => {
+    world.restores = 0;
+    const rows = tableFromArrays({ bytes: new Uint8Array(bytes) });
+    const batches = async function* () {
+      yield* rows.batches;
+    };
+    let isOver = false;
+    const writers = Array.from({ length: 1 + others }, async (_, index) => {
+      const [session, key] = [world.node.session(), `table/${index}`];
+      while (!isOver) {
+        const staged = how === "by an upload" ? await session.upload(key, batches()) : undefined;
+        await session.transact((tx) => (staged ? staged.writeIn(tx, {}) : tx.write(key, rows)));
+        await world.pause(200);
+      }
+    });
+    await world.pause(100);
+    // The end of a pass waits for the indexes of the rows that it has brought.
+    const target = world.node.replicaOf(1)!;
+    const migrate = target.migrate.bind(target);
+    let indexingMs = 0;
+    target.migrate = async (command) => {
+      if (command.kind !== "receive") return migrate(command);
+      const isLast = command.upTo !== undefined;
+      await world.pause(isLast ? indexingMs : others === 0 ? 40 : 0);
+      indexingMs = isLast ? 0 : 300;
+      return migrate(command);
+    };
+    const until = world.time.now() + 12_000;
+    const isDone = await world.copy(layout, () => world.time.now() > until, others === 0 ? 30 : 0);
+    isOver = true;
+    await Promise.all(writers);
+    expect(isDone).toBe(true);
+  }),
+);
+
 test("keys are not closed while a transaction is in doubt", () =>
   withGuest(async (world, session) => {
     const source = world.node.replicaOf(0)!;

@@ -47,6 +47,12 @@ export interface CopyOptions {
 /** The keys are handed over once a pass is as short as this, in milliseconds. */
 const SHORT_PASS_MS = 50;
 /**
+ * While a table is rewritten again and again, no pass is short. After this many passes the limit doubles with
+ * each, up to `LONG_PASS_MS`. The keys are unavailable for about as long as a pass.
+ */
+const STRICT_PASSES = 6;
+const LONG_PASS_MS = 2000;
+/**
  * Or once a pass has no more pieces than this. If entries are slow, as with a log across a network, no pass
  * is short. One piece carries the versions, and one marks the end of the pass.
  */
@@ -76,8 +82,12 @@ type MigrationResponse = Extract<ShardResponse, { kind: "migrationState" }>;
  */
 export async function copyKeys(options: CopyOptions): Promise<boolean> {
   const copy = new Copy(options);
-  while (!options.isOver() && !copy.isGivenUp) if (await copy.advance()) return true;
-  return false;
+  try {
+    while (!options.isOver() && !copy.isGivenUp) if (await copy.advance()) return true;
+    return false;
+  } finally {
+    options.source.throttle.release();
+  }
 }
 
 class Copy {
@@ -86,6 +96,7 @@ class Copy {
   readonly #migration: ReturnType<typeof migrationOf>;
   readonly #target: TargetVersion;
   readonly #pieceBytes: number;
+  #passes = 0;
 
   constructor(options: CopyOptions) {
     this.#options = options;
@@ -126,7 +137,10 @@ class Copy {
         clock,
         gcFloor: versions.gcThreshold,
       });
-    } else if (sent.now <= FEW_PIECES || runtime.now() - begun < SHORT_PASS_MS) await this.#give();
+      return false;
+    }
+    const limitMs = Math.min(LONG_PASS_MS, SHORT_PASS_MS * 2 ** Math.max(0, ++this.#passes - STRICT_PASSES));
+    if (sent.now <= FEW_PIECES || runtime.now() - begun < limitMs) await this.#give();
     return false;
   }
 

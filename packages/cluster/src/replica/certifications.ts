@@ -18,6 +18,7 @@ import type { CommitRequest } from "../ports/messages.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
+import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import { pause } from "../time/pause.ts";
 import { encodeChecked } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
@@ -186,7 +187,7 @@ export class Certifications {
   #send(request: Certification): Promise<unknown> {
     const { throttle, consensus } = this.#options;
     const command = encodeChecked(request);
-    const admitted = throttle?.admit(request.request.writes, command.length);
+    const admitted = throttle?.admit(request.request.writes, command.length, uploadedBytes(request.request));
     return admitted === undefined
       ? consensus.propose(command)
       : admitted.then(() => consensus.propose(command));

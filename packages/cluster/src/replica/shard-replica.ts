@@ -124,7 +124,7 @@ export class ShardReplica {
     this.#digest = new TakenDigest(options.runtime);
     this.#changeWaits = new ChangeWaits(options.log, options.runtime);
     this.throttle = new WriteThrottle(options.runtime);
-    this.uploads = new UploadService(options);
+    this.uploads = new UploadService({ ...options, throttle: this.throttle });
     this.advisoryLocks = new AdvisoryLocks(options.runtime);
     this.#features = new FeatureSwitch(options);
     this.#acknowledgements = new Acknowledgements(options);

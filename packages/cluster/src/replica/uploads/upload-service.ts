@@ -11,6 +11,7 @@ import type { UploadPiece } from "../../shard/uploads/uploads.ts";
 import { encodeChecked, encodeCommand } from "../../wire/command-codec.ts";
 import { varintSize } from "../../wire/wire-writer.ts";
 import type { ShardLog } from "../shard-log.ts";
+import type { WriteThrottle } from "../write-throttle.ts";
 
 export interface UploadLimits {
   /** The maximum total size of the parts of a piece. It must fit into a log entry. Default 960 KiB. */
@@ -37,6 +38,7 @@ export interface UploadServiceOptions {
   readonly consensus: Consensus;
   readonly runtime: Runtime;
   readonly uploads?: Partial<UploadLimits> | undefined;
+  readonly throttle?: WriteThrottle;
 }
 
 export class UploadService {
@@ -51,9 +53,12 @@ export class UploadService {
 
   /** Rejects if this replica is not the leader, or if the outcome of a proposal is not known. */
   async serve(request: Extract<ShardRequest, { kind: "upload" }>): Promise<ShardResponse> {
-    const { consensus, log, runtime } = this.#options;
+    const { consensus, log, runtime, throttle } = this.#options;
     const { pieceBytesMax, timeoutMs } = this.#limits;
     const { upload, step, piece, parts, expectedBytes } = request;
+    // The checks follow the wait, because the shard may lose its keys meanwhile.
+    const admitted = step === "add" ? throttle?.admitUpload() : undefined;
+    if (admitted !== undefined) await admitted;
     if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
     // A new leader may not have applied all entries yet.
     if (step === "fetch" || log.machine.featureVersion < UPLOADS_VERSION) await consensus.readBarrier();
