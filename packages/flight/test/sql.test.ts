@@ -6,10 +6,10 @@ import { type Table, tableFromArrays } from "apache-arrow";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { CancelFlightInfoRequestSchema } from "../src/gen/arrow/flight/protocol/flight_pb.ts";
 import * as pb from "../src/gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
-import { all } from "./flight-data.ts";
+import { all, toFlightData } from "./flight-data.ts";
 import { RecordedSql } from "./recorded-sql.ts";
 import { type ServedFlight, serveFlight } from "./serve-flight.ts";
-import { oneColumn, SqlClient } from "./sql-client.ts";
+import { commandOf, oneColumn, SqlClient } from "./sql-client.ts";
 
 let database: RecordedSql;
 let served: ServedFlight;
@@ -203,6 +203,25 @@ test("an ingest of ADBC joins the transaction of its connection only if that has
   const ingests = logged().filter((line) => line.includes("ingest"));
   expect(ingests.map((line) => line[0])).toEqual(["1", "-", "-", "-"]);
 });
+
+test("a rollback does not wait for the rows of an ingest that joins its transaction", async () => {
+  const transactionId = await adbc.begin();
+  await adbc.info(pb.CommandStatementQuerySchema, { query: "delete from t", transactionId });
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+  const { promise: sent, resolve: onSent } = Promise.withResolvers<void>();
+  async function* stalled() {
+    yield* toFlightData(oneColumn(1), commandOf(pb.CommandStatementIngestSchema, { table: "t" }));
+    onSent();
+    await ended;
+  }
+  const putting = all(adbc.flight.doPut(stalled(), adbc.options));
+  await sent;
+  await adbc.info(pb.CommandStatementQuerySchema, { query: "delete from u", transactionId });
+  await adbc.end(transactionId, "ROLLBACK");
+  end();
+  await expect(putting).rejects.toThrow(/it has ended/);
+  expect(logged().filter((line) => line.includes("ingest"))).toEqual([]);
+}, 10_000);
 
 test("a query that is cancelled or closed holds nothing", async () => {
   const query = { query: "select 1" };

@@ -2,6 +2,7 @@
  * Flight SQL: statements are run by GetFlightInfo or DoPut, and DoGet fetches their rows. Database metadata
  * is in `catalog/`. Clients prepare statements, begin transactions and cancel through actions.
  */
+import { Readable } from "node:stream";
 import { create, isMessage, toBinary } from "@bufbuild/protobuf";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema, Table } from "apache-arrow";
@@ -178,7 +179,7 @@ export class SqlFlights implements CommandFlights {
     if (rows === undefined) throw invalid("rows to be stored need a schema, even if there are none");
     const target = ingestTarget(command);
     await call.authorizeWrite?.();
-    const batches = withinBytes(rows, this.#bytesMax);
+    let batches = withinBytes(rows, this.#bytesMax);
     const session = await this.#sessions.for(call);
     const work: Work<number> = (sqlCall) => session.ingest(target, rows.schema, batches, sqlCall);
     if (command.transactionId?.length || !isAdbc(call))
@@ -186,11 +187,10 @@ export class SqlFlights implements CommandFlights {
     // ADBC names no transaction here, and its users expect an ingest to commit. But one that committed before
     // an earlier change of the same table would be applied out of order, and make that change fail.
     const open = openTransactionsOf(this.#handles.connectionOf(call));
-    return runIn(
-      open.find((transaction) => transaction.hasWritten(target)),
-      call,
-      work,
-    );
+    const joined = open.find((transaction) => transaction.hasWritten(target));
+    // ADBC leaves the call open if its source fails, and the rollback that follows must not wait for it.
+    if (joined !== undefined) batches = Readable.from(await Readable.from(batches).toArray());
+    return runIn(joined, call, work);
   }
 
   /** Runs work in the transaction that a message names, or in its own. */
