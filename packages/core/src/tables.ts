@@ -13,6 +13,7 @@ export {
   BatchTable,
   batchTableOf,
   keyIndexOf,
+  LOOKUPS_MAX,
   writeRows,
 } from "./row-api/batch-table.ts";
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";

@@ -1,5 +1,6 @@
 /** A transaction of several statements. */
 import type { IsolationLevel, OpenTransaction } from "@khonsu/core";
+import { batchTableOf } from "@khonsu/core/tables";
 import { canMean } from "./query/similar-ref.ts";
 import { inOrder } from "./statement-order.ts";
 import type { SqlStore } from "./store.ts";
@@ -17,7 +18,7 @@ export class SqlTransaction {
   readonly #isolation: IsolationLevel | undefined;
   #open: OpenSnapshot | undefined;
   #ingests: Promise<unknown> | undefined = undefined;
-  #isCommitting = false;
+  #ending: "commit" | "rollback" | undefined = undefined;
 
   /** @internal */
   constructor(store: SqlStore, isolation: IsolationLevel | undefined) {
@@ -36,13 +37,19 @@ export class SqlTransaction {
       written: new Set(),
       store: this.#store,
     };
+    // The first statement may have begun before the rollback.
+    if (this.#ending === "rollback") this.#open.tx.rollback();
     return this.#open;
   }
 
   /** Whether a statement of the transaction has changed, created or dropped this table. */
   hasWritten({ schema, table }: { readonly schema?: string | undefined; readonly table: string }): boolean {
+    if (this.#open === undefined) return false;
+    const { tx, written } = this.#open;
     const key = keyOf({ schema, name: table });
-    return [...(this.#open?.written ?? [])].some((each) => canMean(key, each));
+    // A statement that has failed or changed nothing has left its key in `written`.
+    const isWritten = (each: string) => tx.status !== "open" || batchTableOf(tx, each)?.isWritten !== false;
+    return [...written].some((each) => canMean(key, each) && isWritten(each));
   }
 
   /** @throws KhonsuError such as `KHONSU_SERIALIZATION_FAILURE` if the commit is bound to fail */
@@ -54,7 +61,7 @@ export class SqlTransaction {
   async commit(): Promise<void> {
     // The source of an ingest may stall, so a rollback still takes effect meanwhile.
     if (this.#ingests !== undefined) await this.#ingests;
-    this.#isCommitting = true;
+    this.#ending ??= "commit";
     await inOrder({ transaction: this }, async () => this.#open?.tx.commit());
   }
 
@@ -67,6 +74,7 @@ export class SqlTransaction {
   }
 
   async rollback(): Promise<void> {
-    if (!this.#isCommitting) this.#open?.tx.rollback();
+    this.#ending ??= "rollback";
+    if (this.#ending === "rollback") this.#open?.tx.rollback();
   }
 }

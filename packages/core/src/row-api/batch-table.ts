@@ -42,6 +42,7 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
   find(keyColumn: string, keys: readonly KeyValue[]): MaybePromise<RecordBatch | undefined>;
   select(keyColumn: string, query: IndexQuery): MaybePromise<RecordBatch | undefined>;
   readAll(): MaybePromise<StoredValue | undefined>;
+  verify(): MaybePromise<void>;
   changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
   /** Calls `writeRows`. @param schema the columns of the table if the key is absent */
   write(keyColumn: string, schema: Schema, changes: BatchChanges): void;
@@ -78,8 +79,8 @@ export function writeRows(
   if (rows.length > 0 && source !== undefined) open.buffer!.addSource(source, savepoints);
 }
 
-/** Above this many values, one full table read is cheaper than a lookup per value. */
-const LOOKUPS_MAX = 1000;
+/** Above this many values, one full table read is cheaper than a lookup per value. @internal */
+export const LOOKUPS_MAX = 1000;
 
 /** The primary key as an index. @internal */
 export function keyIndexOf(keyColumn: string): IndexDefinition {
@@ -139,6 +140,15 @@ export class BatchTable {
    */
   async changesSince(since: number | undefined): Promise<TableVersion | undefined> {
     return this.#access.changesSince(since);
+  }
+
+  /**
+   * Checks the transaction's new key or unique index against all rows, which the commit would do otherwise.
+   *
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
+   */
+  async verify(): Promise<void> {
+    await this.#access.verify();
   }
 
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */

@@ -92,6 +92,7 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
       const contents = readContents(state, scope, name);
       return contents && batchOfContents(contents);
     },
+    verify: () => void readContents(state, scope, name, true),
     changesSince: (since) => changesSince(state, scope, name, since),
     write: (keyColumn, schema, changes) => {
       state.checkWritable(scope);

@@ -86,6 +86,8 @@ export function loadRows(
 export interface StagedRows {
   readonly numRows: number;
   readonly schema: Schema;
+  /** Undefined if the rows were uploaded. */
+  readonly batch?: RecordBatch | undefined;
   /** @param tx a transaction of the store for which the rows were staged */
   writeIn(tx: TransactionContext, options: LoadOptions): void;
   /** Frees rows that were not committed. Never rejects. */
@@ -119,6 +121,7 @@ export async function stageRows(
   return {
     numRows: rows.numRows,
     schema: rows.schema,
+    batch: rows,
     writeIn: (tx, options) => loadRows(tx, key, rows, options),
     drop: async () => {},
   };

@@ -1,6 +1,6 @@
 /** Stores a stream of rows as a table, in one transaction. */
 import { isKhonsuError } from "@khonsu/core";
-import { stageRows } from "@khonsu/core/tables";
+import { LOOKUPS_MAX, stageRows } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { withCheckedText } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -9,10 +9,11 @@ import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
 import { keyOf } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
-import { readShape } from "../tables/table-shape.ts";
+import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
 import type { SqlCall, Work } from "../work.ts";
 import { columnsAt, fitted } from "./fitted.ts";
+import { TableWriter } from "./table-writer.ts";
 
 /** The table to write, and what to do if it exists or does not exist. */
 export interface IngestTarget {
@@ -32,7 +33,7 @@ export async function ingest(
 ): Promise<number> {
   const key = await work.read(call, (snapshot) => keyFor(snapshot, target));
   const isShared = call.transaction !== undefined || call.tx !== undefined;
-  const check = async (snapshot: Snapshot): Promise<Schema | undefined> => {
+  const check = async (snapshot: Snapshot): Promise<TableShape | undefined> => {
     // The rows are not read, so that writers of other rows do not conflict with the ingest.
     const table = await readShape(snapshot, { key });
     // Without this read, rows for a table without a key would create it again after a concurrent DROP TABLE.
@@ -43,13 +44,13 @@ export async function ingest(
     if (table !== undefined && target.ifPresent === "fail") {
       throw new SqlError("KHONSU_TABLE_PRESENT", `There is a table ${JSON.stringify(key)} already`);
     }
-    return table?.schemaOfRows;
+    return table;
   };
-  const before = await work.read(call, check);
+  const before = (await work.read(call, check))?.schemaOfRows;
+  const isAdded = before !== undefined && target.ifPresent === "append";
   async function* converted(): AsyncGenerator<RecordBatch, void, undefined> {
     for await (const batch of batches) {
       const rows = toRecordBatch(batch);
-      const isAdded = before !== undefined && target.ifPresent === "append";
       yield checked(isAdded ? fitted(withNamesOf(before, rows), before) : rows);
     }
   }
@@ -58,8 +59,12 @@ export async function ingest(
   try {
     await work.write(call, async (snapshot) => {
       const { tx, written } = snapshot;
-      const isAbsent = (await check(snapshot)) === undefined;
-      rows.writeIn(tx, { mode: isAbsent ? "write" : target.ifPresent === "append" ? "append" : "replace" });
+      const table = await check(snapshot);
+      // Only the commit finds a duplicate of `append`. Looking up more rows would read the whole table.
+      if (isShared && isAdded && table?.constraints.length && rows.numRows <= LOOKUPS_MAX)
+        return new TableWriter(snapshot, key, table).insert(rows.batch!);
+      const mode = table === undefined ? "write" : target.ifPresent === "append" ? "append" : "replace";
+      rows.writeIn(tx, { mode });
       written.add(key);
     });
     return rows.numRows;

@@ -1,4 +1,5 @@
 /** Finds the table and the columns that a definition names. */
+import { batchTableOf } from "@khonsu/core/tables";
 import { similarRef } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { refOf } from "../tables/names.ts";
@@ -50,12 +51,9 @@ export function columnNamed({ columns, schemaOfRows, key }: FoundTable, name: st
   );
 }
 
-/**
- * Makes a duplicate in a new key or unique index fail the statement, and not only the commit. Reading the
- * table applies the transaction's pending definition changes, which checks them.
- */
-export async function verify({ tx }: Snapshot, key: string): Promise<void> {
-  await tx.has(key);
+/** Makes a duplicate in a new key or unique index fail the statement, unless the commit is part of that. */
+export async function verify({ tx, isImplicit }: Snapshot, key: string): Promise<void> {
+  if (!isImplicit) await (batchTableOf(tx, key)?.verify() ?? tx.has(key));
 }
 
 export function present(key: string): SqlError {

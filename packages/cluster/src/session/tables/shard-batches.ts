@@ -1,7 +1,7 @@
 /** The reads and writes of `BatchTable` in a transaction on a cluster. */
-import { type BatchAccess, batchOfProjected, writeRows } from "@khonsu/core/tables";
+import { type BatchAccess, batchOfProjected, definitionOf, writeRows } from "@khonsu/core/tables";
 import { rowPolicy } from "@khonsu/core/transactions";
-import { concatWidening } from "@khonsu/core/values";
+import { concatWidening, type Rows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { findRow } from "./find-row.ts";
 import { certainOwnHead, ownHead } from "./own-head.ts";
@@ -43,6 +43,11 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
         return batchOfProjected({ schema: open.table.schema, rows, sources: [] });
       }),
     readAll: () => operations.read(() => state.value(key)),
+    verify: () =>
+      operations.read(async () => {
+        const value = await state.value(key, true);
+        if (definitionOf(value) !== undefined) (value as Rows).verify(key);
+      }),
     changesSince: (since) =>
       operations.read(async () => {
         // Under read committed a later write has to be based on the rows that were read (RW-11).

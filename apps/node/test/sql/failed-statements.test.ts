@@ -1,0 +1,75 @@
+/** A statement that fails changes nothing, and its transaction stays usable. */
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { beforeEach, describe, expect, test } from "vitest";
+import { oneNode, sharedStore } from "../model/subjects.ts";
+import { withSql } from "./stores.ts";
+
+const STORES = [withSql("threads", await sharedStore()), withSql("a node", await oneNode(false))];
+const Row = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
+const VIOLATED = { code: "KHONSU_CONSTRAINT_VIOLATED" };
+
+describe.for(STORES)("$name", ({ session, run }) => {
+  beforeEach(async () => {
+    await run("create or replace table t (id int primary key, n int unique)");
+    await run("insert into t values (1, 1)");
+  });
+
+  test.for([
+    { id: 1, n: 9 },
+    { id: 9, n: 5 },
+  ])("an ingest fails for the duplicate in %o", async (duplicate) => {
+    const transaction = await session.begin();
+    await run("update t set n = 5", { transaction });
+    const ingest = (...rows: { id: number; n: number }[]) => {
+      const batches = (async function* () {
+        yield Row.toBatch(rows);
+      })();
+      const target = { table: "t", ifAbsent: "fail", ifPresent: "append" } as const;
+      return session.ingest(target, Row.schema, batches, { transaction });
+    };
+    await expect(ingest({ id: 2, n: 2 }, duplicate)).rejects.toMatchObject(VIOLATED);
+    expect(await ingest({ id: 3, n: 3 })).toBe(1);
+    await transaction.commit();
+    expect(await run("select id, n from t order by id")).toEqual([
+      { id: 1, n: 5 },
+      { id: 3, n: 3 },
+    ]);
+  });
+
+  test.for([
+    ["(id int primary key, n int)", "create unique index by_n on twice (n)"],
+    ["(id int, n int)", "alter table twice add primary key (n)"],
+  ])("committed duplicates in %s fail %s", async ([columns, text]) => {
+    await run(`create or replace table twice ${columns}`);
+    await run("insert into twice values (1, 0), (2, 0)");
+    await expect(run(text!)).rejects.toMatchObject(VIOLATED);
+    const transaction = await session.begin();
+    await expect(run(text!, { transaction })).rejects.toMatchObject(VIOLATED);
+    expect(transaction.hasWritten({ table: "twice" })).toBe(false);
+    await run("insert into twice values (3, 0)", { transaction });
+    await transaction.commit();
+    expect(await run("from twice")).toHaveLength(3);
+  });
+
+  test("a definition that fails or changes nothing has not written its table", async () => {
+    const transaction = await session.begin();
+    await expect(run("alter table t add column n int", { transaction })).rejects.toThrow(/already has/);
+    await run("alter table t add column if not exists n int", { transaction });
+    await run("alter table t drop column if exists absent", { transaction });
+    expect(transaction.hasWritten({ table: "t" })).toBe(false);
+    await run("alter table t add column added int", { transaction });
+    await expect(run("alter table t add column n int", { transaction })).rejects.toThrow(/already has/);
+    expect(transaction.hasWritten({ table: "t" })).toBe(true);
+    await transaction.rollback();
+  });
+
+  test("a rollback also ends a transaction whose first statement has no snapshot yet", async () => {
+    const transaction = await session.begin();
+    const inserting = run("insert into t values (2, 2)", { transaction });
+    await transaction.rollback();
+    await expect(inserting).rejects.toMatchObject({ code: "KHONSU_TRANSACTION_CLOSED" });
+    await expect(transaction.commit()).rejects.toMatchObject({ code: "KHONSU_TRANSACTION_CLOSED" });
+    expect(await run("from t")).toHaveLength(1);
+  });
+});
