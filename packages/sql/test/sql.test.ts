@@ -102,3 +102,17 @@ test.for(["read", "scan"])("under read committed SHOW TABLES hides no change sin
   tx.write("job", rows);
   await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
 });
+
+test("under read committed the last SHOW TABLES is the baseline of a table that it does not show", async () => {
+  await using db = await Khonsu.open();
+  const writeAfter = async (...steps: string[]) => {
+    using tx = db.begin({ isolation: "read-committed" });
+    for (const text of steps) await sql(db, text, [], text === "show tables" ? { tx } : {});
+    tx.write("job", rows("n: int32", { n: 2 }));
+    await tx.commit();
+  };
+  await expect(writeAfter("show tables", "create table job as select 1 as n")).rejects.toMatchObject({
+    code: "KHONSU_WRITE_CONFLICT",
+  });
+  await writeAfter("show tables", "drop table job", "show tables");
+});

@@ -207,7 +207,7 @@ const writesMutants: readonly Mutant[] = [
     name: "lost-update-under-read-committed",
     description: "Under read committed a write replaces any version, without a conflict check.",
     file: source("isolation/write-set.ts"),
-    search: "return readAt ?? ANY_COMMIT;",
+    search: "return lastSeenAt(transaction, key, false) ?? ANY_COMMIT;",
     replace: "return ANY_COMMIT;",
   },
   {
@@ -215,7 +215,7 @@ const writesMutants: readonly Mutant[] = [
     description:
       "Under read committed, a write of a key that was not read conflicts with commits since the transaction began.",
     file: source("isolation/write-set.ts"),
-    search: "return readAt ?? ANY_COMMIT;",
+    search: "return lastSeenAt(transaction, key, false) ?? ANY_COMMIT;",
     replace: "return readAt ?? transaction.snapshot.timestamp;",
   },
   {

@@ -390,12 +390,23 @@ export class WriteValidation<V, P> {
  */
 export function baselineOf<V>(transaction: ActiveTransaction<V>, key: string): CommitTimestamp {
   if (!transaction.isReadCommitted) return transaction.snapshotAt;
-  let readAt = transaction.reads?.lastReadAt?.get(key);
-  for (const range of transaction.reads?.ranges ?? []) {
-    const isRead = !range.isLookup && contains(range, key) && !range.hidden.includes(key);
-    if (isRead && (readAt === undefined || range.asOf > readAt)) readAt = range.asOf;
+  return lastSeenAt(transaction, key, false) ?? ANY_COMMIT;
+}
+
+/** Under read committed, the last commit at the moment of the last lookup of `key`, or of its last read. */
+export function lastSeenAt<V>(
+  { isReadCommitted, reads }: ActiveTransaction<V>,
+  key: string,
+  isLookup: boolean,
+): CommitTimestamp | undefined {
+  if (!isReadCommitted || reads === undefined) return undefined;
+  let seenAt = (isLookup ? reads.lastLookupAt : reads.lastReadAt)?.get(key);
+  for (const range of reads.ranges ?? []) {
+    const isSeen =
+      (range.isLookup === true) === isLookup && contains(range, key) && !range.hidden.includes(key);
+    if (isSeen && (seenAt === undefined || range.asOf > seenAt)) seenAt = range.asOf;
   }
-  return readAt ?? ANY_COMMIT;
+  return seenAt;
 }
 
 /** A write that replaces no rows cannot lose an update, so a lookup serves as well as a read. */
@@ -403,10 +414,7 @@ function baselineAtCommit<V, P>(
   transaction: ActiveTransaction<V>,
   { key, isEnsured }: WriteEntry<V, P>,
 ): number {
-  return laterRead(
-    isEnsured ? undefined : transaction.reads?.lastLookupAt?.get(key),
-    baselineOf(transaction, key),
-  );
+  return laterRead(isEnsured ? undefined : lastSeenAt(transaction, key, true), baselineOf(transaction, key));
 }
 
 /** The later of two reads. `ANY_COMMIT` and undefined stand for none. */

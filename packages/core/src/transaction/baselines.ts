@@ -5,7 +5,7 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Baselines } from "../engine/row-buffer.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import { ANY_COMMIT, baselineOf, changedAt, laterRead } from "../isolation/write-set.ts";
+import { ANY_COMMIT, baselineOf, changedAt, lastSeenAt, laterRead } from "../isolation/write-set.ts";
 import { RowReadTimes } from "./row-read-times.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
@@ -39,7 +39,7 @@ export function noteRowRead(
 export function lastReadOf({ active, rowReadTimes }: TransactionState, key: string): CommitTimestamp {
   const whole = baselineOf(active, key);
   if (whole !== ANY_COMMIT) return whole;
-  const lookup = active.reads?.lastLookupAt?.get(key) ?? whole;
+  const lookup = lastSeenAt(active, key, true) ?? whole;
   return Math.min(rowReadTimes?.get(key)?.first ?? whole, lookup) as CommitTimestamp;
 }
 
@@ -62,7 +62,7 @@ export function hasUncertainBaselines({ rowReadTimes }: TransactionState, key: s
 
 /** Whether the program may have seen the part of a value that has changed since a baseline. */
 export function mayHaveSeenChange(state: TransactionState, key: string, baseline: number): boolean {
-  const lookup = state.active.reads?.lastLookupAt?.get(key) ?? 0;
+  const lookup = lastSeenAt(state.active, key, true) ?? 0;
   const rowRead = state.rowReadTimes?.get(key)?.last ?? 0;
   if (Math.max(lookup, rowRead) <= baseline) return false;
   const version = state.visible(key);
@@ -83,7 +83,7 @@ export function noteRowWrite(
 ): Baselines {
   const times = rowReadTimes?.get(name);
   const whole = baselineOf(active, name);
-  const table = laterRead(times?.last, laterRead(active.reads?.lastLookupAt?.get(name), whole));
+  const table = laterRead(times?.last, laterRead(lastSeenAt(active, name, true), whole));
   if (key === null) return { row: ANY_COMMIT, table };
   times?.useKeyColumn(keyColumn);
   // A read of all rows has returned the transaction's own row in place of the committed one.
