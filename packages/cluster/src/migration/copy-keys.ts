@@ -47,10 +47,10 @@ export interface CopyOptions {
 /** The keys are handed over once a pass is as short as this, in milliseconds. */
 const SHORT_PASS_MS = 50;
 /**
- * While a table is rewritten again and again, no pass is short. After this many passes the limit doubles with
- * each, up to `LONG_PASS_MS`. The keys are unavailable for about as long as a pass.
+ * While a table is rewritten again and again, no pass is short. After this many passes that did not shrink,
+ * the limit doubles with each, up to `LONG_PASS_MS`. The keys are unavailable for about as long as a pass.
  */
-const STRICT_PASSES = 6;
+const STRICT_PASSES = 3;
 const LONG_PASS_MS = 2000;
 /**
  * Or once a pass has no more pieces than this. If entries are slow, as with a log across a network, no pass
@@ -96,7 +96,8 @@ class Copy {
   readonly #migration: ReturnType<typeof migrationOf>;
   readonly #target: TargetVersion;
   readonly #pieceBytes: number;
-  #passes = 0;
+  #piecesOfLastPass = Number.POSITIVE_INFINITY;
+  #doublings = -STRICT_PASSES;
 
   constructor(options: CopyOptions) {
     this.#options = options;
@@ -139,7 +140,9 @@ class Copy {
       });
       return false;
     }
-    const limitMs = Math.min(LONG_PASS_MS, SHORT_PASS_MS * 2 ** Math.max(0, ++this.#passes - STRICT_PASSES));
+    if (sent.now >= this.#piecesOfLastPass) this.#doublings++;
+    this.#piecesOfLastPass = sent.now;
+    const limitMs = Math.min(LONG_PASS_MS, SHORT_PASS_MS * 2 ** Math.max(0, this.#doublings));
     if (sent.now <= FEW_PIECES || runtime.now() - begun < limitMs) await this.#give();
     return false;
   }
@@ -318,6 +321,8 @@ class Copy {
       try {
         return await call();
       } catch (error) {
+        // No write waits for a target that does not respond.
+        this.#options.source.throttle.release();
         if (calls === attempts || this.#options.isOver()) throw error;
       }
     }

@@ -5,6 +5,7 @@
  *
  * Large writes have their own account, so that small ones do not wait for them. It outlasts a stall, because
  * indexing their rows causes one. An upload waits with its pieces, when it holds no locks in other shards.
+ * Pieces name no keys, so all uploads to the shard wait.
  */
 import type { Runtime } from "@khonsu/core";
 
@@ -90,7 +91,7 @@ export class WriteThrottle {
     return new Promise((resolve) => this.#waiting.push({ bytes, since: this.#runtime.now(), resolve }));
   }
 
-  /** @returns undefined if a piece of an upload may be proposed immediately. A piece names no keys. */
+  /** @returns undefined if a piece of an upload may be proposed immediately */
   admitUpload(): Promise<void> | undefined {
     return this.#outwaitExcess(UPLOAD_WAIT_MS);
   }
