@@ -114,7 +114,11 @@ export class SqlStatement {
         return { count: await runDefinition(context, this.#work, definition, parameters) };
       for (;;) {
         const changed = await runChange(context, this.#plan, parameters);
-        if (changed !== undefined) return changed;
+        if (changed !== undefined) {
+          const { key } = this.#plan.target!.table.ref;
+          if (key !== undefined) call.transaction?.targets.add(key);
+          return changed;
+        }
         this.#plan = await planStatement(engine, snapshot, this.#plan.text, signal);
       }
     });

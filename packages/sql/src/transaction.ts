@@ -1,6 +1,5 @@
 /** A transaction of several statements. */
 import type { IsolationLevel, OpenTransaction } from "@khonsu/core";
-import { batchTableOf } from "@khonsu/core/tables";
 import { canMean } from "./query/similar-ref.ts";
 import { inOrder } from "./statement-order.ts";
 import type { SqlStore } from "./store.ts";
@@ -14,6 +13,8 @@ export interface OpenSnapshot {
 }
 
 export class SqlTransaction {
+  /** The keys that an INSERT, UPDATE or DELETE has run on. @internal */
+  readonly targets: Set<string> = new Set();
   readonly #store: SqlStore;
   readonly #isolation: IsolationLevel | undefined;
   #open: OpenSnapshot | undefined;
@@ -42,14 +43,10 @@ export class SqlTransaction {
     return this.#open;
   }
 
-  /** Whether a statement of the transaction has changed, created or dropped this table. */
+  /** Whether a statement of the transaction has created, dropped or changed this table, even in no row. */
   hasWritten({ schema, table }: { readonly schema?: string | undefined; readonly table: string }): boolean {
-    if (this.#open === undefined) return false;
-    const { tx, written } = this.#open;
     const key = keyOf({ schema, name: table });
-    // A statement that has failed or changed nothing has left its key in `written`.
-    const isWritten = (each: string) => tx.status !== "open" || batchTableOf(tx, each)?.isWritten !== false;
-    return [...written].some((each) => canMean(key, each) && isWritten(each));
+    return [...(this.#open?.written ?? []), ...this.targets].some((each) => canMean(key, each));
   }
 
   /** @throws KhonsuError such as `KHONSU_SERIALIZATION_FAILURE` if the commit is bound to fail */
@@ -62,7 +59,11 @@ export class SqlTransaction {
     // The source of an ingest may stall, so a rollback still takes effect meanwhile.
     if (this.#ingests !== undefined) await this.#ingests;
     this.#ending ??= "commit";
-    await inOrder({ transaction: this }, async () => this.#open?.tx.commit());
+    await inOrder({ transaction: this }, async () => {
+      // Without a snapshot there is nothing to commit, and a later statement must fail.
+      if (this.#open === undefined) this.#ending = "rollback";
+      await this.#open?.tx.commit();
+    });
   }
 
   /** @internal */

@@ -9,7 +9,7 @@ const STORES = [withSql("threads", await sharedStore()), withSql("a node", await
 const Row = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const VIOLATED = { code: "KHONSU_CONSTRAINT_VIOLATED" };
 
-describe.for(STORES)("$name", ({ session, run }) => {
+describe.for(STORES)("$name", ({ store, session, run }) => {
   beforeEach(async () => {
     await run("create or replace table t (id int primary key, n int unique)");
     await run("insert into t values (1, 1)");
@@ -52,16 +52,46 @@ describe.for(STORES)("$name", ({ session, run }) => {
     expect(await run("from twice")).toHaveLength(3);
   });
 
-  test("a definition that fails or changes nothing has not written its table", async () => {
+  test("a change counts for `hasWritten` if it succeeds, also without rows", async () => {
     const transaction = await session.begin();
     await expect(run("alter table t add column n int", { transaction })).rejects.toThrow(/already has/);
-    await run("alter table t add column if not exists n int", { transaction });
-    await run("alter table t drop column if exists absent", { transaction });
+    await expect(run("insert into t values (1, 1)", { transaction })).rejects.toMatchObject(VIOLATED);
     expect(transaction.hasWritten({ table: "t" })).toBe(false);
+    await run("delete from t where id = 9", { transaction });
+    expect(transaction.hasWritten({ table: "t" })).toBe(true);
     await run("alter table t add column added int", { transaction });
     await expect(run("alter table t add column n int", { transaction })).rejects.toThrow(/already has/);
     expect(transaction.hasWritten({ table: "t" })).toBe(true);
     await transaction.rollback();
+  });
+
+  test.for(["(1, 9)", "(9, 2)"])("the failed insert of %s hides no lost update", async (values) => {
+    using tx = store.begin({ isolation: "read-committed" });
+    const row = await tx.table("t").get(1);
+    await run("update t set n = 2");
+    await expect(run(`insert into t values ${values}`, { tx })).rejects.toMatchObject(VIOLATED);
+    tx.table("t").upsert({ ...row, n: 7 });
+    await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
+  });
+
+  test("INSERT OR REPLACE fails if the inferred key repeats", async () => {
+    await run("drop table t");
+    await store.transact((tx) => tx.write("t", Row.toBatch([1, 2].map((n) => ({ id: 1, n })))), {});
+    const transaction = await session.begin();
+    await expect(run("insert or replace into t values (2, 2)", { transaction })).rejects.toMatchObject({
+      code: "KHONSU_KEY_COLUMN_DUPLICATE",
+    });
+    await run("insert into t values (3, 3)", { transaction });
+    await transaction.commit();
+    expect(await run("from t")).toHaveLength(3);
+  });
+
+  test("a commit without statements ends the transaction", async () => {
+    const transaction = await session.begin();
+    await transaction.commit();
+    await expect(run("delete from t", { transaction })).rejects.toMatchObject({
+      code: "KHONSU_TRANSACTION_CLOSED",
+    });
   });
 
   test("a rollback also ends a transaction whose first statement has no snapshot yet", async () => {

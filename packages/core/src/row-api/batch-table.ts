@@ -39,9 +39,14 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
   keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
   head(): MaybePromise<TableMetadata | undefined>;
-  find(keyColumn: string, keys: readonly KeyValue[]): MaybePromise<RecordBatch | undefined>;
-  select(keyColumn: string, query: IndexQuery): MaybePromise<RecordBatch | undefined>;
-  readAll(): MaybePromise<StoredValue | undefined>;
+  /** @param isLookup as for `TableAccess.find`, also in `select` and `readAll` */
+  find(
+    keyColumn: string,
+    keys: readonly KeyValue[],
+    isLookup: boolean,
+  ): MaybePromise<RecordBatch | undefined>;
+  select(keyColumn: string, query: IndexQuery, isLookup: boolean): MaybePromise<RecordBatch | undefined>;
+  readAll(isLookup: boolean): MaybePromise<StoredValue | undefined>;
   verify(): MaybePromise<void>;
   changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
   /** Calls `writeRows`. @param schema the columns of the table if the key is absent */
@@ -158,7 +163,7 @@ export class BatchTable {
     const keys = keysIn(values, keyNameOf(index.on), this.#name);
     const wanted = new Map<KeyValue, number>();
     for (const [row, key] of keys.entries()) if (key !== null) wanted.set(key, row);
-    return this.#lookUp(head, index, values, wanted);
+    return this.#lookUp(head, index, values, wanted, false);
   }
 
   /**
@@ -172,15 +177,16 @@ export class BatchTable {
     low: RecordBatch | undefined,
     high: RecordBatch | undefined,
     limit: number,
+    isLookup = false,
   ): Promise<RecordBatch> {
-    const found = await this.#access.select(head.keyColumn!, {
+    const query = {
       index: index.name,
       low: low === undefined ? FIRST : { values: valuesOf(toRecordBatch(low), index), isAfter: false },
       high: high === undefined ? LAST : { values: valuesOf(toRecordBatch(high), index), isAfter: true },
       isReverse: false,
       limit,
-    });
-    return found ?? emptyBatchOf(head.schema);
+    };
+    return (await this.#access.select(head.keyColumn!, query, isLookup)) ?? emptyBatchOf(head.schema);
   }
 
   /**
@@ -235,7 +241,7 @@ export class BatchTable {
     }
     for (const key of keysIn(old, columns, name)) added.delete(key!);
     if (added.size === 0) return;
-    const taken = await this.#lookUp(head, index, rows, added);
+    const taken = await this.#lookUp(head, index, rows, added, true);
     if (taken.numRows > 0) throw violated(keysIn(taken, columns, name)[0]!);
   }
 
@@ -245,18 +251,19 @@ export class BatchTable {
     index: IndexDefinition,
     values: RecordBatch,
     wanted: ReadonlyMap<KeyValue, number>,
+    isLookup: boolean,
   ): Promise<RecordBatch> {
     const [access, name] = [this.#access, this.#name];
     if (wanted.size > LOOKUPS_MAX && !(access.isLocal && index.name === "")) {
-      const value = await access.readAll();
+      const value = await access.readAll(isLookup);
       if (value === undefined) return emptyBatchOf(head.schema);
       return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
     }
     if (index.name === "")
-      return (await access.find(head.keyColumn!, [...wanted.keys()])) ?? emptyBatchOf(head.schema);
+      return (await access.find(head.keyColumn!, [...wanted.keys()], isLookup)) ?? emptyBatchOf(head.schema);
     const lookUp = (row: number) => {
       const bound = values.slice(row, row + 1);
-      return this.between(head, index, bound, bound, Number.POSITIVE_INFINITY);
+      return this.between(head, index, bound, bound, Number.POSITIVE_INFINITY, isLookup);
     };
     const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
     return found.length === 0 ? emptyBatchOf(head.schema) : concatWidening(found);

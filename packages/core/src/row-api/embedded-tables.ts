@@ -77,19 +77,19 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     isWritten: () => state.entry(name) !== undefined,
     keepsInferredKeys: () => true,
     head: () => readHead(state, name),
-    find: (keyColumn, keys) => {
+    find: (keyColumn, keys, isLookup) => {
       const reader = open(keyColumn);
       return batchOfFound(
         reader,
-        keys.map((key) => reader.find(key)).filter((found) => found !== undefined),
+        keys.map((key) => reader.find(key, isLookup)).filter((found) => found !== undefined),
       );
     },
-    select: (keyColumn, query) => {
+    select: (keyColumn, query, isLookup) => {
       const reader = open(keyColumn);
-      return batchOfFound(reader, reader.select(reader.table.indexNumber(query.index), query));
+      return batchOfFound(reader, reader.select(reader.table.indexNumber(query.index), query, isLookup));
     },
-    readAll: () => {
-      const contents = readContents(state, scope, name);
+    readAll: (isLookup) => {
+      const contents = readContents(state, scope, name, isLookup);
       return contents && batchOfContents(contents);
     },
     verify: () => void readContents(state, scope, name, true),

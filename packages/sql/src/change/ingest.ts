@@ -61,7 +61,7 @@ export async function ingest(
       const { tx, written } = snapshot;
       const table = await check(snapshot);
       // Only the commit finds a duplicate of `append`. Looking up more rows would read the whole table.
-      if (isShared && isAdded && table?.constraints.length && rows.numRows <= LOOKUPS_MAX)
+      if (isShared && isAdded && table?.head?.definition && rows.numRows <= LOOKUPS_MAX)
         return new TableWriter(snapshot, key, table).insert(rows.batch!);
       const mode = table === undefined ? "write" : target.ifPresent === "append" ? "append" : "replace";
       rows.writeIn(tx, { mode });

@@ -22,6 +22,7 @@ import {
   toRecordBatch,
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
+import { atomically } from "../statement-order.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { needsKey } from "../text/check-statement.ts";
@@ -92,12 +93,16 @@ export class TableWriter {
   async upsert(rows: RecordBatch): Promise<void> {
     const [key] = this.shape.constraints;
     if (key === undefined) {
-      const { tx, written } = this.#snapshot;
+      const { tx, written, isImplicit } = this.#snapshot;
       await tx.has(this.#key);
       const keyColumn = this.#inferredKey();
       if (this.shape.schemaOfRows.metadata.has(NO_KEY) && keyColumn === undefined)
         throw needsKey("INSERT OR REPLACE");
-      tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn });
+      await atomically(tx, async () => {
+        tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn });
+        // A column that is not the key yet may have duplicates, which only a read or the commit finds.
+        if (!isImplicit && this.shape.head?.keyColumn === undefined) await tx.has(this.#key);
+      });
       written.add(this.#key);
       return;
     }

@@ -35,9 +35,9 @@ export async function runDefinition(
     else {
       const table = await findTable(snapshot, definition.table, definition.ifExists);
       if (table === undefined) return 0;
-      snapshot.written.add(table.key);
       if (definition.kind === "drop") snapshot.tx.delete(table.key);
       else await alterTable(context, table, definition.change);
+      snapshot.written.add(table.key);
     }
     return 0;
   });
@@ -115,9 +115,9 @@ async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex):
   const key = table.constraints[0]?.on;
   if (key === undefined) throw needsKey("CREATE INDEX");
   const on = statement.on.map((column) => columnNamed(table, column));
-  snapshot.written.add(table.key);
   await snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true });
   if (unique) await verify(snapshot, table.key);
+  snapshot.written.add(table.key);
 }
 
 /** An index is named within its table, so `table.index` disambiguates a name that several tables use. */
@@ -141,6 +141,6 @@ async function dropIndex(
       "KHONSU_SQL_INVALID",
       `Several tables have an index ${JSON.stringify(name)}: write table.index`,
     );
-  snapshot.written.add(first.key);
   await snapshot.tx.alterTable(first.key, { dropIndexes: [first.index.name] });
+  snapshot.written.add(first.key);
 }

@@ -24,9 +24,9 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
         async () => ownHead(state, key),
         (head) => head,
       ),
-    find: async (keyColumn, keys) => {
+    find: async (keyColumn, keys, isLookup) => {
       const reads = keys.map((row) =>
-        operations.read(async () => findRow(state, key, keyColumn, schemaOf(), row)),
+        operations.read(async () => findRow(state, key, keyColumn, schemaOf(), row, isLookup)),
       );
       const found = (await Promise.all(reads)).filter((row) => row?.cells !== undefined);
       // Under read committed the columns may change between two rows.
@@ -36,13 +36,13 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
       );
       return batches.length === 0 ? undefined : concatWidening(batches);
     },
-    select: (keyColumn, query) =>
+    select: (keyColumn, query, isLookup) =>
       new TableOperation(state).finish((operation) => {
         const open = new ShardTable(operation, key, keyColumn, schemaOf());
-        const rows = open.select(open.table.indexNumber(query.index), query);
+        const rows = open.select(open.table.indexNumber(query.index), query, isLookup);
         return batchOfProjected({ schema: open.table.schema, rows, sources: [] });
       }),
-    readAll: () => operations.read(() => state.value(key)),
+    readAll: (isLookup) => operations.read(() => state.value(key, isLookup)),
     verify: () =>
       operations.read(async () => {
         const value = await state.value(key, true);
