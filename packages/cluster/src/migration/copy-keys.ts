@@ -47,16 +47,16 @@ export interface CopyOptions {
 /** The keys are handed over once a pass is as short as this, in milliseconds. */
 const SHORT_PASS_MS = 50;
 /**
- * While a table is rewritten again and again, no pass is short. After this many passes that did not shrink,
- * the limit doubles with each, up to `LONG_PASS_MS`. The keys are unavailable for about as long as a pass.
- */
-const STRICT_PASSES = 3;
-const LONG_PASS_MS = 2000;
-/**
  * Or once a pass has no more pieces than this. If entries are slow, as with a log across a network, no pass
  * is short. One piece carries the versions, and one marks the end of the pass.
  */
 const FEW_PIECES = 2;
+/**
+ * While a table is rewritten again and again, no pass is short. After this many passes that did not shrink,
+ * the time doubles with each, up to `LONG_PASS_MS`. The keys are unavailable for about as long as a pass.
+ */
+const STRICT_PASSES = 3;
+const LONG_PASS_MS = 2000;
 /** How long prepared transactions may delay the handover, in milliseconds. */
 const CLOSING_MS = 2000;
 /**
