@@ -216,7 +216,7 @@ const writesMutants: readonly Mutant[] = [
       "Under read committed, a write of a key that was not read conflicts with commits since the transaction began.",
     file: source("isolation/write-set.ts"),
     search: "return lastSeenAt(transaction, key, false) ?? ANY_COMMIT;",
-    replace: "return readAt ?? transaction.snapshot.timestamp;",
+    replace: "return lastSeenAt(transaction, key, false) ?? transaction.snapshot.timestamp;",
   },
   {
     name: "baseline-moves",
