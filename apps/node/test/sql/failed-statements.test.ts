@@ -59,6 +59,11 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     expect(transaction.hasWritten({ table: "t" })).toBe(false);
     await run("delete from t where id = 9", { transaction });
     expect(transaction.hasWritten({ table: "t" })).toBe(true);
+    await transaction.rollback();
+  });
+
+  test("a definition counts for `hasWritten`, also after another has failed", async () => {
+    const transaction = await session.begin();
     await run("alter table t add column added int", { transaction });
     await expect(run("alter table t add column n int", { transaction })).rejects.toThrow(/already has/);
     expect(transaction.hasWritten({ table: "t" })).toBe(true);
