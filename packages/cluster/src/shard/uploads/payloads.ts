@@ -39,8 +39,8 @@ function mapOperation(operation: KeyOperation, replace: (payload: Uint8Array) =>
 }
 
 /** The size of the uploads that the transaction refers to. @internal */
-export function uploadedBytes({ uploads = [] }: ShardTransaction): number {
-  return uploads.reduce((sum, { bytes }) => sum + bytes, 0);
+export function uploadedBytes({ uploads }: ShardTransaction): number {
+  return uploads?.reduce((sum, { bytes }) => sum + bytes, 0) ?? 0;
 }
 
 /** A low estimate of how fast a shard combines and indexes uploaded rows. */
