@@ -52,7 +52,12 @@ function reportOf(
   responses: readonly Replica[],
   assumedLeader: number | null,
 ): ShardReport {
-  const spare = voting.length - (Math.floor(replicas.length / 2) + 1);
+  const replaying = voting.filter((each) =>
+    responses.some(({ node, here }) => node === each && here.recovering),
+  );
+  const spareVotes = voting.length - (Math.floor(replicas.length / 2) + 1);
+  // PX-23: a replica that is replaying cannot lead, and stops voting once it is too far behind.
+  const spare = spareVotes < 0 ? spareVotes : Math.max(0, spareVotes - replaying.length);
   const byApplied = [...responses].sort((a, b) => b.here.applied - a.here.applied);
   const leader = byApplied.find(({ here }) => here.role === "leader");
   const hasReported = responses.some(({ node }) => node === assumedLeader);
@@ -72,6 +77,7 @@ function reportOf(
     leader: leads,
     replicas,
     voting,
+    ...(replaying.length > 0 && { replaying }),
     spare,
     applied,
     lag,

@@ -39,7 +39,7 @@ export function verdictOf(facts: VerdictFacts): Verdict {
     ...unready.map(({ node, problems }) => `Node ${node} is not ready: ${problems.join("; ")}.`),
     ...(isCutOff && unreachable.length > 0 ? [cutOffPoint(seenBy, unreachable)] : []),
     ...(isKnown && !isFull && !(isHealthy && stopped.length === 0) ? [workingPoint(shards, stopped)] : []),
-    ...(isKnown && stopped.length < shards.length ? [sparePoint(shards, unreachable.length > 0)] : []),
+    ...(isKnown && stopped.length < shards.length ? [sparePoint(facts, unreachable.length > 0)] : []),
     ...directoryPoints(facts),
     ...resources,
   ];
@@ -110,12 +110,15 @@ function workingPoint(shards: readonly ShardReport[], stopped: readonly ShardRep
  * How many nodes may fail at the same time before a working shard stops. If none may, the nodes whose loss
  * would stop one.
  */
-function sparePoint(shards: readonly ShardReport[], isFurther: boolean): string {
+function sparePoint({ nodes, shards }: VerdictFacts, isFurther: boolean): string {
   const working = shards.filter(({ leader }) => leader !== null);
   const spare = Math.min(...working.map((shard) => shard.spare));
   const further = isFurther ? " more" : "";
   if (spare > 0)
     return `Any ${spare === 1 ? "one" : spare}${further} ${spare === 1 ? "node" : "nodes"} may fail.`;
+  const replaying = nodes.filter(({ node }) => working.some((shard) => shard.replaying?.includes(node)));
+  if (replaying.length > 0)
+    return `Stop no other node while ${nodeList(replaying)} ${verb(replaying, "replays its log", "replay their logs")}.`;
   const stops = new Map<number, number>();
   for (const { spare, voting } of working)
     if (spare === 0) for (const node of voting) stops.set(node, (stops.get(node) ?? 0) + 1);

@@ -56,6 +56,18 @@ describe("the verdict", () => {
     expect(shards.every(({ spare }) => spare === 1)).toBe(true);
   });
 
+  test("does not count on a replica that is replaying its log", () => {
+    const replaying = ({ here, ...shard }) => ({ ...shard, here: here && { ...here, recovering: true } });
+    const { shards, verdict } = sampleReport(300, {
+      change: (status) => (status.node === 3 ? { ...status, shards: status.shards.map(replaying) } : status),
+    });
+    expect(verdict.points).toEqual([
+      "All 16 shards continue with reads and writes.",
+      "Stop no other node while node 3 replays its log.",
+    ]);
+    expect(shards.slice(0, 4).map(({ spare }) => spare)).toEqual([0, 0, 0, 1]);
+  });
+
   test("reports a disk that is nearly full", () => {
     const { verdict } = sampleReport(300, {
       change: (status) =>
