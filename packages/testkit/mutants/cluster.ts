@@ -217,7 +217,7 @@ const CLIENTS: readonly Mutant[] = [
     search:
       "    const deadline = runtime.now() + timeouts.readMs;\n    const responses = new PendingResponses();\n    for (;;) {\n      const { machine } = log;",
     replace:
-      "    const deadline = runtime.now() + timeouts.readMs;\n    const answers: PendingResponses = (log.early ??= new PendingResponses());\n    for (;;) {\n      const { machine } = log;",
+      "    const deadline = runtime.now() + timeouts.readMs;\n    const responses: PendingResponses = (log.early ??= new PendingResponses());\n    for (;;) {\n      const { machine } = log;",
     profile: "committed",
   },
   {

@@ -372,8 +372,7 @@ const readMutants: readonly Mutant[] = [
     description: "A range read does not wait for prepared writes in the range.",
     file: shard("read.ts"),
     search: "for (const range of ranges) for (const holder of shard.locks.writersIn(range)) add(holder);",
-    replace:
-      "for (const range of ranges) for (const holder of shard.locks.writersIn(range)) if (keys.length > 0) add(holder);",
+    replace: "",
   },
   {
     name: "tx-18-undecided-is-harmless",

@@ -1,7 +1,7 @@
+import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { type Mutant, replaceOnce } from "./mutant.ts";
 import { loadSuite, suiteNames } from "./suites.ts";
@@ -9,6 +9,20 @@ import { runTrial } from "./trial.ts";
 import { WorkspaceCopy } from "./workspace-copy.ts";
 
 const repository = join(import.meta.dirname, "..", "..", "..", "..");
+
+/** The linter's report of syntax errors and undeclared names in these files. Empty if there are none. */
+function lint(files: ReadonlyMap<string, string>): string {
+  const cwd = mkdtempSync(join(tmpdir(), "khonsu-mutants-test-"));
+  try {
+    for (const [name, text] of files) writeFileSync(join(cwd, name), text);
+    const biome = join(repository, "node_modules", ".bin", "biome");
+    const args = ["lint", "--only=correctness/noUndeclaredVariables", "--colors=off", "."];
+    const { status, stderr } = spawnSync(biome, args, { cwd, encoding: "utf8" });
+    return status === 0 ? "" : stderr;
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
 
 describe("mutants", () => {
   test("a replacement applies exactly once", () => {
@@ -19,18 +33,20 @@ describe("mutants", () => {
     expect(() => replaceOnce("b b", "b", "x", "here")).toThrowError("more than once");
   });
 
-  test.each(suiteNames)("every mutant of %s has a unique name, still applies and parses", async (name) => {
+  test.each(suiteNames)("every mutant of %s has a unique name, still applies and can run", async (name) => {
     const { mutants } = await loadSuite(name);
     expect(new Set(mutants.map((mutant) => mutant.name)).size).toBe(mutants.length);
+    const mutated = new Map<string, string>();
     for (const mutant of mutants) {
       const texts = new Map<string, string>();
       for (const { file, search, replace } of [mutant, ...(mutant.also ?? [])]) {
         const before = texts.get(file) ?? readFileSync(join(repository, file), "utf8");
         texts.set(file, replaceOnce(before, search, replace, `${mutant.name} to ${file}`));
       }
-      // Every trial would fail on a syntax error, without noticing the bug.
-      for (const text of texts.values()) expect(() => stripTypeScriptTypes(text), mutant.name).not.toThrow();
+      for (const [file, text] of texts) mutated.set(`${mutant.name}.${mutated.size}.${basename(file)}`, text);
     }
+    // Every trial would fail on such an error, without noticing the bug.
+    expect(lint(mutated)).toBe("");
   });
 
   test("a command as a trial: a non-zero exit status means caught", async () => {
