@@ -4,7 +4,7 @@
 // The model of `pnpm test:long mutants/shard` runs many more and much smaller histories, and notices every
 // mutant. There the rules for clients are dropped from the model's own clients.
 
-import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, testTrial } from "../src/mutants/mutant.ts";
 import { shardMutants } from "./shard.ts";
 
 const ofProduct = (file: string) => /^packages\/[^/]+\/src\//.test(file);
@@ -218,7 +218,8 @@ const CLIENTS: readonly Mutant[] = [
       "    const deadline = runtime.now() + timeouts.readMs;\n    const responses = new PendingResponses();\n    for (;;) {\n      const { machine } = log;",
     replace:
       "    const deadline = runtime.now() + timeouts.readMs;\n    const responses: PendingResponses = (log.early ??= new PendingResponses());\n    for (;;) {\n      const { machine } = log;",
-    profile: "committed",
+    // The simulator rarely delays a decision for as long as two reads of its key take.
+    trial: testTrial("cluster", "src/replica/shard-replica.test.ts"),
   },
   {
     name: "tx-25-baseline-from-commit",

@@ -1,12 +1,11 @@
-/**
- * Tests which requests a replica rejects before it proposes them, and when it serves a read (TX-19, TX-22).
- */
+/** Tests which requests a replica rejects, and when it serves a read (TX-19, TX-22, TX-24). */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
 import type { Command } from "../shard/command.ts";
+import type { ShardStatus } from "../shard/state-machine.ts";
 import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { HybridClock, MAX_AHEAD_DEFAULT_MS } from "../time/hybrid-clock.ts";
 import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";
@@ -127,12 +126,8 @@ test.each([
   expect(world.barriers.count).toBe(barriers);
 });
 
-/**
- * A transaction is committed at its home and prepared here when a reader begins, which therefore must see it;
- * its decision arrives while the reader waits, at a timestamp above the clock that the reader took for its
- * snapshot.
- */
-test("TX-22: a read is not the newest if a transaction committed above it while it waited", async () => {
+/** A leader at which a transaction of another home shard has prepared the deletion of "k". */
+function replicaWithPrepared(statusAtHome: () => ShardStatus) {
   const log = new ShardLog(0, () => {});
   let index = 0;
   const apply = (command: Command) => log.apply(++index, encodeCommand(command));
@@ -150,9 +145,22 @@ test("TX-22: a read is not the newest if a transaction committed above it while 
     },
     runtime,
     clock: new HybridClock(() => NOW_MS),
-    callHome: async () => ({ kind: "prepared", value: { timestamp: 1 as CommitTimestamp, ignored: [] } }),
+    callHome: async () => statusAtHome(),
     timeouts: DEFAULT_TIMEOUTS,
   });
+  return { apply, elsewhere, replica, runtime };
+}
+
+const PREPARED = { kind: "prepared", value: { timestamp: 1 as CommitTimestamp, ignored: [] } } as const;
+const COMMITTED = { kind: "committed", value: { timestamp: 9 as CommitTimestamp, ignored: [] } } as const;
+
+/**
+ * A transaction is committed at its home and prepared here when a reader begins, which therefore must see it;
+ * its decision arrives while the reader waits, at a timestamp above the clock that the reader took for its
+ * snapshot.
+ */
+test("TX-22: a read is not the newest if a transaction committed above it while it waited", async () => {
+  const { apply, elsewhere, replica, runtime } = replicaWithPrepared(() => PREPARED);
   const responding = replica.serve({
     kind: "read",
     time: { kind: "at-least", timestamp: NONE },
@@ -160,8 +168,17 @@ test("TX-22: a read is not the newest if a transaction committed above it while 
     request: { keys: ["k"], ranges: [] },
   });
   await runtime.pass(0);
-  const value = { timestamp: 9 as CommitTimestamp, ignored: [] };
-  apply({ kind: "decide", id: elsewhere, outcome: { kind: "committed", value } });
+  apply({ kind: "decide", id: elsewhere, outcome: COMMITTED });
   await runtime.pass(100);
   expect(await responding).toMatchObject({ kind: "read", at: 1, isNewest: false, entries: [{ version: 0 }] });
+});
+
+test("TX-24: each read under read committed asks the home shard again", async () => {
+  let status: ShardStatus = PREPARED;
+  const { replica } = replicaWithPrepared(() => status);
+  const [time, request] = [{ kind: "newest", timestamp: NONE } as const, { keys: ["k"], ranges: [] }];
+  const read = () => replica.serve({ kind: "read", time, isFresh: false, request });
+  expect(await read()).toMatchObject({ entries: [{ version: 0 }] });
+  status = COMMITTED;
+  expect(await read()).toMatchObject({ entries: [{ version: 9 }] });
 });

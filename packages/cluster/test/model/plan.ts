@@ -34,7 +34,8 @@ export function wholeShard(shard: number): KeyRange {
 /** @param isolation the isolation level of writing transactions */
 export function randomPlan(random: Random, isolation: IsolationLevel): Plan {
   const roll = random.below(100);
-  if (roll < 60) return writerPlan(random, isolation);
+  // Only writers use read committed, and its faults need several of them.
+  if (roll < (isolation === "read-committed" ? 85 : 60)) return writerPlan(random, isolation);
   const kind = roll < 82 ? "strict reader" : roll < 92 ? "snapshot reader" : "single-shard reader";
   const shards = kind === "single-shard reader" ? [random.below(SHARDS)] : [0, 1];
   const { reads, scans } = readsFrom(random, shards);
