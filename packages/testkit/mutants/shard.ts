@@ -293,7 +293,7 @@ const decisionMutants: readonly Mutant[] = [
     file: model("recovery.ts"),
     search: "  yield* spread(world, id, shard);\n}",
     replace:
-      '  if (before === "prepared" && shard !== id.home) world.send(shard, { kind: "decide", id, outcome: ABORT });\n  yield* spread(world, id, shard);\n}',
+      '  if (isOpen && shard !== id.home) world.send(shard, { kind: "decide", id, outcome: ABORT });\n  yield* spread(world, id, shard);\n}',
   },
 ];
 
