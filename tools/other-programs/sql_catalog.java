@@ -18,5 +18,11 @@ try (var node = DriverManager.getConnection("jdbc:arrow-flight-sql://127.0.0.1:5
   try (var query = node.createStatement(); var rows = query.executeQuery("select year(seen) from lines")) {
     while (rows.next()) found.append(rows.getLong(1));
   }
-  if (!found.toString().equals("lines city size note no position 2024")) throw new AssertionError(found);
+  try (var query = node.prepareStatement("select hour(?::time)")) {
+    query.setTime(1, new Time(5 * 3_600_000), java.util.Calendar.getInstance(java.util.TimeZone.getTimeZone("UTC")));
+    try (var rows = query.executeQuery()) {
+      while (rows.next()) found.append(' ').append(rows.getLong(1));
+    }
+  }
+  if (!found.toString().equals("lines city size note no position 2024 5")) throw new AssertionError(found);
 }

@@ -1,17 +1,26 @@
 /** The types that the server reports to clients, where JDBC mishandles the exact ones. */
-import { Binary, DataType, type Field, Schema, Timestamp, TimeUnit, Type, Utf8 } from "apache-arrow";
+import {
+  Binary,
+  DataType,
+  type Field,
+  Schema,
+  TimeMillisecond,
+  Timestamp,
+  TimeUnit,
+  Type,
+  Utf8,
+} from "apache-arrow";
 
 /**
  * JDBC sends milliseconds regardless of the declared unit. Other clients send the type of their own values.
  */
 export function parametersForClients({ fields }: Schema): Schema {
-  return new Schema(
-    fields.map((field) =>
-      DataType.isTimestamp(field.type)
-        ? field.clone({ type: new Timestamp(TimeUnit.MILLISECOND, field.type.timezone) })
-        : field,
-    ),
-  );
+  return new Schema(fields.map((field) => field.clone({ type: inMilliseconds(field.type) })));
+}
+
+function inMilliseconds(type: DataType): DataType {
+  if (DataType.isTimestamp(type)) return new Timestamp(TimeUnit.MILLISECOND, type.timezone);
+  return DataType.isTime(type) ? new TimeMillisecond() : type;
 }
 
 /** JDBC cannot list a column of type Utf8View or BinaryView. A query returns it as Utf8 or Binary anyway. */
