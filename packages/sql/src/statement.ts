@@ -2,6 +2,7 @@
 import { sameSchema } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import { type Changed, runChange } from "./change/run-change.ts";
+import { keyFor } from "./definition/find-table.ts";
 import { runDefinition } from "./definition/run-definition.ts";
 import { aborted } from "./engine/engine.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
@@ -110,8 +111,11 @@ export class SqlStatement {
     return this.#work.write(call, async (snapshot) => {
       const context = { engine, cache, snapshot, signal };
       const { definition } = this.#plan;
-      if (definition !== undefined)
-        return { count: await runDefinition(context, this.#work, definition, parameters) };
+      if (definition !== undefined) {
+        const count = await runDefinition(context, this.#work, definition, parameters);
+        if ("table" in definition) call.transaction?.targets.add(keyFor(definition.table));
+        return { count };
+      }
       for (;;) {
         const changed = await runChange(context, this.#plan, parameters);
         if (changed !== undefined) {

@@ -13,7 +13,7 @@ export interface OpenSnapshot {
 }
 
 export class SqlTransaction {
-  /** The keys that an INSERT, UPDATE or DELETE has run on. @internal */
+  /** The keys that a change or a definition has run on, with or without an effect. @internal */
   readonly targets: Set<string> = new Set();
   readonly #store: SqlStore;
   readonly #isolation: IsolationLevel | undefined;

@@ -79,6 +79,39 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
   });
 
+  test.for(["read-committed", "repeatable-read", "serializable"])(
+    "ON CONFLICT is retried if another transaction takes its unique value, under %s",
+    async (isolation) => {
+      const upsert = (id: number) => `insert into t values (${id}, 5) on conflict (n) do nothing`;
+      using tx = store.begin({ isolation });
+      await run(upsert(2), { tx });
+      await run(upsert(3));
+      await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+    },
+  );
+
+  test("concurrent ON CONFLICT on a unique index never fails under read committed", async () => {
+    const upsert = (id: number) =>
+      store.transact(
+        (tx) => run(`insert into t values (${id}, ${id >> 2}) on conflict (n) do nothing`, { tx }),
+        {
+          isolation: "read-committed",
+        },
+      );
+    for (let id = 8; id < 48; id += 4) await Promise.all([id, id + 1, id + 2, id + 3].map(upsert));
+    expect(await run("from t")).toHaveLength(11);
+  });
+
+  test.for([
+    ["drop table if exists absent", "absent"],
+    ["create table if not exists T (id int)", "t"],
+  ])("%s counts for `hasWritten`, although it changes nothing", async ([text, table]) => {
+    const transaction = await session.begin();
+    await run(text!, { transaction });
+    expect(transaction.hasWritten({ table: table! })).toBe(true);
+    await transaction.rollback();
+  });
+
   test("INSERT OR REPLACE fails if the inferred key repeats", async () => {
     await run("drop table t");
     await store.transact((tx) => tx.write("t", Row.toBatch([1, 2].map((n) => ({ id: 1, n })))), {});

@@ -112,7 +112,7 @@ export async function commitWrites(
     try {
       requests = await shardTransactions(tx, namesViolations);
     } catch (error) {
-      if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) await confirmRefusal(tx, undefined);
+      if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) await confirmRefusal(tx);
       throw error;
     }
     if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
@@ -168,7 +168,9 @@ export async function commitWrites(
       throw clockSkew(id);
     }
     tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
-    if (refusal?.kind === "unmergeable" && requests.size > 1) await confirmRefusal(tx, refusal.key);
+    const hasUncheckedReads = requests.size > 1 || tx.isolation !== "serializable";
+    if (refusal?.kind === "unmergeable" && refusal.code !== "KHONSU_STORAGE_FULL" && hasUncheckedReads)
+      await confirmRefusal(tx);
     const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
     if (isViolation && refusal.index === undefined && !namesViolations) {
       // Plain writes use the encoding that every release reads, whose refusal lacks the index and the value.
@@ -229,14 +231,13 @@ async function outwaitClaim(
 }
 
 /**
- * TB-6: a shard or the client refuses rows without knowing whether the reads in other shards are outdated,
- * from which they may have been computed. Below serializable only those of written keys would conflict.
+ * TB-6: refused rows may have been computed from outdated reads. A shard checks only its own, and only under
+ * serializable. Below that, only the reads of written keys count.
  *
  * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if they are. If no shard responds, the refusal stands.
  */
-async function confirmRefusal(tx: ClusterState, refusedKey: string | undefined): Promise<void> {
-  const matters = ({ key }: { readonly key: string }) =>
-    key !== refusedKey && tx.writes.get(key) !== undefined;
+async function confirmRefusal(tx: ClusterState): Promise<void> {
+  const matters = ({ key }: { readonly key: string }) => tx.writes.get(key) !== undefined;
   const ofWrittenKeys = (all: Validation): Validation => ({
     ...all,
     reads: all.reads.filter(matters),

@@ -3,7 +3,7 @@
  * that are known to collide with its own. If it then returns a row that collides with another one, it runs
  * again with that one too (SQ-6).
  */
-import { concatBatches } from "@khonsu/core";
+import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { concatWidening, type KeyValue } from "@khonsu/core/values";
 import { type RecordBatch, Schema } from "apache-arrow";
 import { valueOfRows } from "../query/inputs.ts";
@@ -53,6 +53,22 @@ export function asOnConflict(target: PlannedTarget, shape: TableShape): PlannedT
 
 /** @returns the rows that the statement has returned */
 export async function insertResolving(
+  writer: TableWriter,
+  target: PlannedTarget,
+  run: Run,
+  readAll: () => Promise<TableValue>,
+): Promise<RecordBatch> {
+  for (let round = 1; ; round++) {
+    try {
+      return await insertOnce(writer, target, run, readAll);
+    } catch (error) {
+      // Under read committed the colliding row may have been committed after the statement looked for it.
+      if (round === ROUNDS_MAX || !isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) throw error;
+    }
+  }
+}
+
+async function insertOnce(
   writer: TableWriter,
   target: PlannedTarget,
   run: Run,
