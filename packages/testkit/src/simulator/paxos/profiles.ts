@@ -1,6 +1,6 @@
 // The named profiles of Paxos runs. A run without a profile uses a random selection of all faults. Each
-// profile concentrates on hard cases that need randomness (`docs/internals/testing.md` has the table). It
-// sets faults and sizes, and sometimes a bound that holds only under its conditions.
+// profile concentrates on hard cases that need randomness. It sets faults and sizes, and sometimes a bound
+// that holds only under its conditions.
 
 import type { FaultEvent, FaultKind } from "../fault.ts";
 import { CALM_NETWORK } from "../network.ts";

@@ -1,5 +1,3 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { someOf } from "@khonsu/properties/how-many";
 import { describe, expect, test } from "vitest";
 import { profiles } from "./profiles.ts";
@@ -30,15 +28,6 @@ describe("paxos under simulation", () => {
     },
     60 * SECONDS,
   );
-
-  test("docs/internals/testing.md has every profile", () => {
-    const path = join(import.meta.dirname, "..", "..", "..", "..", "..", "docs", "internals", "testing.md");
-    const text = readFileSync(path, "utf8");
-    for (const [name, description] of Object.entries(paxosTarget.profiles)) {
-      expect(text).toContain(`| \`${name}\``);
-      expect(text).toContain(description);
-    }
-  });
 
   test(
     "the same seed gives the same trace, observed or not",
