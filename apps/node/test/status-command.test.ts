@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { reportFrom } from "../src/client/status/fetch-report.ts";
 import type { StatusResponse } from "../src/client/status/fetch-status.ts";
+import { shardsList } from "../src/client/status/shards-text.ts";
 import { statusText } from "../src/client/status/status-text.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
 import type { NodeStatus } from "../src/node/node-status.ts";
@@ -113,6 +114,14 @@ test.each([
   const text = statusText(sampleReport(300, { change }));
   expect(text).toContain("16 shards, 1 in trouble");
   expect(text).toContain(message);
+});
+
+test("`shards list` names no leader that the node only remembers", () => {
+  const [{ shards }] = sampleStatuses(300);
+  const status = { ...sampleStatuses(300, [3])[0]!, shards };
+  const leaders = shardsList([{ address: status.address, status }]).shards.map(({ leader }) => leader);
+  expect(leaders).toContain(null);
+  expect(leaders).toEqual(shards.map(({ leader }) => (leader === 3 ? null : leader)));
 });
 
 test("a node whose replica of the directory has stopped is not shown as healthy", () => {

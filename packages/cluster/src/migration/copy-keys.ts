@@ -38,6 +38,8 @@ export interface CopyOptions {
   /** Whether to stop, because this replica is no longer the leader or the migration is cancelled. */
   readonly isOver: () => boolean;
   readonly onProgress?: ((step: MigrationStep) => void) | undefined;
+  /** Called for a failed request that is repeated. */
+  readonly onRetry?: (error: unknown) => void;
   /** The pause after each piece under light write load, in milliseconds. Default 30. */
   readonly pieceMs?: number;
   /** The maximum bytes of values in one entry of the target shard's log. Default 256 KiB. */
@@ -324,6 +326,7 @@ class Copy {
         // No write waits for a target that does not respond.
         this.#options.source.throttle.release();
         if (calls === attempts || this.#options.isOver()) throw error;
+        this.#options.onRetry?.(error);
       }
     }
   }

@@ -121,7 +121,7 @@ export class MigrationRunner {
       return;
     }
     const progress = this.#progressOf(migration);
-    const onProgress = progress.reach.bind(progress);
+    const reports = { onProgress: progress.reach.bind(progress), onRetry: progress.fail.bind(progress) };
     const layout: KeyLayout = { shardCount, delimiter, migrations: [...done, migration] };
     const isGiven = () => replica.log.machine.migration.epoch >= number;
     const isCancelled = () => {
@@ -130,7 +130,7 @@ export class MigrationRunner {
     };
     const isOver = () => this.#timer.isClosed || !this.#isLeading(migration) || isCancelled();
     const { pieceBytes } = this.#options;
-    const options = { source: replica, layout, shards: node.router, runtime, pieceBytes, isOver, onProgress };
+    const options = { source: replica, layout, shards: node.router, runtime, pieceBytes, isOver, ...reports };
     if (await copyKeys(options)) {
       await directory.change({ kind: "endMigration", migrationNumber: number, isDone: true });
     } else if (isCancelled() && this.#isLeading(migration)) await this.#withdraw(migration, isGiven);

@@ -129,7 +129,10 @@ test("RC-2: a replica with the same rows in other bytes is not reported", () =>
     expect([findings, slices() > 0]).toEqual([[], true]);
   }));
 
-test("SH-21: a migration that repeatedly fails at the same piece is reported with the cause", () =>
+test.for<readonly [string, (command: { piece: number; upTo?: number | undefined }) => boolean]>([
+  ["the same piece", ({ piece }) => piece === 2],
+  ["the end of a pass", ({ upTo }) => upTo !== undefined],
+])("SH-21: a migration that repeatedly fails at %s is reported with the cause", ([, isRefused]) =>
   inCluster({}, async (cluster) => {
     const { runtime } = cluster;
     const large = Row.toBatch([{ id: 1, city: "x".repeat(300_000) }]);
@@ -149,9 +152,9 @@ test("SH-21: a migration that repeatedly fails at the same piece is reported wit
       const { router } = cluster.node(id);
       const ask = router.ask.bind(router);
       router.ask = async (shard, request, timeoutMs) => {
-        const isSecond =
-          request.kind === "migration" && request.command?.kind === "receive" && request.command.piece === 2;
-        if (!isFailing || !isSecond) return ask(shard, request, timeoutMs);
+        const fails =
+          request.kind === "migration" && request.command?.kind === "receive" && isRefused(request.command);
+        if (!isFailing || !fails) return ask(shard, request, timeoutMs);
         await new Promise<void>((resolve) => runtime.schedule(2000, resolve));
         throw new Error("the piece is too large");
       };
@@ -166,4 +169,5 @@ test("SH-21: a migration that repeatedly fails at the same piece is reported wit
     await cluster.until(() => migrationsOf(cluster.directory.state!).done.length === 1);
     await runtime.elapse(1000);
     expect(stalled()).toEqual([]);
-  }));
+  }),
+);

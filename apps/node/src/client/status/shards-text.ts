@@ -19,19 +19,30 @@ const PLANNED_ACTIONS: Readonly<Record<PlannedAction, string>> = {
 
 /** The output of `khonsu shards list --json`. A shard's size, load and outlook come from its leader. */
 export function shardsList(responses: readonly StatusResponse[]) {
-  const { placement, shards } = newestOf(responses);
+  const { members, placement, shards } = newestOf(responses);
   const led = responses.flatMap(({ status }) =>
     (status?.shards ?? [])
       .filter(({ here }) => here?.role === "leader")
       .map(({ leader, shard, usage }) => [shard, { leader, ...usage }] as const),
   );
   const atLeaders = new Map(led);
+  // A node without a replica remembers the last leader, also after that has stopped.
+  const isReached = (leader: number | null) =>
+    members.some(({ link, node }) => node === leader && (link === "up" || link === "self"));
   return {
     shift: placement.shift,
     growth: placement.growth ?? null,
     shards: shards.map(({ keyShare, leader, replicas, shard, spans = null }) => {
       const unknown = { bytes: null, load: null, outlook: null };
-      return { shard, keyShare, spans, leader, replicas, ...unknown, ...atLeaders.get(shard) };
+      return {
+        shard,
+        keyShare,
+        spans,
+        leader: isReached(leader) ? leader : null,
+        replicas,
+        ...unknown,
+        ...atLeaders.get(shard),
+      };
     }),
   };
 }
