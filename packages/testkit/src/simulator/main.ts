@@ -47,6 +47,10 @@ await program.parseAsync();
 
 async function main(targetName: string, options: CommandLineOptions): Promise<void> {
   const target = await loadTarget(targetName);
+  if (options.profile !== undefined && !Object.hasOwn(target.profiles, options.profile)) {
+    const known = Object.entries(target.profiles).map(([name, description]) => `\n  ${name}: ${description}`);
+    program.error(`There is no profile ${options.profile}. Those of ${targetName} are:${known.join("")}`);
+  }
   const base = options.base ?? commit().slice(0, 12);
   const seeds = options.seed === undefined ? derivedSeeds(base, options) : [options.seed];
   const deadlineMs = options.minutes === undefined ? undefined : Date.now() + options.minutes * 60_000;
