@@ -5,7 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import { type ConflictDetail, isKhonsuError, type WriteConflict } from "@khonsu/core";
-import { constraintViolated } from "@khonsu/core/tables";
+import { constraintViolated, decodeQuery } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
@@ -17,6 +17,7 @@ import { isLargeChange } from "../shard/tables/precomputed.ts";
 import {
   type Commitment,
   changesDefinition,
+  type RowsRead,
   type ShardTransaction,
   type Write,
 } from "../shard/transaction.ts";
@@ -168,9 +169,10 @@ export async function commitWrites(
       throw clockSkew(id);
     }
     tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
-    const hasUncheckedReads = requests.size > 1 || tx.isolation !== "serializable";
-    if (refusal?.kind === "unmergeable" && refusal.code !== "KHONSU_STORAGE_FULL" && hasUncheckedReads)
-      await confirmRefusal(tx);
+    if (refusal?.kind === "unmergeable") {
+      const hasUncheckedLookups = tx.isolation !== "serializable" && refusal.index !== undefined;
+      if (requests.size > 1 || hasUncheckedLookups) await confirmRefusal(tx, refusal);
+    }
     const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
     if (isViolation && refusal.index === undefined && !namesViolations) {
       // Plain writes use the encoding that every release reads, whose refusal lacks the index and the value.
@@ -231,13 +233,20 @@ async function outwaitClaim(
 }
 
 /**
- * TB-6: refused rows may have been computed from outdated reads. A shard checks only its own, and only under
- * serializable. Below that, only the reads of written keys count.
+ * TB-6: a shard or the client refuses rows without knowing whether the reads in other shards are outdated,
+ * from which they may have been computed. Below serializable only those of written keys would conflict. Of
+ * the refused table only lookups in the violated index count, so that its other writers hide no violation.
  *
  * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if they are. If no shard responds, the refusal stands.
  */
-async function confirmRefusal(tx: ClusterState): Promise<void> {
-  const matters = ({ key }: { readonly key: string }) => tx.writes.get(key) !== undefined;
+async function confirmRefusal(
+  tx: ClusterState,
+  refused?: Extract<Refusal, { kind: "unmergeable" }>,
+): Promise<void> {
+  const matters = ({ key, query }: Pick<RowsRead, "key" | "query">) =>
+    key === refused?.key
+      ? !!query && decodeQuery(query).index === refused.index
+      : tx.writes.get(key) !== undefined;
   const ofWrittenKeys = (all: Validation): Validation => ({
     ...all,
     reads: all.reads.filter(matters),
