@@ -113,7 +113,8 @@ export class SqlStatement {
       const { definition } = this.#plan;
       if (definition !== undefined) {
         const count = await runDefinition(context, this.#work, definition, parameters);
-        if ("table" in definition) call.transaction?.targets.add(keyFor(definition.table));
+        // A reload begins like this, whether or not the table exists.
+        if (definition.kind === "drop") call.transaction?.targets.add(keyFor(definition.table));
         return { count };
       }
       for (;;) {

@@ -13,7 +13,7 @@ export interface OpenSnapshot {
 }
 
 export class SqlTransaction {
-  /** The keys that a change or a definition has run on, with or without an effect. @internal */
+  /** The keys that an INSERT, UPDATE, DELETE or DROP TABLE has run on. @internal */
   readonly targets: Set<string> = new Set();
   readonly #store: SqlStore;
   readonly #isolation: IsolationLevel | undefined;

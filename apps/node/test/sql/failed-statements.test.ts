@@ -79,7 +79,7 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
   });
 
-  test.for(["read-committed", "repeatable-read", "serializable"])(
+  test.for(["read-committed", "repeatable-read", "serializable"] as const)(
     "ON CONFLICT is retried if another transaction takes its unique value, under %s",
     async (isolation) => {
       const upsert = (id: number) => `insert into t values (${id}, 5) on conflict (n) do nothing`;
@@ -102,13 +102,11 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     expect(await run("from t")).toHaveLength(11);
   });
 
-  test.for([
-    ["drop table if exists absent", "absent"],
-    ["create table if not exists T (id int)", "t"],
-  ])("%s counts for `hasWritten`, although it changes nothing", async ([text, table]) => {
+  test("of the definitions that change nothing, only DROP TABLE counts for `hasWritten`", async () => {
     const transaction = await session.begin();
-    await run(text!, { transaction });
-    expect(transaction.hasWritten({ table: table! })).toBe(true);
+    await run("drop table if exists absent", { transaction });
+    await run("create table if not exists t (id int)", { transaction });
+    expect(["absent", "t"].map((table) => transaction.hasWritten({ table }))).toEqual([true, false]);
     await transaction.rollback();
   });
 
@@ -141,3 +139,17 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     expect(await run("from t")).toHaveLength(1);
   });
 });
+
+test.for(["read-committed", "repeatable-read"] as const)(
+  "under %s, a change of another row that was read does not hide a node's violation",
+  async (isolation) => {
+    const { store, run } = STORES[1]!;
+    await run("create or replace table t (id int primary key, n int unique)");
+    await run("insert into t values (1, 1), (2, 2)");
+    using tx = store.begin({ isolation });
+    await tx.table("t").get(2);
+    await run("update t set n = 3 where id = 2");
+    tx.upsert("t", Row.toBatch([{ id: 9, n: 1 }]));
+    await expect(tx.commit()).rejects.toMatchObject(VIOLATED);
+  },
+);
