@@ -48,7 +48,7 @@ def java(folder):
     copy = ["mvn", "-q", "dependency:copy", f"-Dartifact={DRIVER}", f"-DoutputDirectory={folder}"]
     if subprocess.run(copy, cwd=folder).returncode != 0:
         return None
-    return ["java", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", next(folder.glob("flight-sql-*.jar"))]
+    return ["java", "-Duser.timezone=UTC", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", next(folder.glob("flight-sql-*.jar"))]
 
 
 def free_port():

@@ -18,11 +18,13 @@ try (var node = DriverManager.getConnection("jdbc:arrow-flight-sql://127.0.0.1:5
   try (var query = node.createStatement(); var rows = query.executeQuery("select year(seen) from lines")) {
     while (rows.next()) found.append(rows.getLong(1));
   }
-  try (var query = node.prepareStatement("select hour(?::time)")) {
-    query.setTime(1, new Time(5 * 3_600_000), java.util.Calendar.getInstance(java.util.TimeZone.getTimeZone("UTC")));
+  try (var query = node.prepareStatement("select hour(?::time) + hour((?::time[])[1])")) {
+    var five = new Time(5 * 3_600_000);
+    query.setTime(1, five);
+    query.setArray(2, node.createArrayOf("TIME", new Object[] {five}));
     try (var rows = query.executeQuery()) {
       while (rows.next()) found.append(' ').append(rows.getLong(1));
     }
   }
-  if (!found.toString().equals("lines city size note no position 2024 5")) throw new AssertionError(found);
+  if (!found.toString().equals("lines city size note no position 2024 10")) throw new AssertionError(found);
 }

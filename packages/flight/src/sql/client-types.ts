@@ -3,6 +3,7 @@ import {
   Binary,
   DataType,
   type Field,
+  List,
   Schema,
   TimeMillisecond,
   Timestamp,
@@ -15,12 +16,15 @@ import {
  * JDBC sends milliseconds regardless of the declared unit. Other clients send the type of their own values.
  */
 export function parametersForClients({ fields }: Schema): Schema {
-  return new Schema(fields.map((field) => field.clone({ type: inMilliseconds(field.type) })));
+  return new Schema(fields.map(inMilliseconds));
 }
 
-function inMilliseconds(type: DataType): DataType {
-  if (DataType.isTimestamp(type)) return new Timestamp(TimeUnit.MILLISECOND, type.timezone);
-  return DataType.isTime(type) ? new TimeMillisecond() : type;
+function inMilliseconds(field: Field): Field {
+  const { type } = field;
+  if (DataType.isTimestamp(type))
+    return field.clone({ type: new Timestamp(TimeUnit.MILLISECOND, type.timezone) });
+  if (DataType.isTime(type)) return field.clone({ type: new TimeMillisecond() });
+  return DataType.isList(type) ? field.clone({ type: new List(inMilliseconds(type.valueField)) }) : field;
 }
 
 /** JDBC cannot list a column of type Utf8View or BinaryView. A query returns it as Utf8 or Binary anyway. */
