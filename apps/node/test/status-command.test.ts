@@ -117,7 +117,7 @@ test.each([
 });
 
 test("`shards list` names no leader that the node only remembers", () => {
-  const [{ shards }] = sampleStatuses(300);
+  const { shards } = sampleStatuses(300)[0]!;
   const status = { ...sampleStatuses(300, [3])[0]!, shards };
   const leaders = shardsList([{ address: status.address, status }]).shards.map(({ leader }) => leader);
   expect(leaders).toContain(null);

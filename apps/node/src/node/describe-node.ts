@@ -69,6 +69,7 @@ export function describeNode(sources: StatusSources): NodeStatus {
     ready: problems.length === 0,
     problems,
     warnings: sources.groups.warnings ?? [],
+    needsMajority: sources.groups.needsMajority,
     clock: describeClock(shards, now),
     placement: {
       shardCount: shards.length,

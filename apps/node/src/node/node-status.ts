@@ -36,6 +36,8 @@ export interface NodeStatus {
   readonly problems: readonly string[];
   /** Problems that need attention although the node serves, as text. */
   readonly warnings?: readonly string[];
+  /** False if one replica keeps a shard working, as with the logs in etcd. Default: true. */
+  readonly needsMajority?: boolean;
   readonly clock: ClockStatus;
   readonly placement: PlacementStatus;
   /** All members by node, including this one. */

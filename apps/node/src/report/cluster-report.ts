@@ -80,7 +80,7 @@ export interface ShardReport {
   readonly replicas: readonly number[];
   /** The nodes whose replicas take part, as far as a node that responds can reach them. */
   readonly voting: readonly number[];
-  /** Those of them that are still replaying their logs. Absent if there are none. */
+  /** Those of them that would be spare once they have replayed their logs. Absent if there are none. */
   readonly replaying?: readonly number[];
   /**
    * How many of these replicas may fail before the shard stops. A negative number means that it has stopped.

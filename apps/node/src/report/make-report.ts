@@ -31,7 +31,7 @@ export function makeReport(
   const digests = responses.flatMap(({ digest }) => (digest === undefined ? [] : [digest]));
   const members = status.members.filter(({ state }) => state !== "gone");
   const reached = reachedBy(responses, digests, members);
-  const shards = shardReports(status.shards, digests, reached);
+  const shards = shardReports(status, digests, reached);
   const nodes = members.map((member) => {
     const response = responses.find(({ node }) => node === member.node);
     return nodeReport(member, response, shards);
@@ -40,6 +40,7 @@ export function makeReport(
   const past = responses.flatMap(({ digest, last }) => digest ?? last ?? []);
   const { latencyMs, samples } = trafficHistory(past, now);
   const { directoryReplicas, prefixSeparator, version } = status.placement;
+  const { needsMajority = true } = status;
   const functions = functionReports(digests);
   return {
     format: 1,
@@ -48,7 +49,7 @@ export function makeReport(
     seenBy: status.node,
     version: status.version,
     now,
-    verdict: verdictOf({ seenBy: status.node, nodes, shards, directoryReplicas, reached }),
+    verdict: verdictOf({ seenBy: status.node, nodes, shards, directoryReplicas, reached, needsMajority }),
     nodes,
     shards,
     tables: tablesOf(digests, shards),

@@ -17,11 +17,11 @@ const LAG_MAX = 1000;
 const VOTING: ReadonlySet<string> = new Set(["leader", "follower", "candidate"]);
 
 /**
- * @param placement the shards with their replicas, as the reporting node knows them
+ * @param status that of the reporting node, with the replicas of the shards as it knows them
  * @param reached the nodes that respond, and those that one of them has a link to
  */
 export function shardReports(
-  placement: NodeStatus["shards"],
+  { needsMajority = true, shards: placement }: NodeStatus,
   digests: readonly NodeDigest[],
   reached: ReadonlySet<number>,
 ): readonly ShardReport[] {
@@ -41,7 +41,8 @@ export function shardReports(
       // A node that only others reach, or one of an older release, is assumed to vote.
       return here === undefined ? reached.has(node) && !responding.has(node) : VOTING.has(here.role);
     };
-    return reportOf(shard, replicas, replicas.filter(isVoting), reported, leader);
+    const quorum = needsMajority ? Math.floor(replicas.length / 2) + 1 : 1;
+    return reportOf(shard, replicas, replicas.filter(isVoting), quorum, reported, leader);
   });
 }
 
@@ -49,15 +50,15 @@ function reportOf(
   shard: number,
   replicas: readonly number[],
   voting: readonly number[],
+  quorum: number,
   responses: readonly Replica[],
   assumedLeader: number | null,
 ): ShardReport {
-  const replaying = voting.filter((each) =>
-    responses.some(({ node, here }) => node === each && here.recovering),
-  );
-  const spareVotes = voting.length - (Math.floor(replicas.length / 2) + 1);
+  const isReplaying = (node: number) => responses.some((each) => each.node === node && each.here.recovering);
+  const spareVotes = voting.length - quorum;
   // PX-23: a replica that is replaying cannot lead, and stops voting once it is too far behind.
-  const spare = spareVotes < 0 ? spareVotes : Math.max(0, spareVotes - replaying.length);
+  const replaying = spareVotes > 0 ? voting.filter(isReplaying) : [];
+  const spare = spareVotes - Math.min(replaying.length, Math.max(0, spareVotes));
   const byApplied = [...responses].sort((a, b) => b.here.applied - a.here.applied);
   const leader = byApplied.find(({ here }) => here.role === "leader");
   const hasReported = responses.some(({ node }) => node === assumedLeader);

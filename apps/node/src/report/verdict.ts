@@ -13,6 +13,7 @@ export interface VerdictFacts {
   readonly directoryReplicas: readonly number[];
   /** The nodes that respond, and those that one of them reaches. */
   readonly reached: ReadonlySet<number>;
+  readonly needsMajority: boolean;
 }
 
 /** The fractions of free disk space and of used heap at which the operator is warned. */
@@ -29,7 +30,7 @@ export function verdictOf(facts: VerdictFacts): Verdict {
   const troubled = shards.filter(({ troubles }) => troubles.length > 0);
   const unreachable = nodes.filter(({ standing }) => standing === "silent");
   const unready = nodes.filter(({ standing }) => standing === "not ready");
-  const isCutOff = nodes.length > 1 && 2 * facts.reached.size <= nodes.length;
+  const isCutOff = facts.needsMajority && nodes.length > 1 && 2 * facts.reached.size <= nodes.length;
   const resources = nodes.flatMap(resourceProblems);
   const isHealthy = troubled.length + unreachable.length + unready.length + resources.length === 0;
   const isKnown = shards.length > 0;
@@ -116,21 +117,23 @@ function sparePoint({ nodes, shards }: VerdictFacts, isFurther: boolean): string
   const further = isFurther ? " more" : "";
   if (spare > 0)
     return `Any ${spare === 1 ? "one" : spare}${further} ${spare === 1 ? "node" : "nodes"} may fail.`;
-  const replaying = nodes.filter(({ node }) => working.some((shard) => shard.replaying?.includes(node)));
-  if (replaying.length > 0)
-    return `Stop no other node while ${nodeList(replaying)} ${verb(replaying, "replays its log", "replay their logs")}.`;
   const stops = new Map<number, number>();
-  for (const { spare, voting } of working)
-    if (spare === 0) for (const node of voting) stops.set(node, (stops.get(node) ?? 0) + 1);
+  for (const { replaying, spare, voting } of working)
+    if (spare === 0 && replaying === undefined)
+      for (const node of voting) stops.set(node, (stops.get(node) ?? 0) + 1);
+  if (stops.size === 0) {
+    const replaying = nodes.filter(({ node }) => working.some((shard) => shard.replaying?.includes(node)));
+    return `Stop no other node while ${nodeList(replaying)} ${verb(replaying, "replays its log", "replay their logs")}.`;
+  }
   const stopping = [...stops.keys()].sort((a, b) => a - b);
   const most = Math.max(...stops.values());
   const many = most === 1 ? "one shard stops" : `${stops.size > 1 ? "up to " : ""}${most} shards stop`;
   return `No${isFurther ? " further" : ""} node may fail: without node ${listOf(stopping, "or")} ${many}.`;
 }
 
-function directoryPoints({ directoryReplicas, reached }: VerdictFacts): string[] {
+function directoryPoints({ directoryReplicas, needsMajority, reached }: VerdictFacts): string[] {
   const there = directoryReplicas.filter((node) => reached.has(node)).length;
-  if (directoryReplicas.length === 0 || 2 * there > directoryReplicas.length) return [];
+  if (!needsMajority || directoryReplicas.length === 0 || 2 * there > directoryReplicas.length) return [];
   return ["No majority of the directory responds: members cannot be changed."];
 }
 

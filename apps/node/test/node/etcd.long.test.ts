@@ -57,7 +57,8 @@ describe.runIf(hasEtcd)("nodes with their logs in etcd", () => {
 
   test("a node that stops transfers leadership, and restarts with all data", async () => {
     await cluster.stop(1);
-    const shards = cluster.node(2).status().shards;
+    const { needsMajority, shards } = cluster.node(2).status();
+    expect(needsMajority).toBe(false);
     expect(shards.filter(({ leader }) => leader === 1)).toEqual([]);
     await cluster.node(2).transact((tx) => tx.write("meanwhile", batch(8)));
     const again = await cluster.start(1);

@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { RecentEvents, SLOT_MS } from "../../src/node/metrics/recent-events.ts";
+import type { NodeStatus } from "../../src/node/node-status.ts";
 import { digestOf } from "../../src/report/node-digest.ts";
 import { trafficHistory } from "../../src/report/traffic-history.ts";
 import { sampleReport, sampleStatuses } from "../page/sample-report.ts";
@@ -57,15 +58,28 @@ describe("the verdict", () => {
   });
 
   test("does not count on a replica that is replaying its log", () => {
-    const replaying = ({ here, ...shard }) => ({ ...shard, here: here && { ...here, recovering: true } });
-    const { shards, verdict } = sampleReport(300, {
-      change: (status) => (status.node === 3 ? { ...status, shards: status.shards.map(replaying) } : status),
+    const change = (status: NodeStatus): NodeStatus => ({
+      ...status,
+      shards: status.shards.map(({ here, ...shard }) => ({
+        ...shard,
+        here: here && { ...here, recovering: status.node === 3 },
+      })),
     });
+    const { shards, verdict } = sampleReport(300, { change });
     expect(verdict.points).toEqual([
       "All 16 shards continue with reads and writes.",
       "Stop no other node while node 3 replays its log.",
     ]);
     expect(shards.slice(0, 4).map(({ spare }) => spare)).toEqual([0, 0, 0, 1]);
+    expect(sampleReport(300, { change, silent: [4] }).verdict.points.at(-1)).toMatch(/^No further node may/);
+  });
+
+  test("needs only one replica of each shard if the logs are in etcd", () => {
+    const change = (status: NodeStatus) => ({ ...status, needsMajority: false });
+    expect(sampleReport(300, { change }).verdict.points).toEqual(["Any 2 nodes may fail."]);
+    const { headline, points } = sampleReport(300, { change, silent: [2, 3] }).verdict;
+    expect(headline).toBe("Nodes 2 and 3 are missing: all data can be read and written");
+    expect(points.join()).not.toContain("majority");
   });
 
   test("reports a disk that is nearly full", () => {
