@@ -58,7 +58,7 @@ function reportOf(
   const spareVotes = voting.length - quorum;
   // PX-23: a replica that is replaying cannot lead, and stops voting once it is too far behind.
   const replaying = spareVotes > 0 ? voting.filter(isReplaying) : [];
-  const spare = spareVotes - Math.min(replaying.length, Math.max(0, spareVotes));
+  const spare = spareVotes > 0 ? Math.max(0, spareVotes - replaying.length) : spareVotes;
   const byApplied = [...responses].sort((a, b) => b.here.applied - a.here.applied);
   const leader = byApplied.find(({ here }) => here.role === "leader");
   const hasReported = responses.some(({ node }) => node === assumedLeader);
