@@ -4,7 +4,7 @@
 // The model of `pnpm test:long mutants/shard` runs many more and much smaller histories, and notices every
 // mutant. There the rules for clients are dropped from the model's own clients.
 
-import { type Mutant, type MutantSuite, testTrial } from "../src/mutants/mutant.ts";
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 import { shardMutants } from "./shard.ts";
 
 const ofProduct = (file: string) => /^packages\/[^/]+\/src\//.test(file);
@@ -54,6 +54,12 @@ const KNOWN_GAPS: readonly string[] = [
 
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 
+const NOTES_EVERY_COMMIT = {
+  file: cluster("replica/shard-replica.ts"),
+  search: 'status.kind === "aborted" || (status.kind === "committed" && status.value.timestamp > at)',
+  replace: 'status.kind === "aborted" || status.kind === "committed"',
+};
+
 /**
  * Rules that the product enforces in two places, with the second place to change. Without that change such a
  * mutant has no effect.
@@ -69,13 +75,7 @@ const KEPT_TWICE: Readonly<Record<string, Mutant["also"]>> = {
       replace: "if (isOpen) return responses.note(id, status);",
     },
   ],
-  "tx-18-committed-is-harmless": [
-    {
-      file: cluster("replica/shard-replica.ts"),
-      search: 'status.kind === "aborted" || (status.kind === "committed" && status.value.timestamp > at)',
-      replace: 'status.kind === "aborted" || status.kind === "committed"',
-    },
-  ],
+  "tx-18-committed-is-harmless": [NOTES_EVERY_COMMIT],
   "tx-18-expired-is-harmless": [
     {
       file: cluster("replica/shard-replica.ts"),
@@ -91,6 +91,7 @@ const KEPT_TWICE: Readonly<Record<string, Mutant["also"]>> = {
         'responses.note(id, status);\n        if (status.kind === "committed" && validation.snapshot < 0) {',
     },
   ],
+  "tx-24-committed-skipped": [NOTES_EVERY_COMMIT],
 };
 
 /**
@@ -218,8 +219,7 @@ const CLIENTS: readonly Mutant[] = [
       "    const deadline = runtime.now() + timeouts.readMs;\n    const responses = new PendingResponses();\n    for (;;) {\n      const { machine } = log;",
     replace:
       "    const deadline = runtime.now() + timeouts.readMs;\n    const responses: PendingResponses = (log.early ??= new PendingResponses());\n    for (;;) {\n      const { machine } = log;",
-    // The simulator rarely delays a decision for as long as two reads of its key take.
-    trial: testTrial("cluster", "src/replica/shard-replica.test.ts"),
+    profile: "committed",
   },
   {
     name: "tx-25-baseline-from-commit",

@@ -27,7 +27,7 @@ export function checkHistory(profile: Profile, { history: all, staleReads, snaps
   if (staleReads.size > 0) checkStaleRead(all);
   const history = all.filter((operation) => !staleReads.has(operation));
   const strict = history.filter((operation) => !snapshots.has(operation));
-  if (model === "read-committed") checkFresh(strict);
+  if (profile.isolation === "read-committed") checkFresh(strict);
   if (model === "strict-serializable") checkModel(history, "serializable");
   checkModel(model === "strict-serializable" ? strict : history, model);
 }
