@@ -20,7 +20,7 @@ const PROFILES: readonly (readonly [prefix: string, profile: string])[] = [
   ["tx-5-", "skew"],
   ["tx-6-", "snapshot"],
   ["tx-7-write-write", "contended"],
-  ["tx-7-read-write", "gaps"],
+  ["tx-7-read-write", "resolved"],
   ["tx-7-write-range", "ranges"],
   ["tx-7-range-write", "ranges"],
   ["tx-7-", "skew"],

@@ -290,6 +290,7 @@ const stateMutants: readonly Mutant[] = [
     file: source("replication/learner.ts"),
     search: 'if (verdict === "new") return entry;',
     replace: 'if (verdict !== "expired") return entry;',
+    trial: vitestTrial(1, { root: "paxos", args: "test/scenarios" }),
   },
   {
     name: "sessions-not-in-checkpoint",
