@@ -18,6 +18,8 @@ import type { TableWriter } from "./table-writer.ts";
 
 /** After this many runs, the statement runs on the whole table. */
 const ROUNDS_MAX = 3;
+/** After this many attempts, a violation stands. */
+const ATTEMPTS_MAX = 3;
 
 type Run = (value: TableValue | undefined) => Promise<RecordBatch>;
 
@@ -58,12 +60,12 @@ export async function insertResolving(
   run: Run,
   readAll: () => Promise<TableValue>,
 ): Promise<RecordBatch> {
-  for (let round = 1; ; round++) {
+  for (let attempt = 1; ; attempt++) {
     try {
       return await insertOnce(writer, target, run, readAll);
     } catch (error) {
       // Under read committed the colliding row may have been committed after the statement looked for it.
-      if (round === ROUNDS_MAX || !isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) throw error;
+      if (attempt === ATTEMPTS_MAX || !isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) throw error;
     }
   }
 }
