@@ -31,7 +31,8 @@ export function makeReport(
   const digests = responses.flatMap(({ digest }) => (digest === undefined ? [] : [digest]));
   const members = status.members.filter(({ state }) => state !== "gone");
   const reached = reachedBy(responses, digests, members);
-  const shards = shardReports(status, digests, reached);
+  const { needsMajority = true } = status;
+  const shards = shardReports(status.shards, digests, reached, needsMajority);
   const nodes = members.map((member) => {
     const response = responses.find(({ node }) => node === member.node);
     return nodeReport(member, response, shards);
@@ -40,7 +41,6 @@ export function makeReport(
   const past = responses.flatMap(({ digest, last }) => digest ?? last ?? []);
   const { latencyMs, samples } = trafficHistory(past, now);
   const { directoryReplicas, prefixSeparator, version } = status.placement;
-  const { needsMajority = true } = status;
   const functions = functionReports(digests);
   return {
     format: 1,

@@ -17,13 +17,14 @@ const LAG_MAX = 1000;
 const VOTING: ReadonlySet<string> = new Set(["leader", "follower", "candidate"]);
 
 /**
- * @param status that of the reporting node, with the replicas of the shards as it knows them
+ * @param placement the shards with their replicas, as the reporting node knows them
  * @param reached the nodes that respond, and those that one of them has a link to
  */
 export function shardReports(
-  { needsMajority = true, shards: placement }: NodeStatus,
+  placement: NodeStatus["shards"],
   digests: readonly NodeDigest[],
   reached: ReadonlySet<number>,
+  needsMajority: boolean,
 ): readonly ShardReport[] {
   const responses = new Map<number, Replica[]>();
   for (const { node, shards } of digests) {
