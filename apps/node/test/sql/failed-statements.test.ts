@@ -102,7 +102,7 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     expect(await run("from t")).toHaveLength(11);
   });
 
-  test("of the definitions that change nothing, only DROP TABLE counts for `hasWritten`", async () => {
+  test("without an effect, DROP TABLE counts for `hasWritten`, and CREATE TABLE does not", async () => {
     const transaction = await session.begin();
     await run("drop table if exists absent", { transaction });
     await run("create table if not exists t (id int)", { transaction });
