@@ -79,12 +79,12 @@ test("modified bytes are rejected or decode to a usable batch", () => {
         .writeAll([randomBatch(new Random(seed))])
         .toUint8Array(true)
         .slice();
-      for (const [place, value] of changes) bytes[place % bytes.length] = value;
+      for (const [offset, value] of changes) bytes[offset % bytes.length] = value;
       if (assertUsable(bytes)) used++;
       else refused++;
     },
   );
-  fc.assert(property, { numRuns: howMany(200, 3000) });
+  fc.assert(property, { numRuns: howMany(400, 3000) });
   expect(refused).toBeGreaterThan(20);
   expect(used).toBeGreaterThan(20);
 });
