@@ -10,7 +10,10 @@ import { FileError } from "./file-error.ts";
  * Writes a file, which gets its name only once it is complete. A pipe or a device is written directly.
  * @throws FileError `KHONSU_FILE_FAILED`; the errors of `pieces`
  */
-export async function writeFile(path: string, pieces: AsyncIterable<string | Uint8Array>): Promise<void> {
+export async function writeFile(
+  path: string,
+  pieces: AsyncIterable<string | Uint8Array> | readonly string[],
+): Promise<void> {
   let partial: string | undefined;
   try {
     const existing = await statOf(path);

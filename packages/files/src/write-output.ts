@@ -4,6 +4,7 @@
  */
 
 import { once } from "node:events";
+import { fstatSync, writeFileSync } from "node:fs";
 import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
@@ -53,6 +54,7 @@ export interface OutputOptions {
 export interface Terminal extends NodeJS.WritableStream {
   readonly isTTY?: boolean | undefined;
   readonly columns?: number | undefined;
+  readonly fd?: number | undefined;
 }
 
 export function outputFormat(
@@ -165,9 +167,13 @@ export async function print(
   pieces: AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>,
   terminal: Terminal = process.stdout,
 ): Promise<void> {
+  // If a file takes only a part of a write, as on a full disk, Node's stream drops the rest without an error.
+  const { fd } = terminal;
+  const isFile = terminal === process.stdout && fd !== undefined && fstatSync(fd).isFile();
   for await (const piece of pieces) {
     try {
-      if (!terminal.write(piece)) await once(terminal, "drain");
+      if (isFile) writeFileSync(fd, piece);
+      else if (!terminal.write(piece)) await once(terminal, "drain");
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "EPIPE") return;
       throw new FileError("KHONSU_FILE_FAILED", `Cannot write standard output: ${messageOf(error)}`, error);

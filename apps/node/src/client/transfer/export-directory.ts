@@ -7,12 +7,12 @@
  */
 
 import { createReadStream } from "node:fs";
-import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
-import { FileError, readBatches, writeBatches } from "@khonsu/files";
+import { FileError, readBatches, writeBatches, writeFile } from "@khonsu/files";
 import type { RecordBatch } from "apache-arrow";
 import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../progress.ts";
@@ -103,21 +103,27 @@ function endOf(prefix: string | undefined): string | undefined {
 }
 
 async function begin(directory: string, selection: Head["selection"]): Promise<readonly Entry[]> {
+  let found: readonly Entry[] = [];
   try {
     await mkdir(directory, { recursive: true });
     const { head, entries } = await readList(directory);
-    if (JSON.stringify(head.selection) === JSON.stringify(selection)) return entries;
-    throw new FileError(
-      "KHONSU_FILE_INVALID",
-      `Cannot export to ${directory}: it has an export of other keys`,
-    );
+    if (JSON.stringify(head.selection) !== JSON.stringify(selection)) {
+      const message = `Cannot export to ${directory}: it has an export of other keys`;
+      throw new FileError("KHONSU_FILE_INVALID", message);
+    }
+    found = entries;
   } catch (error) {
     if (error instanceof FileError && error.code !== "KHONSU_FILE_FAILED") throw error;
     if (!isMissing(error))
       throw new FileError("KHONSU_FILE_FAILED", `Cannot write to ${directory}: ${messageOf(error)}`, error);
-    await writeFile(join(directory, LIST), `${JSON.stringify({ selection })}\n`);
-    return [];
   }
+  // This drops an incomplete last line, which the next entry would continue.
+  await writeFile(join(directory, LIST), [[{ selection }, ...found].map(lineOf).join("")]);
+  return found;
+}
+
+function lineOf(value: Head | Entry): string {
+  return `${JSON.stringify(value)}\n`;
 }
 
 function isMissing(error: unknown): boolean {
@@ -127,7 +133,7 @@ function isMissing(error: unknown): boolean {
 
 async function addEntry(directory: string, entry: Entry): Promise<void> {
   try {
-    await appendFile(join(directory, LIST), `${JSON.stringify(entry)}\n`);
+    await appendFile(join(directory, LIST), lineOf(entry));
   } catch (error) {
     throw new FileError("KHONSU_FILE_FAILED", `Cannot write to ${directory}: ${messageOf(error)}`, error);
   }
@@ -148,7 +154,6 @@ async function readList(
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
   }
   const whole = text.slice(0, text.lastIndexOf("\n") + 1);
-  if (whole.length < text.length) await writeFile(path, whole);
   try {
     const [head, ...entries] = whole
       .trimEnd()
