@@ -1,6 +1,8 @@
 /** The engine's version, its end, and the memory that it shares with the process of the store (SQ-9). */
 import { execFile } from "node:child_process";
+import { syncBuiltinESMExports } from "node:module";
 import { promisify } from "node:util";
+import v8 from "node:v8";
 import { Khonsu } from "@khonsu/core";
 import { afterEach, expect, test, vi } from "vitest";
 import { errorOf } from "../src/engine/engine.ts";
@@ -12,6 +14,7 @@ import { SqlDatabase } from "../src/index.ts";
 const MIB = 2 ** 20;
 afterEach(() => {
   vi.restoreAllMocks();
+  syncBuiltinESMExports();
   vi.useRealTimers();
 });
 
@@ -43,9 +46,11 @@ test("the engine and the store together stay within the limit, and a full store 
 test("in a container the engine gets its share, yields to stored data, and grows again", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   vi.spyOn(process, "constrainedMemory").mockReturnValue(2048 * MIB);
-  const usage = vi.spyOn(process, "memoryUsage");
+  const heap = v8.getHeapStatistics();
+  const usage = vi.spyOn(v8, "getHeapStatistics");
+  syncBuiltinESMExports();
   const use = (mebibytes: number) =>
-    usage.mockReturnValue({ rss: 0, heapUsed: 0, arrayBuffers: 0, heapTotal: 0, external: mebibytes * MIB });
+    usage.mockReturnValue({ ...heap, total_heap_size: 0, external_memory: mebibytes * MIB });
   use(100);
   await using db = await Khonsu.open();
   await using database = new SqlDatabase(db, { threads: 1 });

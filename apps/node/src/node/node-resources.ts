@@ -4,9 +4,9 @@
  * result.
  */
 import { lstat, readdir, statfs } from "node:fs/promises";
-import { totalmem } from "node:os";
 import { join } from "node:path";
 import { getHeapStatistics } from "node:v8";
+import { memoryLimit } from "./memory-limit.ts";
 import type { MemoryStatus, StorageStatus } from "./node-status.ts";
 
 export type DiskUse = Pick<StorageStatus, "usedBytes" | "freeBytes" | "sizeBytes">;
@@ -20,6 +20,7 @@ export class NodeResources {
   #disk = UNKNOWN;
   #lookedAt = Number.NEGATIVE_INFINITY;
   #isLooking = false;
+  #residentBytes = 0;
 
   /** @param now returns milliseconds since an arbitrary origin */
   constructor(now: () => number) {
@@ -28,10 +29,12 @@ export class NodeResources {
 
   memory(): MemoryStatus {
     const { heap_size_limit: heapLimitBytes, used_heap_size: heapBytes } = getHeapStatistics();
-    // Without a limit, the system reports 0 or more than the machine's memory.
-    const limit = process.constrainedMemory();
-    const limitBytes = limit > 0 ? Math.min(limit, totalmem()) : totalmem();
-    return { residentBytes: process.memoryUsage.rss(), limitBytes, heapBytes, heapLimitBytes };
+    try {
+      this.#residentBytes = process.memoryUsage.rss();
+    } catch {
+      // It opens a file. A process without a free descriptor reports the last size.
+    }
+    return { residentBytes: this.#residentBytes, limitBytes: memoryLimit(), heapBytes, heapLimitBytes };
   }
 
   /** The last measured use of the disk. */

@@ -4,6 +4,7 @@
  * and deletions continue, and data is accepted again as soon as there is room.
  */
 
+import { getHeapStatistics } from "node:v8";
 import { ClusterError, type CommitCoordinator, type MemoryEstimate } from "@khonsu/cluster";
 import type { ShardTransaction } from "@khonsu/cluster/internal";
 import { decodeBatches } from "@khonsu/core/values";
@@ -187,7 +188,8 @@ function memoryOfProcess(garbageBytes: number): MemoryUse {
 }
 
 function wholeMemory(): MemoryUse {
-  const { external, heapTotal } = process.memoryUsage();
+  // `process.memoryUsage` opens a file, and so fails when the process has no descriptor left.
+  const { external_memory: external, total_heap_size: heapTotal } = getHeapStatistics();
   return { usedBytes: heapTotal + external + NATIVE_BYTES, limitBytes: memoryLimit() };
 }
 

@@ -1,4 +1,6 @@
 /** A node above `limits.memoryPercent` refuses SQL that adds data, and runs SQL that removes it. */
+import { syncBuiltinESMExports } from "node:module";
+import v8 from "node:v8";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { runOnNode } from "../../src/client/sql/node-statements.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
@@ -22,6 +24,7 @@ const TABLES = ["declared", "keyless"];
 
 afterAll(async () => {
   vi.restoreAllMocks();
+  syncBuiltinESMExports();
   await cluster.close();
 });
 beforeAll(async () => {
@@ -30,9 +33,9 @@ beforeAll(async () => {
   for (const table of TABLES) await run(`create table ${table} as select range as n from range(20000)`);
   await run("alter table declared add primary key (n)");
   engineLimit = await run("select current_setting('memory_limit')");
-  const { rss } = process.memoryUsage;
-  const usage = { ...process.memoryUsage(), heapTotal: 0, external: 0.85 * 2 ** 31 };
-  Object.assign(vi.spyOn(process, "memoryUsage").mockReturnValue(usage), { rss });
+  const usage = { ...v8.getHeapStatistics(), total_heap_size: 0, external_memory: 0.85 * 2 ** 31 };
+  vi.spyOn(v8, "getHeapStatistics").mockReturnValue(usage);
+  syncBuiltinESMExports();
   let n = 0;
   // The node measures its memory only now and then.
   const insert = () => run(`insert into declared values (${--n})`);

@@ -3,6 +3,7 @@
  * first: the engine gets its share only if that process leaves enough free (SQ-9).
  */
 import { totalmem } from "node:os";
+import { getHeapStatistics } from "node:v8";
 
 const MIB = 2 ** 20;
 const DEFAULT_SHARE = 0.25;
@@ -22,7 +23,7 @@ export interface ProcessMemory {
 }
 
 export function processMemory(): ProcessMemory {
-  const { external, heapTotal } = process.memoryUsage();
+  const { external_memory: external, total_heap_size: heapTotal } = getHeapStatistics();
   // Without a limit, the system reports 0 or more than the machine's memory.
   const limitBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
   return { limitBytes, usedBytes: heapTotal + external + NATIVE_BYTES };
