@@ -12,7 +12,7 @@ export const NEXT_STEPS: Readonly<Record<string, string>> = {
   KHONSU_RETRIES_EXHAUSTED: "Other clients write to the same keys: run the command again",
   KHONSU_SCHEMA_MISMATCH: "Give the types of the key's columns with --schema, or write to another key",
   KHONSU_STORAGE_CORRUPT:
-    "Restore a backup. If one key of a --dir is unreadable, backup --skip-unreadable saves the others",
+    "Start a node whose shards have other replicas on an empty directory. Otherwise restore a backup. If one key of a --dir is unreadable, backup --skip-unreadable saves the others",
   KHONSU_STORAGE_LOCKED: "Stop the process that has the store open, or wait until it ends",
   KHONSU_UNAUTHENTICATED: "Give a valid token with --token-file or KHONSU_TOKEN",
   KHONSU_VERSION_MISMATCH: "Check the key with get and its version with scan --keys, then try again",

@@ -4,7 +4,7 @@
  * every earlier commit that the transaction may have read. After a storage failure the log acknowledges
  * nothing.
  */
-import { isKhonsuError, KhonsuError } from "../errors.ts";
+import { isKhonsuError, KhonsuError, messageOf } from "../errors.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { CommitRecord, RowsCommitRecord, Storage } from "./storage.ts";
 
@@ -131,5 +131,5 @@ function failureOf(cause: unknown): KhonsuError {
   if (isKhonsuError(cause, "KHONSU_STORAGE_FULL"))
     return new KhonsuError(cause.code, `${cause.message}. The store has stopped: open it again`, { cause });
   const message = "The storage failed and the store has stopped: unacknowledged commits may be lost";
-  return new StorageFailure(message, cause);
+  return new StorageFailure(`${message}. ${messageOf(cause)}`, cause);
 }

@@ -30,7 +30,7 @@ export async function openDatabase(location: string, options: DatabaseOptions = 
     (journal) => journal !== undefined && journal.records.length > 0,
     () => true,
   );
-  const { pristine } = await checkFiles(location, isCovered);
+  const { pristine } = await checkFiles(location, isCovered).catch(failToOpen(location));
   const level = await openLevel(location);
   try {
     return await withJournal(location, level, plain(level, pristine), options);
@@ -49,7 +49,7 @@ const LOG_TUNING = { compression: false, writeBufferSize: 2 ** 24 };
 
 /** Opens or creates a LevelDB that syncs each of its writes, so that any loss in its logs is damage. */
 export async function openSynced(location: string): Promise<LevelDatabase> {
-  const { pristine } = await checkFiles(location);
+  const { pristine } = await checkFiles(location).catch(failToOpen(location));
   return plain(await openLevel(location, LOG_TUNING), pristine);
 }
 
@@ -88,6 +88,12 @@ async function withJournal(
   if (isJournaled) throw corrupt(`the journal in ${location} is lost`);
   const isForeign = said === undefined && (await level.keys({ limit: 1 }).all()).length > 0;
   return journaled && !isForeign ? JournaledDatabase.create(location, below, limits) : database;
+}
+
+function failToOpen(location: string): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof KhonsuError ? error : openFailure(location, error);
+  };
 }
 
 function openFailure(location: string, error: unknown): KhonsuError {
