@@ -54,6 +54,8 @@ export interface Status {
   readonly recovering: boolean;
   /** Slots whose accepted entry is damaged and not repaired yet. */
   readonly doubtful: readonly Slot[];
+  /** The first slot above `decided` whose stored entry is damaged. Only another replica can repair it. */
+  readonly damagedAt: Slot | undefined;
   readonly writesOutstanding: number;
   readonly proposalsQueued: number;
   readonly proposalsForwarded: number;

@@ -79,6 +79,26 @@ test("PX-16 the same holds in random five-node networks", () => {
   for (let i = 0; i < 60; i++) check(5, random.below(1 << linksOf(5).length), replicaId(1 + random.below(5)));
 });
 
+test("PX-16 a sole voter becomes and stays the leader although each write outlasts an election timeout", () => {
+  const cluster = found(1);
+  const self = replicaId(1);
+  const slowWrite = () => {
+    cluster.stalled.add(self);
+    cluster.tick(BOUND_TICKS);
+    cluster.stalled.clear();
+    cluster.tick(1);
+  };
+  slowWrite();
+  slowWrite();
+  expect(cluster.leaders).toHaveLength(1);
+  const { ballot } = cluster.node(self).replica.status();
+  cluster.stalled.add(self);
+  propose(cluster, self, 1, 1, "slow");
+  slowWrite();
+  expect(cluster.node(self).replica.status().ballot).toEqual(ballot);
+  expect(cluster.node(self).applied).toHaveLength(1);
+});
+
 test("PX-16 when all voters are up and there is no leader, one is elected as soon as all have reported that", () => {
   const cluster = found(3);
   // Half an election timeout until the first round begins, and responses that arrive within a tick.

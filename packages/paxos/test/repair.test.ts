@@ -49,6 +49,16 @@ test("PX-13 PX-14 entries corrupted on different replicas are repaired from the 
   for (const { replica } of cluster.nodes.values()) expect(replica.status().doubtful).toEqual([]);
 });
 
+test("PX-14 the status names a damaged entry until another replica has repaired it", () => {
+  const cluster = running(6);
+  const damagedAt = () => cluster.node(TWO).replica.status().damagedAt;
+  expect(damagedAt()).toBeUndefined();
+  restartDamaged(cluster, TWO, (at) => at >= 4);
+  expect(damagedAt()).toBe(4);
+  cluster.tickUntil(caughtUp(cluster, TWO), 100);
+  expect(damagedAt()).toBeUndefined();
+});
+
 test("PX-13 an entry read from the wrong position is detected", () => {
   const cluster = running(6);
   const before = cluster.agreed();

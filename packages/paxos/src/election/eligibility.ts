@@ -37,12 +37,22 @@ export class Eligibility {
    * Whether the oldest outstanding write has taken longer than an election timeout, plus one for each
    * `STEADY_BYTES`. Without that allowance, a large command would depose every leader in turn.
    */
-  get stalled(): boolean {
+  get isDiskStalled(): boolean {
     const { context } = this.roles;
     const { oldestWrite } = context.outbox;
     if (oldestWrite === undefined) return false;
     const timeouts = 1 + oldestWrite.bytes / STEADY_BYTES;
     return context.now - oldestWrite.issuedAt > timeouts * context.options.electionTimeoutTicks;
+  }
+
+  /** Whether the disk keeps this replica from leading. A sole voter has no successor, and leads slowly. */
+  get stalled(): boolean {
+    return this.isDiskStalled && !this.isSoleVoter;
+  }
+
+  get isSoleVoter(): boolean {
+    const { context, learner } = this.roles;
+    return learner.configuration?.voters.length === 1 && isVoter(learner.configuration, context.self);
   }
 
   /** Whether this replica is fit to lead, was not removed, and has granted no lease to another leader. */

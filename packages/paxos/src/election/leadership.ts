@@ -85,8 +85,8 @@ export class Leadership {
   }
 
   /** Whether the disk is stalled; see `eligibility.ts`. */
-  get stalled(): boolean {
-    return this.eligibility.stalled;
+  get isDiskStalled(): boolean {
+    return this.eligibility.isDiskStalled;
   }
 
   /** The state that this replica reports in heartbeats. */
@@ -152,7 +152,8 @@ export class Leadership {
     const { ownCampaign: campaign } = this;
     if (campaign === undefined) return;
     if (catchUp.isLagging) catchUp.sendRequest(this.sourceForCampaign);
-    if (checkpointTransfer.active || learner.restoring) campaign.touch();
+    const awaitsOwnDisk = this.eligibility.isSoleVoter && this.context.outbox.writesOutstanding > 0;
+    if (checkpointTransfer.active || learner.restoring || awaitsOwnDisk) campaign.touch();
     if (!campaign.isIdle(this.context.options.electionTimeoutTicks + election.lateTicks)) {
       campaign.onTick();
       return;

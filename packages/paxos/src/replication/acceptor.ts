@@ -85,6 +85,12 @@ export class Acceptor {
     return [...this.doubts].sort((a, b) => a - b);
   }
 
+  firstDoubtfulAfter(decided: Slot): Slot | undefined {
+    for (let at = slotAfter(decided); at <= this.lostThrough; at = slotAfter(at))
+      if (this.isDoubtful(at)) return at;
+    return this.doubtful.find((at) => at > decided);
+  }
+
   /** The last slot up to which all entries of the promised ballot have arrived. */
   get through(): Slot {
     return this.acceptedThrough;
