@@ -103,6 +103,7 @@ test.each([
     { stalledMigration: { to: 7, stalledMs: 31_500, cause: "Shard 7 cannot be reached" } },
     "key migration to shard 7 without progress for 31 s: Shard 7 cannot be reached",
   ],
+  [{ damagedAt: 7 }, "the log on 1 is damaged"],
   [{ fencedBecause: "the disk has failed" }, "fenced on 1: the disk has failed"],
 ])("a fault of a shard is reported, and the cluster is not shown as healthy: %o", (fault, message) => {
   const change = (status: NodeStatus): NodeStatus => ({
@@ -114,6 +115,18 @@ test.each([
   const text = statusText(sampleReport(300, { change }));
   expect(text).toContain("16 shards, 1 in trouble");
   expect(text).toContain(message);
+});
+
+test("a replica whose disk is stalled is no spare", () => {
+  const change = (status: NodeStatus): NodeStatus => ({
+    ...status,
+    shards: status.shards.map((each) =>
+      status.node === 2 && each.here ? { ...each, here: { ...each.here, diskStalled: true } } : each,
+    ),
+  });
+  const text = statusText(sampleReport(300, { change }));
+  expect(text).toContain("No node may fail: without node 1, 3 or 4");
+  expect(text).toContain("the disk of 2 is stalled");
 });
 
 test("`shards list` names no leader that the node only remembers", () => {

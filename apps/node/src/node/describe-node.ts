@@ -174,6 +174,14 @@ function problemsOf(
   if (member?.isRetired) problems.push("the cluster has removed this node");
   if (groups.problem !== undefined) problems.push(groups.problem);
   for (const [group, error] of groups.fenced) problems.push(`group ${group} is fenced: ${error.message}`);
+  const logs = [
+    ["the directory", groups.report(DIRECTORY_GROUP)] as const,
+    ...shards.map(({ here, shard }) => [`shard ${shard}`, here] as const),
+  ];
+  for (const [name, log] of logs) {
+    if (log?.damagedAt == null) continue;
+    problems.push(`the log of ${name} is damaged at entry ${log.damagedAt}, and no replica has repaired it`);
+  }
   const closed = shards.filter(({ here, replicas }) => here === null && replicas.includes(config.node));
   if (closed.length > 0) problems.push(`no replica is open for ${list(closed)}`);
   for (const { shard } of closed) {

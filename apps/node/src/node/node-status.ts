@@ -195,6 +195,10 @@ export interface HostedShardStatus {
   /** The progress while this replica fetches a checkpoint from another one. */
   readonly fetching: { readonly received: number; readonly size: number } | null;
   readonly fencedBecause: string | null;
+  /** The first damaged entry of the log that no other replica has repaired yet. */
+  readonly damagedAt?: number | null;
+  /** Whether a write has not ended for seconds, so that the replica does not vote. */
+  readonly diskStalled?: boolean;
   /**
    * How many slices of keys this node has compared with other replicas as the leader, and the nodes whose
    * contents differ from its own.

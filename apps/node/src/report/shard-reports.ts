@@ -40,7 +40,8 @@ export function shardReports(
     const isVoting = (node: number): boolean => {
       const here = reported.find((replica) => replica.node === node)?.here;
       // A node that only others reach, or one of an older release, is assumed to vote.
-      return here === undefined ? reached.has(node) && !responding.has(node) : VOTING.has(here.role);
+      if (here === undefined) return reached.has(node) && !responding.has(node);
+      return VOTING.has(here.role) && !here.diskStalled;
     };
     const quorum = needsMajority ? Math.floor(replicas.length / 2) + 1 : 1;
     return reportOf(shard, replicas, replicas.filter(isVoting), quorum, reported, leader);
@@ -101,6 +102,8 @@ function troublesOf({ responses, lag, leads, replicas, spare, voting }: Findings
   const troubles = spare < 0 ? ["no majority"] : leads === null ? ["no leader"] : [];
   for (const { node, here } of responses) {
     if (here.fencedBecause !== null) troubles.push(`fenced on ${node}: ${here.fencedBecause}`);
+    else if (here.diskStalled) troubles.push(`the disk of ${node} is stalled`);
+    else if (here.damagedAt != null) troubles.push(`the log on ${node} is damaged`);
     else if (here.fetching !== null) troubles.push(`${node} fetches a checkpoint${shareOf(here.fetching)}`);
     else if (!voting.includes(node)) troubles.push(`${node} does not vote yet`);
     else if (here.recovering) troubles.push(`${node} replays its log`);

@@ -96,6 +96,11 @@ export class LevelAcceptorLog {
     }
   }
 
+  /** How long the write in progress has taken so far; 0 if there is none. A hung disk shows only here. */
+  get writingMs(): number {
+    return this.#commit.writingMs;
+  }
+
   /**
    * The log of `group`, empty if it is new. Only one replica at a time may use it. It can be opened again
    * after it was closed.

@@ -39,6 +39,7 @@ export class GroupCommit {
   #isScheduled = false;
   #failure: Error | undefined;
   #batches: number;
+  #begunAt: number | undefined;
 
   readonly #onSync: ((milliseconds: number) => void) | undefined;
 
@@ -56,6 +57,11 @@ export class GroupCommit {
     this.#database = database;
     this.#totals = totals;
     this.#batches = batches;
+  }
+
+  /** How long the batch in progress has taken so far; 0 if there is none. */
+  get writingMs(): number {
+    return this.#begunAt === undefined ? 0 : performance.now() - this.#begunAt;
   }
 
   /**
@@ -106,9 +112,13 @@ export class GroupCommit {
     const { records, bytes, digest } = this.#totals;
     const head = { timestamp: ++this.#batches, records, bytes, digest };
     operations.push({ type: "put", key: HEAD_KEY, value: encodeHead(HEAD_KEY, head) });
-    const begun = performance.now();
-    await this.#database.batch(operations, { sync: true });
-    this.#onSync?.(performance.now() - begun);
+    this.#begunAt = performance.now();
+    try {
+      await this.#database.batch(operations, { sync: true });
+      this.#onSync?.(this.writingMs);
+    } finally {
+      this.#begunAt = undefined;
+    }
   }
 
   #fail(group: readonly Waiting[], error: unknown): void {

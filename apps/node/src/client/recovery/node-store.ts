@@ -22,7 +22,8 @@ import { shardList } from "./rescue-text.ts";
 export async function openNodeFolder(folder: string): Promise<StoreClient> {
   const copy = await copyOfLogs(folder);
   const remove = atEnd(() => rmSync(copy, { recursive: true, force: true }));
-  const groups = groupsIn(copy);
+  const damaged = new Map<number, number>();
+  const groups = groupsIn(copy, (group, entry) => damaged.set(group, entry));
   let stopped: StoppedNode | undefined;
   const close = async () => {
     stopped?.close();
@@ -36,7 +37,7 @@ export async function openNodeFolder(folder: string): Promise<StoreClient> {
       runtime: systemRuntime,
       wallClock: Date.now,
     });
-    for (const line of notesOn(stopped)) process.stderr.write(`khonsu: ${printable(line)}\n`);
+    for (const line of notesOn(stopped, damaged)) process.stderr.write(`khonsu: ${printable(line)}\n`);
     if (stopped.shards.length === 0) throw absent(`The node in ${folder} has no data of any shard`);
     return storeOver(stopped, close);
   } catch (error) {
@@ -61,14 +62,26 @@ async function copyOfLogs(folder: string): Promise<string> {
   return copy;
 }
 
-/** Notes on the data that the folder may lack. */
-function notesOn({ failures, missingShards, node, shards }: StoppedNode): string[] {
+/**
+ * Notes on the data that the folder may lack.
+ * @param damaged the first damaged entry, by group
+ */
+function notesOn(
+  { failures, missingShards, node, shards }: StoppedNode,
+  damaged: ReadonlyMap<number, number>,
+): string[] {
+  const nameOf = (group: number) => (group === DIRECTORY_GROUP ? "the directory" : `shard ${group}`);
   const notes = [
     `reading the folder of node ${node} without its cluster. Commits that had not reached this node are missing, and one that was in progress when it stopped may be included`,
-    ...Array.from(failures, ([group, error]) => {
-      const name = group === DIRECTORY_GROUP ? "the directory" : `shard ${group}`;
-      return `the log of ${name} cannot be read: ${messageOf(error)}`;
-    }),
+    ...Array.from(
+      failures,
+      ([group, error]) => `the log of ${nameOf(group)} cannot be read: ${messageOf(error)}`,
+    ),
+    ...Array.from(
+      damaged,
+      ([group, entry]) =>
+        `the log of ${nameOf(group)} is damaged at entry ${entry}. ALL ITS LATER CHANGES ARE MISSING`,
+    ),
   ];
   const elsewhere = "Read them from the folder of another node";
   if (missingShards === undefined)

@@ -6,14 +6,14 @@ import { compareBallots, type Recovered, ZERO_BALLOT } from "@khonsu/paxos";
 import { CommandError } from "../../failure.ts";
 import { resolveConfig } from "../../node/config/load.ts";
 import { limitsOf } from "../../node/config/parts.ts";
-import { PaxosGroups } from "../../node/consensus/paxos-groups.ts";
+import { PaxosGroups, type PaxosGroupsOptions } from "../../node/consensus/paxos-groups.ts";
 
 const POLL_MS = 5;
 /** A replica that applies nothing for this many polls lacks entries that only another node could send. */
 const IDLE_POLLS_MAX = 2000;
 
 /** The groups in `directory`. Opening them modifies it, so it must be a copy. */
-export function groupsIn(directory: string): PaxosGroups {
+export function groupsIn(directory: string, onDamaged: PaxosGroupsOptions["onDamaged"]): PaxosGroups {
   const bootstrap = [{ node: 1, address: "127.0.0.1:0" }];
   const defaults = resolveConfig({ node: 1, cluster: "stopped", data: directory, bootstrap });
   return new PaxosGroups({
@@ -24,6 +24,7 @@ export function groupsIn(directory: string): PaxosGroups {
     onRecovered: withAcceptedEntries,
     send: () => {},
     onSync: () => {},
+    onDamaged,
     onFenced: () => {},
   });
 }

@@ -6,7 +6,7 @@ import type { NodeConfig } from "../config/schema.ts";
 import type { Logger } from "../logger.ts";
 import { EtcdGroups } from "./etcd-groups.ts";
 import type { GroupError, HostedGroups } from "./hosted-groups.ts";
-import { PaxosGroups, type PaxosGroupsOptions } from "./paxos-groups.ts";
+import { PaxosGroups, type PaxosGroupsOptions, STALLED_DISK_MS } from "./paxos-groups.ts";
 
 export interface HostOptions extends Pick<PaxosGroupsOptions, "onSync" | "send"> {
   readonly config: NodeConfig;
@@ -24,7 +24,11 @@ export function hostGroups({ config, log, onFenced, onSync, runtime, send }: Hos
     tickMs: config.timing.tickMs,
     limits: limitsOf(config),
     send,
-    onSync,
+    onSync: (milliseconds) => {
+      if (milliseconds >= STALLED_DISK_MS) log.warn({ milliseconds }, "a write to the disk was very slow");
+      onSync(milliseconds);
+    },
+    onDamaged: (group, entry) => log.warn({ group, entry }, "a log is damaged, and needs another replica"),
     onFenced,
   });
 }

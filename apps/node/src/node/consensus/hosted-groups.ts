@@ -11,7 +11,9 @@ export interface GroupReport
     HostedShardStatus,
     | "applied"
     | "checkpoint"
+    | "damagedAt"
     | "decided"
+    | "diskStalled"
     | "fencedBecause"
     | "fetching"
     | "followers"

@@ -26,6 +26,8 @@ import { SharedTimers } from "./shared-timers.ts";
 const BULK_BYTES = 2 ** 17;
 /** The maximum delay of a commit when the fastest follower pauses. */
 const FOLLOWER_DELAY_MS = 20;
+/** A disk counts as stalled while one write has taken this long. */
+export const STALLED_DISK_MS = 3000;
 
 export interface PaxosGroupsOptions {
   readonly runtime: Runtime;
@@ -44,6 +46,8 @@ export interface PaxosGroupsOptions {
   readonly onRecovered?: (recovered: Recovered) => Recovered;
   /** Reports the milliseconds that a synced write took. */
   readonly onSync: (milliseconds: number) => void;
+  /** Reports that the log of a group is damaged at an entry, when the group is opened. */
+  readonly onDamaged: (group: number, entry: number) => void;
   /** Reports that a group has stopped permanently. */
   readonly onFenced: (group: number, error: PaxosError) => void;
 }
@@ -56,7 +60,6 @@ interface HostedGroup {
 
 export class PaxosGroups implements HostedGroups {
   readonly needsMajority = true;
-  readonly problem = undefined;
   readonly #options: PaxosGroupsOptions;
   readonly #timers: SharedTimers;
   readonly #envelopes = new EnvelopeEncoder();
@@ -112,6 +115,8 @@ export class PaxosGroups implements HostedGroups {
       });
       const close = (): Promise<void> => log.close().finally(() => storage.close());
       this.#groups.set(group, { log, application, close });
+      const { damagedAt } = log.describe();
+      if (damagedAt !== undefined) this.#options.onDamaged(group, damagedAt);
       return log;
     } catch (error) {
       await storage.close();
@@ -142,8 +147,16 @@ export class PaxosGroups implements HostedGroups {
       inFlight,
       fetching: fetching === undefined ? null : { received: fetching.received, size: fetching.size },
       fencedBecause: fencedBecause ?? null,
+      damagedAt: status.damagedAt ?? null,
+      diskStalled: this.problem !== undefined,
       leader: log.status().leader,
     };
+  }
+
+  get problem(): string | undefined {
+    const writingMs = this.#disk?.writingMs ?? 0;
+    if (writingMs < STALLED_DISK_MS) return undefined;
+    return `a write to its disk has not ended after ${Math.floor(writingMs / 1000)} s`;
   }
 
   get fenced(): ReadonlyMap<number, PaxosError> {
