@@ -105,3 +105,23 @@ test("a source that keeps offering its checkpoint without sending a chunk is sti
   expect(transfer.active).toBe(false);
   expect(context.outbox.take(0).filter((effect) => effect.kind === "send").length).toBe(4);
 });
+
+test("a chunk that arrives after its source was abandoned counts, and the next one may take as long", () => {
+  const context = contextOf();
+  const transfer = new CheckpointTransfer(context, undefined);
+  const pass = (timeouts: number) => {
+    for (let tick = 0; tick < timeouts * context.options.electionTimeoutTicks; tick++) {
+      context.now++;
+      transfer.onTick();
+    }
+  };
+  transfer.onOffer(SOURCE, checkpoint);
+  pass(2);
+  expect(transfer.active).toBe(false);
+  transfer.onOffer(OTHER, checkpoint);
+  transfer.onChunk(SOURCE, piece(0));
+  pass(2);
+  expect(transfer.progress?.received).toBe(40);
+  pass(4);
+  expect(transfer.active).toBe(false);
+});

@@ -15,13 +15,21 @@ import type { MessageOf } from "../message.ts";
 import type { ReplicaId } from "../replica-id.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 
+/** A source gets at most this many election timeouts more for a chunk, if the last one was slow. */
+const SLOW_TIMEOUTS_MAX = 16;
+
 export class CheckpointTransfer {
   private readonly context: Context;
   private staged: StagedCheckpoint | undefined;
   /** The member from which chunks are requested; undefined while no transfer is in progress. */
   private source: ReplicaId | undefined;
   private requestedAt = 0;
-  private requestCount = 0;
+  /** The tick at which the source is abandoned, unless it sends a chunk. */
+  private deadline = 0;
+  /** When the next chunk was first requested, from any source. */
+  private awaitedSince = 0;
+  /** The sources that were abandoned since then. On a slow link their chunk may still arrive. */
+  private readonly abandoned = new Set<ReplicaId>();
   /**
    * For each source whose chunks did not match the offered checkpoint: that checkpoint, and when it failed.
    */
@@ -56,9 +64,21 @@ export class CheckpointTransfer {
       // abandoned.
       return undefined;
     }
-    this.source = from;
-    this.requestCount = 0;
-    if (this.staged.received === checkpoint.size) return this.complete(this.staged);
+    if (this.abandoned.size === 0) this.awaitedSince = this.context.now;
+    return this.continueFrom(from, this.staged, 0);
+  }
+
+  /** @param slowTicks how long the last chunk has taken */
+  private continueFrom(
+    source: ReplicaId,
+    staged: StagedCheckpoint,
+    slowTicks: number,
+  ): Checkpoint | undefined {
+    const { now, options } = this.context;
+    const timeout = options.electionTimeoutTicks;
+    this.source = source;
+    this.deadline = now + timeout + Math.min(2 * slowTicks, SLOW_TIMEOUTS_MAX * timeout);
+    if (staged.received === staged.checkpoint.size) return this.complete(staged);
     this.sendRequest();
     return undefined;
   }
@@ -77,17 +97,19 @@ export class CheckpointTransfer {
     const { staged, source } = this;
     if (staged === undefined || source === undefined) return;
     this.requestedAt = this.context.now;
-    this.requestCount++;
     const { slot } = staged.checkpoint;
     this.context.outbox.send(source, { kind: "fetchChunk", slot, offset: staged.received });
   }
 
-  /** Resends an unanswered request. Abandons the source after an election timeout without a response. */
+  /** Resends an unanswered request. Abandons the source at its deadline. */
   onTick(): void {
-    const { electionTimeoutTicks, retryTicks } = this.context.options;
-    if (!this.active || this.context.now - this.requestedAt < retryTicks) return;
-    if (this.requestCount * retryTicks >= electionTimeoutTicks) this.source = undefined;
-    else this.sendRequest();
+    const { now, options } = this.context;
+    if (this.source === undefined || now - this.requestedAt < options.retryTicks) return;
+    if (now < this.deadline) this.sendRequest();
+    else {
+      this.abandoned.add(this.source);
+      this.source = undefined;
+    }
   }
 
   /**
@@ -104,12 +126,13 @@ export class CheckpointTransfer {
   stop(): void {
     this.source = undefined;
     this.staged = undefined;
+    this.abandoned.clear();
   }
 
   /** Handles a chunk. Returns the checkpoint once all its data has arrived and the checksum matches. */
   onChunk(from: ReplicaId, message: MessageOf<"chunk">): Checkpoint | undefined {
     const { staged } = this;
-    if (staged === undefined || from !== this.source) return undefined;
+    if (staged === undefined || (from !== this.source && !this.abandoned.has(from))) return undefined;
     const { bytes, checkpoint, offset } = message;
     const fits = sameCheckpointData(staged.checkpoint, checkpoint) && offset === staged.received;
     if (!fits || crc32c(bytes) !== message.checksum || offset + bytes.length > checkpoint.size)
@@ -117,12 +140,10 @@ export class CheckpointTransfer {
     const running = crc32c(bytes, staged.running);
     this.context.outbox.record({ kind: "chunk", checkpoint, offset, bytes, running });
     this.staged = { checkpoint, received: offset + bytes.length, running };
-    this.requestCount = 0;
-    if (this.staged.received < checkpoint.size) {
-      this.sendRequest();
-      return undefined;
-    }
-    return this.complete(this.staged);
+    const slowTicks = this.context.now - this.awaitedSince;
+    this.awaitedSince = this.context.now;
+    this.abandoned.clear();
+    return this.continueFrom(from, this.staged, slowTicks);
   }
 
   private complete({ checkpoint, running }: StagedCheckpoint): Checkpoint | undefined {
