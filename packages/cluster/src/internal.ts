@@ -161,6 +161,7 @@ export {
   pause,
   untilBeat,
 } from "./time/index.ts";
+export { SLOW_BYTES_PER_MS } from "./time/transfer-time.ts";
 export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
 export { assertAddressed, decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export {

@@ -20,6 +20,7 @@ import type { Refusal } from "../shard/refusal.ts";
 import { type Commitment, mergeCommitments, type ShardTransaction } from "../shard/transaction.ts";
 import { uploadApplyMs } from "../shard/uploads/payloads.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
+import { transferMs } from "../time/transfer-time.ts";
 import { type LedHere, OnePhaseCommits } from "./one-phase-commits.ts";
 import { Participants, type ParticipantsOptions } from "./participants.ts";
 
@@ -124,13 +125,16 @@ export class CoordinatorDriver implements CommitCoordinator {
   /** The shards may be on other nodes, or slower than this node's replicas. */
   #paceFor(requests: ReadonlyMap<number, ShardTransaction>): PaceOptions {
     const pace = this.#pace;
-    const ticks = Math.ceil(uploadApplyMs(requests) / this.#tickMs);
-    if (ticks === 0) return pace;
-    const { decideTimeoutTicks, prepareTimeoutTicks } = pace;
+    const applyTicks = Math.ceil(uploadApplyMs(requests) / this.#tickMs);
+    let transferTicks = 0;
+    for (const request of requests.values()) transferTicks += Math.floor(transferMs(request) / this.#tickMs);
+    if (applyTicks + transferTicks === 0) return pace;
     return {
       ...pace,
-      decideTimeoutTicks: decideTimeoutTicks + ticks,
-      prepareTimeoutTicks: prepareTimeoutTicks + ticks,
+      retryTicks: pace.retryTicks + transferTicks,
+      retryTicksMax: pace.retryTicksMax + transferTicks,
+      decideTimeoutTicks: pace.decideTimeoutTicks + transferTicks + applyTicks,
+      prepareTimeoutTicks: pace.prepareTimeoutTicks + transferTicks + applyTicks,
     };
   }
 

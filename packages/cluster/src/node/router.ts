@@ -21,6 +21,7 @@ import type { Transport } from "../ports/transport.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
 import { backoff, pause } from "../time/pause.ts";
+import { transferMs } from "../time/transfer-time.ts";
 
 export interface RouterOptions {
   readonly placement: Placement;
@@ -143,8 +144,10 @@ export class Router implements ShardAccess {
     request: CommitRequest,
     mayRetry?: () => boolean,
   ): Promise<ShardStatus> {
-    if (request.kind === "prepare" || request.kind === "commit") this.#searchLeaderIfDue(shard);
-    const response = await this.ask(shard, { kind: "commit", request }, this.#callMs, mayRetry);
+    const hasWrites = request.kind === "prepare" || request.kind === "commit";
+    if (hasWrites) this.#searchLeaderIfDue(shard);
+    const timeoutMs = this.#callMs + (hasWrites ? transferMs(request.request) : 0);
+    const response = await this.ask(shard, { kind: "commit", request }, timeoutMs, mayRetry);
     if (response.kind !== "status")
       throw new Error(`Invariant: a commit request is answered with a status, not ${response.kind}`);
     return response.status;

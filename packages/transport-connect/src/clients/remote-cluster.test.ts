@@ -195,3 +195,15 @@ test("the writers that wait for one claim at the same time share a request", asy
   expect(result).toMatchObject(new Array(5).fill({ kind: "valid" }));
   expect(asked).toHaveLength(3);
 });
+
+test("a commit has more time if its request is large", async () => {
+  const write = { key: "k", onConflict: "fail", baseline: undefined } as const;
+  const at = 1 as CommitTimestamp;
+  const request: ShardTransaction = {
+    ...{ isolation: "serializable", snapshot: at, proposed: at, observed: at },
+    ...{ reads: [], ranges: [], readBack: [] },
+    writes: [{ ...write, operation: { kind: "put", value: new Uint8Array(6e6) } }],
+  };
+  const large = await callWith([IN_DOUBT], (cluster) => cluster.commit(ID, new Map([[0, request]])));
+  expect(large.tookMs).toBeGreaterThanOrEqual(DEFAULT_CLIENT_TIMEOUTS.totalMs + 6000);
+});

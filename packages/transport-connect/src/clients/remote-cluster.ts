@@ -29,6 +29,7 @@ import {
   pooledShardRequest,
   type ServedResponse,
   type ShardTransaction,
+  SLOW_BYTES_PER_MS,
   uploadApplyMs,
 } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
@@ -202,11 +203,12 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
   }
 
   /**
-   * @param extraMs the time that the shards may need for uploaded rows
+   * @param applyMs the time that the shards may need for uploaded rows
    * @param resendMs how much longer the request is resent. It does not prolong the wait for one node.
    */
-  async #coordinate(request: CoordinatorRequest, extraMs = 0, resendMs = 0): Promise<CommitResult> {
+  async #coordinate(request: CoordinatorRequest, applyMs = 0, resendMs = 0): Promise<CommitResult> {
     const body = pooledCoordinatorRequest(request);
+    const extraMs = applyMs + Math.floor(body.length / SLOW_BYTES_PER_MS);
     const call: ClientRequest = { shard: undefined, body, timeoutMs: 0, isWait: false, isSent: false };
     const deadline = this.#runtime.now() + this.#timeouts.totalMs + extraMs + resendMs;
     for (let attempt = 0; ; attempt++) {

@@ -3,6 +3,8 @@
  * for a response, the node must send heartbeats, so that the client quickly detects a stopped node or a dead
  * network.
  */
+
+import { SLOW_BYTES_PER_MS } from "@khonsu/cluster/internal";
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import type { TransportError } from "../errors.ts";
@@ -49,8 +51,6 @@ export interface SessionLinkOptions {
   readonly onEnd: () => void;
 }
 
-/** The lowest assumed speed of a network, in bytes per millisecond. This is about 8 Mbit/s. */
-const SLOW_BYTES_PER_MS = 1000;
 /** The maximum overhead around the body of a request, in bytes. */
 const OVERHEAD_BYTES = 32;
 
