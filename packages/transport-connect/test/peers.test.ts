@@ -63,6 +63,24 @@ test("a large message on the bulk stream does not hold up the others", async () 
   expect(order).toEqual(["2:5", "2:5", "2:5", `1:${12 * 2 ** 20}`]);
 });
 
+test("WIRE-14: a message is dropped while one with its key and group is on its way, and no longer", async () => {
+  const [a, b] = [await startNode(1), await startNode(2)];
+  introduce(a, b);
+  await up(a, b);
+  const send = (group: number, key: string, body: string) =>
+    a.network.send(2, group, bytes(body), { bulk: true, key });
+  send(1, "k", "first");
+  send(1, "k", "copy");
+  send(2, "k", "other group");
+  send(1, "l", "other key");
+  await until(() => b.messages.length >= 3);
+  expect(b.messages).toEqual(["1/1/first", "1/2/other group", "1/1/other key"]);
+  await until(() => {
+    send(1, "k", "retry");
+    return b.messages.includes("1/1/retry");
+  });
+});
+
 test("the node with the higher number dials when the lower one does not know its address", async () => {
   const [a, b] = [await startNode(1), await startNode(2, { limits: { dialDelayMs: 1 } })];
   b.network.setPeers(new Map([[1, a.address]]));

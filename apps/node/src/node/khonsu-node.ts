@@ -133,7 +133,7 @@ export class KhonsuNode implements RunningNode {
       log: logger,
       runtime: systemRuntime,
       // Pieces of checkpoints are sent separately, so that they do not delay other messages.
-      send: (to, group, message, bulk) => this.#peers?.send(to, group, message, { bulk }),
+      send: (to, group, message, options) => this.#peers?.send(to, group, message, options),
       onSync: (milliseconds) => this.#telemetry.onSync(milliseconds),
       onFenced: (group, error) => this.#telemetry.onFenced(group, error),
     });

@@ -50,7 +50,7 @@ export class Link {
   readonly #serving: Budget;
   #silentHeartbeats = 0;
   #pingedAt: number | undefined;
-  #pings = 0;
+  #lastPing = 0;
   #roundTripMs: number | undefined;
   /**
    * The ping whose pong proves that the other node is still running; undefined if that is not in question.
@@ -108,7 +108,7 @@ export class Link {
       return;
     }
     this.#pingedAt = runtime.now();
-    this.outbox.ping(++this.#pings);
+    this.#lastPing = this.outbox.ping();
   }
 
   /**
@@ -118,8 +118,7 @@ export class Link {
   isProvedAlive(): boolean {
     if (this.#challenge === undefined) {
       this.#pingedAt = this.#options.runtime.now();
-      this.#challenge = ++this.#pings;
-      this.outbox.ping(this.#challenge);
+      this.#challenge = this.#lastPing = this.outbox.ping();
     }
     return this.#hasProved;
   }
@@ -158,8 +157,9 @@ export class Link {
         this.outbox.pong(number);
         break;
       case FrameKind.PONG:
+        this.outbox.onPong(number);
         if (this.#challenge !== undefined && number >= this.#challenge) this.#hasProved = true;
-        if (number === this.#pings && this.#pingedAt !== undefined) {
+        if (number === this.#lastPing && this.#pingedAt !== undefined) {
           this.#roundTripMs = this.#options.runtime.now() - this.#pingedAt;
         }
         break;

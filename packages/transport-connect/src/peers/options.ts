@@ -92,6 +92,16 @@ export const DEFAULT_PEER_LIMITS: PeerLimits = Object.freeze({
   connectionWindowBytes: 8 * MIB,
 });
 
+export interface SendOptions {
+  /** Marks a large message, which may arrive after later ones. Default: false. */
+  readonly bulk?: boolean;
+  /**
+   * The message is dropped while an earlier one with this key and group is still on its way. On a slow link,
+   * the retries of a large message would otherwise queue up faster than they are sent.
+   */
+  readonly key?: string | undefined;
+}
+
 /** The information that a new node needs to join a cluster. */
 export interface ClusterIntroduction {
   /** The human-readable name of the cluster. */

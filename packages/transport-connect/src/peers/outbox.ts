@@ -8,7 +8,7 @@ import { TransportError } from "../errors.ts";
 import { PendingRequests } from "../flow/pending-requests.ts";
 import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { FrameQueue } from "./frame-queue.ts";
-import type { PeerLimits } from "./options.ts";
+import type { PeerLimits, SendOptions } from "./options.ts";
 import type { Dropped, TrafficCounter } from "./status.ts";
 
 const EMPTY: Uint8Array = new Uint8Array();
@@ -28,6 +28,9 @@ export class PeerOutbox {
   readonly bulk: FrameQueue;
   readonly pending: PendingRequests;
   readonly #options: OutboxOptions;
+  /** The messages with a key that have not arrived yet, each with the number of the ping that follows it. */
+  readonly #undelivered = new Map<string, number>();
+  #pings = 0;
 
   constructor(options: OutboxOptions) {
     this.#options = options;
@@ -41,10 +44,30 @@ export class PeerOutbox {
   }
 
   /** Sends a message. If there is no room, it is dropped and counted. */
-  message(group: number, body: Uint8Array, isBulk: boolean): void {
+  message(group: number, body: Uint8Array, { bulk, key }: SendOptions): void {
+    const queue = bulk ? this.bulk : this.main;
+    if (key === undefined) this.#push(queue, group, body);
+    else this.#pushOnce(queue, group, body, `${group} ${key}`);
+  }
+
+  /** WIRE-14: a stream delivers in order, so the pong to a ping behind a message confirms its arrival. */
+  #pushOnce(queue: FrameQueue, group: number, body: Uint8Array, key: string): void {
+    let ping = this.#undelivered.get(key);
+    if (ping === undefined) {
+      if (!this.#push(queue, group, body)) return;
+      ping = ++this.#pings;
+      this.#undelivered.set(key, ping);
+    }
+    // Each copy repeats the ping, since a full queue drops pings and pongs too.
+    queue.push(FrameKind.PING, ping, "", EMPTY);
+  }
+
+  #push(queue: FrameQueue, group: number, body: Uint8Array): boolean {
     const { dropped, limits } = this.#options;
     if (body.length > limits.messageBytesMax) dropped.tooLarge++;
-    else if (!(isBulk ? this.bulk : this.main).push(FrameKind.MESSAGE, group, "", body)) dropped.full++;
+    else if (queue.push(FrameKind.MESSAGE, group, "", body)) return true;
+    else dropped.full++;
+    return false;
   }
 
   request(channel: string, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
@@ -81,8 +104,14 @@ export class PeerOutbox {
     if (!this.main.push(FrameKind.FAILURE, number, code, text)) this.#options.dropped.full++;
   }
 
-  ping(number: number): void {
-    this.main.push(FrameKind.PING, number, "", EMPTY);
+  /** @returns the number of the ping, which is above all earlier ones */
+  ping(): number {
+    this.main.push(FrameKind.PING, ++this.#pings, "", EMPTY);
+    return this.#pings;
+  }
+
+  onPong(number: number): void {
+    for (const [key, ping] of this.#undelivered) if (ping === number) this.#undelivered.delete(key);
   }
 
   pong(number: number): void {

@@ -14,7 +14,12 @@ import { assertUsable, type TlsIdentity } from "../server/tls.ts";
 import { type ClusterSecret, checkSecret } from "./cluster-secret.ts";
 import { checkHello } from "./handshake.ts";
 import type { Link } from "./link.ts";
-import { DEFAULT_PEER_LIMITS, type PeerLimits, type PeerNetworkOptions } from "./options.ts";
+import {
+  DEFAULT_PEER_LIMITS,
+  type PeerLimits,
+  type PeerNetworkOptions,
+  type SendOptions,
+} from "./options.ts";
 import { Peer, type PeerContext } from "./peer.ts";
 import { type PeerServiceOptions, servePeers } from "./peer-service.ts";
 import type { PeerStatus } from "./status.ts";
@@ -105,16 +110,15 @@ export class PeerNetwork {
    * also delivered asynchronously. The bytes are copied before the call returns.
    *
    * @param group a safe integer of 0 or more
-   * @param options `bulk` marks a large message, which may arrive after later ones. Default: false
    * @throws RangeError if `group` is out of range
    */
-  send(node: number, group: number, message: Uint8Array, { bulk: isBulk = false } = {}): void {
+  send(node: number, group: number, message: Uint8Array, options: SendOptions = {}): void {
     if (!Number.isSafeInteger(group) || group < 0) throw new RangeError(`There is no group ${group}`);
     if (this.#isClosed) return;
     if (node === this.#options.identity().node) {
       const copy = new Uint8Array(message);
       setImmediate(() => !this.#isClosed && this.#options.onMessage(node, group, copy));
-    } else this.#peers.get(node)?.send(group, message, isBulk);
+    } else this.#peers.get(node)?.send(group, message, options);
   }
 
   /**

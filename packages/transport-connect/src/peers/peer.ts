@@ -13,7 +13,7 @@ import { dial } from "./dial.ts";
 import type { Agreed } from "./handshake.ts";
 import { KnownAddresses } from "./known-addresses.ts";
 import { Link } from "./link.ts";
-import type { PeerIdentity, PeerLimits, StartMemory } from "./options.ts";
+import type { PeerIdentity, PeerLimits, SendOptions, StartMemory } from "./options.ts";
 import { PeerOutbox } from "./outbox.ts";
 import { type Dropped, type LinkState, type PeerEvent, type PeerStatus, TrafficCounter } from "./status.ts";
 
@@ -80,10 +80,10 @@ export class Peer {
     if (this.#link === undefined) this.#begin();
   }
 
-  send(group: number, body: Uint8Array, isBulk: boolean): void {
+  send(group: number, body: Uint8Array, options: SendOptions): void {
     const outbox = this.#link?.outbox ?? this.#outbox;
     if (outbox === undefined) this.#dropped.unreachable++;
-    else outbox.message(group, body, isBulk);
+    else outbox.message(group, body, options);
   }
 
   call(channel: string, body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {

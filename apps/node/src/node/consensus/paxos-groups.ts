@@ -16,7 +16,7 @@ import {
   replicaId,
 } from "@khonsu/paxos";
 import { LevelAcceptorLog } from "@khonsu/storage-level/acceptor-log";
-import { decodeEnvelope } from "@khonsu/transport-connect";
+import { decodeEnvelope, type PeerNetwork } from "@khonsu/transport-connect";
 import { EnvelopeEncoder } from "@khonsu/transport-connect/internal";
 import { claimLogs } from "./claim-logs.ts";
 import type { GroupReport, HostedGroups } from "./hosted-groups.ts";
@@ -36,12 +36,8 @@ export interface PaxosGroupsOptions {
   /** The limits of every group. */
   readonly limits: Partial<ReplicaOptions>;
   readonly tickMs: number;
-  /**
-   * Sends a message to the replica of the group on another node, or drops it.
-   *
-   * @param bulk whether the message is large and must not delay others
-   */
-  readonly send: (node: number, group: number, message: Uint8Array, bulk: boolean) => void;
+  /** Sends a message to the replica of the group on another node, or drops it. */
+  readonly send: PeerNetwork["send"];
   /** Changes the state that a group has read from the disk, for disaster recovery. Default: no change. */
   readonly onRecovered?: (recovered: Recovered) => Recovered;
   /** Reports the milliseconds that a synced write took. */
@@ -182,7 +178,8 @@ export class PaxosGroups implements HostedGroups {
     const message = this.#envelopes.encode(envelope);
     // Followers would elect another leader if its heartbeats waited behind a large command.
     const isBulk = envelope.message.kind === "chunk" || message.length > BULK_BYTES;
-    this.#options.send(nodeOf(envelope.to), group, message, isBulk);
+    const options = isBulk ? { bulk: true, key: retryKeyOf(envelope.message) } : undefined;
+    this.#options.send(nodeOf(envelope.to), group, message, options);
   }
 
   /** Closes the replica of a group. Its log is kept. */
@@ -197,6 +194,24 @@ export class PaxosGroups implements HostedGroups {
     // fault.
     if (error.code !== "KHONSU_REPLICA_RETIRED") this.#fenced.set(group, error);
     this.#options.onFenced(group, error);
+  }
+}
+
+/** Equal for a message and its retries, which may differ in their last entries and their decided index. */
+function retryKeyOf(message: Envelope["message"]): string | undefined {
+  switch (message.kind) {
+    case "accept":
+      return `accept ${message.ballot.round} ${message.first}`;
+    case "promise":
+      return `promise ${message.ballot.round} ${message.from}`;
+    case "learn":
+      return `learn ${message.first}`;
+    case "chunk":
+      return `chunk ${message.checkpoint.slot} ${message.offset}`;
+    case "forward":
+      return `forward ${message.proposals[0]!.client} ${message.proposals[0]!.sequence}`;
+    default:
+      return undefined;
   }
 }
 
