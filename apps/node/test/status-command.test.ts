@@ -129,6 +129,16 @@ test("a replica whose disk is stalled is no spare", () => {
   expect(text).toContain("the disk of 2 is stalled");
 });
 
+test.each([1, 3])("while two nodes have no link, no node may be stopped, as seen by node %i", (seenBy) => {
+  const change = (status: NodeStatus): NodeStatus => ({
+    ...status,
+    members: status.members.map((each) => (status.node + each.node === 3 ? { ...each, link: "down" } : each)),
+  });
+  const text = statusText(sampleReport(300, { change, seenBy }));
+  expect(text).toContain("Stop no other node while a link between two nodes is down.");
+  expect(text).toContain("no link between 1 and 2");
+});
+
 test("`shards list` names no leader that the node only remembers", () => {
   const { shards } = sampleStatuses(300)[0]!;
   const status = { ...sampleStatuses(300, [3])[0]!, shards };

@@ -82,6 +82,8 @@ export interface ShardReport {
   readonly voting: readonly number[];
   /** Those of them that would be spare once they have replayed their logs. Absent if there are none. */
   readonly replaying?: readonly number[];
+  /** Present if more of them would be spare with a link between every two. */
+  readonly hasLinkDown?: true;
   /**
    * How many of these replicas may fail before the shard stops. A negative number means that it has stopped.
    */

@@ -11,6 +11,11 @@ interface Replica {
   readonly here: HostedShardStatus;
 }
 
+interface Members extends Pick<ShardReport, "shard" | "replicas" | "voting"> {
+  /** The pairs of voting nodes without a link, such as "1 and 2". */
+  readonly linksDown: readonly string[];
+}
+
 /** A replica that lags by more entries than this is reported as a problem. */
 const LAG_MAX = 1000;
 /** The roles that vote. A candidate votes as well. */
@@ -34,7 +39,8 @@ export function shardReports(
       else replicas.push({ node, here });
     }
   }
-  const responding = new Set(digests.map(({ node }) => node));
+  const responding = new Map(digests.map(({ node, reaches }) => [node, new Set(reaches)]));
+  const misses = (a: number, b: number) => responding.get(a)?.has(b) === false;
   return placement.map(({ leader, replicas, shard }) => {
     const reported = (responses.get(shard) ?? []).filter(({ node }) => replicas.includes(node));
     const isVoting = (node: number): boolean => {
@@ -44,14 +50,15 @@ export function shardReports(
       return VOTING.has(here.role) && !here.diskStalled;
     };
     const quorum = needsMajority ? Math.floor(replicas.length / 2) + 1 : 1;
-    return reportOf(shard, replicas, replicas.filter(isVoting), quorum, reported, leader);
+    const voting = replicas.filter(isVoting);
+    const isDown = (a: number, b: number) => needsMajority && a < b && (misses(a, b) || misses(b, a));
+    const linksDown = voting.flatMap((a) => voting.filter((b) => isDown(a, b)).map((b) => `${a} and ${b}`));
+    return reportOf({ shard, replicas, voting, linksDown }, quorum, reported, leader);
   });
 }
 
 function reportOf(
-  shard: number,
-  replicas: readonly number[],
-  voting: readonly number[],
+  { shard, replicas, voting, linksDown }: Members,
   quorum: number,
   responses: readonly Replica[],
   assumedLeader: number | null,
@@ -60,7 +67,8 @@ function reportOf(
   const spareVotes = voting.length - quorum;
   // PX-23: a replica that is replaying cannot lead, and stops voting once it is too far behind.
   const replaying = spareVotes > 0 ? voting.filter(isReplaying) : [];
-  const spare = spareVotes > 0 ? Math.max(0, spareVotes - replaying.length) : spareVotes;
+  // Without one end of each link that is down, all other nodes reach each other.
+  const spare = spareVotes > 0 ? Math.max(0, spareVotes - replaying.length - linksDown.length) : spareVotes;
   const byApplied = [...responses].sort((a, b) => b.here.applied - a.here.applied);
   const leader = byApplied.find(({ here }) => here.role === "leader");
   const hasReported = responses.some(({ node }) => node === assumedLeader);
@@ -81,11 +89,15 @@ function reportOf(
     replicas,
     voting,
     ...(replaying.length > 0 && { replaying }),
+    ...(spareVotes > 0 && linksDown.length > 0 && { hasLinkDown: true }),
     spare,
     applied,
     lag,
     inDoubt: leader?.here.inDoubt ?? Math.max(0, ...responses.map(({ here }) => here.inDoubt)),
-    troubles: troublesOf({ replicas, voting, spare, responses, leads, lag }),
+    troubles: [
+      ...troublesOf({ replicas, voting, spare, responses, leads, lag }),
+      ...linksDown.map((pair) => `no link between ${pair}`),
+    ],
   };
 }
 

@@ -117,6 +117,8 @@ function sparePoint({ nodes, shards }: VerdictFacts, isFurther: boolean): string
   const further = isFurther ? " more" : "";
   if (spare > 0)
     return `Any ${spare === 1 ? "one" : spare}${further} ${spare === 1 ? "node" : "nodes"} may fail.`;
+  if (working.some((shard) => shard.spare === 0 && shard.hasLinkDown))
+    return "Stop no other node while a link between two nodes is down.";
   const stops = new Map<number, number>();
   for (const { replaying, spare, voting } of working)
     if (spare === 0 && replaying === undefined)

@@ -54,7 +54,11 @@ describe("the verdict", () => {
   test("a node that only others reach keeps its vote", () => {
     const { shards, verdict } = sampleReport(300, { silent: [3], reachedByOthers: [3] });
     expect(verdict.points[0]).toMatch(/Other nodes still reach it\.$/);
-    expect(shards.every(({ spare }) => spare === 1)).toBe(true);
+    for (const { replicas, spare, voting } of shards) {
+      expect(voting).toEqual(replicas);
+      // Nodes 1 and 3 cannot continue without the third replica.
+      expect(spare).toBe(replicas.includes(1) && replicas.includes(3) ? 0 : 1);
+    }
   });
 
   test("does not count on a replica that is replaying its log", () => {
