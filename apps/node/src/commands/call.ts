@@ -14,13 +14,12 @@ export function callCommand(): Command {
 }
 
 async function call(name: string, args: string | undefined, flags: ConnectionFlags): Promise<void> {
-  const [{ callFunction }, { connectionOf }, { text }, { print }] = await Promise.all([
+  const [{ callFunction }, { connectionOf }, { text }] = await Promise.all([
     import("../client/call-function.ts"),
     import("../client/connection.ts"),
     import("node:stream/consumers"),
-    import("@khonsu/files"),
   ]);
   const json = args === "-" ? await text(process.stdin) : args;
   const result = await callFunction(await connectionOf(flags), name, json);
-  if (result !== undefined) await print([`${result}\n`]);
+  if (result !== undefined) process.stdout.write(`${result}\n`);
 }

@@ -9,14 +9,20 @@ import { CoordinatorDriver } from "./coordinator-driver.ts";
 const AT = 1 as CommitTimestamp;
 const LARGE = new Uint8Array(8e6);
 
-/** How often a commit is sent in three seconds without a response. */
-async function copiesOf(operation: KeyOperation, leader: number | undefined): Promise<number> {
+/** The nodes to which a commit is sent in three seconds without a response. */
+async function copiesOf(
+  operation: KeyOperation,
+  leaderAt: (now: number) => number | undefined,
+): Promise<number[]> {
   const runtime = new ManualRuntime();
-  let copies = 0;
-  const transport: Transport = { ask: () => new Promise(() => copies++) };
+  const copies: number[] = [];
+  const transport: Transport = {
+    ask: (node, _shard, { kind }) => new Promise(() => kind === "commit" && copies.push(node)),
+  };
   const placement = { shardCount: 1, shardOf: () => 0, shardsOf: () => [0], replicasOf: () => [1, 2, 3] };
-  const router = new Router({ placement, transport, runtime });
-  const options = { ledHere: () => undefined, leaderOf: () => leader, transport, router, runtime };
+  const leaderOf = () => leaderAt(runtime.now());
+  const router = new Router({ placement, transport, runtime, leaderOf });
+  const options = { ledHere: () => undefined, leaderOf, transport, router, runtime };
   const request: ShardTransaction = {
     ...{ isolation: "serializable", snapshot: AT, proposed: AT, observed: AT },
     ...{ reads: [], ranges: [], readBack: [] },
@@ -37,9 +43,16 @@ test.each([2, undefined])(
       baseline: undefined,
       isReadBack: false,
     } as const;
-    expect(await copiesOf({ kind: "delete" }, leader)).toBeGreaterThan(3);
-    expect(await copiesOf({ kind: "put", value: LARGE }, leader)).toBe(1);
-    expect(await copiesOf({ kind: "merge", steps: [{ rows: LARGE, keyColumn: undefined }] }, leader)).toBe(1);
-    expect(await copiesOf({ kind: "rows", keyColumn: "id", steps: [rows] }, leader)).toBe(1);
+    expect(await copiesOf({ kind: "delete" }, () => leader)).not.toHaveLength(1);
+    expect(await copiesOf({ kind: "put", value: LARGE }, () => leader)).toHaveLength(1);
+    expect(
+      await copiesOf({ kind: "merge", steps: [{ rows: LARGE, keyColumn: undefined }] }, () => leader),
+    ).toHaveLength(1);
+    expect(await copiesOf({ kind: "rows", keyColumn: "id", steps: [rows] }, () => leader)).toHaveLength(1);
   },
 );
+
+test("a large commit is resent once when another node becomes the leader", async () => {
+  const leaderAt = (now: number) => (now < 500 ? 2 : now < 1000 ? undefined : 3);
+  expect(await copiesOf({ kind: "put", value: LARGE }, leaderAt)).toEqual([2, 3]);
+});

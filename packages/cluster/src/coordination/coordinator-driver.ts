@@ -125,16 +125,14 @@ export class CoordinatorDriver implements CommitCoordinator {
   /** The shards may be on other nodes, or slower than this node's replicas. */
   #paceFor(requests: ReadonlyMap<number, ShardTransaction>): PaceOptions {
     const pace = this.#pace;
-    const applyTicks = Math.ceil(uploadApplyMs(requests) / this.#tickMs);
-    let transferTicks = 0;
-    for (const request of requests.values()) transferTicks += Math.floor(transferMs(request) / this.#tickMs);
-    if (applyTicks + transferTicks === 0) return pace;
+    let ticks = Math.ceil(uploadApplyMs(requests) / this.#tickMs);
+    for (const request of requests.values()) ticks += Math.floor(transferMs(request) / this.#tickMs);
+    if (ticks === 0) return pace;
+    const { decideTimeoutTicks, prepareTimeoutTicks } = pace;
     return {
       ...pace,
-      retryTicks: pace.retryTicks + transferTicks,
-      retryTicksMax: pace.retryTicksMax + transferTicks,
-      decideTimeoutTicks: pace.decideTimeoutTicks + transferTicks + applyTicks,
-      prepareTimeoutTicks: pace.prepareTimeoutTicks + transferTicks + applyTicks,
+      decideTimeoutTicks: decideTimeoutTicks + ticks,
+      prepareTimeoutTicks: prepareTimeoutTicks + ticks,
     };
   }
 

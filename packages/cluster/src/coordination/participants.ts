@@ -15,6 +15,8 @@ import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
 import type { Transport } from "../ports/transport.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
+import type { ShardTransaction } from "../shard/transaction.ts";
+import { transferMs } from "../time/transfer-time.ts";
 
 export interface ParticipantsOptions {
   readonly router: Pick<Router, "callParticipant">;
@@ -31,6 +33,15 @@ const DOWN_AFTER_MS = 1000;
 
 /** How many resends pass in each `DOWN_AFTER_MS` meanwhile. Their jitter makes transactions take turns. */
 const RESENDS_MAX = 8;
+
+/** A request with a shorter `transferMs` has arrived before its first resend. */
+const LARGE_MS = 100;
+
+/** A large request that may still be on its way. */
+interface Transfer {
+  readonly leader: number | undefined;
+  readonly until: number;
+}
 
 /** A time in which no replica has served a request for a shard. */
 interface Outage {
@@ -52,6 +63,7 @@ export class Participants {
   readonly #options: ParticipantsOptions;
   /** By shard. */
   readonly #outages = new Map<number, Outage>();
+  readonly #transfers = new WeakMap<ShardTransaction, Transfer>();
 
   constructor(options: ParticipantsOptions) {
     this.#options = options;
@@ -67,7 +79,9 @@ export class Participants {
     isAgain: boolean,
     onStatus: (status: ShardStatus) => void,
   ): void {
-    if (isAgain && !this.#mayResend(shard)) return;
+    const transaction = request.kind === "prepare" || request.kind === "commit" ? request.request : undefined;
+    if (isAgain && (this.#isInTransit(shard, transaction) || !this.#mayResend(shard))) return;
+    if (transaction !== undefined) this.#noteTransfer(shard, transaction);
     const onResponse = (status: ShardStatus): void => {
       this.#outages.delete(shard);
       onStatus(status);
@@ -84,6 +98,21 @@ export class Participants {
     const response = isAgain ? undefined : this.#callDirectly(shard, request);
     if (response === undefined) route();
     else response.then((status) => (status === undefined ? route() : onResponse(status)), route);
+  }
+
+  #noteTransfer(shard: number, transaction: ShardTransaction): void {
+    const { leaderOf, runtime } = this.#options;
+    const milliseconds = transferMs(transaction);
+    if (milliseconds < LARGE_MS) return;
+    this.#transfers.set(transaction, { leader: leaderOf(shard), until: runtime.now() + milliseconds });
+  }
+
+  /** A new leader gets the request at once, since the old one may hang. */
+  #isInTransit(shard: number, transaction: ShardTransaction | undefined): boolean {
+    const { leaderOf, runtime } = this.#options;
+    const transfer = transaction && this.#transfers.get(transaction);
+    if (transfer === undefined || runtime.now() >= transfer.until) return false;
+    return (leaderOf(shard) ?? transfer.leader) === transfer.leader;
   }
 
   #mayResend(shard: number): boolean {
