@@ -25,7 +25,8 @@ export function hostGroups({ config, log, onFenced, onSync, runtime, send }: Hos
     limits: limitsOf(config),
     send,
     onSync: (milliseconds) => {
-      if (milliseconds >= STALLED_DISK_MS) log.warn({ milliseconds }, "a write to the disk was very slow");
+      if (milliseconds >= STALLED_DISK_MS)
+        log.warn({ milliseconds }, "the disk stalled during a write, or the process was paused");
       onSync(milliseconds);
     },
     onDamaged: (group, entry) => log.warn({ group, entry }, "a log is damaged, and needs another replica"),

@@ -152,6 +152,8 @@ export class PaxosGroups implements HostedGroups {
   get problem(): string | undefined {
     const writingMs = this.#disk?.writingMs ?? 0;
     if (writingMs < STALLED_DISK_MS) return undefined;
+    // A replica counts ticks, and so does not take a pause of the process for a stall.
+    if (![...this.#groups.values()].some(({ log }) => log.describe().diskStalled)) return undefined;
     return `a write to its disk has not ended after ${Math.floor(writingMs / 1000)} s`;
   }
 
