@@ -63,7 +63,7 @@ export class CommitUploads {
     this.#isTooLarge = true;
     for (const { key } of this.#tx.writes.entries) {
       if (await takesUploads(this.#host, key)) continue;
-      const message = `${refusal.message}. Larger transactions are possible once all nodes of the cluster run a release with uploads`;
+      const message = `${refusal.message}. Larger transactions are possible once all nodes of the cluster run a release with uploads and are reachable`;
       throw new ClusterError(refusal.code as ClusterErrorCode, message, { cause: refusal });
     }
   }
