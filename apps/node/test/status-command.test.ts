@@ -117,16 +117,20 @@ test.each([
   expect(text).toContain(message);
 });
 
-test("a replica whose disk is stalled is no spare", () => {
+test.each([
+  [[2], "No node may fail: without node 1, 3 or 4"],
+  [[1, 2, 3, 4], "Too few replicas can write the log of 16 shards."],
+])("replicas that cannot write their logs count as failed: nodes %j", (nodes, message) => {
   const change = (status: NodeStatus): NodeStatus => ({
     ...status,
-    shards: status.shards.map((each) =>
-      status.node === 2 && each.here ? { ...each, here: { ...each.here, diskStalled: true } } : each,
-    ),
+    shards: status.shards.map((each) => ({
+      ...each,
+      here: each.here && { ...each.here, logStalled: nodes.includes(status.node) },
+    })),
   });
   const text = statusText(sampleReport(300, { change }));
-  expect(text).toContain("No node may fail: without node 1, 3 or 4");
-  expect(text).toContain("the disk of 2 is stalled");
+  expect(text).toContain(message);
+  expect(text).toContain("2 cannot write its log");
 });
 
 test.each([1, 3])("while two nodes have no link, no node may be stopped, as seen by node %i", (seenBy) => {

@@ -119,6 +119,26 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(checkpoint()).toBe(first);
   });
 
+  test("a replica catches up although its link cannot carry several large entries in time", async () => {
+    const { log } = await nodeOf(1).open();
+    for (let i = 0; i < 8; i++) await log.propose(largeCommand(`entry ${i}`, 2 ** 20 - 1000));
+    const late = nodeOf(2);
+    let timeouts = 0;
+    const txn = late.etcd.txn.bind(late.etcd);
+    late.etcd.txn = async (request) => {
+      const result = await txn(request);
+      const kvs = result.responses.flatMap(({ response }) =>
+        response.case === "responseRange" ? response.value.kvs : [],
+      );
+      if (kvs.reduce((sum, { value }) => sum + value.length, 0) < 2 ** 21) return result;
+      timeouts++;
+      throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The response took too long");
+    };
+    const { application } = await late.open();
+    expect(application.commands).toHaveLength(8);
+    expect(timeouts).toBe(1);
+  });
+
   test("a replica catches up with reads whose ranges are limited to a few entries", async () => {
     const { log } = await nodeOf(1).open();
     for (let i = 0; i < 40; i++) await log.propose(command(`entry ${i}`));

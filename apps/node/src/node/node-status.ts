@@ -197,8 +197,8 @@ export interface HostedShardStatus {
   readonly fencedBecause: string | null;
   /** The first damaged entry of the log that no other replica has repaired yet. */
   readonly damagedAt?: number | null;
-  /** Whether a write has not ended for seconds, so that the replica does not vote. */
-  readonly diskStalled?: boolean;
+  /** Whether the replica cannot write its log, because its disk hangs or etcd does not answer. */
+  readonly logStalled?: boolean;
   /**
    * How many slices of keys this node has compared with other replicas as the leader, and the nodes whose
    * contents differ from its own.

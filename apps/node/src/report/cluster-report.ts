@@ -84,6 +84,8 @@ export interface ShardReport {
   readonly replaying?: readonly number[];
   /** Present if more of them would be spare with a link between every two. */
   readonly hasLinkDown?: true;
+  /** Present if a replica responds, but cannot write its log. */
+  readonly hasStalledLog?: true;
   /**
    * How many of these replicas may fail before the shard stops. A negative number means that it has stopped.
    */

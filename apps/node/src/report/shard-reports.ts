@@ -47,7 +47,7 @@ export function shardReports(
       const here = reported.find((replica) => replica.node === node)?.here;
       // A node that only others reach, or one of an older release, is assumed to vote.
       if (here === undefined) return reached.has(node) && !responding.has(node);
-      return VOTING.has(here.role) && !here.diskStalled;
+      return VOTING.has(here.role) && !here.logStalled;
     };
     const quorum = needsMajority ? Math.floor(replicas.length / 2) + 1 : 1;
     const voting = replicas.filter(isVoting);
@@ -90,6 +90,7 @@ function reportOf(
     voting,
     ...(replaying.length > 0 && { replaying }),
     ...(spareVotes > 0 && linksDown.length > 0 && { hasLinkDown: true }),
+    ...(responses.some(({ here }) => here.logStalled) && { hasStalledLog: true }),
     spare,
     applied,
     lag,
@@ -114,7 +115,7 @@ function troublesOf({ responses, lag, leads, replicas, spare, voting }: Findings
   const troubles = spare < 0 ? ["no majority"] : leads === null ? ["no leader"] : [];
   for (const { node, here } of responses) {
     if (here.fencedBecause !== null) troubles.push(`fenced on ${node}: ${here.fencedBecause}`);
-    else if (here.diskStalled) troubles.push(`the disk of ${node} is stalled`);
+    else if (here.logStalled) troubles.push(`${node} cannot write its log`);
     else if (here.damagedAt != null) troubles.push(`the log on ${node} is damaged`);
     else if (here.fetching !== null) troubles.push(`${node} fetches a checkpoint${shareOf(here.fetching)}`);
     else if (!voting.includes(node)) troubles.push(`${node} does not vote yet`);

@@ -93,8 +93,10 @@ function workingPoint(shards: readonly ShardReport[], stopped: readonly ShardRep
   const going =
     stopped.length === shards.length ? "" : ` The other ${shards.length - stopped.length} shards continue.`;
   const electing = stopped.filter(({ spare }) => spare >= 0);
-  const lost = stopped.filter(({ spare }) => spare < 0);
+  const lost = stopped.filter(({ hasStalledLog, spare }) => spare < 0 && !hasStalledLog);
+  const stalled = stopped.filter(({ hasStalledLog, spare }) => spare < 0 && hasStalledLog);
   const points = [
+    ...(stalled.length === 0 ? [] : [`Too few replicas can write the log of ${shardList(stalled)}.`]),
     ...(lost.length === 0
       ? []
       : [

@@ -50,7 +50,7 @@ test.skipIf(isWindows)(
       await expect
         .poll(() => status().problems.join(), { timeout: 20_000 })
         .toMatch(/disk has not ended after/);
-      expect(status().shards[0]!.here!.diskStalled).toBe(true);
+      expect(status().shards[0]!.here!.logStalled).toBe(true);
     } finally {
       const writer = openSync(pipe, "r+");
       for (const file of await Promise.all(blocked)) await file.close();

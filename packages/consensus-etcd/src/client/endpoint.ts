@@ -1,7 +1,7 @@
 /** One etcd member. Calls to it share one HTTP/2 connection. */
 
 import { get as getPlain, type IncomingMessage } from "node:http";
-import type { SecureClientSessionOptions } from "node:http2";
+import type { ClientHttp2Stream, Http2Session, SecureClientSessionOptions } from "node:http2";
 import { get as getSecure } from "node:https";
 import { text } from "node:stream/consumers";
 import type { SecureContextOptions } from "node:tls";
@@ -24,6 +24,21 @@ export interface EtcdTls {
 /** etcd closes connections that ping more often than once every five seconds. */
 const PING_INTERVAL_MS = 10_000;
 const PING_TIMEOUT_MS = 5000;
+
+/** HTTP/2's default window of 64 KiB would limit reads to 6 MB/s at a round trip of 10 ms. */
+const WINDOW_BYTES = 2 ** 20;
+
+/** The window of a connection has no setting, and this is the only access to the session. */
+class WideSessions extends Http2SessionManager {
+  #widened: Http2Session | undefined;
+
+  override async request(...args: Parameters<Http2SessionManager["request"]>): Promise<ClientHttp2Stream> {
+    const stream = await super.request(...args);
+    if (stream.session !== this.#widened) stream.session?.setLocalWindowSize(2 * WINDOW_BYTES);
+    this.#widened = stream.session;
+    return stream;
+  }
+}
 
 export class Endpoint {
   /** Without the protocol, as in the configuration. */
@@ -49,7 +64,10 @@ export class Endpoint {
       ...(url.protocol === "https:" && { minVersion: "TLSv1.2" }),
     };
     const pings = { pingIntervalMs: PING_INTERVAL_MS, pingTimeoutMs: PING_TIMEOUT_MS };
-    this.#connection = new Http2SessionManager(url.origin, pings, options);
+    this.#connection = new WideSessions(url.origin, pings, {
+      ...options,
+      settings: { initialWindowSize: WINDOW_BYTES },
+    });
     const transport = createGrpcTransport({
       baseUrl: url.origin,
       sessionManager: this.#connection,

@@ -4,7 +4,7 @@
  */
 
 import { create } from "@bufbuild/protobuf";
-import type { CallOptions } from "@connectrpc/connect";
+import { type CallOptions, ConnectError } from "@connectrpc/connect";
 import { EtcdError } from "../errors.ts";
 import type { RangeResponse, ResponseHeader, TxnResponse, WatchRequest } from "../gen/etcdserverpb/rpc_pb.ts";
 import {
@@ -167,7 +167,7 @@ export class EtcdClient implements Etcd {
     if (isLost && endpoint === this.#endpoint && !this.#isClosed) {
       this.#current = (this.#current + 1) % this.#endpoints.length;
       // Watches on the old connection end too, and restart at the next endpoint.
-      endpoint.disconnect("another member is used");
+      endpoint.disconnect(ConnectError.from(reason).rawMessage);
     }
     return error;
   }

@@ -33,8 +33,6 @@ import {
 const WAITING_MAX = 8192;
 /** The maximum number of entries in flight. */
 const BATCHES_MAX = 4;
-/** How many entries a rejected append reads at once. */
-const READ_MAX = 16;
 
 /** An entry as stored in etcd. */
 export type StoredEntry = Pick<KeyValue, "key" | "modRevision" | "value">;
@@ -52,6 +50,8 @@ export interface AppenderOptions {
   readonly learn: (entries: readonly StoredEntry[]) => boolean;
   /** Applies everything that was decided before the call, from a checkpoint if necessary. */
   readonly catchUp: () => Promise<void>;
+  /** How many entries a rejected append reads at once. */
+  readonly readMax: () => number;
   /** Backs off after `failures` consecutive failures. */
   readonly pause: (failures: number, error: unknown) => Promise<void>;
 }
@@ -257,9 +257,9 @@ export class Appender implements Append {
 
   /** The request that creates the entry of `batch`, if the conditions of ET-2 hold. */
   #attemptOf({ entryNumber, value }: Batch): Txn {
-    const { applier, group, keys } = this.#options;
+    const { applier, group, keys, readMax } = this.#options;
     const { number, revision } = applier.position;
-    const { end, key } = keys.entries(group, entryNumber, entryNumber + READ_MAX);
+    const { end, key } = keys.entries(group, entryNumber, entryNumber + readMax());
     const before = keys.entry(group, entryNumber - 1);
     const follows: Compare =
       entryNumber === number + 1 ? compareModified(before, revision) : comparePresent(before);

@@ -144,6 +144,7 @@ export class EtcdLog implements Consensus {
       now: () => runtime.now(),
       learn: (entries) => this.#replay.learn(entries),
       catchUp: () => this.#replay.catchUp(),
+      readMax: () => this.#replay.readMax,
       pause: (failures, error) => this.#pause(failures, error),
     });
     this.#checkpointing = new Checkpointing({

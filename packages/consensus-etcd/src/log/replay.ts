@@ -16,7 +16,7 @@ import type { Checkpointing } from "./checkpointing.ts";
 import type { EtcdCheckpoints } from "./checkpoints.ts";
 import { asError, type Fence } from "./fence.ts";
 import { type Keys, numberIn } from "./keys.ts";
-import type { RangeRead, Read, SharedRequests } from "./shared-requests.ts";
+import { type RangeRead, REQUEST_BYTES_MAX, type Read, type SharedRequests } from "./shared-requests.ts";
 import type { StoredCheckpoint } from "./stored-checkpoint.ts";
 
 export interface ReplayOptions {
@@ -31,8 +31,17 @@ export interface ReplayOptions {
   readonly checkpointing: () => Checkpointing;
 }
 
+interface EntriesRead {
+  readonly position: Position;
+  /** How many entries after `position` were requested. */
+  readonly count: number;
+  readonly read: readonly [RangeRead, RangeRead];
+}
+
 /** The maximum number of entries per read. The range ends there too, because etcd scans beyond a `limit`. */
 const READ_MAX = 16;
+/** How many reads of a single entry share a request. */
+const SINGLE_READS_MAX = 4;
 
 export class LogReplay {
   readonly #options: ReplayOptions;
@@ -40,9 +49,18 @@ export class LogReplay {
   #reading: Promise<void> | undefined = undefined;
   /** Set while a checkpoint replaces the state, or while the application prepares a command. */
   #busy: Promise<void> | undefined = undefined;
+  #readMax = READ_MAX;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
+  }
+
+  /**
+   * How many entries to read at once. It is 1 after a failure, and stays low while entries are large: a read
+   * that a slow link cannot carry within its timeout would otherwise be repeated for ever.
+   */
+  get readMax(): number {
+    return this.#readMax;
   }
 
   /** @returns false if entries before these are missing, or while the application is busy */
@@ -105,11 +123,10 @@ export class LogReplay {
 
   async #readOn(): Promise<void> {
     for (let isDone = false; !isDone && this.#options.fence.reason === undefined; ) {
-      const { position, read } = await this.#readNext();
+      const { count, position, read } = await this.#readNext();
       const [last, next] = read;
       const [found] = last.kvs;
-      if (found?.modRevision === position.revision)
-        isDone = this.learn(next.kvs) && next.kvs.length < READ_MAX;
+      if (found?.modRevision === position.revision) isDone = this.learn(next.kvs) && next.kvs.length < count;
       else if (found !== undefined) this.#options.fence.stop(lost(position));
       // The watch may have been faster.
       else if (this.#options.applier.position === position) this.#busy ??= this.#restoreAfter(position);
@@ -118,23 +135,29 @@ export class LogReplay {
   }
 
   /** Reads the last entry that was applied, which must still exist, and those after it. */
-  #readNext(): Promise<{ readonly position: Position; readonly read: readonly [RangeRead, RangeRead] }> {
+  #readNext(): Promise<EntriesRead> {
     const { applier, group, keys, requests } = this.#options;
     return new Promise((resolve, reject) => {
       let isSent = false;
-      const next: Read["next"] = () => {
-        if (isSent) return undefined;
+      const next: Read["next"] = (bytesMax) => {
+        const count = this.#readMax;
+        const bytes = count === 1 ? REQUEST_BYTES_MAX / SINGLE_READS_MAX : 0;
+        if (isSent || bytes > bytesMax) return undefined;
         isSent = true;
         this.#reading = undefined;
         const { position } = applier;
-        const { end, key } = keys.entries(group, position.number + 1, position.number + 1 + READ_MAX);
+        const { end, key } = keys.entries(group, position.number + 1, position.number + 1 + count);
         return {
           request: [
             { key: keys.entry(group, position.number), keysOnly: true },
             { key, rangeEnd: end },
           ],
-          bytes: 0,
-          settle: (read) => (read instanceof EtcdError ? reject(read) : resolve({ position, read })),
+          bytes,
+          settle: (read) => {
+            this.#readMax = read instanceof EtcdError ? 1 : nextCount(count, read[1]);
+            if (read instanceof EtcdError) reject(read);
+            else resolve({ position, count, read });
+          },
         };
       };
       requests.read({ next });
@@ -185,6 +208,11 @@ export class LogReplay {
       return false;
     }
   }
+}
+
+function nextCount(count: number, { kvs }: RangeRead): number {
+  const isLarge = kvs.reduce((sum, { value }) => sum + value.length, 0) > REQUEST_BYTES_MAX / 2;
+  return isLarge ? Math.ceil(count / 2) : Math.min(2 * count, READ_MAX);
 }
 
 function lost({ number }: Position): EtcdError {

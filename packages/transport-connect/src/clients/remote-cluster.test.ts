@@ -14,7 +14,7 @@ const ID = { birth: 5, random: 7, home: 0 };
 const ABORTED: CommitResult = { kind: "aborted", reason: { kind: "timeout" } };
 
 /** The nodes' successive responses to the same request. The last one is repeated. */
-type Replies = readonly (TransportErrorCode | Uint8Array)[];
+type Replies = readonly (TransportErrorCode | "silence" | Uint8Array)[];
 
 /**
  * Calls two nodes that give these responses, and advances time until there is a result.
@@ -35,10 +35,14 @@ async function callWith(
     broken: new Promise(() => {}),
     retire: () => {},
     close: () => {},
-    call: async (request) => {
+    call: async (request, limitMs) => {
       request.isSent = true;
       const response = responses[Math.min(asked.length, responses.length - 1)]!;
       asked.push(address);
+      if (response === "silence") {
+        clock.pass(limitMs);
+        throw new TransportError("KHONSU_PEER_TIMEOUT", "the node of the test is silent");
+      }
       if (typeof response === "string") throw new TransportError(response, "the answer of the test");
       return response;
     },
@@ -206,4 +210,15 @@ test("a commit has more time if its request is large", async () => {
   };
   const large = await callWith([IN_DOUBT], (cluster) => cluster.commit(ID, new Map([[0, request]])));
   expect(large.tookMs).toBeGreaterThanOrEqual(DEFAULT_CLIENT_TIMEOUTS.totalMs + 6000);
+});
+
+test("a long poll that a silent node lets time out goes to another node", async () => {
+  const valid = encodeShardResponse({ kind: "valid" });
+  const range = { low: "", high: undefined, isHighIncluded: false };
+  const poll = (cluster: RemoteCluster) =>
+    cluster.ask(0, { kind: "changes", after: undefined, range }, 15_000);
+  expect(await callWith(["silence", valid], poll)).toMatchObject({
+    result: { kind: "valid" },
+    asked: ["a:1", "a:2"],
+  });
 });

@@ -87,6 +87,7 @@ export class EtcdGroups implements HostedGroups {
       inFlight,
       fetching: fetching ?? null,
       fencedBecause: stoppedBecause ?? null,
+      logStalled: this.#opened?.logs.failure?.code === "KHONSU_ETCD_UNREACHABLE",
       leader: log.status().leader,
     };
   }

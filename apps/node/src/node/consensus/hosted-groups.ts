@@ -13,7 +13,7 @@ export interface GroupReport
     | "checkpoint"
     | "damagedAt"
     | "decided"
-    | "diskStalled"
+    | "logStalled"
     | "fencedBecause"
     | "fetching"
     | "followers"

@@ -144,7 +144,7 @@ export class PaxosGroups implements HostedGroups {
       fetching: fetching === undefined ? null : { received: fetching.received, size: fetching.size },
       fencedBecause: fencedBecause ?? null,
       damagedAt: status.damagedAt ?? null,
-      diskStalled: this.problem !== undefined,
+      logStalled: this.problem !== undefined,
       leader: log.status().leader,
     };
   }
