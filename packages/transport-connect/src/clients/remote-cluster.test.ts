@@ -201,7 +201,13 @@ test("the writers that wait for one claim at the same time share a request", asy
 });
 
 test("a commit has more time if its request is large", async () => {
-  const write = { key: "k", onConflict: "fail", baseline: undefined } as const;
+  const write = {
+    key: "k",
+    onConflict: "fail",
+    baseline: undefined,
+    mergeBy: undefined,
+    isConditional: false,
+  } as const;
   const at = 1 as CommitTimestamp;
   const request: ShardTransaction = {
     ...{ isolation: "serializable", snapshot: at, proposed: at, observed: at },
