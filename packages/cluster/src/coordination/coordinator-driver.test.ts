@@ -26,7 +26,16 @@ async function copiesOf(
   const request: ShardTransaction = {
     ...{ isolation: "serializable", snapshot: AT, proposed: AT, observed: AT },
     ...{ reads: [], ranges: [], readBack: [] },
-    writes: [{ key: "k", operation, onConflict: "fail", baseline: undefined }],
+    writes: [
+      {
+        key: "k",
+        operation,
+        onConflict: "fail",
+        baseline: undefined,
+        mergeBy: undefined,
+        isConditional: false,
+      },
+    ],
   };
   void new CoordinatorDriver(options).commit({ birth: 1, random: 2, home: 0 }, new Map([[0, request]]));
   await runtime.pass(3000);
