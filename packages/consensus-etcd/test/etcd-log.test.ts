@@ -139,6 +139,28 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(timeouts).toBe(1);
   });
 
+  test("a barrier waits for all large entries before it, and for none that a faster writer adds", async () => {
+    const { log } = await nodeOf(1).open();
+    const reader = nodeOf(2);
+    const { application, log: follower } = await reader.open();
+    await follower.readBarrier();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    reader.etcd.holdWatches = promise;
+    const append = () => log.propose(largeCommand("entry", 600_000));
+    // These reduce the reads to one entry.
+    for (let i = 0; i < 5; i++) await append().then(() => follower.readBarrier());
+    for (let i = 0; i < 3; i++) await append();
+    let added = 0;
+    const txn = reader.etcd.txn.bind(reader.etcd);
+    reader.etcd.txn = async (request) => {
+      const result = await txn(request);
+      if (added++ < 10) await append();
+      return result;
+    };
+    await follower.readBarrier().finally(resolve);
+    expect(application.commands).toHaveLength(8);
+  });
+
   test("a replica catches up with reads whose ranges are limited to a few entries", async () => {
     const { log } = await nodeOf(1).open();
     for (let i = 0; i < 40; i++) await log.propose(command(`entry ${i}`));

@@ -144,9 +144,9 @@ export class Router implements ShardAccess {
     request: CommitRequest,
     mayRetry?: () => boolean,
   ): Promise<ShardStatus> {
-    const hasWrites = request.kind === "prepare" || request.kind === "commit";
-    if (hasWrites) this.#searchLeaderIfDue(shard);
-    const timeoutMs = this.#callMs + (hasWrites ? transferMs(request.request) : 0);
+    const hasTransaction = request.kind === "prepare" || request.kind === "commit";
+    if (hasTransaction) this.#searchLeaderIfDue(shard);
+    const timeoutMs = this.#callMs + (hasTransaction ? transferMs(request.request) : 0);
     const response = await this.ask(shard, { kind: "commit", request }, timeoutMs, mayRetry);
     if (response.kind !== "status")
       throw new Error(`Invariant: a commit request is answered with a status, not ${response.kind}`);

@@ -31,13 +31,6 @@ export interface ReplayOptions {
   readonly checkpointing: () => Checkpointing;
 }
 
-interface EntriesRead {
-  readonly position: Position;
-  /** How many entries after `position` were requested. */
-  readonly count: number;
-  readonly read: readonly [RangeRead, RangeRead];
-}
-
 /** The maximum number of entries per read. The range ends there too, because etcd scans beyond a `limit`. */
 const READ_MAX = 16;
 /** How many reads of a single entry share a request. */
@@ -122,12 +115,16 @@ export class LogReplay {
   }
 
   async #readOn(): Promise<void> {
+    // The last entry of the log, once a read has seen it. Entries that are appended later are not waited for.
+    let end = Number.POSITIVE_INFINITY;
     for (let isDone = false; !isDone && this.#options.fence.reason === undefined; ) {
-      const { count, position, read } = await this.#readNext();
+      const { position, read } = await this.#readNext();
       const [last, next] = read;
       const [found] = last.kvs;
-      if (found?.modRevision === position.revision) isDone = this.learn(next.kvs) && next.kvs.length < count;
-      else if (found !== undefined) this.#options.fence.stop(lost(position));
+      if (found?.modRevision === position.revision) {
+        if (next.count < READ_MAX) end = Math.min(end, position.number + next.count);
+        isDone = this.learn(next.kvs) && position.number + next.kvs.length >= end;
+      } else if (found !== undefined) this.#options.fence.stop(lost(position));
       // The watch may have been faster.
       else if (this.#options.applier.position === position) this.#busy ??= this.#restoreAfter(position);
       await this.#busy;
@@ -135,7 +132,7 @@ export class LogReplay {
   }
 
   /** Reads the last entry that was applied, which must still exist, and those after it. */
-  #readNext(): Promise<EntriesRead> {
+  #readNext(): Promise<{ readonly position: Position; readonly read: readonly [RangeRead, RangeRead] }> {
     const { applier, group, keys, requests } = this.#options;
     return new Promise((resolve, reject) => {
       let isSent = false;
@@ -146,17 +143,17 @@ export class LogReplay {
         isSent = true;
         this.#reading = undefined;
         const { position } = applier;
-        const { end, key } = keys.entries(group, position.number + 1, position.number + 1 + count);
+        const { end, key } = keys.entries(group, position.number + 1, position.number + 1 + READ_MAX);
         return {
           request: [
             { key: keys.entry(group, position.number), keysOnly: true },
-            { key, rangeEnd: end },
+            { key, rangeEnd: end, limit: BigInt(count) },
           ],
           bytes,
           settle: (read) => {
             this.#readMax = read instanceof EtcdError ? 1 : nextCount(count, read[1]);
             if (read instanceof EtcdError) reject(read);
-            else resolve({ position, count, read });
+            else resolve({ position, read });
           },
         };
       };

@@ -53,6 +53,8 @@ export interface Source<Q, A> {
 
 export interface RangeRead {
   readonly kvs: readonly KeyValue[];
+  /** The number of keys in the range, including those beyond its `limit`. */
+  readonly count: number;
 }
 
 export type Append = Source<Txn, Appended>;
@@ -157,7 +159,7 @@ export class SharedRequests {
       const { responses } = await etcd.txn({ success });
       const reads = responses.map(({ response }): RangeRead => {
         if (response.case !== "responseRange") throw unexpected();
-        return { kvs: response.value.kvs };
+        return { kvs: response.value.kvs, count: Number(response.value.count) };
       });
       return pairs.map((_, index) => [reads[2 * index]!, reads[2 * index + 1]!] as const);
     });
