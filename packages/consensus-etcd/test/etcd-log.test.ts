@@ -119,9 +119,12 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(checkpoint()).toBe(first);
   });
 
-  test("a replica catches up although its link cannot carry several large entries in time", async () => {
-    const { log } = await nodeOf(1).open();
-    for (let i = 0; i < 8; i++) await log.propose(largeCommand(`entry ${i}`, 2 ** 20 - 1000));
+  test("replicas catch up although their link cannot carry several large entries in time", async () => {
+    const [first, groups] = [nodeOf(1), [0, 1, 2, 3]];
+    for (const group of groups) {
+      const { log } = await first.open(undefined, group);
+      for (let i = 0; i < 8; i++) await log.propose(largeCommand(`entry ${i}`, 400_000));
+    }
     const late = nodeOf(2);
     let timeouts = 0;
     const txn = late.etcd.txn.bind(late.etcd);
@@ -134,9 +137,9 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
       timeouts++;
       throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The response took too long");
     };
-    const { application } = await late.open();
-    expect(application.commands).toHaveLength(8);
-    expect(timeouts).toBe(1);
+    const replicas = await Promise.all(groups.map((group) => late.open(undefined, group)));
+    expect(replicas.map(({ application }) => application.commands.length)).toEqual([8, 8, 8, 8]);
+    expect(timeouts).toBeLessThanOrEqual(groups.length);
   });
 
   test("a barrier waits for all large entries before it, and for none that a faster writer adds", async () => {

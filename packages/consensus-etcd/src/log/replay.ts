@@ -33,8 +33,6 @@ export interface ReplayOptions {
 
 /** The maximum number of entries per read. The range ends there too, because etcd scans beyond a `limit`. */
 const READ_MAX = 16;
-/** How many reads of a single entry share a request. */
-const SINGLE_READS_MAX = 4;
 
 export class LogReplay {
   readonly #options: ReplayOptions;
@@ -43,6 +41,8 @@ export class LogReplay {
   /** Set while a checkpoint replaces the state, or while the application prepares a command. */
   #busy: Promise<void> | undefined = undefined;
   #readMax = READ_MAX;
+  /** The expected size of the next entries, so that the large reads of several groups share no request. */
+  #entryBytes = 0;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
@@ -138,7 +138,7 @@ export class LogReplay {
       let isSent = false;
       const next: Read["next"] = (bytesMax) => {
         const count = this.#readMax;
-        const bytes = count === 1 ? REQUEST_BYTES_MAX / SINGLE_READS_MAX : 0;
+        const bytes = Math.min(count * this.#entryBytes, REQUEST_BYTES_MAX);
         if (isSent || bytes > bytesMax) return undefined;
         isSent = true;
         this.#reading = undefined;
@@ -151,9 +151,15 @@ export class LogReplay {
           ],
           bytes,
           settle: (read) => {
-            this.#readMax = read instanceof EtcdError ? 1 : nextCount(count, read[1]);
-            if (read instanceof EtcdError) reject(read);
-            else resolve({ position, read });
+            if (read instanceof EtcdError) {
+              [this.#readMax, this.#entryBytes] = [1, REQUEST_BYTES_MAX];
+              reject(read);
+            } else {
+              this.#entryBytes = Math.max(0, ...read[1].kvs.map(({ value }) => value.length));
+              const fitting = Math.floor(REQUEST_BYTES_MAX / this.#entryBytes);
+              this.#readMax = Math.max(1, Math.min(fitting, 2 * count, READ_MAX));
+              resolve({ position, read });
+            }
           },
         };
       };
@@ -205,11 +211,6 @@ export class LogReplay {
       return false;
     }
   }
-}
-
-function nextCount(count: number, { kvs }: RangeRead): number {
-  const isLarge = kvs.reduce((sum, { value }) => sum + value.length, 0) > REQUEST_BYTES_MAX / 2;
-  return isLarge ? Math.ceil(count / 2) : Math.min(2 * count, READ_MAX);
 }
 
 function lost({ number }: Position): EtcdError {

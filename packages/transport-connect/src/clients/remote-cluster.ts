@@ -176,8 +176,8 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
         const isResponse = isSentOnce(request) && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
         if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
         // A long poll at a silent node takes all of its time, and the other nodes may be healthy.
-        if (isWait && attempt === 0) deadline = fromNow();
-        if (this.#runtime.now() >= deadline) throw await this.#unavailable(NO_RESPONSE, error);
+        const mayEnd = !isWait || attempt > 0;
+        if (mayEnd && this.#runtime.now() >= deadline) throw await this.#unavailable(NO_RESPONSE, error);
       }
       await pause(this.#runtime, backoff(this.#runtime, attempt, PAUSE_MIN_MS, PAUSE_MAX_MS));
     }
