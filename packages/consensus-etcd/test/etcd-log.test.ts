@@ -139,6 +139,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     };
     const replicas = await Promise.all(groups.map((group) => late.open(undefined, group)));
     expect(replicas.map(({ application }) => application.commands.length)).toEqual([8, 8, 8, 8]);
+    expect(timeouts).toBeGreaterThan(0);
     expect(timeouts).toBeLessThanOrEqual(groups.length);
   });
 

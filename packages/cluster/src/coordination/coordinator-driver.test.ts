@@ -52,7 +52,7 @@ test.each([2, undefined])(
       baseline: undefined,
       isReadBack: false,
     } as const;
-    expect(await copiesOf({ kind: "delete" }, () => leader)).not.toHaveLength(1);
+    expect((await copiesOf({ kind: "delete" }, () => leader)).length).toBeGreaterThan(3);
     expect(await copiesOf({ kind: "put", value: LARGE }, () => leader)).toHaveLength(1);
     expect(
       await copiesOf({ kind: "merge", steps: [{ rows: LARGE, keyColumn: undefined }] }, () => leader),
