@@ -28,7 +28,7 @@ export class CheckpointTransfer {
   private deadline = 0;
   /** When the next chunk was first requested, from any source. */
   private awaitedSince = 0;
-  /** The sources that were abandoned since then. On a slow link their chunk may still arrive. */
+  /** The sources that have missed their deadline for the next chunk. On a slow link it may still arrive. */
   private readonly abandoned = new Set<ReplicaId>();
   /**
    * For each source whose chunks did not match the offered checkpoint: that checkpoint, and when it failed.
