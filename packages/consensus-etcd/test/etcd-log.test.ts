@@ -2,6 +2,7 @@
  * Guarantees of the logs beyond the consensus suite: etcd's limits, slow replicas, lost leases, replaced
  * data.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Consensus, StartMode } from "@khonsu/cluster";
 import type { ReplicaIdentity } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
@@ -325,6 +326,49 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
       .toBe(2)
       .finally(finish);
     expect((await opening).status().isLeader).toBe(false);
+  });
+
+  /** A follower whose watch has missed 40 entries and the end of the leader, and then starts again. */
+  async function afterLostWatch(beforeRead: (entries: number) => Promise<void>) {
+    const [one, two] = [nodeOf(1), nodeOf(2)];
+    const [a, b] = [await one.open(), await two.open()];
+    await expect.poll(() => b.log.status().leader).toBe(1);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    two.etcd.holdWatches = promise;
+    for (let i = 0; i < 40; i++) await a.log.propose(command(`entry ${i}`));
+    await one.logs.close();
+    const txn = two.etcd.txn.bind(two.etcd);
+    two.etcd.txn = async (request) => {
+      if (request.compare === undefined) await beforeRead(b.application.commands.length);
+      two.etcd.faults = NO_FAULTS;
+      return txn(request);
+    };
+    two.etcd.faults = { ...NO_FAULTS, cutWatches: 1 };
+    resolve();
+    return { ...b, replica: two.logs.get(0)! };
+  }
+
+  test("a replica that catches up after a lost watch says so, and leads only afterwards (ET-12)", async () => {
+    const { promise: mayRead, resolve } = Promise.withResolvers<void>();
+    const { application, log, replica } = await afterLostWatch(async (entries) => {
+      if (entries >= 16) await mayRead;
+    });
+    await expect.poll(() => application.commands.length, { timeout: 10_000 }).toBeGreaterThanOrEqual(16);
+    // The second voter would claim the group after 150 ms.
+    await sleep(400);
+    const status = log.status();
+    resolve();
+    expect(status).toMatchObject({ isReplaying: true, isLeader: false, leader: undefined });
+    await expect.poll(() => log.status()).toMatchObject({ isReplaying: false, isLeader: true, applied: 40 });
+    expect(replica.report().stoppedBecause).toBeUndefined();
+  });
+
+  test("a replica repeats the reads after a lost watch until etcd answers them", async () => {
+    let failures = 0;
+    const { log } = await afterLostWatch(async () => {
+      if (failures++ < 3) throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The response took too long");
+    });
+    await expect.poll(() => log.status(), { timeout: 10_000 }).toMatchObject({ isLeader: true, applied: 40 });
   });
 
   test("a replica joins, becomes a voter once it has caught up, and stops when it is removed", async () => {

@@ -7,7 +7,6 @@
  */
 
 import type { Consensus, ConsensusStatus, GroupAdmin, LogApplication, ReplicaStart } from "@khonsu/cluster";
-import { backoff, pause } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { type Change, type Etcd, rangeOf, readBy } from "../client/etcd.ts";
 import { EtcdError } from "../errors.ts";
@@ -22,7 +21,7 @@ import { EtcdLeadership } from "./leadership.ts";
 import { EtcdMembership, findMembers, found } from "./membership.ts";
 import type { NodeLease } from "./node-lease.ts";
 import { LogReplay } from "./replay.ts";
-import { retrying } from "./retrying.ts";
+import { pauseAfter, retrying } from "./retrying.ts";
 import type { SharedRequests } from "./shared-requests.ts";
 
 /** When a group writes a checkpoint, and how long its commands are retried. */
@@ -68,9 +67,6 @@ export interface EtcdLogReport {
   readonly stoppedBecause: string | undefined;
 }
 
-const AGAIN_MS = 20;
-const AGAIN_MAX_MS = 1000;
-
 export class EtcdLog implements Consensus {
   readonly admin: GroupAdmin;
   readonly #options: EtcdLogOptions;
@@ -83,6 +79,8 @@ export class EtcdLog implements Consensus {
   readonly #leadership: EtcdLeadership;
   readonly #membership: EtcdMembership;
   #isOpen = false;
+  /** The calls of `refresh` that have not ended. */
+  #refreshes = 0;
   #lastFailure: unknown = undefined;
   #cancelExpiry: (() => void) | undefined = undefined;
 
@@ -100,7 +98,7 @@ export class EtcdLog implements Consensus {
     );
     const log = new EtcdLog(options, members);
     try {
-      await retrying(runtime, until, () => log.refresh());
+      await log.refresh(until);
     } catch (error) {
       log.#fence.stop(asError(error));
     }
@@ -163,8 +161,9 @@ export class EtcdLog implements Consensus {
       ...options,
       self: how.self,
       // Groups start with different voters, so that their leaders are spread across nodes. ET-12: a replica
-      // is open once it has replayed its log.
-      candidates: () => (this.#isOpen ? rotated(this.#membership.current.voters, group) : []),
+      // that may have missed entries is no candidate.
+      candidates: () =>
+        this.#isOpen && this.#refreshes === 0 ? rotated(this.#membership.current.voters, group) : [],
     });
     this.admin = {
       membership: () => this.#membership.current,
@@ -189,7 +188,8 @@ export class EtcdLog implements Consensus {
 
   status(): ConsensusStatus {
     const { isLeader, leader } = this.#leadership;
-    return { isLeader, leader, applied: this.#applier.applied };
+    const isReplaying = this.#refreshes > 0 && this.#replay.wasBehind;
+    return { isLeader, leader, applied: this.#applier.applied, isReplaying };
   }
 
   report(): EtcdLogReport {
@@ -214,8 +214,23 @@ export class EtcdLog implements Consensus {
     else if (!this.#replay.learn([kv])) this.#replay.catchUp().catch(() => {});
   }
 
-  /** Reads everything that an interrupted watch may have missed. */
-  async refresh(): Promise<void> {
+  /**
+   * Reads everything that an interrupted watch may have missed.
+   *
+   * @param until the deadline for retries, by the runtime's clock. Default: none
+   */
+  async refresh(until = Number.POSITIVE_INFINITY): Promise<void> {
+    this.#refreshes++;
+    try {
+      await retrying(this.#options.runtime, until, () => this.#readMissed());
+    } finally {
+      this.#refreshes--;
+    }
+    this.#leadership.consider();
+  }
+
+  async #readMissed(): Promise<void> {
+    if (this.#fence.reason !== undefined) return;
     const { etcd, group, keys } = this.#options;
     // Taken before the read, since the first checkpoint may be learned while the response is on its way.
     const checkpoint = this.#checkpoints.entry;
@@ -287,9 +302,8 @@ export class EtcdLog implements Consensus {
   }
 
   async #pause(failures: number, error: unknown): Promise<void> {
-    const { runtime } = this.#options;
     this.#lastFailure = error;
-    await pause(runtime, backoff(runtime, failures, AGAIN_MS, AGAIN_MAX_MS));
+    await pauseAfter(this.#options.runtime, failures);
   }
 
   #onStopped(reason: EtcdError): void {

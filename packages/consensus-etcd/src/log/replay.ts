@@ -43,6 +43,7 @@ export class LogReplay {
   #readMax = READ_MAX;
   /** The expected size of the next entries, so that the large reads of several groups share no request. */
   #entryBytes = 0;
+  #wasBehind = false;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
@@ -54,6 +55,14 @@ export class LogReplay {
    */
   get readMax(): number {
     return this.#readMax;
+  }
+
+  /**
+   * Whether the last read found entries that were missing here. It is false after a failed read, so that a
+   * backup can rescue the state while etcd is gone.
+   */
+  get wasBehind(): boolean {
+    return this.#wasBehind;
   }
 
   /** @returns false if entries before these are missing, or while the application is busy */
@@ -151,6 +160,7 @@ export class LogReplay {
           ],
           bytes,
           settle: (read) => {
+            this.#wasBehind = !(read instanceof EtcdError) && (read[0].count === 0 || read[1].count > 0);
             if (read instanceof EtcdError) {
               [this.#readMax, this.#entryBytes] = [1, REQUEST_BYTES_MAX];
               reject(read);

@@ -74,6 +74,7 @@ export class EtcdGroups implements HostedGroups {
     const log = this.#opened?.logs.get(group);
     if (log === undefined) return undefined;
     const { checkpoint, entry, fetching, inFlight, queued, role, stoppedBecause, trimmed } = log.report();
+    const { isReplaying, leader } = log.status();
     return {
       role,
       applied: entry,
@@ -81,14 +82,14 @@ export class EtcdGroups implements HostedGroups {
       trimmed,
       checkpoint,
       lag: 0,
-      recovering: fetching !== undefined,
+      recovering: isReplaying === true || fetching !== undefined,
       followers: [],
       queued,
       inFlight,
       fetching: fetching ?? null,
       fencedBecause: stoppedBecause ?? null,
       logStalled: this.#opened?.logs.failure?.code === "KHONSU_ETCD_UNREACHABLE",
-      leader: log.status().leader,
+      leader,
     };
   }
 
