@@ -1,6 +1,7 @@
 /** One node with three shards in virtual time, between which tests move keys. */
 import type { Runtime } from "@khonsu/core";
 import { copyKeys } from "../src/migration/copy-keys.ts";
+import type { MigrationProgress } from "../src/migration/migration-progress.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
 import { LiveKeyMap } from "../src/placement/live-key-map.ts";
 import type { Consensus, LogApplication } from "../src/ports/consensus.ts";
@@ -150,7 +151,12 @@ export class World {
   }
 
   /** Runs the last migration of a layout until it is done or stopped. */
-  copy(layout: KeyLayout, isOver: () => boolean, pieceMs = 5): Promise<boolean> {
+  copy(
+    layout: KeyLayout,
+    isOver: () => boolean,
+    pieceMs = 5,
+    progress?: MigrationProgress,
+  ): Promise<boolean> {
     return copyKeys({
       source: this.node.replicaOf(layout.migrations.at(-1)!.source)!,
       layout,
@@ -158,6 +164,8 @@ export class World {
       runtime: this.runtime,
       isOver,
       pieceMs,
+      onProgress: (step) => progress?.reach(step),
+      onRetry: (error) => progress?.fail(error),
     });
   }
 

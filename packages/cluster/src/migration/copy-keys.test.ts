@@ -11,6 +11,7 @@ import { describe, expect, test, vi } from "vitest";
 import { BOOTSTRAPPED, SHARDS, World } from "../../test/migration-world.ts";
 import { ShardDriver } from "../../test/shard-driver.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
+import { MigrationProgress } from "./migration-progress.ts";
 
 const ACCOUNTS = Array.from({ length: 24 }, (_, index) => `account/${index}`);
 const START = 100;
@@ -302,6 +303,29 @@ test.for([
   }),
 );
 
+test("SH-21: a migration that rewrites keep from ending says so, and ends after them", () =>
+  withGuest(async (world) => {
+    world.restores = 0;
+    const rows = tableFromArrays({ bytes: new Uint8Array(1.1 * 2 ** 20) });
+    const progress = new MigrationProgress(layout.migrations[0]!, world.runtime);
+    const target = world.node.replicaOf(1)!;
+    const migrate = target.migrate.bind(target);
+    target.migrate = (command) => world.pause(190).then(() => migrate(command));
+    const until = world.time.now() + 120_000;
+    const writers = [0, 1, 2].map(async (index) => {
+      const session = world.node.session();
+      while (progress.stalled === undefined && world.time.now() < until) {
+        await session.transact((tx) => tx.write(`table/${index}`, rows));
+        await world.pause(1400);
+      }
+      return progress.stalled?.cause;
+    });
+    await world.pause(100);
+    const copying = world.copy(layout, () => world.time.now() > until + 60_000, 0, progress);
+    expect(await Promise.race(writers)).toBe("clients write the keys as fast as they are copied");
+    expect(await copying).toBe(true);
+  }));
+
 test("keys are not closed while a transaction is in doubt", () =>
   withGuest(async (world, session) => {
     const source = world.node.replicaOf(0)!;
@@ -353,7 +377,7 @@ test("SH-13: an old snapshot with a lease outlasts a slow migration", () =>
     const reader = session.begin({ isolation: "repeatable-read" });
     await reader.read("other");
     source.leases.renew(source.log.machine.clock, world.time.now());
-    await world.pause(1500);
+    await world.pause(1400);
     await session.transact((tx) => tx.write("guest", amount(2)));
     await world.copy(layout, () => false, 4000);
     await world.pause(500);

@@ -38,7 +38,7 @@ export interface CopyOptions {
   /** Whether to stop, because this replica is no longer the leader or the migration is cancelled. */
   readonly isOver: () => boolean;
   readonly onProgress?: ((step: MigrationStep) => void) | undefined;
-  /** Called for a failed request that is repeated. */
+  /** Called for a request or a pass that has to be repeated. */
   readonly onRetry?: (error: unknown) => void;
   /** The pause after each piece under light write load, in milliseconds. Default 30. */
   readonly pieceMs?: number;
@@ -59,6 +59,7 @@ const FEW_PIECES = 2;
  */
 const STRICT_PASSES = 3;
 const LONG_PASS_MS = 2000;
+const OUTPACED = "clients write the keys as fast as they are copied";
 /** How long prepared transactions may delay the handover, in milliseconds. */
 const CLOSING_MS = 2000;
 /**
@@ -146,6 +147,7 @@ class Copy {
     this.#piecesOfLastPass = sent.now;
     const limitMs = Math.min(LONG_PASS_MS, SHORT_PASS_MS * 2 ** Math.max(0, this.#doublings));
     if (sent.now <= FEW_PIECES || runtime.now() - begun < limitMs) await this.#give();
+    else if (this.#doublings > 0) this.#options.onRetry?.(new Error(OUTPACED));
     return false;
   }
 
@@ -215,9 +217,9 @@ class Copy {
       if (isPassed()) return undefined;
       for (const piece of await this.#piecesOf(versions)) {
         if (this.#options.isOver() || !(await send(piece, false))) return undefined;
-        // SH-21: while the keys cannot be handed over, clients may write enough for any number of passes.
+        // SH-21: while passes do not shrink or the handover fails, any number of them may follow.
         const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
-        if (stage !== "later pass" || !machine.migration.isWithdrawn(number, 1))
+        if (stage !== "later pass" || (this.#doublings <= 0 && !machine.migration.isWithdrawn(number, 1)))
           this.#options.onProgress?.({ stage, after: after ?? 0, piece: pieces - before });
         if (!isGiven && !source.throttle.isCopierLagging) await pause(runtime, pieceMs);
       }
