@@ -69,6 +69,19 @@ test.each<readonly [string, CommitRequest]>([
   expect(proposed).toEqual([]);
 });
 
+test("SH-17: raising the clock fails if it has shared a proposal that failed", async () => {
+  const { replica, log } = replicaAt(NOW_MS);
+  const { propose } = replica.consensus;
+  replica.consensus.propose = () => {
+    replica.consensus.propose = propose;
+    return Promise.reject(new Error("no leader"));
+  };
+  const results = await Promise.allSettled([20, 10].map((at) => replica.comeTo(at as CommitTimestamp)));
+  expect(results.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  await Promise.all([10, 30, 20].map((at) => replica.comeTo(at as CommitTimestamp)));
+  expect(log.machine.clock).toBe(30);
+});
+
 test("a request that the clock admits is proposed", async () => {
   const { replica, proposed } = replicaAt(NOW_MS);
   const response = await replica.serve({ kind: "commit", request: { ...alone, request: empty } });

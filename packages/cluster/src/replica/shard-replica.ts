@@ -117,7 +117,7 @@ export class ShardReplica {
   readonly #digest: TakenDigest;
   /** Resolves when the last waiting watch may be sent a large value. */
   #largeChanges: Promise<void> = Promise.resolve();
-  #advancing: { readonly to: CommitTimestamp; readonly done: Promise<void> } | undefined = undefined;
+  #advancing: { readonly to: CommitTimestamp; readonly done: Promise<unknown> } | undefined = undefined;
 
   constructor(options: ShardReplicaOptions) {
     this.#options = options;
@@ -374,7 +374,7 @@ export class ShardReplica {
         // never lags.
         await consensus.readBarrier();
         isAfterBarrier = true;
-      } else if (result.kind === "behind") await this.#advance(at);
+      } else if (result.kind === "behind") await this.comeTo(at);
       else {
         const holders = result.holders.map((id) => machine.preparedAs(id)!);
         const earlier = holders.filter(({ timestamp }) => time.kind === "newest" && timestamp <= begunAt);
@@ -438,26 +438,6 @@ export class ShardReplica {
     if (id.home !== this.#options.log.shard) this.#propose({ kind: "decide", id, outcome }).catch(() => {});
   }
 
-  /**
-   * Raises the shard's clock to `timestamp`. One command at a time is in progress, and serves every read at
-   * or below it.
-   */
-  async #advance(timestamp: CommitTimestamp): Promise<void> {
-    const advancing = this.#advancing;
-    if (advancing !== undefined) {
-      await advancing.done.catch(() => {});
-      if (advancing.to >= timestamp) return;
-      if (this.#advancing !== undefined) return this.#advance(timestamp);
-    }
-    const done = this.#propose({ kind: "advance", timestamp }).then(() => {});
-    this.#advancing = { to: timestamp, done };
-    try {
-      await done;
-    } finally {
-      if (this.#advancing?.done === done) this.#advancing = undefined;
-    }
-  }
-
   async #validate({ validation }: Extract<ShardRequest, { kind: "validate" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, timeouts } = this.#options;
     log.loadSampler.note(validation);
@@ -497,9 +477,22 @@ export class ShardReplica {
     }
   }
 
-  /** Raises the shard's clock to at least `timestamp`. */
+  /**
+   * Raises the shard's clock to at least `timestamp`. One command at a time is in progress, and serves every
+   * caller at or below it.
+   */
   async comeTo(timestamp: CommitTimestamp): Promise<void> {
-    if (this.log.machine.clock < timestamp) await this.#advance(timestamp);
+    while (this.log.machine.clock < timestamp) {
+      this.#advancing ??= {
+        to: timestamp,
+        done: this.#propose({ kind: "advance", timestamp }).finally(() => {
+          this.#advancing = undefined;
+        }),
+      };
+      const { done, to } = this.#advancing;
+      if (to >= timestamp) return done.then(() => {});
+      await done.catch(() => {});
+    }
   }
 
   /** Raises the shard's GC and id expiry thresholds. They never decrease. */
