@@ -1,7 +1,8 @@
 /** Chooses which keys to migrate when a shard is split, and the nodes of a new shard. */
-import { HashRing, placeShards } from "@khonsu/hash-ring";
+
 import type { DirectoryCommand } from "../directory/command.ts";
 import { keysOf, migrationsOf, shardsOf } from "../directory/migration-changes.ts";
+import { placeOn } from "../directory/rebalance/target.ts";
 import { activeMembers, afterMove, type DirectoryState, type GrowthPolicy } from "../directory/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { Span } from "../ports/key-layout.ts";
@@ -75,17 +76,8 @@ function upperPart(spans: readonly Span[], parts: number): Span[] {
 
 /** The nodes on which the ring places an additional shard while all others stay in place. */
 function nodesForOneMore(state: DirectoryState): readonly number[] {
-  const members = activeMembers(state);
-  const ring = new HashRing(
-    members.map(({ node, weight, zone }) => ({ id: node, weight, ...(zone === undefined ? {} : { zone }) })),
-  );
   const previous = shardsOf(state).map((shard) =>
     afterMove(state.groups.get(shard)!).map(({ node }) => node),
   );
-  const placed = placeShards(ring, {
-    shardCount: previous.length + 1,
-    replicas: Math.min(state.replicas, members.length),
-    previous: [...previous, []],
-  });
-  return placed.at(-1)!;
+  return placeOn(activeMembers(state), state.replicas, previous.length + 1, [...previous, []]).at(-1)!;
 }

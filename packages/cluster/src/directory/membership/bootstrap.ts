@@ -3,12 +3,11 @@
  * empty disks. Each of them stores it before it opens a replica (PL-8).
  */
 import { messageOf } from "@khonsu/core/errors";
-import { HashRing, placeShards } from "@khonsu/hash-ring";
 import { ClusterError } from "../../errors.ts";
 import { KeyMap } from "../../placement/key-map.ts";
 import type { Admission } from "../command.ts";
 import { type ClusterLayout, REPLICAS_DEFAULT, SHARDS_DEFAULT } from "../layout.ts";
-import { directoryNodes } from "../rebalance/target.ts";
+import { directoryNodes, placeOn } from "../rebalance/target.ts";
 import { byNumber, DIRECTORY_GROUP, type DirectoryState, type GroupRecord, type Member } from "../state.ts";
 
 /** The incarnation that is used only for bootstrap members and their first replicas. */
@@ -21,16 +20,9 @@ export function bootstrapState(
   { shardCount = SHARDS_DEFAULT, delimiter, replicas = REPLICAS_DEFAULT }: ClusterLayout,
 ): DirectoryState {
   try {
-    // Both constructors check their options.
+    // The key map and the ring check their options.
     new KeyMap({ shardCount, delimiter });
-    const ring = new HashRing(
-      founders.map(({ node, zone, weight }) => ({
-        id: node,
-        weight,
-        ...(zone === undefined ? {} : { zone }),
-      })),
-    );
-    const placed = placeShards(ring, { shardCount, replicas: Math.min(replicas, founders.length) });
+    const placed = placeOn(founders, replicas, shardCount);
     const members = founders.map(
       (initialMember): Member => ({ ...initialMember, incarnation: FIRST_INCARNATION, state: "active" }),
     );

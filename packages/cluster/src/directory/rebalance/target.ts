@@ -26,17 +26,27 @@ export function targetNodes(state: DirectoryState): ReadonlyMap<number, readonly
     // A lost replica has no data to move.
     return there.filter((replica) => isIntact(state, replica)).map(({ node }) => node);
   };
+  const shards = shardsOf(state);
+  const placed = placeOn(members, state.replicas, shards.length, shards.map(nodesOf));
+  const targets = new Map<number, readonly number[]>(shards.map((shard, index) => [shard, placed[index]!]));
+  return targets.set(DIRECTORY_GROUP, directoryNodes(members, nodesOf(DIRECTORY_GROUP)));
+}
+
+/** The nodes of each shard, with the leader first. */
+export function placeOn(
+  members: readonly Pick<Member, "node" | "weight" | "zone">[],
+  replicas: number,
+  shardCount: number,
+  previous?: readonly (readonly number[])[],
+): readonly (readonly number[])[] {
   const ring = new HashRing(
     members.map(({ node, weight, zone }) => ({ id: node, weight, ...(zone === undefined ? {} : { zone }) })),
   );
-  const shards = shardsOf(state);
-  const placed = placeShards(ring, {
-    shardCount: shards.length,
-    replicas: Math.min(state.replicas, members.length),
-    previous: shards.map(nodesOf),
+  return placeShards(ring, {
+    shardCount,
+    replicas: Math.min(replicas, members.length),
+    ...(previous && { previous }),
   });
-  const targets = new Map<number, readonly number[]>(shards.map((shard, index) => [shard, placed[index]!]));
-  return targets.set(DIRECTORY_GROUP, directoryNodes(members, nodesOf(DIRECTORY_GROUP)));
 }
 
 /**
