@@ -44,14 +44,13 @@ const AGAIN_MS = 1000;
 export class ReplicaKeeper {
   readonly #options: ReplicaKeeperOptions;
   readonly #timer: BackgroundTimer;
-  /** The incarnation of each open replica, by group. */
-  readonly #open = new Map<number, number>();
+  /** The groups with an open replica. */
+  readonly #open = new Set<number>();
   /** The groups whose lost replica this node is asking the directory to remove. */
   readonly #givingUp = new Set<number>();
   #log: DirectoryLog | undefined = undefined;
   #working: Promise<void> | undefined = undefined;
   #isStale = false;
-  #isClosed = false;
 
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
@@ -70,7 +69,6 @@ export class ReplicaKeeper {
 
   /** Stops opening and closing replicas. */
   async close(): Promise<void> {
-    this.#isClosed = true;
     this.#timer.close();
     await this.#working;
   }
@@ -85,7 +83,7 @@ export class ReplicaKeeper {
   }
 
   async #run(): Promise<void> {
-    while (this.#isStale && !this.#isClosed) {
+    while (this.#isStale && !this.#timer.isClosed) {
       this.#isStale = false;
       try {
         await this.#follow(this.#options.directory.state);
@@ -108,7 +106,7 @@ export class ReplicaKeeper {
 
   /** Updates the record: removes replicas that are gone, and adds newly assigned ones. */
   async #follow(state: DirectoryState | undefined): Promise<void> {
-    const { record } = this.#options;
+    const { record, self } = this.#options;
     if (state === undefined || state.version <= record.current.version) return;
     const listed = this.#listed(state);
     const isListed = ({ group, incarnation }: OpenedReplica) => listed.get(group) === incarnation;
@@ -122,17 +120,10 @@ export class ReplicaKeeper {
     const added = [...listed]
       .filter(([group]) => !kept.some((replica) => replica.group === group))
       .filter(([, incarnation]) => incarnation > FIRST_INCARNATION)
-      .map(
-        ([group, incarnation]): OpenedReplica => ({
-          group,
-          incarnation,
-          isFounder: hasReplica(state.groups.get(group)?.founders ?? [], {
-            node: this.#options.self,
-            incarnation,
-          }),
-          isOpened: false,
-        }),
-      );
+      .map(([group, incarnation]): OpenedReplica => {
+        const isFounder = hasReplica(state.groups.get(group)?.founders ?? [], { node: self, incarnation });
+        return { group, incarnation, isFounder, isOpened: false };
+      });
     if (added.length === 0 && kept.length === record.current.replicas.length) return;
     await record.change((current) => ({ ...current, replicas: [...kept, ...added], version: state.version }));
   }
@@ -177,7 +168,7 @@ export class ReplicaKeeper {
       const how: ReplicaStart = { self: identity, start, cluster };
       if (group === DIRECTORY_GROUP) await this.#openDirectory(how);
       else await node.openReplica(group, how);
-      this.#open.set(group, incarnation);
+      this.#open.add(group);
       if (replica.isOpened) return;
       // After a crash, a replica that is recorded as opened and has an empty disk counts as lost.
       await consensusOf(group)?.flush?.();
@@ -193,7 +184,7 @@ export class ReplicaKeeper {
     const { record } = this.#options;
     await record.settled();
     const isNew = ({ group, isOpened }: OpenedReplica) => !isOpened && groups.has(group);
-    if (this.#isClosed || !record.current.replicas.some(isNew)) return;
+    if (this.#timer.isClosed || !record.current.replicas.some(isNew)) return;
     const mark = (replica: OpenedReplica) => (isNew(replica) ? { ...replica, isOpened: true } : replica);
     await record.change((current) => ({ ...current, replicas: current.replicas.map(mark) }));
   }
@@ -224,7 +215,7 @@ export class ReplicaKeeper {
    */
   async #found(state: DirectoryState, log: DirectoryLog): Promise<void> {
     const { directory, runtime } = this.#options;
-    while (log === this.#log && log.state === undefined && !this.#isClosed) {
+    while (log === this.#log && log.state === undefined && !this.#timer.isClosed) {
       await directory.propose({ kind: "found", state }).catch(() => {});
       if (log.state === undefined) await pause(runtime, jittered(runtime, AGAIN_MS));
     }

@@ -132,6 +132,11 @@ export function isIntact({ members }: DirectoryState, { node, incarnation }: Rep
   return member !== undefined && member.state !== "gone" && incarnation >= member.incarnation;
 }
 
+/** Whether a new replica can still join: its node is an active member with the same disk. */
+export function isViable(state: DirectoryState, replica: ReplicaIdentity): boolean {
+  return isIntact(state, replica) && state.members.get(replica.node)?.state === "active";
+}
+
 /** Whether more than half of `replicas` are intact. */
 export function hasIntactMajority(state: DirectoryState, replicas: readonly ReplicaIdentity[]): boolean {
   return replicas.filter((replica) => isIntact(state, replica)).length * 2 > replicas.length;

@@ -11,7 +11,7 @@ export interface BootstrapJson {
   readonly version: string;
   readonly clusterId?: string;
   readonly shardCount: number;
-  readonly delimiter?: string;
+  readonly delimiter?: string | undefined;
   readonly replicas: number;
   readonly lastIncarnation: number;
   readonly members: readonly (Partial<Omit<Member, "state">> & { readonly state: typeof ACTIVE })[];
@@ -25,19 +25,11 @@ export function toBootstrapJson(state: DirectoryState): BootstrapJson {
     version: String(state.version),
     clusterId,
     shardCount,
-    ...(delimiter !== undefined && { delimiter }),
+    delimiter,
     replicas,
     lastIncarnation,
     members: Array.from(state.members.values(), ({ node, address, zone, weight, incarnation, nonce }) => {
-      return {
-        node,
-        address,
-        ...(zone !== undefined && { zone }),
-        weight,
-        incarnation,
-        nonce,
-        state: ACTIVE,
-      };
+      return { node, address, zone, weight, incarnation, nonce, state: ACTIVE };
     }),
     groups: Array.from(state.groups.values(), ({ group, replicas }) => ({
       ...(group !== 0 && { group }),

@@ -136,11 +136,6 @@ function withMember(state: DirectoryState, member: Member): DirectoryState {
     before.incarnation === incarnation;
   if (isSame) return state;
   const clean: Member = { node, address, zone, weight, incarnation, nonce, state: is };
-  return {
-    ...state,
-    members: byNumber(
-      [...state.members.values()].filter((each) => each.node !== node).concat(clean),
-      (each) => each.node,
-    ),
-  };
+  const members = new Map(state.members).set(node, clean);
+  return { ...state, members: byNumber(members.values(), (each) => each.node) };
 }

@@ -59,24 +59,21 @@ type Written = Omit<NodeRecord, "founding"> & {
 };
 
 const FORMAT = 1;
-const encoder = new TextEncoder();
+
+function checksumOf(contents: object): number {
+  return xxHash32(new TextEncoder().encode(JSON.stringify(contents)), 0) >>> 0;
+}
 
 export function encodeRecord({ founding, ...record }: NodeRecord): string {
-  const contents = {
-    format: FORMAT,
-    ...record,
-    ...(founding === undefined ? {} : { founding: toBootstrapJson(founding) }),
-  };
-  const checksum = xxHash32(encoder.encode(JSON.stringify(contents)), 0) >>> 0;
-  return `${JSON.stringify({ ...contents, checksum }, undefined, 2)}\n`;
+  const contents = { format: FORMAT, ...record, founding: founding && toBootstrapJson(founding) };
+  return `${JSON.stringify({ ...contents, checksum: checksumOf(contents) }, undefined, 2)}\n`;
 }
 
 /** @throws ClusterError `KHONSU_IDENTITY_CORRUPT` */
 export function decodeRecord(text: string): NodeRecord {
   try {
     const { checksum, ...contents } = JSON.parse(text) as Written;
-    const expected = xxHash32(encoder.encode(JSON.stringify(contents)), 0) >>> 0;
-    if (checksum !== expected) throw new Error("its checksum does not match");
+    if (checksum !== checksumOf(contents)) throw new Error("its checksum does not match");
     if (contents.format !== FORMAT) throw new Error(`its format is ${contents.format}`);
     const { founding, node, nonce, cluster, replicas, version, addresses, starts, seen } = contents;
     return {

@@ -11,7 +11,7 @@ import {
   type GroupRecord,
   hasIntactMajority,
   hasReplica,
-  isIntact,
+  isViable,
   type ReplicaIdentity,
   replicasIn,
   sameMove,
@@ -67,8 +67,7 @@ export function cancelMove(
   const record = state.groups.get(group);
   if (record === undefined || !sameReplica(record.move?.add, add))
     return misfit(group, "no such change is in progress");
-  const isViable = isIntact(state, add) && state.members.get(add.node)?.state === "active";
-  if (isViable && !isLost) return misfit(group, `node ${add.node} can still take the replica`);
+  if (isViable(state, add) && !isLost) return misfit(group, `node ${add.node} can still take the replica`);
   return withGroup(state, { ...record, move: { add: undefined, remove: add } });
 }
 

@@ -9,13 +9,7 @@ import { BackgroundTimer } from "../../time/background-timer.ts";
 import { jittered } from "../../time/pause.ts";
 import type { DirectoryCommand } from "../command.ts";
 import type { MemberContext } from "../directory.ts";
-import {
-  type DirectoryState,
-  type GroupRecord,
-  isIntact,
-  type ReplicaIdentity,
-  replicasIn,
-} from "../state.ts";
+import { type DirectoryState, type GroupRecord, isViable, replicasIn } from "../state.ts";
 import { GroupAccess, type Led } from "./group-access.ts";
 import { GroupSweep } from "./group-sweep.ts";
 import { nextStep } from "./next-step.ts";
@@ -29,15 +23,11 @@ export interface MoverOptions extends MemberContext {
   readonly roundMs?: number | undefined;
 }
 
-/** The progress of a move in one round. */
-interface Advance {
-  /** The move has to wait. */
-  readonly isStuck?: boolean;
-  /** The node that cannot be reached. */
+/** A move that has to wait. */
+interface Stuck {
+  /** The node that cannot be reached. Undefined: the group has no leader. */
   readonly waitsFor?: number;
 }
-
-const isStuck = ({ isStuck: is }: Advance) => is === true;
 
 /** The factor by which the pause between rounds grows while there is nothing to do. */
 const QUIET_FACTOR = 10;
@@ -114,7 +104,8 @@ export class Mover {
   async #round(state: DirectoryState): Promise<boolean> {
     const { movesMax = 4 } = this.#options;
     const moving = [...state.groups.values()].filter(({ move }) => move !== undefined);
-    const stuck = (await Promise.all(moving.map(({ group }) => this.#advance(group)))).filter(isStuck);
+    const advanced = await Promise.all(moving.map(({ group }) => this.#advance(group)));
+    const stuck = advanced.filter((each) => each !== undefined);
     // A move that waits for an unreachable node does not count towards the limit. No other move to that node
     // begins meanwhile.
     const down = new Set(stuck.map(({ waitsFor }) => waitsFor));
@@ -126,31 +117,29 @@ export class Mover {
     return isInOrder && !isLeaving && moving.length === 0 && begun === 0;
   }
 
-  async #advance(group: number): Promise<Advance> {
+  async #advance(group: number): Promise<Stuck | undefined> {
     for (let step = 0; step < STEPS_MAX && !this.#timer.isClosed; step++) {
       const state = this.#options.directory.state!;
       const record = state.groups.get(group);
-      if (record?.move === undefined) return {};
+      if (record?.move === undefined) break;
       const led = await this.#groups.inspect(record);
-      if (led === undefined) return { isStuck: true };
+      if (led === undefined) return {};
       if (!(await this.#step(state, record, led))) return this.#whyNot(record);
     }
-    return {};
+    return undefined;
   }
 
   /** Finds out whether a step failed because the new replica's node cannot be reached. */
-  async #whyNot({ group, move }: GroupRecord): Promise<Advance> {
+  async #whyNot({ group, move }: GroupRecord): Promise<Stuck | undefined> {
     const node = move?.add?.node;
-    if (node === undefined || (await this.#groups.view(node, group)) !== undefined) return {};
-    return { isStuck: true, waitsFor: node };
+    if (node === undefined || (await this.#groups.view(node, group)) !== undefined) return undefined;
+    return { waitsFor: node };
   }
 
   /** Takes the next step of a move. Resolves with whether another may follow immediately. */
   async #step(state: DirectoryState, record: GroupRecord, { leader, view }: Led): Promise<boolean> {
     const { group, move } = record;
-    const isViable = (replica: ReplicaIdentity) =>
-      isIntact(state, replica) && state.members.get(replica.node)?.state === "active";
-    const step = nextStep(record, leader, view, isViable);
+    const step = nextStep(record, leader, view, (replica) => isViable(state, replica));
     switch (step.kind) {
       case "record":
         return this.#propose({ kind: "endMove", group, move: move! });

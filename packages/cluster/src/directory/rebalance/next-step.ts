@@ -4,14 +4,7 @@
  * it has caught up. The old replica transfers leadership and is removed. Then the directory records the move.
  */
 import type { GroupChange, GroupView } from "../request.ts";
-import {
-  afterMove,
-  type GroupRecord,
-  hasReplica,
-  type ReplicaIdentity,
-  replicasIn,
-  sameReplica,
-} from "../state.ts";
+import { type GroupRecord, hasReplica, type ReplicaIdentity, replicasIn, sameReplica } from "../state.ts";
 
 export type MoveStep =
   | { readonly kind: "changeGroup"; readonly change: GroupChange }
@@ -55,7 +48,7 @@ export function strayMembers(
   { voters, learners }: GroupView,
   lastIncarnation: number,
 ): readonly ReplicaIdentity[] {
-  const known = [...replicasIn(record), ...afterMove(record)];
+  const known = replicasIn(record);
   const isKnown = (member: ReplicaIdentity) =>
     hasReplica(known, member) || member.incarnation > lastIncarnation;
   return [...voters, ...learners].filter((member) => !isKnown(member));
