@@ -3,6 +3,7 @@
  * clients can read and write meanwhile. Memory holds one page of each shard and one frame.
  */
 import type { ClusterSession } from "../session/cluster-session.ts";
+import type { ClusterTransaction } from "../session/cluster-transaction.ts";
 import { type BackupManifest, type BackupOptions, backupFrames, tablesToBackUp } from "./backup-frames.ts";
 
 export interface BackupSink {
@@ -23,7 +24,7 @@ export async function backup(
   sink: BackupSink,
   options: BackupOptions = {},
 ): Promise<BackupManifest> {
-  const body = async (tx: Parameters<Parameters<ClusterSession["transact"]>[0]>[0]) => {
+  const body = async (tx: ClusterTransaction) => {
     const tables = await tablesToBackUp(tx);
     const frames = backupFrames(tx.scan(), { snapshot: () => tx.snapshot ?? 0, ...options, tables });
     for (;;) {

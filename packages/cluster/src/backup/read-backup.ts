@@ -62,12 +62,9 @@ function joined(parts: readonly StoredEntry[]): BackupEntry {
 
 /** @throws ClusterError `KHONSU_BACKUP_CORRUPT` */
 export function batchesOf({ key, value }: BackupEntry): RecordBatch[] {
-  try {
-    // Arrow reads the bytes in place and needs them to be aligned.
-    return decodeBatches(new Uint8Array(value));
-  } catch (cause) {
-    throw corrupt(`the rows of ${JSON.stringify(key)} cannot be decoded`, cause);
-  }
+  // Arrow reads the bytes in place and needs them to be aligned.
+  const read = () => decodeBatches(new Uint8Array(value));
+  return orCorrupt(read, `the rows of ${JSON.stringify(key)} cannot be decoded`);
 }
 
 /** Like `readBackup`, without joining the entries of a value. */
@@ -83,7 +80,7 @@ export async function* readStored(
   let last = "";
   for await (const { payload, checksum, format } of readFrames(source)) {
     if (manifest !== undefined) throw corrupt("there is data after its manifest");
-    const content = contentOf(payload);
+    const content = orCorrupt(() => decode(Frame, payload), "a frame cannot be decoded");
     if ((content.kind === "head") !== (counted.frames === 0))
       throw corrupt("its head is not its first frame");
     if (content.kind === "manifest") {
@@ -118,45 +115,27 @@ export async function* readStored(
   return manifest;
 }
 
-function contentOf(payload: Uint8Array): Frame {
-  try {
-    return decode(Frame, payload);
-  } catch (cause) {
-    throw corrupt("a frame cannot be decoded", cause);
-  }
-}
-
 function checkedDefinition(text: string): string {
-  try {
-    decodeDefinition(text);
-    return text;
-  } catch (cause) {
-    throw corrupt("a table definition cannot be decoded", cause);
-  }
+  orCorrupt(() => decodeDefinition(text), "a table definition cannot be decoded");
+  return text;
 }
 
 function toText(bytes: Uint8Array): string {
+  return orCorrupt(() => checkKey(decoder.decode(bytes)), "a key is invalid");
+}
+
+function orCorrupt<T>(read: () => T, what: string): T {
   try {
-    return checkKey(decoder.decode(bytes));
+    return read();
   } catch (cause) {
-    throw corrupt("a key is invalid", cause);
+    throw corrupt(what, cause);
   }
 }
 
-function checked(
-  { kind: _, ...manifest }: Manifest,
-  counted: {
-    readonly keys: number;
-    readonly bytes: number;
-    readonly frames: number;
-    readonly digest: number;
-  },
-): BackupManifest {
-  const agrees =
-    manifest.keys === counted.keys &&
-    manifest.bytes === counted.bytes &&
-    manifest.frames === counted.frames &&
-    manifest.digest === counted.digest;
+function checked({ kind: _, ...manifest }: Manifest, counted: Partial<BackupManifest>): BackupManifest {
+  const agrees = (["keys", "bytes", "frames", "digest"] as const).every(
+    (name) => manifest[name] === counted[name],
+  );
   if (!agrees) throw corrupt("its manifest does not match its contents");
   return manifest;
 }
