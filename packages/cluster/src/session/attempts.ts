@@ -39,7 +39,7 @@ export class ClusterAttempts
   implements TransactHost<ClusterState, ClusterTransaction, ClusterTransactOptions>
 {
   readonly maxRetries = MAX_RETRIES_DEFAULT;
-  readonly #host: SessionHost;
+  protected readonly host: SessionHost;
   #isStrict = true;
   #mayYield = false;
   #wasTooOld = false;
@@ -56,11 +56,11 @@ export class ClusterAttempts
   #claim: ClaimClient | undefined = undefined;
 
   constructor(host: SessionHost) {
-    this.#host = host;
+    this.host = host;
   }
 
   get runtime() {
-    return this.#host.runtime;
+    return this.host.runtime;
   }
 
   begin(
@@ -80,7 +80,7 @@ export class ClusterAttempts
   }
 
   #begin(options: ClusterTransactOptions): ClusterState {
-    this.#last = this.#host.begin(options, true, { wasTooOld: this.#wasTooOld, restarts: this.#restarts });
+    this.#last = this.host.begin(options, true, { wasTooOld: this.#wasTooOld, restarts: this.#restarts });
     return this.#last;
   }
 
@@ -105,7 +105,7 @@ export class ClusterAttempts
   }
 
   async #awaitLock(former: ClusterState): Promise<void> {
-    this.#lock ??= new AdvisoryLockClient(this.#host);
+    this.#lock ??= new AdvisoryLockClient(this.host);
     if (!(await this.#lock.take(footprintOf(former))))
       await pause(this.runtime, this.#backoff(this.#restarts));
   }
@@ -116,15 +116,15 @@ export class ClusterAttempts
 
   commit(state: ClusterState, abort: AbortScope | undefined): Promise<CommitTimestamp> {
     if (this.#lock !== undefined) return this.#commitWithLock(state, this.#lock, abort);
-    if (!this.#mayYield || this.#host.advisoryLocks.isEmpty || !this.#isBlocking(state))
-      return this.#host.commit(state, abort);
+    if (!this.#mayYield || this.host.advisoryLocks.isEmpty || !this.#isBlocking(state))
+      return this.host.commit(state, abort);
     state.refusal = "busy";
     return Promise.reject(new ClusterError("KHONSU_WRITE_CONFLICT", YIELDED, { retryable: true }));
   }
 
   /** Whether other transactions of this client hold or await an advisory lock on the keys to commit. */
   #isBlocking(state: ClusterState): boolean {
-    return state.writes.entries.length > 0 && this.#host.advisoryLocks.meets(footprintOf(state));
+    return state.writes.entries.length > 0 && this.host.advisoryLocks.meets(footprintOf(state));
   }
 
   async #commitWithLock(
@@ -134,7 +134,7 @@ export class ClusterAttempts
   ): Promise<CommitTimestamp> {
     state.claim = this.#claim?.current;
     state.lockToken = lock.tokenForId();
-    const timestamp = await this.#host.commit(state, abort);
+    const timestamp = await this.host.commit(state, abort);
     this.end();
     return timestamp;
   }
@@ -150,7 +150,7 @@ export class ClusterAttempts
       // If no shard can confirm it, the body's error stands.
       if (error instanceof ClusterError && error.code === "KHONSU_SERIALIZATION_FAILURE") throw error;
     } finally {
-      this.#host.observe(state.observed);
+      this.host.observe(state.observed);
     }
   }
 
@@ -205,7 +205,7 @@ export class ClusterAttempts
     this.#restarts++;
     // A reader makes nobody wait for long, because it can read a snapshot instead.
     if (this.#last?.refusal === "conflict" && this.#last.writes.entries.length > 0) {
-      this.#claim ??= new ClaimClient(this.#host);
+      this.#claim ??= new ClaimClient(this.host);
       this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - this.#last.heldMs);
     }
     this.#claim?.end();
@@ -229,7 +229,7 @@ export class ClusterAttempts
    * again.
    */
   async #change(state: ClusterState): Promise<void> {
-    const { shards, runtime } = this.#host;
+    const { shards, runtime } = this.host;
     const validations = Array.from(state.validations(), async ([shard, validation]) => {
       return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_TIMEOUT_MS);
     });
@@ -237,7 +237,7 @@ export class ClusterAttempts
     for (const response of validations) response.catch(() => {});
     try {
       const response = await Promise.race(validations);
-      if (response.kind === "outdated") this.#host.observe(response.clock);
+      if (response.kind === "outdated") this.host.observe(response.clock);
     } catch {
       await pause(runtime, jittered(runtime, BACKOFF_CAP_MS));
     }

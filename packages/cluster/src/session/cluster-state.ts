@@ -4,7 +4,7 @@
  * sees the newest version.
  */
 
-import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type Runtime } from "@khonsu/core";
+import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise } from "@khonsu/core";
 import type { Baselines } from "@khonsu/core/internal";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -12,11 +12,11 @@ import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tab
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
+import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
 import type { OwnClaim } from "../locks/claim-request.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
-import type { ShardAccess } from "../ports/shard-access.ts";
-
+import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import type { Moved } from "../shard/shard-migration.ts";
 import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
@@ -42,6 +42,7 @@ import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./stale-snapshot.ts";
 import { ownValue } from "./tables/own-head.ts";
 import { TableReads } from "./tables/table-reads.ts";
+import type { UploadHost } from "./uploads/uploader.ts";
 import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";
 
 /**
@@ -64,10 +65,10 @@ export class KeysMoved extends Error {
 const READ_AHEAD_MAX = 64;
 
 /** The services that a transaction needs from its session. */
-export interface ClusterHost extends ScopedHost, HeapGuard {
-  readonly shards: ShardAccess;
+export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
+  readonly coordinator: CommitCoordinator;
+  readonly advisoryLocks: AdvisoryLockTable;
   readonly clock: HybridClock;
-  readonly runtime: Runtime;
   /** The session's position in each shard. */
   readonly seen: SeenTimes;
   commit(state: ClusterState): Promise<CommitTimestamp>;
@@ -520,9 +521,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Whether the shard of `key` accepts row-level changes. */
   async takesRows(key: string): Promise<boolean> {
-    const { runtime, shards } = this.host;
     const request = { wanted: TABLES_VERSION, mayCall: this.consistency !== "available" };
-    const version = await versionOfOwner(shards, runtime, key, request);
+    const version = await versionOfOwner(this.host, key, request);
     return (version ?? this.#reportedVersion(key)) >= ROWS_VERSION;
   }
 

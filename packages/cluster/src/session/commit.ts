@@ -9,9 +9,8 @@ import { constraintViolated, decodeQuery } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
-import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
 import { CLAIM_MAX_MS, isClaim } from "../locks/claim-request.ts";
-import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
+import type { CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import { isLargeChange } from "../shard/tables/precomputed.ts";
 import {
@@ -29,7 +28,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
-import { type UploadHost, uploadLost } from "./uploads/uploader.ts";
+import { uploadLost } from "./uploads/uploader.ts";
 import { applyIntent } from "./write-intent.ts";
 
 /** The maximum delay before a transaction is repartitioned because its keys are moving, in milliseconds. */
@@ -40,12 +39,6 @@ const HELD_MAX_MS = 2 * CLAIM_MAX_MS;
 const NO_LEADER_MS = 500;
 /** After this time the client abandons a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;
-
-/** The services that a commit needs from the session. */
-export interface CommitHost extends UploadHost {
-  readonly coordinator: CommitCoordinator;
-  readonly advisoryLocks: AdvisoryLockTable;
-}
 
 /** The progress of a commit. */
 export interface CommitAttempt {
@@ -100,11 +93,7 @@ async function validateSome(tx: ClusterState, select: (all: Validation) => Valid
  *
  * @param attempt is updated with the request that is in flight
  */
-export async function commitWrites(
-  tx: ClusterState,
-  session: CommitHost,
-  attempt: CommitAttempt,
-): Promise<Commitment> {
+export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Promise<Commitment> {
   const { runtime } = tx.host;
   let deadline: number | undefined;
   let namesViolations = false;
@@ -117,30 +106,30 @@ export async function commitWrites(
       throw error;
     }
     if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
-      attempt.uploads ??= new CommitUploads(tx, session);
+      attempt.uploads ??= new CommitUploads(tx);
       requests = await attempt.uploads.apply(requests);
     }
     deadline ??= runtime.now() + MOVED_MS;
-    const home = homeOf(tx, requests, session);
-    const random = tx.claim?.token ?? tx.lockToken ?? session.randomId();
+    const home = homeOf(tx, requests);
+    const random = tx.claim?.token ?? tx.lockToken ?? tx.host.randomId();
     tx.lockToken = undefined;
     let id: TransactionId = { birth: tx.host.clock.next(), random, home };
     let result: CommitResult;
     try {
-      result = await send(session, id, requests, attempt);
+      result = await send(tx, id, requests, attempt);
       // The same requests keep their age, so claims that begin meanwhile do not hold them back.
       for (let claim = claimToAwait(tx, result); claim !== undefined; claim = claimToAwait(tx, result)) {
         attempt.pending = undefined;
         if ((await tx.claim?.renewAgainst(claim)) !== true) await outwaitClaim(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
         id = { ...id, birth: tx.host.clock.next() };
-        result = await send(session, id, requests, attempt);
+        result = await send(tx, id, requests, attempt);
       }
     } catch (error) {
       // Only the coordinator knows the message size limit.
       if (!CommitUploads.isRefusal(error)) throw error;
       attempt.pending = deadline = undefined;
-      attempt.uploads ??= new CommitUploads(tx, session);
+      attempt.uploads ??= new CommitUploads(tx);
       await attempt.uploads.afterRefusal(error as ClusterError);
       continue;
     }
@@ -195,14 +184,14 @@ export async function commitWrites(
 
 /** A client that stops waiting while no request is pending reports that nothing was applied. */
 function send(
-  { coordinator }: CommitHost,
+  { host }: ClusterState,
   id: TransactionId,
   requests: ReadonlyMap<number, ShardTransaction>,
   attempt: CommitAttempt,
 ): Promise<CommitResult> {
   if (attempt.isAbandoned) throw new Error("The commit was abandoned");
   attempt.pending = id;
-  return coordinator.commit(id, requests);
+  return host.coordinator.commit(id, requests);
 }
 
 /** The claim that has refused a commit, unless that has waited too long already (TX-56). */
@@ -266,17 +255,13 @@ async function confirmRefusal(
  * Chooses the transaction's home shard, which takes no locks. It is the shard of the most contended key. Ties
  * go to the key that was written first, and without writes to the lowest shard.
  */
-function homeOf(
-  tx: ClusterState,
-  requests: ReadonlyMap<number, ShardTransaction>,
-  session: CommitHost,
-): number {
+function homeOf(tx: ClusterState, requests: ReadonlyMap<number, ShardTransaction>): number {
   if (requests.size === 1) return requests.keys().next().value!;
   const slowest = slowestShardOf(tx, requests);
   if (slowest !== undefined) return slowest;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const { key } of tx.writes.entries) {
-    const wanted = session.advisoryLocks.wanted(key);
+    const wanted = tx.host.advisoryLocks.wanted(key);
     if (wanted <= most) continue;
     for (const [shard, { writes }] of requests) {
       if (writes.some((write) => write.key === key)) [home, most] = [shard, wanted];

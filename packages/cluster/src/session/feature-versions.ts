@@ -26,6 +26,11 @@ interface Known {
 
 const known = new WeakMap<ShardAccess, Map<number, Known>>();
 
+export interface ShardClient {
+  readonly shards: ShardAccess;
+  readonly runtime: Runtime;
+}
+
 export interface VersionRequest {
   /** The version that the caller would like. A shard that is known to have it is not queried. */
   readonly wanted: number;
@@ -40,15 +45,14 @@ export interface VersionRequest {
  * rejects. Undefined: the shard could not be reached.
  */
 export async function versionOfOwner(
-  shards: ShardAccess,
-  runtime: Runtime,
+  client: ShardClient,
   key: string,
   request: VersionRequest,
 ): Promise<number | undefined> {
-  const { placement } = shards;
+  const { placement } = client.shards;
   for (;;) {
     const { keys } = placement;
-    const version = await versionOfShard(shards, runtime, (keys ?? placement).shardOf(key), request);
+    const version = await versionOfShard(client, (keys ?? placement).shardOf(key), request);
     if (placement.keys?.migrations.length === keys?.migrations.length) return version;
   }
 }
@@ -59,8 +63,7 @@ export function reportedVersion(shards: ShardAccess, shard: number): number {
 }
 
 export async function versionOfShard(
-  shards: ShardAccess,
-  runtime: Runtime,
+  { runtime, shards }: ShardClient,
   shard: number,
   { wanted, mayCall, isExact }: VersionRequest,
 ): Promise<number | undefined> {

@@ -13,7 +13,7 @@ import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
 import { ESTIMATED_BYTES_MIN, type MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
-import { type CommitAttempt, type CommitHost, commitReadOnly, commitWrites } from "./commit.ts";
+import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { SeenTimes } from "./seen-times.ts";
@@ -77,7 +77,7 @@ export interface FormerAttempts {
 
 const NONE: FormerAttempts = { wasTooOld: false, restarts: 0 };
 
-export class SessionHost implements ClusterHost, CommitHost {
+export class SessionHost implements ClusterHost {
   readonly stopped = undefined;
   readonly shards: ShardAccess;
   readonly coordinator: CommitCoordinator;
@@ -184,7 +184,7 @@ export class SessionHost implements ClusterHost, CommitHost {
         await commitReadOnly(state);
         return state.snapshot ?? state.observed;
       }
-      const { timestamp, ignored } = await commitWrites(state, this, attempt);
+      const { timestamp, ignored } = await commitWrites(state, attempt);
       if (ignored.length > 0) state.ignoredKeys = [...state.ignoredKeys, ...ignored];
       this.clock.merge(timestamp);
       state.observe(timestamp);

@@ -60,9 +60,9 @@ export class ShardWatch {
 
   /** The next commits; undefined if keys of the shard have moved. Call `advance` before the next call. */
   async next(): Promise<Changes | undefined> {
-    const runtime = this.#runtime;
+    const [shards, runtime] = [this.#access, this.#runtime];
     const request = { wanted: TABLES_VERSION, mayCall: true };
-    const version = (runtime && (await versionOfShard(this.#access, runtime, this.shard, request))) ?? 0;
+    const version = (runtime && (await versionOfShard({ shards, runtime }, this.shard, request))) ?? 0;
     let changes = await this.#call(
       version >= ROWS_VERSION ? this.#followedFrom : undefined,
       version >= TABLES_VERSION || undefined,

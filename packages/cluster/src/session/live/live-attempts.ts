@@ -10,11 +10,9 @@ import { backoff } from "../../time/pause.ts";
 import { ClusterAttempts } from "../attempts.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { ClusterTransaction } from "../cluster-transaction.ts";
-import type { SessionHost } from "../session-host.ts";
 import { RECONNECT_MAX_MS, RECONNECT_MIN_MS, ShardWait } from "./shard-wait.ts";
 
 export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterState, ClusterTransaction> {
-  readonly #host: SessionHost;
   /**
    * A request cannot be cancelled, so successive runs share the requests to shards whose reads are unchanged.
    */
@@ -23,20 +21,15 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
   #hasResponded = true;
   #report: () => void = () => {};
 
-  constructor(host: SessionHost) {
-    super(host);
-    this.#host = host;
-  }
-
   override begin(options: TransactOptions): ClusterState {
-    return this.#host.begin({ ...options, consistency: this.#hasRead ? "snapshot" : "strict" }, true);
+    return this.host.begin({ ...options, consistency: this.#hasRead ? "snapshot" : "strict" }, true);
   }
 
   override async commit(
     state: ClusterState,
     abort: AbortScope | undefined,
   ): ReturnType<ClusterAttempts["commit"]> {
-    const timestamp = await this.#host.commit(state, abort);
+    const timestamp = await this.host.commit(state, abort);
     this.#hasRead = true;
     this.#setResponded(true);
     return timestamp;
@@ -64,7 +57,7 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
     for (const [shard, validation] of state.validations()) {
       const open = this.#waits.get(shard);
       const isAdopted = open?.adopt(validation) === true;
-      waits.set(shard, isAdopted ? open : new ShardWait(this.#host, shard, validation, () => this.#report()));
+      waits.set(shard, isAdopted ? open : new ShardWait(this.host, shard, validation, () => this.#report()));
     }
     this.#waits = waits;
     if (waits.size === 0) return undefined;
@@ -80,7 +73,7 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
   }
 
   watchConnection(listener: (connected: boolean) => void): () => void {
-    const { connection } = this.#host;
+    const { connection } = this.host;
     this.#report = () => {
       const areReachable = [...this.#waits.values()].every((wait) => wait.isReachable || wait.isOver);
       listener(this.#hasResponded && areReachable && connection?.isConnected !== false);

@@ -100,7 +100,7 @@ async function fetchPage(
 }
 
 async function makesSummaries(state: ClusterState, part: Part): Promise<boolean> {
-  const { runtime, shards } = state.host;
+  const { shards } = state.host;
   if (state.consistency === "available" || reportedVersion(shards, part.shard) >= TABLES_VERSION) return true;
   // The snapshot is taken first, so that it contains no table that was declared after the response.
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
@@ -110,7 +110,7 @@ async function makesSummaries(state: ClusterState, part: Part): Promise<boolean>
   const version =
     response?.kind === "featureVersion"
       ? response.version
-      : await versionOfShard(shards, runtime, part.shard, {
+      : await versionOfShard(state.host, part.shard, {
           wanted: TABLES_VERSION,
           mayCall: true,
           isExact: true,

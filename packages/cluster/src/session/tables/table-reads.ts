@@ -22,7 +22,7 @@ import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
-import { versionOfOwner } from "../feature-versions.ts";
+import { type ShardClient, versionOfOwner } from "../feature-versions.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 
 /** The rows that a shard has selected in a declared table. */
@@ -38,14 +38,12 @@ export interface FoundRange {
 interface ReadingState {
   readonly isolation: IsolationLevel;
   readonly reads: ReadLog;
-  readonly host: { readonly runtime: OwnerQuery[1]; readonly shards: OwnerQuery[0] };
+  readonly host: ShardClient;
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
   fetchNewestRows(read: RowsRead): Promise<FoundRows>;
 }
-
-type OwnerQuery = Parameters<typeof versionOfOwner>;
 
 /** How often a table is read while other transactions keep changing its columns. */
 const ATTEMPTS_MAX = 8;
@@ -229,8 +227,7 @@ export class TableReads {
    * @throws ClusterError `KHONSU_UNAVAILABLE` if it cannot be reached
    */
   async hasVersion(key: string, wanted: number, isExact: boolean): Promise<boolean> {
-    const { runtime, shards } = this.#state.host;
-    const version = await versionOfOwner(shards, runtime, key, { wanted, mayCall: true, isExact });
+    const version = await versionOfOwner(this.#state.host, key, { wanted, mayCall: true, isExact });
     if (version !== undefined) return version >= wanted;
     throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach the shard of ${JSON.stringify(key)}`, {
       retryable: true,

@@ -9,7 +9,7 @@ import type { ShardTransaction, UploadReference } from "../../shard/transaction.
 import { mapPayloads } from "../../shard/uploads/payloads.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type SentRows, takesUploads } from "./upload.ts";
-import { Uploader, type UploadHost } from "./uploader.ts";
+import { Uploader } from "./uploader.ts";
 
 type Requests = ReadonlyMap<number, ShardTransaction>;
 
@@ -32,13 +32,11 @@ const NO_BYTES = new Uint8Array(0);
 
 export class CommitUploads {
   readonly #tx: ClusterState;
-  readonly #host: UploadHost;
   readonly #own: Uploaded[] = [];
   #isTooLarge = false;
 
-  constructor(tx: ClusterState, host: UploadHost) {
+  constructor(tx: ClusterState) {
     this.#tx = tx;
-    this.#host = host;
   }
 
   /** Whether a commit of these requests needs an upload, as far as that is known before it is sent. */
@@ -62,7 +60,7 @@ export class CommitUploads {
     if (this.#isTooLarge) throw refusal;
     this.#isTooLarge = true;
     for (const { key } of this.#tx.writes.entries) {
-      if (await takesUploads(this.#host, key)) continue;
+      if (await takesUploads(this.#tx.host, key)) continue;
       const message = `${refusal.message}. Larger transactions are possible once all nodes of the cluster run a release with uploads and are reachable`;
       throw new ClusterError(refusal.code as ClusterErrorCode, message, { cause: refusal });
     }
@@ -133,7 +131,9 @@ export class CommitUploads {
 
   async #upload(payloads: readonly Payload[]): Promise<Uploaded> {
     const total = payloads.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    const uploader = await Uploader.begin(this.#host, payloads[0]!.key, total, () => this.#tx.keepSnapshot());
+    const uploader = await Uploader.begin(this.#tx.host, payloads[0]!.key, total, () =>
+      this.#tx.keepSnapshot(),
+    );
     const uploaded: Uploaded = { uploader, payloads, parts: [] };
     this.#own.push(uploaded);
     for (const { key, bytes } of payloads) {

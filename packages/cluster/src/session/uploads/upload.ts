@@ -112,7 +112,7 @@ export async function uploadRows(
 const BATCH_BYTES = 1024;
 
 /** UP-6. A shard that cannot be reached is assumed to support uploads, and the upload reports the outage. */
-export async function takesUploads({ runtime, shards }: UploadHost, key: string): Promise<boolean> {
+export async function takesUploads(host: UploadHost, key: string): Promise<boolean> {
   const request = { wanted: UPLOADS_VERSION, mayCall: true, isExact: true };
-  return ((await versionOfOwner(shards, runtime, key, request)) ?? UPLOADS_VERSION) >= UPLOADS_VERSION;
+  return ((await versionOfOwner(host, key, request)) ?? UPLOADS_VERSION) >= UPLOADS_VERSION;
 }

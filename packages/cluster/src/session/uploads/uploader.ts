@@ -3,22 +3,19 @@
  * committed or dropped (docs/internals/spec/uploads.md). It holds only the pieces that are not acknowledged
  * yet.
  */
-import type { Runtime } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
-import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { UploadReference } from "../../shard/transaction.ts";
 import { hashOfPiece, hashOfUpload } from "../../shard/uploads/uploads.ts";
 import { jittered, pause } from "../../time/pause.ts";
+import type { ShardClient } from "../feature-versions.ts";
 import { encodeParts } from "./parts.ts";
 
 type UploadRequest = Extract<ShardRequest, { kind: "upload" }>;
 type UploadResponse = Extract<ShardResponse, { kind: "upload" }>;
 
-export interface UploadHost {
-  readonly shards: ShardAccess;
-  readonly runtime: Runtime;
+export interface UploadHost extends ShardClient {
   randomId(): number;
 }
 
