@@ -4,11 +4,11 @@
  */
 
 import type { TransactionId } from "@khonsu/2pc";
-import { type ConflictDetail, isKhonsuError, type WriteConflict } from "@khonsu/core";
+import { isKhonsuError, type WriteConflict } from "@khonsu/core";
 import { constraintViolated, decodeQuery } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
-import { ClusterError, type ClusterErrorCode } from "../errors.ts";
+import { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "../errors.ts";
 import { CLAIM_MAX_MS, isClaim } from "../locks/claim-request.ts";
 import type { CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
@@ -159,26 +159,24 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     }
     tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
     if (refusal?.kind === "unmergeable") {
-      const hasUncheckedLookups = tx.isolation !== "serializable" && refusal.index !== undefined;
+      const { code, index, key, value } = refusal;
+      const hasUncheckedLookups = tx.isolation !== "serializable" && index !== undefined;
       if (requests.size > 1 || hasUncheckedLookups) await confirmRefusal(tx, refusal);
+      if (index !== undefined) {
+        const { code, message } = constraintViolated(key, index, value === "null" ? undefined : value);
+        const error = new ClusterError(code, message, { transactionId: id });
+        throw Object.assign(error, { table: key, index, value });
+      }
+      if (code === "KHONSU_CONSTRAINT_VIOLATED" && !namesViolations) {
+        // Plain writes use the encoding that every release reads, whose refusal lacks index and value.
+        await tx.tables.keepsDefinitions(key);
+        namesViolations = true;
+        continue;
+      }
+      const message = code === "KHONSU_SCHEMA_MISMATCH" ? await describeMismatch(tx, key) : undefined;
+      if (message !== undefined) throw new ClusterError(code, message, { transactionId: id });
     }
-    const isViolation = refusal?.kind === "unmergeable" && refusal.code === "KHONSU_CONSTRAINT_VIOLATED";
-    if (isViolation && refusal.index === undefined && !namesViolations) {
-      // Plain writes use the encoding that every release reads, whose refusal lacks the index and the value.
-      await tx.tables.keepsDefinitions(refusal.key);
-      namesViolations = true;
-      continue;
-    }
-    if (refusal?.kind === "unmergeable" && refusal.index !== undefined) {
-      const { key: table, index, value } = refusal;
-      const { code, message } = constraintViolated(table, index, value === "null" ? undefined : value);
-      throw Object.assign(new ClusterError(code, message, { transactionId: id }), { table, index, value });
-    }
-    if (refusal?.kind === "unmergeable" && refusal.code === "KHONSU_SCHEMA_MISMATCH") {
-      const message = await describeMismatch(tx, refusal.key);
-      if (message !== undefined) throw new ClusterError(refusal.code, message, { transactionId: id });
-    }
-    if (!isResolved) throw toError(id, result, refusal);
+    if (!isResolved) throw toError(id, result);
   }
 }
 
@@ -336,17 +334,14 @@ async function resolveByFunction(tx: ClusterState, refusal: Refusal): Promise<bo
   };
   const response = callResolver(write.policy.onConflict, conflict, ClusterError);
   if (response === "abort") return false;
-  if (response === "drop") drop(tx, key);
-  else {
+  if (response === "drop") {
+    tx.writes.drop(key);
+    tx.ignoredKeys = [...tx.ignoredKeys, key];
+  } else {
     tx.writes.set({ ...write, intent: { kind: "put", value: response }, basis: committed.version });
     tx.reads.addKey(key, committed);
   }
   return true;
-}
-
-function drop(tx: ClusterState, key: string): void {
-  tx.writes.drop(key);
-  tx.ignoredKeys = [...tx.ignoredKeys, key];
 }
 
 const CONFLICT_CODES = {
@@ -363,74 +358,56 @@ function unconfirmed(id: TransactionId): ClusterError {
 }
 
 function toError(
-  id: TransactionId,
+  transactionId: TransactionId,
   result: Exclude<CommitResult, { kind: "committed" }>,
-  refusal: Refusal | undefined,
 ): ClusterError {
-  if (result.kind === "inDoubt") {
-    return new ClusterError("KHONSU_IN_DOUBT", "The commit may still take effect", { transactionId: id });
-  }
+  if (result.kind === "inDoubt")
+    return new ClusterError("KHONSU_IN_DOUBT", "The commit may still take effect", { transactionId });
   if (result.kind === "expired") {
-    return new ClusterError("KHONSU_OUTCOME_EXPIRED", "Whether the commit took effect is no longer known", {
-      transactionId: id,
-    });
+    const message = "Whether the commit took effect is no longer known";
+    return new ClusterError("KHONSU_OUTCOME_EXPIRED", message, { transactionId });
   }
-  if (refusal === undefined) {
-    const message = `Cannot commit: ${result.reason.kind}; nothing was applied`;
-    const detail = { reason: result.reason.kind };
-    return new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, transactionId: id, detail });
-  }
-  const { code, message, isRetryable } = describe(refusal);
-  const key = refusal.kind === "conflict" ? refusal.key : undefined;
-  const conflicts: ConflictDetail[] = refusal.kind === "conflict" ? [{ kind: refusal.conflict, key }] : [];
-  return new ClusterError(code, message, { retryable: isRetryable, conflicts, transactionId: id });
-}
-
-function describe(refusal: Refusal): { code: ClusterErrorCode; message: string; isRetryable: boolean } {
-  switch (refusal.kind) {
-    case "conflict":
-      return {
-        code: CONFLICT_CODES[refusal.conflict],
-        message:
-          refusal.conflict === "version"
-            ? `Cannot commit: ${JSON.stringify(refusal.key)} does not have the expected version`
-            : `Cannot commit: ${JSON.stringify(refusal.key)} was committed meanwhile, at ${refusal.committedAt}`,
-        isRetryable: refusal.conflict !== "version",
-      };
+  const refused = (code: ClusterErrorCode, why: string, options?: ClusterErrorOptions) =>
+    new ClusterError(code, `Cannot commit: ${why}`, { retryable: true, transactionId, ...options });
+  const refusal = refusalIn(result);
+  switch (refusal?.kind) {
+    case undefined: {
+      const reason = result.reason.kind;
+      return refused("KHONSU_UNAVAILABLE", `${reason}; nothing was applied`, { detail: { reason } });
+    }
+    case "conflict": {
+      const { committedAt, conflict: kind, key } = refusal;
+      const retryable = kind !== "version";
+      const why = retryable
+        ? `was committed meanwhile, at ${committedAt}`
+        : "does not have the expected version";
+      return refused(CONFLICT_CODES[kind], `${JSON.stringify(key)} ${why}`, {
+        retryable,
+        conflicts: [{ kind, key }],
+      });
+    }
     case "busy":
-      return {
-        code: "KHONSU_WRITE_CONFLICT",
-        message: "Cannot commit: another transaction is about to commit keys that this one needs",
-        isRetryable: true,
-      };
+      return refused(
+        "KHONSU_WRITE_CONFLICT",
+        "another transaction is about to commit keys that this one needs",
+      );
     case "snapshot-too-old":
-      return {
-        code: "KHONSU_SNAPSHOT_TOO_OLD",
-        message: `Cannot commit: the snapshot is below the GC threshold ${refusal.floor}`,
-        isRetryable: true,
-      };
+      return refused("KHONSU_SNAPSHOT_TOO_OLD", `the snapshot is below the GC threshold ${refusal.floor}`);
     case "moved":
-      return {
-        code: "KHONSU_UNAVAILABLE",
-        message: "Cannot commit: some of the keys are moving to another shard",
-        isRetryable: true,
-      };
+      return refused("KHONSU_UNAVAILABLE", "some of the keys are moving to another shard");
     case "upload-missing":
-      return { code: "KHONSU_UPLOAD_LOST", message: uploadLost(true).message, isRetryable: true };
+      return new ClusterError("KHONSU_UPLOAD_LOST", uploadLost(true).message, {
+        retryable: true,
+        transactionId,
+      });
     case "timestamp-limit":
-      return {
-        code: "KHONSU_TIMESTAMP_LIMIT",
-        message: "Cannot commit: timestamps have reached their limit",
-        isRetryable: false,
-      };
-    case "unmergeable":
-      return {
-        code: refusal.code,
-        message:
-          refusal.code === "KHONSU_STORAGE_FULL"
-            ? `Cannot commit: the change of ${JSON.stringify(refusal.key)} needs more memory than its shard has free. Nothing was changed. Change fewer rows in a transaction, or give the nodes more memory`
-            : `Cannot commit: the rows for ${JSON.stringify(refusal.key)} do not fit the committed ones`,
-        isRetryable: false,
-      };
+      return refused("KHONSU_TIMESTAMP_LIMIT", "timestamps have reached their limit", { retryable: false });
+    case "unmergeable": {
+      const why =
+        refusal.code === "KHONSU_STORAGE_FULL"
+          ? `the change of ${JSON.stringify(refusal.key)} needs more memory than its shard has free. Nothing was changed. Change fewer rows in a transaction, or give the nodes more memory`
+          : `the rows for ${JSON.stringify(refusal.key)} do not fit the committed ones`;
+      return refused(refusal.code, why, { retryable: false });
+    }
   }
 }
