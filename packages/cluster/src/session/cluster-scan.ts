@@ -40,13 +40,12 @@ export async function* scanCluster(
     // The consumer may have issued writes since the last key.
     if (!state.operations.isIdle) await state.operations.earlier();
     check();
-    const next = earliest(cursors, own[0], isReverse);
-    if (next === undefined) {
+    const key = earliest(cursors, own[0], isReverse);
+    if (key === undefined) {
       scanned.last = undefined;
       return;
     }
-    const { key, cursor } = next;
-    const entry = cursor?.take();
+    const entry = cursors.find(({ head }) => head === key)?.take();
     if (own[0] === key) own.shift();
     const written = state.writes.get(key);
     if (written !== undefined) written.isReadBack = true;
@@ -123,8 +122,7 @@ class ShardCursor {
    */
   async peek(): Promise<readonly ShardCursor[]> {
     try {
-      while (this.head === undefined && this.#rest !== undefined && this.#page > 0)
-        await this.#fetch(this.#rest);
+      while (this.head === undefined && this.#rest !== undefined) await this.#fetch(this.#rest);
       return [this];
     } catch (error) {
       if (!(error instanceof KeysMoved)) throw error;
@@ -133,7 +131,7 @@ class ShardCursor {
     const next = parts.map(
       (part) => new ShardCursor(this.#state, part, this.#rest, this.#isReverse, this.#page),
     );
-    return ([] as ShardCursor[]).concat(...(await Promise.all(next.map((cursor) => cursor.peek()))));
+    return (await Promise.all(next.map((cursor) => cursor.peek()))).flat();
   }
 
   async #fetch(range: KeyRange): Promise<void> {
@@ -171,14 +169,9 @@ function earliest(
   cursors: readonly ShardCursor[],
   own: string | undefined,
   isReverse: boolean,
-): { key: string; cursor: ShardCursor | undefined } | undefined {
-  let best: { key: string; cursor: ShardCursor | undefined } | undefined =
-    own === undefined ? undefined : { key: own, cursor: undefined };
-  for (const cursor of cursors) {
-    const key = cursor.head;
-    if (key === undefined) continue;
-    const order = best === undefined ? -1 : byCodeUnits(key, best.key) * (isReverse ? -1 : 1);
-    if (order < 0 || (order === 0 && best?.cursor === undefined)) best = { key, cursor };
-  }
-  return best;
+): string | undefined {
+  let key = own;
+  for (const { head } of cursors)
+    if (head !== undefined && (key === undefined || (isReverse ? head > key : head < key))) key = head;
+  return key;
 }

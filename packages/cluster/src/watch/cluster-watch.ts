@@ -148,9 +148,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
 
   /** One watch for each shard among the cursors. */
   #open(cursors: readonly Cursor[]): ShardWatch[] {
-    const byShard = new Map<number, Cursor[]>();
-    for (const cursor of cursors)
-      byShard.set(cursor.part.shard, [...(byShard.get(cursor.part.shard) ?? []), cursor]);
+    const byShard = Map.groupBy(cursors, ({ part }) => part.shard);
     return Array.from(
       byShard.values(),
       (own) => new ShardWatch(this.#access, own, this.#range, this.#runtime),
@@ -202,9 +200,9 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
           continue;
         }
         for (const commit of changes.commits) {
-          const event = toEvent(this.#shardOf(shard, commit), commit);
+          const owner = this.#shardOf(shard, commit);
           shard.advance(commit.timestamp);
-          yield event;
+          yield { shard: owner, timestamp: commit.timestamp, changes: commit.changes.map(toChange) };
         }
         shard.advance(changes.upTo);
         this.#poll(shard).catch((error) => this.#fail(error));
@@ -232,10 +230,6 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     this.#aborted.forget();
     this.#wake();
   }
-}
-
-function toEvent(shard: number, { timestamp, changes }: ChangeSet): ClusterCommitEvent {
-  return { shard, timestamp, changes: changes.map(toChange) };
 }
 
 function toChange({ key, rows, value }: ChangedKey): ClusterChange {

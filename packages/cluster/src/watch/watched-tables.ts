@@ -52,12 +52,9 @@ export class WatchedTables {
 
 /** @param table the table after the changes, of which there is at least one */
 export function changedRows(table: ShardValue, changes: readonly RowsChange[]): ChangedRows {
-  const put = changes.flatMap((change) =>
-    change.put === undefined ? [] : [toBatch(decodeRows(change.put))],
-  );
-  const deleted = changes.flatMap((change) =>
-    change.deleted === undefined ? [] : [toBatch(decodeRows(change.deleted))],
-  );
+  const batchesOf = (part: "put" | "deleted") =>
+    changes.flatMap(({ [part]: bytes }) => (bytes === undefined ? [] : [toBatch(decodeRows(bytes))]));
+  const [put, deleted] = [batchesOf("put"), batchesOf("deleted")];
   const { keyColumn } = changes[0]!;
   // The parts may differ in which columns allow null, so an empty batch of the table gives the schema.
   const model = put.length === 1 ? [] : [findRows(table.decode(), [], keyColumn, "")];
