@@ -74,6 +74,7 @@ const DIGEST_REQUESTS = 6;
 /** The number of attempts to end a pass. Each fails after ten seconds, which is shorter than a lease. */
 const BUILD_REQUESTS = 60;
 
+type MigrationRequest = Extract<ShardRequest, { kind: "migration" }>;
 type MigrationResponse = Extract<ShardResponse, { kind: "migrationState" }>;
 
 /**
@@ -120,7 +121,7 @@ class Copy {
     const { source, runtime } = this.#options;
     const { number } = this.#migration;
     await this.#outwaitPrepared();
-    const target = await this.#tell(undefined);
+    const target = await this.#tell({ command: undefined });
     if (target.epoch >= number) {
       this.#options.onProgress?.({ stage: "taken", after: 0, piece: 0 });
       return this.#finish();
@@ -133,13 +134,9 @@ class Copy {
     if (isGiven) {
       const { clock, versions } = source.log.machine;
       const { attempt, pieces } = sent;
+      const gcFloor = versions.gcThreshold;
       await this.#tell({
-        kind: "take",
-        migrationNumber: number,
-        attempt,
-        pieces,
-        clock,
-        gcFloor: versions.gcThreshold,
+        command: { kind: "take", migrationNumber: number, attempt, pieces, clock, gcFloor },
       });
       return false;
     }
@@ -204,7 +201,7 @@ class Copy {
       // SH-22: the target builds its indexes before it responds to the last piece.
       const { digest } = await this.#retrying(isLast ? BUILD_REQUESTS : 1, () => {
         renew();
-        return this.#tell(command);
+        return this.#tell({ command });
       });
       if (!isGiven) source.throttle.copied(encoded.length, this.#isWanted);
       // SH-7: a former leader may have sent other versions under the same number.
@@ -311,12 +308,8 @@ class Copy {
   }
 
   async #digestOfTarget(): Promise<number | undefined> {
-    const request = {
-      kind: "migration",
-      command: undefined,
-      digest: { migrationNumber: this.#migration.number },
-    } as const;
-    return (await this.#retrying(DIGEST_REQUESTS, () => this.#callTarget(request, DIGEST_MS))).digest;
+    const request = { command: undefined, digest: { migrationNumber: this.#migration.number } };
+    return (await this.#retrying(DIGEST_REQUESTS, () => this.#tell(request, DIGEST_MS))).digest;
   }
 
   /** Repeats a request whose work may take longer than its timeout. */
@@ -333,12 +326,9 @@ class Copy {
     }
   }
 
-  async #tell(command: MigrationCommand | undefined): Promise<MigrationResponse> {
-    return this.#callTarget({ kind: "migration", command });
-  }
-
-  async #callTarget(request: Extract<ShardRequest, { kind: "migration" }>, timeoutMs?: number) {
-    const response = await this.#options.shards.ask(this.#migration.target, request, timeoutMs);
+  async #tell(request: Omit<MigrationRequest, "kind">, timeoutMs?: number): Promise<MigrationResponse> {
+    const { shards } = this.#options;
+    const response = await shards.ask(this.#migration.target, { kind: "migration", ...request }, timeoutMs);
     if (response.kind !== "migrationState")
       throw new Error(`Invariant: unexpected response ${response.kind} to a migration step`);
     return response;

@@ -29,7 +29,7 @@ export interface StalledMigration {
 export const STALLED_MS = 20_000;
 
 export class MigrationProgress {
-  readonly migrationNumber: KeyMigration;
+  readonly migration: KeyMigration;
   readonly #runtime: Pick<Runtime, "now">;
   #since: number;
   #cause: string | undefined;
@@ -37,7 +37,7 @@ export class MigrationProgress {
   readonly #reached = new Map<MigrationStage, MigrationStep>();
 
   constructor(migration: KeyMigration, runtime: Pick<Runtime, "now">) {
-    this.migrationNumber = migration;
+    this.migration = migration;
     this.#runtime = runtime;
     this.#since = runtime.now();
   }
@@ -57,7 +57,7 @@ export class MigrationProgress {
   get stalled(): StalledMigration | undefined {
     const stalledMs = Math.round(this.#runtime.now() - this.#since);
     if (stalledMs < STALLED_MS) return undefined;
-    const { source, number, target } = this.migrationNumber;
+    const { source, number, target } = this.migration;
     return { number, source, target, stalledMs, cause: this.#cause };
   }
 }

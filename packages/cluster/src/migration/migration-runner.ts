@@ -52,13 +52,12 @@ export class MigrationRunner {
   /** The migration that this node runs, if it makes no progress. */
   get stalled(): StalledMigration | undefined {
     const progress = this.#progress;
-    if (progress === undefined || progress.migrationNumber.number !== this.#inProgress()?.number)
-      return undefined;
-    return this.#isLeading(progress.migrationNumber) ? progress.stalled : undefined;
+    if (progress === undefined || progress.migration.number !== this.#inProgress()?.number) return undefined;
+    return this.#isLeading(progress.migration) ? progress.stalled : undefined;
   }
 
   #progressOf(migration: KeyMigration): MigrationProgress {
-    if (this.#progress?.migrationNumber.number !== migration.number) {
+    if (this.#progress?.migration.number !== migration.number) {
       this.#progress = new MigrationProgress(migration, this.#options.runtime);
       this.#reportStalls();
     }

@@ -13,6 +13,7 @@ import type { ShardClient } from "../feature-versions.ts";
 import { encodeParts } from "./parts.ts";
 
 type UploadRequest = Extract<ShardRequest, { kind: "upload" }>;
+type Step = Pick<UploadRequest, "step"> & Partial<Pick<UploadRequest, "piece" | "parts" | "expectedBytes">>;
 type UploadResponse = Extract<ShardResponse, { kind: "upload" }>;
 
 export interface UploadHost extends ShardClient {
@@ -69,7 +70,7 @@ export class Uploader {
     onPiece: () => void = () => {},
   ): Promise<Uploader> {
     const uploader = new Uploader(host, key, onPiece);
-    const { pieceBytesMax, timeoutMs } = await uploader.#callOwner("renew", { expectedBytes });
+    const { pieceBytesMax, timeoutMs } = await uploader.#callOwner({ step: "renew", expectedBytes });
     uploader.#pieceBytesMax = pieceBytesMax;
     uploader.#renewEvery(Math.min(timeoutMs / 4, 5000));
     return uploader;
@@ -146,7 +147,7 @@ export class Uploader {
     this.end();
     // A piece that arrives after the drop would start the upload again.
     await Promise.allSettled(this.#sending.splice(0));
-    await this.#call(this.#shard, "drop").catch(() => {});
+    await this.#call(this.#shard, { step: "drop" }).catch(() => {});
   }
 
   async #flush(): Promise<void> {
@@ -165,9 +166,8 @@ export class Uploader {
 
   async #send(piece: number, parts: readonly Uint8Array[]): Promise<void> {
     const before = this.#acknowledged;
-    const { pieces } = await (piece === 0
-      ? this.#callOwner("add", { piece, parts })
-      : this.#call(this.#shard, "add", { piece, parts }));
+    const step = { step: "add", piece, parts } as const;
+    const { pieces } = await (piece === 0 ? this.#callOwner(step) : this.#call(this.#shard, step));
     if (pieces <= before) throw uploadLost(true);
     this.#acknowledged++;
   }
@@ -175,13 +175,13 @@ export class Uploader {
   async #moveTo(target: number): Promise<void> {
     const source = this.#shard;
     for (let piece = 0; piece < this.#hashes.length; piece++) {
-      const { parts } = await this.#call(source, "fetch", { piece });
+      const { parts } = await this.#call(source, { step: "fetch", piece });
       if (parts.length === 0) throw uploadLost(true);
       // The keys have moved again. The commit is refused for that reason, and its next round continues here.
-      if ((await this.#tryCall(target, "add", { piece, parts })) === undefined) return;
+      if ((await this.#tryCall(target, { step: "add", piece, parts })) === undefined) return;
     }
     this.#shard = target;
-    await this.#call(source, "drop").catch(() => {});
+    await this.#call(source, { step: "drop" }).catch(() => {});
   }
 
   #renewEvery(intervalMs: number): void {
@@ -189,7 +189,7 @@ export class Uploader {
     this.#cancelRenewal = runtime.schedule(intervalMs, () => {
       if (runtime.now() - this.#finishedAt > IDLE_MS) return;
       this.#renewEvery(intervalMs);
-      this.#call(this.#shard, "renew").catch((error: unknown) => {
+      this.#call(this.#shard, { step: "renew" }).catch((error: unknown) => {
         if (error instanceof ClusterError && error.code === "KHONSU_STORE_CLOSED") this.end();
       });
     });
@@ -200,10 +200,10 @@ export class Uploader {
   }
 
   /** UP-8: until a shard has a piece, the upload follows its key out of a shard that was merged. */
-  async #callOwner(step: UploadRequest["step"], fields: Partial<UploadRequest>): Promise<UploadResponse> {
+  async #callOwner(step: Step): Promise<UploadResponse> {
     const { runtime } = this.#host;
     for (const deadline = runtime.now() + REQUEST_TIMEOUT_MS; runtime.now() < deadline; ) {
-      const response = await this.#tryCall(this.#shard, step, fields);
+      const response = await this.#tryCall(this.#shard, step);
       if (response !== undefined) return response;
       await pause(runtime, jittered(runtime, MOVING_MS));
       this.#shard = this.#owner();
@@ -211,24 +211,23 @@ export class Uploader {
     throw uploadLost(true);
   }
 
-  async #call(
-    shard: number,
-    step: UploadRequest["step"],
-    fields?: Partial<UploadRequest>,
-  ): Promise<UploadResponse> {
-    const response = await this.#tryCall(shard, step, fields);
+  async #call(shard: number, step: Step): Promise<UploadResponse> {
+    const response = await this.#tryCall(shard, step);
     if (response === undefined) throw uploadLost(true);
     return response;
   }
 
   /** Undefined: the shard has neither keys nor pieces of this upload. */
-  async #tryCall(
-    shard: number,
-    step: UploadRequest["step"],
-    { piece = 0, parts = [], expectedBytes = 0 }: Partial<UploadRequest> = {},
-  ): Promise<UploadResponse | undefined> {
+  async #tryCall(shard: number, step: Step): Promise<UploadResponse | undefined> {
     const { shards } = this.#host;
-    const request = { kind: "upload", upload: this.#id, step, piece, parts, expectedBytes } as const;
+    const request = {
+      kind: "upload",
+      upload: this.#id,
+      piece: 0,
+      parts: [],
+      expectedBytes: 0,
+      ...step,
+    } as const;
     const response = await shards.ask(shard, request, REQUEST_TIMEOUT_MS);
     if (response.kind === "moved") shards.placement.learn?.(response.layout);
     if (response.kind !== "upload") return undefined;
