@@ -18,7 +18,6 @@ import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
-import type { Moved } from "../shard/shard-migration.ts";
 import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
 import {
   type PointRead,
@@ -558,9 +557,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async #readNewest({ epoch, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
     const time: ReadTime = { kind: "newest", timestamp: this.observed };
     const sent = { kind: "read", time, isFresh: true, request, epoch } as const;
-    const response = this.#settled(await this.host.shards.ask(shard, sent));
-    if (response.kind !== "read") throw unexpected("a read", response.kind);
-    return response;
+    return this.#expect("read", await this.host.shards.ask(shard, sent));
   }
 
   /** The newest version of a key that was not read, for the baseline of its write. */
@@ -570,14 +567,15 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   async #fetchIdentities({ epoch, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
-    const response = this.#settled(await this.host.shards.ask(shard, { kind: "identities", keys, epoch }));
-    if (response.kind !== "identities") throw unexpected("a request for identities", response.kind);
-    return response.identities;
+    const response = await this.host.shards.ask(shard, { kind: "identities", keys, epoch });
+    return this.#expect("identities", response).identities;
   }
 
   /** @throws KeysMoved if the response says that the key map is too old. The client then has a newer one. */
-  #settled(response: ServedResponse): Exclude<ServedResponse, Moved> {
-    if (response.kind !== "moved") return response;
+  #expect<K extends ServedResponse["kind"]>(kind: K, response: ServedResponse) {
+    if (response.kind === kind) return response as Extract<ServedResponse, { kind: K }>;
+    if (response.kind !== "moved")
+      throw new Error(`Invariant: unexpected response ${response.kind}, not ${kind}`);
     this.host.shards.placement.learn?.(response.layout);
     throw new KeysMoved();
   }
@@ -621,13 +619,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isFresh = this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0;
     this.reads.requests++;
     const sent = { kind: "read", time, isFresh, request, epoch } as const;
-    const response = this.#settled(await this.host.shards.ask(shard, sent));
-    if (response.kind === "snapshot-too-old") {
-      this.observe(response.floor);
-      const message = `The snapshot is below the GC threshold ${response.floor}, so its versions are purged`;
+    const served = await this.host.shards.ask(shard, sent);
+    if (served.kind === "snapshot-too-old") {
+      this.observe(served.floor);
+      const message = `The snapshot is below the GC threshold ${served.floor}, so its versions are purged`;
       throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
     }
-    if (response.kind !== "read") throw unexpected("a read", response.kind);
+    const response = this.#expect("read", served);
     this.isFresh = response.isNewest;
     if (time.kind === "newest" && !this.isReadOnly) {
       this.#firstReadTimes ??= new Map();
@@ -659,16 +657,6 @@ function withCells(
   const list = found && new RowList(found);
   if (list !== undefined && list.rows === undefined)
     host.checkHeap(heapOfRows(list.batch.numRows, list.batch.numCols, found!.length));
-  return {
-    key,
-    version,
-    definition,
-    keyColumn,
-    count,
-    found: list && { schema: list.schema, rows: list.cells },
-  };
-}
-
-function unexpected(request: string, kind: string): Error {
-  return new Error(`Invariant: unexpected response ${kind} to ${request}`);
+  const cells = list && { schema: list.schema, rows: list.cells };
+  return { key, version, definition, keyColumn, count, found: cells };
 }
