@@ -27,8 +27,8 @@ import { NodeRecordKeeper } from "./membership/node-record.ts";
 import { registerNode } from "./membership/registration.ts";
 import { Mover } from "./rebalance/mover.ts";
 import { ReplicaKeeper } from "./replica-keeper.ts";
-import type { DirectoryResponse } from "./request.ts";
-import { serveRequest } from "./serve.ts";
+import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
+import { type ServeContext, serveRequest } from "./serve.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 export class ClusterMember {
@@ -40,7 +40,7 @@ export class ClusterMember {
   /** Which nodes lead the shards that are not on this node. @internal */
   readonly leaders: LeaderSurvey;
   readonly #options: ClusterMemberOptions;
-  readonly #context: MemberContext;
+  readonly #context: MemberContext & Pick<ServeContext, "consensusOf" | "record">;
   readonly #keeper: ReplicaKeeper;
   readonly #growth: Growth;
   #self: Admission;
@@ -73,11 +73,12 @@ export class ClusterMember {
       placement: new DirectoryPlacement(this.directory),
     });
     const { directory, node } = this;
-    const context = { self: self.node, directory, runtime, call: this.#call, isClosed: () => this.#isClosed };
+    const isClosed = () => this.#isClosed;
+    const consensusOf = (group: number) => this.consensusOf(group);
+    const context = { self: self.node, directory, runtime, record, call: this.#call, isClosed, consensusOf };
     this.#context = context;
     this.leaders = new LeaderSurvey(context);
-    const logs = { openConsensus, dropConsensus, consensusOf: (group: number) => this.consensusOf(group) };
-    this.#keeper = new ReplicaKeeper({ ...context, ...logs, node, record, onProblem });
+    this.#keeper = new ReplicaKeeper({ ...context, openConsensus, dropConsensus, node, onProblem });
     this.#growth = new Growth({
       ...context,
       node,
@@ -194,11 +195,8 @@ export class ClusterMember {
    */
   handOver(): Promise<void> {
     this.#isStopping = true;
-    return handOver({
-      ...this.#context,
-      groups: () => this.record.current.replicas.map(({ group }) => group),
-      consensusOf: (group) => this.consensusOf(group),
-    });
+    const groups = () => this.record.current.replicas.map(({ group }) => group);
+    return handOver({ ...this.#context, groups });
   }
 
   /** Stops the node, as a crash would. The caller closes the logs that it opened. */
@@ -229,30 +227,17 @@ export class ClusterMember {
     return within(runtime, callTimeoutMs, askNode(node, encodeRequest(request)).then(decodeResponse), late);
   };
 
-  async #serve(from: number, request: Parameters<typeof serveRequest>[1]): Promise<DirectoryResponse> {
+  async #serve(from: number, request: DirectoryRequest): Promise<DirectoryResponse> {
     if (this.#isClosed) throw new Error("The node is closed");
-    const context = {
-      ...this.#context,
-      self: this.#self,
-      record: this.record,
-      consensusOf: (group: number) => this.consensusOf(group),
-      usage: () => this.growth.usage,
-      isStopping: this.#isStopping,
-    };
+    const usage = () => this.growth.usage;
+    const context = { ...this.#context, self: this.#self, usage, isStopping: this.#isStopping };
     return serveRequest(context, request, from);
   }
 
   #register(): Promise<DirectoryState> {
     const { founders, bootstrap = founders, seeds, layout = {} } = this.#options;
-    return registerNode({
-      ...this.#context,
-      self: this.#self,
-      founders: bootstrap,
-      seeds,
-      layout,
-      record: this.record,
-      drawId: () => drawText(this.#options),
-    });
+    const drawId = () => drawText(this.#options);
+    return registerNode({ ...this.#context, self: this.#self, founders: bootstrap, seeds, layout, drawId });
   }
 
   #onState(state: DirectoryState): void {

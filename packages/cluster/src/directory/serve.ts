@@ -3,7 +3,7 @@
 import { ClusterError } from "../errors.ts";
 import type { NodeUsage } from "../migration/growth/usage.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import type { Admission, DirectoryRefusal, DirectoryRefusalCode } from "./command.ts";
+import type { Admission, DirectoryRefusalCode } from "./command.ts";
 import type { CallNode, Directory } from "./directory.ts";
 import type { NodeRecordKeeper } from "./membership/node-record.ts";
 import type { DirectoryRequest, DirectoryResponse, GroupChange } from "./request.ts";
@@ -133,6 +133,5 @@ function unavailable(message: string): DirectoryResponse {
 }
 
 function refused(code: DirectoryRefusalCode, message: string, retryable: boolean): DirectoryResponse {
-  const refusal: DirectoryRefusal = { code, message, retryable };
-  return { kind: "refused", refusal };
+  return { kind: "refused", refusal: { code, message, retryable } };
 }
