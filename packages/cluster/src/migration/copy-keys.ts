@@ -134,10 +134,8 @@ class Copy {
     if (isGiven) {
       const { clock, versions } = source.log.machine;
       const { attempt, pieces } = sent;
-      const gcFloor = versions.gcThreshold;
-      await this.#tell({
-        command: { kind: "take", migrationNumber: number, attempt, pieces, clock, gcFloor },
-      });
+      const take = { migrationNumber: number, attempt, pieces, clock, gcFloor: versions.gcThreshold };
+      await this.#tell({ command: { kind: "take", ...take } });
       return false;
     }
     if (sent.now >= this.#piecesOfLastPass) this.#doublings++;

@@ -2,7 +2,7 @@
 
 import type { DirectoryCommand } from "../directory/command.ts";
 import { keysOf, migrationsOf, shardsOf } from "../directory/migration-changes.ts";
-import { placeOn } from "../directory/rebalance/target.ts";
+import { assignShards } from "../directory/rebalance/target.ts";
 import { activeMembers, afterMove, type DirectoryState, type GrowthPolicy } from "../directory/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { Span } from "../ports/key-layout.ts";
@@ -79,5 +79,5 @@ function nodesForOneMore(state: DirectoryState): readonly number[] {
   const previous = shardsOf(state).map((shard) =>
     afterMove(state.groups.get(shard)!).map(({ node }) => node),
   );
-  return placeOn(activeMembers(state), state.replicas, previous.length + 1, [...previous, []]).at(-1)!;
+  return assignShards(activeMembers(state), state.replicas, previous.length + 1, [...previous, []]).at(-1)!;
 }

@@ -7,7 +7,7 @@ import { ClusterError } from "../../errors.ts";
 import { KeyMap } from "../../placement/key-map.ts";
 import type { Admission } from "../command.ts";
 import { type ClusterLayout, REPLICAS_DEFAULT, SHARDS_DEFAULT } from "../layout.ts";
-import { directoryNodes, placeOn } from "../rebalance/target.ts";
+import { assignShards, directoryNodes } from "../rebalance/target.ts";
 import { byNumber, DIRECTORY_GROUP, type DirectoryState, type GroupRecord, type Member } from "../state.ts";
 
 /** The incarnation that is used only for bootstrap members and their first replicas. */
@@ -22,7 +22,7 @@ export function bootstrapState(
   try {
     // The key map and the ring check their options.
     new KeyMap({ shardCount, delimiter });
-    const placed = placeOn(founders, replicas, shardCount);
+    const placed = assignShards(founders, replicas, shardCount);
     const members = founders.map(
       (initialMember): Member => ({ ...initialMember, incarnation: FIRST_INCARNATION, state: "active" }),
     );

@@ -27,13 +27,13 @@ export function targetNodes(state: DirectoryState): ReadonlyMap<number, readonly
     return there.filter((replica) => isIntact(state, replica)).map(({ node }) => node);
   };
   const shards = shardsOf(state);
-  const placed = placeOn(members, state.replicas, shards.length, shards.map(nodesOf));
+  const placed = assignShards(members, state.replicas, shards.length, shards.map(nodesOf));
   const targets = new Map<number, readonly number[]>(shards.map((shard, index) => [shard, placed[index]!]));
   return targets.set(DIRECTORY_GROUP, directoryNodes(members, nodesOf(DIRECTORY_GROUP)));
 }
 
 /** The nodes of each shard, with the leader first. */
-export function placeOn(
+export function assignShards(
   members: readonly Pick<Member, "node" | "weight" | "zone">[],
   replicas: number,
   shardCount: number,

@@ -131,9 +131,8 @@ export class CommitUploads {
 
   async #upload(payloads: readonly Payload[]): Promise<Uploaded> {
     const total = payloads.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    const uploader = await Uploader.begin(this.#tx.host, payloads[0]!.key, total, () =>
-      this.#tx.keepSnapshot(),
-    );
+    const { host } = this.#tx;
+    const uploader = await Uploader.begin(host, payloads[0]!.key, total, () => this.#tx.keepSnapshot());
     const uploaded: Uploaded = { uploader, payloads, parts: [] };
     this.#own.push(uploaded);
     for (const { key, bytes } of payloads) {
