@@ -10,6 +10,7 @@ import {
   RecordBatch,
   type Schema,
   Struct,
+  type Union,
   Vector,
 } from "apache-arrow";
 import { newBitmap, setBit } from "./bitmap.ts";
@@ -28,7 +29,8 @@ export function bitsOf<T>(values: ArrayLike<T>, isSet: (value: T) => boolean): U
 
 export const isPresent = (value: unknown): boolean => value !== null && value !== undefined;
 
-function columnWith(
+/** A column with the null count and the validity bitmap of these rows. */
+export function columnWith(
   type: DataType,
   rows: readonly unknown[],
   buffers: { readonly offsets?: Int32Array | BigInt64Array; readonly values?: BufferArray },
@@ -146,6 +148,28 @@ export function dictionaryColumn(type: DataType, positions: readonly (number | n
   for (let row = 0; row < positions.length; row++)
     values[row] = (isLarge ? BigInt(positions[row] ?? 0) : (positions[row] ?? 0)) as never;
   return columnWith(type, positions, { values }, { dictionary: new Vector([entries]) });
+}
+
+/**
+ * @param rows for each, the position of its member and its value
+ * @param columnOf builds the column of a member
+ */
+export function unionColumn<T>(
+  type: Union,
+  rows: readonly (readonly [member: number, value: T])[],
+  columnOf: (member: number, values: (T | null)[]) => Data,
+): Data {
+  const isDense = layoutOf(type) === "dense-union";
+  const parts = type.children.map(() => new Array<T | null>(isDense ? 0 : rows.length).fill(null));
+  const typeIds = new Int8Array(rows.length);
+  const offsets = new Int32Array(rows.length);
+  for (const [row, [member, value]] of rows.entries()) {
+    typeIds[row] = type.typeIds[member]!;
+    offsets[row] = isDense ? parts[member]!.length : row;
+    parts[member]![offsets[row]] = value;
+  }
+  const children = parts.map((values, member) => columnOf(member, values));
+  return build(type, rows.length, 0, isDense ? { typeIds, offsets } : { typeIds }, { children });
 }
 
 /** A batch of exactly these columns, of which there may be none. `batchOfColumns` also validates them. */

@@ -5,7 +5,7 @@
 
 import {
   Binary,
-  Data,
+  type Data,
   DataType,
   type Dictionary,
   Field,
@@ -15,7 +15,13 @@ import {
   Utf8,
 } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
-import { dictionaryColumn, listColumn, structColumn, viewColumn } from "../arrow/build-column.ts";
+import {
+  dictionaryColumn,
+  listColumn,
+  structColumn,
+  unionColumn,
+  viewColumn,
+} from "../arrow/build-column.ts";
 import { indexTypeFor, withDictionaryTypes } from "../arrow/dictionaries/index-types.ts";
 import { layoutOf } from "../arrow/layout.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
@@ -239,8 +245,6 @@ function maps(field: Field, entries: ColumnCodec): Layout {
 
 /** A value goes into the first child that can hold it. */
 function unions(field: Field, codecs: readonly ColumnCodec[]): Layout {
-  const type = field.type as Union;
-  const isDense = layoutOf(type) === "dense-union";
   const childFor = (value: unknown): number => {
     const child = codecs.findIndex((codec) => accepts(codec, value));
     if (child < 0) throw invalid(field, "no member of its union can hold the value");
@@ -248,23 +252,8 @@ function unions(field: Field, codecs: readonly ColumnCodec[]): Layout {
   };
   return {
     write: (values) => {
-      const chosen = values.map(childFor);
-      const parts = codecs.map((): unknown[] => (isDense ? [] : new Array(values.length).fill(null)));
-      const offsets = Int32Array.from(chosen, (child, row) => {
-        if (isDense) return parts[child]!.push(values[row]) - 1;
-        parts[child]![row] = values[row];
-        return row;
-      });
-      const typeIds = Int8Array.from(chosen, (child) => type.typeIds[child]!);
-      const buffers = [isDense ? offsets : undefined, undefined, undefined, typeIds] as never;
-      return new Data(
-        type,
-        0,
-        values.length,
-        0,
-        buffers,
-        codecs.map((codec, i) => codec.write(parts[i]!)),
-      );
+      const rows = Array.from(values, (value) => [childFor(value), value] as const);
+      return unionColumn(field.type as Union, rows, (child, parts) => codecs[child]!.write(parts));
     },
     read: (column, row) =>
       owned(memberAt(column, row, (member, at, child) => codecs[child]!.read(member, at))),

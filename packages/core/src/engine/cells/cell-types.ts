@@ -8,33 +8,31 @@ import {
   type RecordBatch,
   type Schema,
   type Union,
-  Vector,
 } from "apache-arrow";
 import { isNullAt } from "../../arrow/bitmap.ts";
-import { offsetsOf } from "../../arrow/build-column.ts";
+import {
+  columnWith,
+  dictionaryColumn,
+  offsetsOf,
+  structColumn,
+  unionColumn,
+} from "../../arrow/build-column.ts";
 import { asBytes, build, newArray } from "../../arrow/build-data.ts";
 import { childTypes, layoutOf } from "../../arrow/layout.ts";
+import { memoize } from "../../arrow/memoize.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
+import { entryAt, memberAt } from "../../arrow/read-column.ts";
 import type { Cell } from "./cell.ts";
-import { booleanCells, bytesCells, type CellType, fixedCells, validityOf, viewCells } from "./flat-cells.ts";
+import { booleanCells, bytesCells, type CellType, fixedCells, viewCells } from "./flat-cells.ts";
 
 export type { CellType };
-
-const cellTypes = new WeakMap<DataType, CellType>();
 
 /** Whether the cells are numbers in a typed array. That includes booleans. */
 export function isNumeric({ storage }: CellType): boolean {
   return storage === "integer" || storage === "float" || storage === "int64";
 }
 
-export function cellTypeOf(type: DataType): CellType {
-  let cellType = cellTypes.get(type);
-  if (cellType === undefined) {
-    cellType = createCellType(type);
-    cellTypes.set(type, cellType);
-  }
-  return cellType;
-}
+export const cellTypeOf: (type: DataType) => CellType = memoize(createCellType);
 
 /** A row of a batch, by the types of a schema that the batch fits. */
 export function cellsOfRow({ fields }: Schema, { data }: RecordBatch, row: number): Cell[] {
@@ -72,13 +70,11 @@ function createCellType(type: DataType): CellType {
 /** A column with 32-bit indices into `values`. */
 export function buildDictionary(
   { dictionary, id, isOrdered }: Dictionary,
-  indices: Int32Array,
+  positions: readonly (number | null)[],
   values: readonly Cell[],
-  { nulls, bitmap }: ReturnType<typeof validityOf>,
 ): Data {
   const type = new Dictionary(dictionary, new Int32(), id, isOrdered);
-  const parts = { dictionary: new Vector([cellTypeOf(dictionary).build(values)]) };
-  return build(type, indices.length, nulls, { values: indices, bitmap }, parts);
+  return dictionaryColumn(type, positions, cellTypeOf(dictionary).build(values));
 }
 
 function dictionaryCells(type: Dictionary): CellType {
@@ -89,19 +85,11 @@ function dictionaryCells(type: Dictionary): CellType {
     ...values,
     type,
     storage: isHashed ? "dictionary" : "encoded",
-    read: (column, row) => {
-      if (isNullAt(column, row)) return null;
-      let index = Number(column.values[row]);
-      for (const part of column.dictionary!.data) {
-        if (index < part.length) return values.read(part, index);
-        index -= part.length;
-      }
-      return null;
-    },
+    read: (column, row) => (isNullAt(column, row) ? null : entryAt(column, row, values.read)),
     build: (cells) => {
       const present: Cell[] = [];
-      const indices = Int32Array.from(cells, (cell) => (cell === null ? 0 : present.push(cell) - 1));
-      return buildDictionary(type, indices, present, validityOf(cells));
+      const positions = cells.map((cell) => (cell === null ? null : present.push(cell) - 1));
+      return buildDictionary(type, positions, present);
     },
   };
 }
@@ -152,10 +140,8 @@ function listCells(type: DataType, item: CellType): CellType {
     build: (cells) => {
       const areBytes = hasNumbers && cells.every((cell) => cell === null || cell instanceof Uint8Array);
       const items = areBytes ? numbersOf(cells as Uint8Array[]) : item.build(cells.flatMap(itemsOf));
-      const { nulls, bitmap } = validityOf(cells);
-      const buffers =
-        size === undefined ? { bitmap, offsets: offsetsOf(type, cells.map(lengthOf)) } : { bitmap };
-      return build(type, cells.length, nulls, buffers, { children: [items] });
+      const buffers = size === undefined ? { offsets: offsetsOf(type, cells.map(lengthOf)) } : {};
+      return columnWith(type, cells, buffers, { children: [items] });
     },
     accepts: (cell) => {
       const areItems =
@@ -189,8 +175,7 @@ function structCells(type: DataType, fields: readonly CellType[]): CellType {
       const children = fields.map((field, i) =>
         field.build(cells.map((cell) => (cell === null ? null : (cell as Cell[])[i]!))),
       );
-      const { nulls, bitmap } = validityOf(cells);
-      return build(type, cells.length, nulls, { bitmap }, { children });
+      return structColumn(type, cells, children);
     },
     accepts: (cell) =>
       Array.isArray(cell) &&
@@ -201,29 +186,14 @@ function structCells(type: DataType, fields: readonly CellType[]): CellType {
 
 /** A union has no validity bitmap. A null becomes a null of its first member. */
 function unionCells(type: Union, members: readonly CellType[]): CellType {
-  const isDense = layoutOf(type) === "dense-union";
   return {
     type,
     storage: "encoded",
-    read: (column, row) => {
-      const member = type.typeIdToChildIndex[column.typeIds[row]]!;
-      return [
-        member,
-        members[member]!.read(column.children[member]!, isDense ? column.valueOffsets[row] : row),
-      ];
-    },
+    read: (column, row) =>
+      memberAt(column, row, (child, at, member) => [member, members[member]!.read(child, at)]),
     build: (cells) => {
-      const parts = members.map(() => new Array<Cell>(isDense ? 0 : cells.length).fill(null));
-      const typeIds = new Int8Array(cells.length);
-      const offsets = new Int32Array(cells.length);
-      for (const [row, cell] of cells.entries()) {
-        const [member, value] = (cell ?? [0, null]) as [number, Cell];
-        typeIds[row] = type.typeIds[member]!;
-        offsets[row] = isDense ? parts[member]!.length : row;
-        parts[member]![offsets[row]] = value;
-      }
-      const children = members.map((member, i) => member.build(parts[i]!));
-      return build(type, cells.length, 0, isDense ? { typeIds, offsets } : { typeIds }, { children });
+      const rows = cells.map((cell) => (cell ?? [0, null]) as [number, Cell]);
+      return unionColumn(type, rows, (member, values) => members[member]!.build(values));
     },
     accepts: (cell) => {
       const member = Array.isArray(cell) && cell.length === 2 ? members[cell[0]] : undefined;

@@ -1,10 +1,11 @@
 /** Reads cells from Arrow columns without children, and builds such columns from cells. */
 import { Data, DataType, Precision, Type, util } from "apache-arrow";
-import { isBitSet, isNullAt, newBitmap, setBit } from "../../arrow/bitmap.ts";
-import { offsetsOf } from "../../arrow/build-column.ts";
-import { asBytes, build, newArray } from "../../arrow/build-data.ts";
+import { isBitSet, isNullAt } from "../../arrow/bitmap.ts";
+import { bitsOf, columnWith, fixedColumn, offsetsOf } from "../../arrow/build-column.ts";
+import { asBytes, newArray } from "../../arrow/build-data.ts";
 import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
-import { integerOfWords } from "../../arrow/read-column.ts";
+import { INLINE_BYTES, VIEW_BYTES } from "../../arrow/layout.ts";
+import { bytesAt, integerOfWords } from "../../arrow/read-column.ts";
 import { byteString, bytesOfCell, type Cell, copyByteString } from "./cell.ts";
 
 /** How a chunk keeps the cells of a column that it has written. */
@@ -25,30 +26,18 @@ export interface CellType {
   readonly toSortValue?: ((cell: Cell) => KeyValue) | undefined;
 }
 
-/** The null count and validity bitmap of a column with these cells. */
-export function validityOf(cells: readonly Cell[]): { nulls: number; bitmap: Uint8Array | undefined } {
-  if (!cells.includes(null)) return { nulls: 0, bitmap: undefined };
-  const bitmap = newBitmap(cells.length);
-  let nulls = 0;
-  for (let row = 0; row < cells.length; row++) {
-    if (cells[row] === null) nulls++;
-    else setBit(bitmap, row);
-  }
-  return { nulls, bitmap };
-}
-
 export function booleanCells(type: DataType): CellType {
   return {
     type,
     storage: "integer",
     read: (column, row) =>
       isNullAt(column, row) ? null : Number(isBitSet(column.values, column.offset + row)),
-    build: (cells) => {
-      const values = newBitmap(cells.length);
-      for (let row = 0; row < cells.length; row++) if (cells[row] === 1) setBit(values, row);
-      const { nulls, bitmap } = validityOf(cells);
-      return build(type, cells.length, nulls, { values, bitmap });
-    },
+    build: (cells) =>
+      fixedColumn(
+        type,
+        cells,
+        bitsOf(cells, (cell) => cell === 1),
+      ),
     accepts: (cell) => cell === 0 || cell === 1,
     toKey: (cell) => cell === 1,
   };
@@ -72,8 +61,7 @@ export function fixedCells(type: DataType): CellType {
     build: (cells) => {
       const values = newArray(type, cells.length);
       for (let row = 0; row < cells.length; row++) values[row] = element(cells[row] ?? 0) as never;
-      const { nulls, bitmap } = validityOf(cells);
-      return build(type, cells.length, nulls, { values, bitmap });
+      return fixedColumn(type, cells, values);
     },
     accepts: (cell) => {
       if (!Number.isSafeInteger(cell) && !(isWide && typeof cell === "bigint")) return false;
@@ -115,8 +103,7 @@ function floatCells(type: DataType): CellType {
         if (typeof cell === "bigint") writeNaN(values, row, cell);
         else if (cell !== null) values[row] = cell as number;
       }
-      const { nulls, bitmap } = validityOf(cells);
-      return build(type, cells.length, nulls, { values, bitmap });
+      return fixedColumn(type, cells, values);
     },
     accepts: (cell) => typeof cell === "number" || typeof cell === "bigint",
     toKey: (cell) => (typeof cell === "bigint" ? Number.NaN : (cell as number)),
@@ -137,8 +124,7 @@ function fixedBytesCells(type: DataType, stride: number): CellType {
       const bytes = asBytes(values);
       for (let row = 0; row < cells.length; row++)
         copyByteString((cells[row] ?? "") as string, bytes, row * width);
-      const { nulls, bitmap } = validityOf(cells);
-      return build(type, cells.length, nulls, { values, bitmap });
+      return fixedColumn(type, cells, values);
     },
     accepts: (cell) => typeof cell === "string" && cell.length === width,
     toSortValue: DataType.isDecimal(type) ? unscaled : undefined,
@@ -165,15 +151,11 @@ export function bytesCells(type: DataType): CellType {
       );
       const values = new Uint8Array(Number(offsets[cells.length]));
       for (const [row, text] of texts.entries()) copyByteString(text, values, Number(offsets[row]));
-      const { nulls, bitmap } = validityOf(cells);
-      return build(type, cells.length, nulls, { offsets, values, bitmap });
+      return columnWith(type, cells, { offsets, values });
     },
     accepts: (cell) => typeof cell === "string",
   };
 }
-
-const VIEW_BYTES = 16;
-const INLINE_BYTES = 12;
 
 export function viewCells(type: DataType): CellType {
   return {
@@ -181,12 +163,8 @@ export function viewCells(type: DataType): CellType {
     storage: "bytes",
     read: (column, row) => {
       if (isNullAt(column, row)) return null;
-      const at = row * VIEW_BYTES;
-      const header = new DataView(column.values.buffer, column.values.byteOffset + at, VIEW_BYTES);
-      const size = header.getInt32(0, true);
-      if (size <= INLINE_BYTES) return byteString(column.values, at + 4, at + 4 + size);
-      const from = header.getInt32(12, true);
-      return byteString(column.variadicBuffers[header.getInt32(8, true)]!, from, from + size);
+      const bytes = bytesAt(column, row);
+      return byteString(bytes, 0, bytes.length);
     },
     build: (cells) => {
       const texts = cells.map((cell) => (cell ?? "") as string);
@@ -205,8 +183,7 @@ export function viewCells(type: DataType): CellType {
         copyByteString(text, viewed, used);
         used += text.length;
       }
-      const { nulls, bitmap } = validityOf(cells);
-      return build(type, cells.length, nulls, { values, bitmap }, { viewed: [viewed] });
+      return columnWith(type, cells, { values }, { viewed: [viewed] });
     },
     accepts: (cell) => typeof cell === "string",
   };

@@ -577,17 +577,9 @@ class DictionaryColumn extends Column {
   }
 
   override toArrow(size: number): Data {
-    const indices = new Int32Array(size);
-    for (let slot = 0; slot < size; slot++) {
-      this.setNull(slot, this.#indices[slot] === 0);
-      indices[slot] = Math.max(0, this.#indices[slot]! - 1);
-    }
-    return buildDictionary(
-      this.type.type as Dictionary,
-      indices,
-      this.#values.slice(1),
-      this.arrowValidity(size),
-    );
+    const positions: (number | null)[] = [];
+    for (const index of this.#indices.subarray(0, size)) positions.push(index === 0 ? null : index - 1);
+    return buildDictionary(this.type.type as Dictionary, positions, this.#values.slice(1));
   }
 
   #indexOf(cell: Cell): number {
