@@ -1,6 +1,7 @@
 /** Converts between the rows of a row type and the cells of a table. Columns match by name (TB-3). */
 import { DataType, DateUnit, Field, Precision, type Schema, TimeUnit } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
+import { memoize } from "../arrow/memoize.ts";
 import { columnMismatch, doesTypeFit, sharedSchemaOf } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
@@ -26,18 +27,11 @@ type Row = Record<string, unknown>;
 /** Compiling costs as much as a few hundred rows, so it is skipped for bindings that read or write fewer. */
 const COMPILED_FROM_ROWS = 256;
 
-const bindings = new WeakMap<SomeRowType, WeakMap<Schema, CellBinding>>();
+const bindingsOf = memoize((type: SomeRowType) => memoize((schema: Schema) => new CellBinding(type, schema)));
 
 /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if rows of the schema cannot be read as the row type */
 export function bindingOf(type: SomeRowType, ofTable: Schema): CellBinding {
-  const schema = sharedSchemaOf(ofTable);
-  const known = bindings.get(type) ?? new WeakMap<Schema, CellBinding>();
-  let binding = known.get(schema);
-  if (binding === undefined) {
-    binding = new CellBinding(type, schema);
-    bindings.set(type, known.set(schema, binding));
-  }
-  return binding;
+  return bindingsOf(type)(sharedSchemaOf(ofTable));
 }
 
 interface BoundTable {

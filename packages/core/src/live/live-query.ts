@@ -11,7 +11,7 @@ import type { ScopedState } from "../transaction/transaction-state.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import type { LiveHost } from "./live-host.ts";
 import type { LiveOptions, LiveQuery } from "./live-options.ts";
-import { NextTurn } from "./next-turn.ts";
+import { type NextTurn, nextTurnOf } from "./next-turn.ts";
 
 const OPTIONS = ["signal", "interval", "onConnectionChange"];
 const RUN: TransactOptions = {
@@ -54,7 +54,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
     beforeBegin: () => this.#watch?.end(),
     beforeCommit: (state) => {
       state.checkUsable(0);
-      this.#watch = new ReadWatch(NextTurn.of(this.#host.runtime));
+      this.#watch = new ReadWatch(nextTurnOf(this.#host.runtime));
       this.#watch.unwatch = this.#host.watchReads(state, this.#watch.onChange);
     },
   };
@@ -159,7 +159,7 @@ class ReadWatch {
 
   /** LQ-3: commits within one turn of the event loop cause one run. */
   readonly onChange = (): void => {
-    if (!this.isDue) this.#nextTurn.add(this.end);
+    if (!this.isDue) this.#nextTurn(this.end);
     this.isDue = true;
   };
 

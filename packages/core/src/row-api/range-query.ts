@@ -1,5 +1,6 @@
 /** Turns the options of `page`, `count` and `get` into a range of an index. */
 import { DataType } from "apache-arrow";
+import { memoize } from "../arrow/memoize.ts";
 import { isAscii } from "../engine/cells/cell.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
@@ -31,7 +32,7 @@ export function checkPageOptions(options: PageOptions): void {
 }
 
 /** Finding the columns and their conversions costs more than a lookup by hash, so the builders are kept. */
-const buildersOfType = new WeakMap<object, Map<string, QueryBuilder>>();
+const buildersOf = memoize((_type: object) => new Map<string, QueryBuilder>());
 let lastBuilder: QueryBuilder | undefined;
 
 /**
@@ -45,11 +46,7 @@ export function queryBuilder<R extends object>(
   table: string,
 ): QueryBuilder {
   if (lastBuilder?.isFor(type, head, index, table) === true) return lastBuilder;
-  let builders = buildersOfType.get(type);
-  if (builders === undefined) {
-    builders = new Map();
-    buildersOfType.set(type, builders);
-  }
+  const builders = buildersOf(type);
   let builder = builders.get(index);
   if (builder?.isFor(type, head, index, table) !== true) {
     builder = new QueryBuilder(type as unknown as AnyRowType, head, index, table);

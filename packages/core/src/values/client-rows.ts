@@ -5,6 +5,7 @@
 import { DataType, Precision, type RecordBatch, Schema, util } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { integerKey, type KeyValue } from "../arrow/key-value.ts";
+import { memoize } from "../arrow/memoize.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import type { Cell, CellRow } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
@@ -104,15 +105,12 @@ export function batchOfProjected({ schema, rows, sources }: ProjectedRows): Reco
   return store.batchOfRows(rows, store.orderedWith([...sources, batchOfColumns(store.schema, columns)]));
 }
 
-const projections = new WeakMap<Schema, Map<string, Schema>>();
+const projectionsOf = memoize((_: Schema) => new Map<string, Schema>());
 
 function projectionOf(schema: Schema, positions: readonly number[]): Schema {
-  const known = projections.get(schema) ?? new Map<string, Schema>();
+  const known = projectionsOf(schema);
   const name = positions.join();
-  if (!known.has(name)) {
-    known.set(name, new Schema(positions.map((position) => schema.fields[position]!)));
-    projections.set(schema, known);
-  }
+  if (!known.has(name)) known.set(name, new Schema(positions.map((position) => schema.fields[position]!)));
   return known.get(name)!;
 }
 

@@ -1,6 +1,7 @@
 /** The rows in which a version of a table differs from an earlier one, for a reader that keeps a copy. */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { concatWidening, withUsedValues } from "../arrow/concat.ts";
+import { memoize } from "../arrow/memoize.ts";
 import { differenceOfRows, isWorthSending, type TableDifference } from "../engine/table-difference.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
 import { Rows } from "./rows.ts";
@@ -15,8 +16,8 @@ export interface TableVersion {
   readonly difference: TableDifference | undefined;
 }
 
-const storeNumbers = new WeakMap<object, number>();
 let stores = 0;
+const numberOf = memoize((_store: object) => ++stores);
 
 /**
  * Records that a reader has seen a value, and compares it with a version that it has seen before.
@@ -31,8 +32,7 @@ export function differenceSince(
   version: number | undefined,
   since: number | undefined,
 ): TableDifference | undefined {
-  if (!storeNumbers.has(store)) storeNumbers.set(store, ++stores);
-  const labelOf = (each: number) => `${storeNumbers.get(store)} ${each} ${key}`;
+  const labelOf = (each: number) => `${numberOf(store)} ${each} ${key}`;
   const last = stepOf(value, value instanceof Rows ? value.places : value.numRows);
   const isOutdated = since !== undefined && since !== version;
   const difference = isOutdated ? differenceOf(value, last, labelOf(since)) : undefined;

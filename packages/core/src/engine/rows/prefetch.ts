@@ -3,6 +3,7 @@
  * request them all first, so that the cache misses overlap.
  */
 import type { Schema } from "apache-arrow";
+import { memoize } from "../../arrow/memoize.ts";
 import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { compileCallOfEach } from "../../row-codec/row-makers.ts";
 import type { Column } from "./columns.ts";
@@ -21,16 +22,14 @@ export interface Prefetcher {
   readonly heaps: Load;
 }
 
-const prefetchers = new WeakMap<Schema, Prefetcher>();
 const loadNothing: Load = () => 0;
 
-export function prefetcherOf(ofTable: Schema): Prefetcher {
-  const schema = sharedSchemaOf(ofTable);
-  const count = Math.min(COLUMNS_MAX, schema.fields.length);
-  const prefetcher = prefetchers.get(schema) ?? {
+const prefetcherOfShared = memoize(({ fields }: Schema): Prefetcher => {
+  const count = Math.min(COLUMNS_MAX, fields.length);
+  return {
     slots: compileCallOfEach<Column>(count, "prefetch") ?? loadNothing,
     heaps: compileCallOfEach<Column>(count, "prefetchHeap") ?? loadNothing,
   };
-  prefetchers.set(schema, prefetcher);
-  return prefetcher;
-}
+});
+
+export const prefetcherOf = (ofTable: Schema): Prefetcher => prefetcherOfShared(sharedSchemaOf(ofTable));
