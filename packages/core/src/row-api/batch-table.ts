@@ -14,7 +14,7 @@ import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key
 import { constraintViolated, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
 import { FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
-import { type SortValue, sortReader } from "../table/sort-value.ts";
+import { type SortValue, sortValueAt } from "../table/sort-value.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
@@ -283,5 +283,5 @@ function valuesOf({ schema, data }: RecordBatch, { on }: IndexDefinition): SortV
   return on
     .map((name) => schema.fields.findIndex((field) => field.name === name))
     .filter((at) => at >= 0)
-    .map((at) => sortReader(schema.fields[at]!.type)(data.children[at]!, 0));
+    .map((at) => sortValueAt(data.children[at]!, 0));
 }

@@ -2,16 +2,14 @@
  * The values of indexed columns as primitives that compare in DuckDB's ascending order (TB-10): text by its
  * UTF-8 bytes, -0 equal to 0, NaN above all numbers, and null last.
  */
-import { type Data, DataType, type Dictionary, Precision, type Schema } from "apache-arrow";
+import { type Data, DataType, type Schema } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
-import { bytesKey, integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
+import { integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { decimalAt, entryAt } from "../arrow/read-column.ts";
 import { codecsOf, plainKeyReader } from "../row-codec/plain-columns.ts";
 
 /** Like `KeyValue`, except that a decimal is its unscaled integer. @internal */
 export type SortValue = KeyValue | null;
-
-export type SortReader = (column: Data, row: number) => SortValue;
 
 export function compareValues(a: SortValue, b: SortValue): number {
   if (a === b) return 0;
@@ -31,25 +29,11 @@ export function comparePrefixes(a: readonly SortValue[], b: readonly SortValue[]
   return 0;
 }
 
-export function sortReader(type: DataType): SortReader {
-  if (DataType.isNull(type)) return () => null;
-  const read = valueReader(type);
-  return (column, row) => (isNullAt(column, row) ? null : read(column, row));
-}
-
-function valueReader(type: DataType): SortReader {
-  if (DataType.isDictionary(type)) {
-    const read = sortReader((type as Dictionary).dictionary);
-    return (column, row) => entryAt(column, row, read);
-  }
-  if (DataType.isDecimal(type)) return (column, row) => integerKey(decimalAt(column, row));
-  if (DataType.isUtf8(type)) {
-    return ({ values, valueOffsets }, row) => bytesKey(values, valueOffsets[row], valueOffsets[row + 1]);
-  }
-  const isFloat = DataType.isFloat(type) && type.precision !== Precision.HALF;
-  if (isFloat || (DataType.isInt(type) && type.bitWidth < 64)) return ({ values }, row) => values[row];
-  if (DataType.isInt(type) || DataType.isTimestamp(type)) return ({ values }, row) => integerKey(values[row]);
-  return (column, row) => keyReader(column)(row);
+export function sortValueAt(column: Data, row: number): SortValue {
+  const { type } = column;
+  if (DataType.isNull(type) || isNullAt(column, row)) return null;
+  if (DataType.isDictionary(type)) return entryAt(column, row, sortValueAt);
+  return DataType.isDecimal(type) ? integerKey(decimalAt(column, row)) : keyReader(column)(row);
 }
 
 /** Returns the sort value of a plain value of a column. */
@@ -57,8 +41,8 @@ export function plainSortReader(schema: Schema, position: number): (value: unkno
   const { type } = schema.fields[position]!;
   const isKey = !DataType.isDecimal(DataType.isDictionary(type) ? type.dictionary : type);
   if (isKey) return plainKeyReader(schema, position);
-  const [codec, read] = [codecsOf(schema)[position]!, sortReader(type)];
-  return (value) => (value === null ? null : read(codec.write([value]), 0));
+  const codec = codecsOf(schema)[position]!;
+  return (value) => (value === null ? null : sortValueAt(codec.write([value]), 0));
 }
 
 const bits = new DataView(new ArrayBuffer(8));
