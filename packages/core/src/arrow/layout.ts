@@ -8,6 +8,7 @@ import {
   type Data,
   type DataType,
   type Dictionary,
+  type Field,
   type FixedSizeList,
   Type,
   type Union,
@@ -94,13 +95,17 @@ export function hasLargeOffsets(type: DataType): boolean {
   return type.typeId === Type.LargeBinary || type.typeId === Type.LargeUtf8 || type.typeId === Type.LargeList;
 }
 
+/** None for a dictionary, whose values are stored separately. */
+export function childFields(type: DataType): readonly Field[] {
+  return type.typeId === Type.Dictionary ? [] : (type.children ?? []);
+}
+
 /**
  * The types of the children, in order; none for a dictionary, whose values are stored separately.
  * @internal
  */
 export function childTypes(type: DataType): readonly DataType[] {
-  if (type.typeId === Type.Dictionary) return [];
-  return ((type.children ?? []) as { readonly type: DataType }[]).map((field) => field.type);
+  return childFields(type).map((field) => field.type);
 }
 
 /** The buffer elements per row of the fixed layout, or the child rows per row of a fixed-size list. */

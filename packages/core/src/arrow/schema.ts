@@ -23,7 +23,7 @@ import {
   type Union,
 } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
-import { childTypes } from "./layout.ts";
+import { childFields, childTypes } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 
 /**
@@ -111,7 +111,7 @@ function describe(field: Field | undefined): string {
  */
 function describeType(type: DataType): string {
   const attributes = attributesOf(type).map((attribute) => String(attribute));
-  const children = ((type.typeId === Type.Dictionary ? [] : type.children) ?? []).map(describe);
+  const children = childFields(type).map(describe);
   if (type.typeId === Type.Dictionary) {
     children.push(describeType((type as Dictionary).indices), describeType((type as Dictionary).dictionary));
   }

@@ -16,6 +16,7 @@ import {
 } from "../row-codec/row-makers.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { textKeyOf } from "../row-codec/text-key.ts";
+import { owned } from "../row-codec/value-codec.ts";
 import { conformColumn } from "../table/conform.ts";
 import { bytesOfCell, type Cell, type CellRow, type Cells, cellOfText, textOfCell } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
@@ -339,11 +340,6 @@ function converterOf(type: SomeRowType, number: number, stored: Field | undefine
   else if (direct === TEXT) toCell = (value, table) => TEXT.toCell(value) ?? toStoredCell(value, table);
   else if (direct === INT32) toCell = (value, table) => INT32.toCell(value) ?? toStoredCell(value, table);
   return { toCell, toValue, read };
-}
-
-/** A flat codec returns arrays of apache-arrow's own classes. */
-function owned(value: unknown): unknown {
-  return ArrayBuffer.isView(value) ? Uint8Array.prototype.slice.call(value) : value;
 }
 
 function isNumber(type: DataType): boolean {

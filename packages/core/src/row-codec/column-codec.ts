@@ -8,12 +8,18 @@ import { isNullAt } from "../arrow/bitmap.ts";
 import { bitsOf, isPresent } from "../arrow/build-column.ts";
 import { checkType } from "../arrow/checks/check-type.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
-import { KhonsuError } from "../errors.ts";
 import { type FlatLayout, flatLayoutOf } from "../ipc/flat-schema.ts";
 import { bytesCodec } from "./bytes-codec.ts";
 import { nestedCodec } from "./nested-codec.ts";
-import type { ColumnCodec } from "./value-codec.ts";
-import { bits, floats, integers, milliseconds, type ValueCodec } from "./value-codec.ts";
+import {
+  bits,
+  type ColumnCodec,
+  floats,
+  integers,
+  milliseconds,
+  unfitValue,
+  type ValueCodec,
+} from "./value-codec.ts";
 import { byVector } from "./vector-codec.ts";
 
 const EMPTY = new Uint8Array(0);
@@ -25,11 +31,8 @@ export function columnCodec(field: Field): ColumnCodec {
   const layout = flatLayoutOf(type);
   if (layout === undefined) return nestedCodec(field, columnCodec);
   const codec = valueCodec(type, layout);
-  const invalid = (value: unknown) => {
-    const isNull = value === null || value === undefined;
-    const why = isNull ? nullReason(value) : `it holds ${codec.name}, not ${describe(value)}`;
-    return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${JSON.stringify(name)}: ${why}`);
-  };
+  const invalid = (value: unknown) =>
+    unfitValue(name, isPresent(value) ? `it holds ${codec.name}, not ${describe(value)}` : nullReason(value));
   return {
     isVariable: layout === "bytes" || layout === "large-bytes",
     keep: (value) => {

@@ -5,8 +5,8 @@
 import { DataType, type Field, type Schema } from "apache-arrow";
 import { someType } from "../arrow/layout.ts";
 import { integerOfWords } from "../arrow/read-column.ts";
-import { KhonsuError } from "../errors.ts";
 import type { StoredRow } from "./stored-rows.ts";
+import { unfitValue } from "./value-codec.ts";
 
 /** The columns that have a decimal at any depth. */
 export function decimalColumns({ fields }: Schema): readonly Field[] {
@@ -27,8 +27,7 @@ function checkValue(column: string, type: DataType, value: unknown): void {
     if (!(value instanceof Uint32Array) || value.length === 0) return;
     const digits = String(integerOfWords(value)).replace("-", "").length;
     if (digits <= type.precision) return;
-    const why = `it holds decimals of up to ${type.precision} digits, not ${digits}`;
-    throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${JSON.stringify(column)}: ${why}`);
+    throw unfitValue(column, `it holds decimals of up to ${type.precision} digits, not ${digits}`);
   }
   const children: Field[] = type.children ?? [];
   if (DataType.isDictionary(type)) {

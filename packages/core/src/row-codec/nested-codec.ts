@@ -27,8 +27,7 @@ import { layoutOf } from "../arrow/layout.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { bytesAt, entryAt, itemsAt, memberAt } from "../arrow/read-column.ts";
-import { KhonsuError } from "../errors.ts";
-import type { ColumnCodec } from "./value-codec.ts";
+import { type ColumnCodec, owned, unfitValue } from "./value-codec.ts";
 
 type CodecOf = (field: Field) => ColumnCodec;
 
@@ -47,7 +46,7 @@ export function nestedCodec(field: Field, codecOf: CodecOf): ColumnCodec {
   const layout = layoutFor(field, codecOf);
   const hasValidity = !DataType.isUnion(field.type) && !DataType.isNull(field.type);
   const write = (values: readonly unknown[]): Data => {
-    if (!field.nullable && values.some(isNull)) throw invalid(field, "it is not nullable");
+    if (!field.nullable && values.some(isNull)) throw unfitValue(field.name, "it is not nullable");
     return layout.write(values);
   };
   const read = (column: Data, row: number) =>
@@ -91,7 +90,7 @@ function layoutFor(field: Field, codecOf: CodecOf): Layout {
 function nulls(field: Field): Layout {
   return {
     write: (values) => {
-      if (!values.every(isNull)) throw invalid(field, "it holds only null");
+      if (!values.every(isNull)) throw unfitValue(field.name, "it holds only null");
       return nullColumn(field.type, values.length);
     },
     read: () => null,
@@ -138,12 +137,12 @@ function structs(field: Field, codecs: readonly ColumnCodec[]): Layout {
   const children: Field[] = field.type.children;
   const names = children.map(({ name }) => name);
   const check = (value: unknown) => {
-    if (typeof value !== "object" || Array.isArray(value)) throw invalid(field, "it holds objects");
+    if (typeof value !== "object" || Array.isArray(value)) throw unfitValue(field.name, "it holds objects");
     const unknown = Object.keys(value!).find((name) => !names.includes(name));
-    if (unknown !== undefined) throw invalid(field, `it has no field ${JSON.stringify(unknown)}`);
+    if (unknown !== undefined) throw unfitValue(field.name, `it has no field ${JSON.stringify(unknown)}`);
     const absent = children.find(({ name, nullable }) => !nullable && isNull(at(value, name)));
     if (absent !== undefined)
-      throw invalid(field, `its field ${JSON.stringify(absent.name)} is not nullable`);
+      throw unfitValue(field.name, `its field ${JSON.stringify(absent.name)} is not nullable`);
   };
   const at = (value: unknown, name: string) =>
     isNull(value) ? null : (value as Record<string, unknown>)[name];
@@ -165,11 +164,11 @@ function lists(field: Field, items: ColumnCodec): Layout {
   const itemsOf = (value: unknown): readonly unknown[] => {
     if (isNull(value)) return new Array(size ?? 0).fill(null);
     const isList = Array.isArray(value) || (ArrayBuffer.isView(value) && !(value instanceof DataView));
-    if (!isList) throw invalid(field, "it holds arrays");
+    if (!isList) throw unfitValue(field.name, "it holds arrays");
     const list = Array.from(value as ArrayLike<unknown>);
     if (list.length !== (size ?? list.length))
-      throw invalid(field, `it holds ${size} items, not ${list.length}`);
-    if (!areItemsNullable && list.some(isNull)) throw invalid(field, "its items are not nullable");
+      throw unfitValue(field.name, `it holds ${size} items, not ${list.length}`);
+    if (!areItemsNullable && list.some(isNull)) throw unfitValue(field.name, "its items are not nullable");
     return list;
   };
   const readItem = (column: Data, row: number) => owned(items.read(column, row));
@@ -229,7 +228,7 @@ function maps(field: Field, entries: ColumnCodec): Layout {
   const list = lists(field, entries);
   const toEntries = (map: unknown) => {
     if (isNull(map)) return null;
-    if (!(map instanceof Map)) throw invalid(field, "it holds instances of Map");
+    if (!(map instanceof Map)) throw unfitValue(field.name, "it holds instances of Map");
     return Array.from(map, (entry) => ({ [key]: entry[0], [value]: entry[1] }));
   };
   return {
@@ -247,7 +246,7 @@ function maps(field: Field, entries: ColumnCodec): Layout {
 function unions(field: Field, codecs: readonly ColumnCodec[]): Layout {
   const childFor = (value: unknown): number => {
     const child = codecs.findIndex((codec) => accepts(codec, value));
-    if (child < 0) throw invalid(field, "no member of its union can hold the value");
+    if (child < 0) throw unfitValue(field.name, "no member of its union can hold the value");
     return child;
   };
   return {
@@ -269,13 +268,4 @@ function accepts(codec: ColumnCodec, value: unknown): boolean {
   } catch {
     return false;
   }
-}
-
-/** A flat codec returns views of the column, which a caller must not be able to change. */
-function owned(value: unknown): unknown {
-  return ArrayBuffer.isView(value) ? Uint8Array.prototype.slice.call(value) : value;
-}
-
-function invalid({ name }: Field, why: string): KhonsuError {
-  return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${JSON.stringify(name)}: ${why}`);
 }

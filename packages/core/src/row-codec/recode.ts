@@ -4,7 +4,7 @@
  */
 import { type Data, DataType, Field, Type } from "apache-arrow";
 import { withChildFields } from "../arrow/dictionaries/index-types.ts";
-import { childTypes } from "../arrow/layout.ts";
+import { childFields, childTypes } from "../arrow/layout.ts";
 import { doesTypeFit } from "../arrow/schema.ts";
 import { columnCodec } from "./column-codec.ts";
 
@@ -47,7 +47,7 @@ export function recode(column: Data, field: Field): Data | undefined {
 export function hasForbiddenNull(column: Data, field: Field): boolean {
   const nulls = DataType.isUnion(field.type) ? 0 : column.nullCount;
   if (!field.nullable && nulls > 0) return true;
-  const children: Field[] = DataType.isDictionary(field.type) ? [] : (field.type.children ?? []);
+  const children = childFields(field.type);
   const declared: Field[] = column.type.children ?? [];
   // The children of a null row may be null, so the values are only checked where the flags differ.
   if (children.every((child, i) => doesFieldFit(child, declared[i]!))) return false;
@@ -69,6 +69,6 @@ function hasSameLayout(committed: DataType, incoming: DataType): boolean {
 }
 
 function allNullable(field: Field): Field {
-  const children: Field[] = DataType.isDictionary(field.type) ? [] : (field.type.children ?? []);
+  const children = childFields(field.type);
   return withChildFields(new Field(field.name, field.type, true, field.metadata), children.map(allNullable));
 }

@@ -9,7 +9,7 @@ import { KhonsuError } from "../errors.ts";
 import { codecsOf } from "./plain-columns.ts";
 import { compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
 import type { StoredRow } from "./stored-rows.ts";
-import type { ColumnCodec } from "./value-codec.ts";
+import { type ColumnCodec, owned } from "./value-codec.ts";
 
 /** Compiling costs as much as a few hundred rows, so it is skipped for formats that build fewer. */
 const COMPILED_FROM_ROWS = 256;
@@ -66,11 +66,7 @@ export class RowFormat {
   /** Replaces the typed arrays of a row by copies, so that changing them does not change the table. */
   detach(row: Record<string, unknown>): Record<string, unknown> {
     const names = this.#arrayColumns;
-    for (let i = 0; i < names.length; i++) {
-      const value = row[names[i]!] as Uint8Array | null;
-      // `Buffer.prototype.slice` does not copy.
-      if (value !== null) row[names[i]!] = Uint8Array.prototype.slice.call(value);
-    }
+    for (let i = 0; i < names.length; i++) row[names[i]!] = owned(row[names[i]!]);
     return row;
   }
 

@@ -13,6 +13,7 @@ import { RowBinding } from "./row-binding.ts";
 import { RowCodec } from "./row-codec.ts";
 import type { RowFormat } from "./row-format.ts";
 import { type StoredRow, storedRowsOf } from "./stored-rows.ts";
+import { unfitValue } from "./value-codec.ts";
 
 /** The row type of a `RowType`, or of a table with these columns. */
 export type RowOf<T extends Columns | Pick<RowCodec<object>, "schema" | "row">> = T extends Columns
@@ -266,9 +267,7 @@ export class RowType<
     try {
       return toStored(this.columnTypes[position], value);
     } catch (cause) {
-      if (!(cause instanceof TypeError)) throw cause;
-      const name = JSON.stringify(this.format.names[position]);
-      throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${name}: ${cause.message}`);
+      throw cause instanceof TypeError ? unfitValue(this.format.names[position]!, cause.message) : cause;
     }
   }
 

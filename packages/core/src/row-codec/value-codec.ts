@@ -6,6 +6,7 @@
 import { type Data, type DataType, type Float, Precision } from "apache-arrow";
 import { isBitSet } from "../arrow/bitmap.ts";
 import { bitsOf } from "../arrow/build-column.ts";
+import { KhonsuError } from "../errors.ts";
 
 /** Writes the values of a type into zeroed buffers, and reads non-null values. */
 export interface ValueCodec {
@@ -110,4 +111,14 @@ export interface ColumnCodec {
   read(column: Data, row: number): unknown;
   /** Whether writing a value that was read reproduces the same bits. */
   isExact(value: unknown): boolean;
+}
+
+export function unfitValue(column: string, why: string): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_BATCH", `Cannot set the column ${JSON.stringify(column)}: ${why}`);
+}
+
+/** A flat codec returns views of the column, which a caller must not be able to change. */
+export function owned(value: unknown): unknown {
+  // `Buffer.prototype.slice` does not copy.
+  return ArrayBuffer.isView(value) ? Uint8Array.prototype.slice.call(value) : value;
 }

@@ -1,6 +1,7 @@
 /** Changes which columns of a table may hold null (TB-14). */
-import { DataType, Field, type RecordBatch, type Schema } from "apache-arrow";
+import { Field, type RecordBatch, type Schema } from "apache-arrow";
 import { withChildFields, withFields } from "../arrow/dictionaries/index-types.ts";
+import { childFields } from "../arrow/layout.ts";
 import { hasForbiddenNull } from "../row-codec/recode.ts";
 
 /**
@@ -18,18 +19,14 @@ export function withNullability(stored: Schema, declared: Schema, key: readonly 
 }
 
 function withFlagsOf(declared: Field, stored: Field): Field {
-  const children = childrenOf(stored).map((child, i) => {
-    const wanted = childrenOf(declared)[i];
+  const children = childFields(stored.type).map((child, i) => {
+    const wanted = childFields(declared.type)[i];
     return wanted === undefined ? child : withFlagsOf(wanted, child);
   });
   const field = withChildFields(stored, children);
   return field.nullable === declared.nullable
     ? field
     : new Field(field.name, field.type, declared.nullable, field.metadata);
-}
-
-function childrenOf({ type }: Field): readonly Field[] {
-  return DataType.isDictionary(type) ? [] : (type.children ?? []);
 }
 
 /**
@@ -51,9 +48,9 @@ export function columnWithNull(
 }
 
 function isStricter(after: Field, before: Field): boolean {
-  const former = childrenOf(before);
+  const former = childFields(before.type);
   return (
     (before.nullable && !after.nullable) ||
-    childrenOf(after).some((child, i) => isStricter(child, former[i]!))
+    childFields(after.type).some((child, i) => isStricter(child, former[i]!))
   );
 }

@@ -9,7 +9,7 @@
  * - If the result overflows the index type, or the sources have other index types, only the values that the
  *   rows use are kept (`used-dictionaries.ts`).
  */
-import { type Data, DataType, type Dictionary, Type, type Vector } from "apache-arrow";
+import { type Data, DataType, type Dictionary, type Vector } from "apache-arrow";
 import { dictionaryKeys, isKeyType, type KeyValue } from "../key-value.ts";
 import { childTypes, someType } from "../layout.ts";
 import { pushRange, type RowRange } from "../ranges.ts";
@@ -59,7 +59,7 @@ export function planDictionaries(
   policy: DictionaryPolicy,
   ordered?: OrderedDictionaries,
 ): DictionaryPlans {
-  if (!types.some((type) => someType(type, isDictionary))) return NO_PLANS;
+  if (!types.some((type) => someType(type, DataType.isDictionary))) return NO_PLANS;
   const groups = new Map<number, Group>();
   for (const [i, type] of types.entries()) collect(type, columns[i]!, groups);
   return new Map(
@@ -71,12 +71,8 @@ export function planDictionaries(
   );
 }
 
-function isDictionary(type: DataType): type is Dictionary {
-  return type.typeId === Type.Dictionary;
-}
-
 function collect(type: DataType, sources: readonly Data[], groups: Map<number, Group>): void {
-  if (isDictionary(type)) {
+  if (DataType.isDictionary(type)) {
     const group = groups.get(type.id) ?? { type, dictionaries: new Set(), hasOtherIndexTypes: false };
     groups.set(type.id, group);
     for (const source of sources) {
@@ -84,7 +80,8 @@ function collect(type: DataType, sources: readonly Data[], groups: Map<number, G
       if (source.dictionary !== undefined) group.dictionaries.add(source.dictionary);
       group.hasOtherIndexTypes ||= !isSameIndexType(type.indices, (source.type as Dictionary).indices);
     }
-    group.hasOtherIndexTypes ||= someType(type.dictionary, isDictionary) && needsInnerPlan(type, group);
+    group.hasOtherIndexTypes ||=
+      someType(type.dictionary, DataType.isDictionary) && needsInnerPlan(type, group);
   }
   for (const [i, child] of childTypes(type).entries()) {
     collect(
