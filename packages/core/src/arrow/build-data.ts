@@ -17,7 +17,7 @@ export function newArray(type: DataType, length: number): BufferArray {
   return new (type.ArrayType as new (length: number) => BufferArray)(length);
 }
 
-export function asBytes(array: BufferArray): Uint8Array {
+export function asBytes(array: ArrayBufferView): Uint8Array {
   return new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
 }
 

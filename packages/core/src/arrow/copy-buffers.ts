@@ -5,6 +5,7 @@
 import { BinaryView, type Data, type DataType } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { isBitSet } from "./bitmap.ts";
+import { asBytes } from "./build-data.ts";
 import { hasLargeOffsets, VIEW_BYTES } from "./layout.ts";
 import { pushRange, type RowRange, type SourceRows } from "./ranges.ts";
 
@@ -23,7 +24,7 @@ export function copyBytes(
 ): void {
   const views = sources.map((source) => {
     const buffer = bufferOf(source);
-    return buffer && new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
+    return buffer && asBytes(buffer);
   });
   let at = 0;
   for (const { source, start, length } of ranges) {
@@ -164,7 +165,5 @@ function clearNullsAndMeasure(
  * apache-arrow relies on `slice` to copy, and `Buffer.slice` does not.
  */
 export function alignedBytes(bytes: Uint8Array): Uint8Array {
-  return bytes.byteOffset % 8 === 0
-    ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    : new Uint8Array(bytes);
+  return bytes.byteOffset % 8 === 0 ? asBytes(bytes) : new Uint8Array(bytes);
 }

@@ -5,6 +5,7 @@
  * byte-aligned, and 64-bit offsets that do not begin at 0.
  */
 import type { Data, RecordBatch } from "apache-arrow";
+import { asBytes } from "../arrow/build-data.ts";
 import { type FlatLayout, type FlatSchema, flatSchemaOf } from "./flat-schema.ts";
 
 export interface FlatBatch {
@@ -84,10 +85,6 @@ interface Elements extends ArrayBufferView {
 /** The first `length` elements; the array itself if it has no more. */
 function first(array: Elements, length: number): Elements {
   return array.length === length ? array : array.subarray(0, length);
-}
-
-function bytesOf(view: ArrayBufferView): Uint8Array {
-  return view instanceof Uint8Array ? view : new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
 }
 
 /** Sets the offset and length of each buffer. @returns the body length in bytes */
@@ -173,7 +170,7 @@ export function encodeFlatBatch(batch: RecordBatch): EncodedBatch | undefined {
   const pieces: Uint8Array[] = [head];
   for (const buffer of parts.buffers) {
     const padding = padded(buffer.byteLength) - buffer.byteLength;
-    if (buffer.byteLength > 0) pieces.push(bytesOf(buffer));
+    if (buffer.byteLength > 0) pieces.push(asBytes(buffer));
     if (padding > 0) pieces.push(PADDING.subarray(0, padding));
   }
   return { pieces, bytes };

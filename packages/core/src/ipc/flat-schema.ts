@@ -6,6 +6,7 @@
 import { Data, type DataType, type Schema, Struct } from "apache-arrow";
 import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
+import { nullColumn } from "../arrow/null-column.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { BatchMetadata } from "./batch-metadata.ts";
 import { writeStream } from "./stream-writer.ts";
@@ -86,16 +87,8 @@ function messagesOf(schema: Schema, struct: Struct): { message: Uint8Array; meta
 }
 
 function zeroRow(type: DataType): Data {
-  switch (flatLayoutOf(type)) {
-    case "bytes":
-      return new Data(type, 0, 1, 0, [new Int32Array(2), new Uint8Array(0)] as never);
-    case "large-bytes":
-      return new Data(type, 0, 1, 0, [new BigInt64Array(2), new Uint8Array(0)] as never);
-    case "bits":
-      return new Data(type, 0, 1, 0, [undefined, new Uint8Array(1)] as never);
-    default:
-      return new Data(type, 0, 1, 0, [undefined, new type.ArrayType(widthOf(type))] as never);
-  }
+  const { valueOffsets, values } = nullColumn(type, 1);
+  return new Data(type, 0, 1, 0, [valueOffsets, values] as never);
 }
 
 function widthOf(type: DataType): number {

@@ -21,6 +21,8 @@ const FILE_MAGIC = new TextEncoder().encode("ARROW1");
  * @internal
  */
 export function decodeForeign(bytes: Uint8Array): RecordBatch {
+  const invalid = (why: string, cause?: unknown) =>
+    new KhonsuError("KHONSU_INVALID_BATCH", `Cannot take ${bytes.length} bytes as rows${why}`, { cause });
   try {
     if (FILE_MAGIC.every((byte, i) => bytes[i] === byte)) verifyFile(bytes);
     else verifyStream(bytes);
@@ -32,13 +34,7 @@ export function decodeForeign(bytes: Uint8Array): RecordBatch {
     if (batches.length > 0) return concatBatches(batches);
   } catch (cause) {
     if (cause instanceof KhonsuError) throw cause;
-    const why = cause instanceof Error ? `: ${cause.message}` : "";
-    throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot take ${bytes.length} bytes as rows${why}`, {
-      cause,
-    });
+    throw invalid(cause instanceof Error ? `: ${cause.message}` : "", cause);
   }
-  throw new KhonsuError(
-    "KHONSU_INVALID_BATCH",
-    `Cannot take ${bytes.length} bytes as rows: there is no batch in them`,
-  );
+  throw invalid(": there is no batch in them");
 }

@@ -90,9 +90,7 @@ export function decodeBatches(bytes: Uint8Array): RecordBatch[] {
     rememberStream(stream, batches);
     return batches;
   } catch (cause) {
-    throw new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot decode a value: not an Arrow IPC stream", {
-      cause,
-    });
+    throw corrupt("not an Arrow IPC stream", cause);
   }
 }
 
@@ -130,19 +128,15 @@ function sealInPlace(bytes: Uint8Array): Uint8Array {
 
 function unseal(bytes: Uint8Array): Uint8Array {
   const length = bytes.length - TRAILER_BYTES;
-  if (length < 0 || !MAGIC.every((byte, i) => bytes[length + i] === byte)) {
-    throw new KhonsuError(
-      "KHONSU_STORAGE_CORRUPT",
-      `Cannot decode a value: its ${bytes.length} bytes have no trailer`,
-    );
-  }
+  if (length < 0 || !MAGIC.every((byte, i) => bytes[length + i] === byte))
+    throw corrupt(`its ${bytes.length} bytes have no trailer`);
   const trailer = new DataView(bytes.buffer, bytes.byteOffset + length + MAGIC.length);
   const stream = bytes.subarray(0, length);
-  if (trailer.getUint32(0, true) !== length % 2 ** 32 || trailer.getUint32(4, true) !== xxHash32(stream)) {
-    throw new KhonsuError(
-      "KHONSU_STORAGE_CORRUPT",
-      `Cannot decode a value: its ${length} bytes fail their checksum`,
-    );
-  }
+  if (trailer.getUint32(0, true) !== length % 2 ** 32 || trailer.getUint32(4, true) !== xxHash32(stream))
+    throw corrupt(`its ${length} bytes fail their checksum`);
   return stream;
+}
+
+function corrupt(why: string, cause?: unknown): KhonsuError {
+  return new KhonsuError("KHONSU_STORAGE_CORRUPT", `Cannot decode a value: ${why}`, { cause });
 }
