@@ -47,7 +47,7 @@ export function concatWidening(batches: readonly RecordBatch[]): RecordBatch {
   if (first === undefined) throw new TypeError("Cannot concatenate no batches");
   const filled = batches.filter((batch) => batch.numRows > 0);
   if (filled.length === 0 || (filled.length === 1 && filled[0] === first)) return first;
-  return gatherRows(first, filled, wholeRanges(filled.map((batch) => batch.data)));
+  return gatherAll(first, filled, "keep");
 }
 
 /**
@@ -79,8 +79,7 @@ export function gatherRows(
 export function withUsedValues(batch: RecordBatch, { keepsOrdered = true } = {}): RecordBatch {
   if (!hasDictionaries(batch.schema)) return batch;
   const model = { schema: declaredSchema(batch.schema), metadata: batch.metadata };
-  const sources = batch.numRows === 0 ? [] : [batch];
-  return gatherRows(model, sources, wholeRanges([batch.data]), keepsOrdered ? "used" : "only-used");
+  return gatherAll(model, [batch], keepsOrdered ? "used" : "only-used");
 }
 
 /** The batch itself, unless it has widened dictionaries: then as `withUsedValues`. @internal */
@@ -95,13 +94,14 @@ export function doAllValuesFit(schema: Schema, batches: readonly RecordBatch[]):
   return !reducesSome(planDictionaries(types, columns, "keep"));
 }
 
-/**
- * All rows of the batches in new buffers, dictionaries included; an empty batch if there are none.
- *
- * @param model a batch whose schema and metadata the result gets
- */
-export function rebuildBatch(model: Model, batches: readonly RecordBatch[]): RecordBatch {
-  return gatherRows(model, batches, wholeRanges(batches.map((batch) => batch.data)), "rebuild");
+/** Like `gatherRows`, of all rows. Batches without rows may be among them. */
+export function gatherAll(
+  model: Model,
+  batches: readonly RecordBatch[],
+  dictionaries: DictionaryPolicy,
+): RecordBatch {
+  const filled = batches.filter((batch) => batch.numRows > 0);
+  return gatherRows(model, filled, wholeRanges(filled.map((batch) => batch.data)), dictionaries);
 }
 
 /** A batch of finished columns that carries the metadata of `model`. */

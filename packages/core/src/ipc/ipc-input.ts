@@ -13,7 +13,7 @@
  * The writer also ends the stream at a batch with another schema object, and leaves out batches without rows.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Vector } from "apache-arrow";
-import { rebuildBatch } from "../arrow/concat.ts";
+import { gatherAll } from "../arrow/concat.ts";
 import { childTypes, layoutOf, strideOf } from "../arrow/layout.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 
@@ -22,8 +22,7 @@ import { retypeBatch } from "../arrow/retype.ts";
  * batch itself. For storage backends and other code that writes single batches.
  */
 export function batchForIpc(batch: RecordBatch): RecordBatch {
-  if (batch.numRows === 0) return rebuildBatch(batch, []);
-  return needsRebuild(batch) ? rebuildBatch(batch, [batch]) : batch;
+  return batch.numRows === 0 || needsRebuild(batch) ? gatherAll(batch, [batch], "rebuild") : batch;
 }
 
 /**

@@ -3,10 +3,9 @@
  * dictionary of its own, so each batch of its rows gets the narrowest types that fit that batch.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
-import { gatherRows } from "../arrow/concat.ts";
+import { gatherAll } from "../arrow/concat.ts";
 import { DictionaryCounts } from "../arrow/dictionaries/dictionary-counts.ts";
 import { canWiden, haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
-import { wholeRanges } from "../arrow/ranges.ts";
 import type { TableView } from "../engine/table-view.ts";
 import { BEFORE_ANY } from "../isolation/timestamp.ts";
 import type { RowTable } from "../table/row-table.ts";
@@ -86,12 +85,7 @@ class StoredKeys {
 
 function widened(view: TableView, schema: Schema): RowTable {
   const { numRows, keyColumn, definition, chunkPlaces, places } = view;
-  const convert = (rows: RecordBatch) =>
-    gatherRows(
-      { schema, metadata: rows.metadata },
-      rows.numRows === 0 ? [] : [rows],
-      wholeRanges([rows.data]),
-    );
+  const convert = (rows: RecordBatch) => gatherAll({ schema, metadata: rows.metadata }, [rows], "keep");
   return {
     schema,
     numRows,

@@ -11,9 +11,9 @@
  * - When the chunks are combined, into one batch or into equal ones, the result replaces the list.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
-import { concatBatches, concatWidening, gatherRows, narrowed } from "../arrow/concat.ts";
+import { concatBatches, concatWidening, gatherAll, gatherRows, narrowed } from "../arrow/concat.ts";
 import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
-import { pushRange, type RowRange, wholeRanges } from "../arrow/ranges.ts";
+import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./capacity.ts";
@@ -74,7 +74,7 @@ export class ChunkedValue {
     const first = this.#parent === undefined ? narrowed(this.#last) : this.#last;
     if (!haveSameIndexTypes(this.schema, first.schema)) return ChunkedValue.of(first).append(batch, key);
     if (haveSameIndexTypes(this.schema, batch.schema)) return this.#link(retypeBatch(batch, this.#last));
-    const converted = gatherRows(this.#last, [batch], wholeRanges([batch.data]));
+    const converted = gatherAll(this.#last, [batch], "keep");
     const isConverted = haveSameIndexTypes(this.schema, converted.schema);
     return isConverted ? this.#link(converted) : this.#combinedWith(batch);
   }

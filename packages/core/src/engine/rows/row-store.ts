@@ -5,7 +5,7 @@
 
 import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow";
 import { batchOfColumns } from "../../arrow/batch-of-columns.ts";
-import { batchOf, type Model, rebuildBatch } from "../../arrow/concat.ts";
+import { batchOf, gatherAll, type Model } from "../../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../../arrow/dictionaries/index-types.ts";
 import { gatherColumns } from "../../arrow/gather.ts";
 import { someType } from "../../arrow/layout.ts";
@@ -362,7 +362,7 @@ export class RowStore implements Model {
     }
     this.#sharedRows = this.numRows;
     this.#columns = columns;
-    this.#batch = this.numRows === 0 ? rebuildBatch(this, []) : this.#batchOf(columns as Data[]);
+    this.#batch = this.numRows === 0 ? gatherAll(this, [], "rebuild") : this.#batchOf(columns as Data[]);
     return this.#batch;
   }
 
