@@ -39,17 +39,13 @@ import { DEPTH_MAX } from "./checks/check-type.ts";
 import { unknownType } from "./layout.ts";
 
 /** Whether a type, or any type nested in it, comes from another copy of apache-arrow. */
-export function isForeign(type: DataType): boolean {
-  return hasForeignType(type, 0);
-}
-
-function hasForeignType(type: DataType, depth: number): boolean {
+function isForeign(type: DataType, depth = 0): boolean {
   if (!(type instanceof DataType)) return true;
   // `checkType` refuses deeper types, which could overflow the stack here.
   if (depth > DEPTH_MAX) return false;
   if (DataType.isDictionary(type))
-    return hasForeignType(type.indices, depth + 1) || hasForeignType(type.dictionary, depth + 1);
-  return (type.children as Field[] | null)?.some((child) => hasForeignType(child.type, depth + 1)) === true;
+    return isForeign(type.indices, depth + 1) || isForeign(type.dictionary, depth + 1);
+  return (type.children as Field[] | null)?.some((child) => isForeign(child.type, depth + 1)) === true;
 }
 
 /** Whether the schema or any column has a foreign type. A column carries its own type object. */

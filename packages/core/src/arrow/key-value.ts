@@ -107,16 +107,12 @@ function longerKey(bytes: Uint8Array, from: number, to: number): string {
     for (let i = 0; i < codes.length; i++) codes[i] = bytes[from + i]!;
     return String.fromCharCode.apply(null, codes);
   }
-  if (to - from <= CHARACTERS_A_CALL_MAX) return fromCharCodes(bytes.subarray(from, to));
   let key = "";
   for (let at = from; at < to; at += CHARACTERS_A_CALL_MAX) {
-    key += fromCharCodes(bytes.subarray(at, Math.min(at + CHARACTERS_A_CALL_MAX, to)));
+    const codes = bytes.subarray(at, Math.min(at + CHARACTERS_A_CALL_MAX, to));
+    key += String.fromCharCode.apply(null, codes as unknown as number[]);
   }
   return key;
-}
-
-function fromCharCodes(bytes: Uint8Array): string {
-  return String.fromCharCode.apply(null, bytes as unknown as number[]);
 }
 
 /** The keys of a dictionary's values by index; read once and cached. Invariant: its type is a key type. */

@@ -17,6 +17,7 @@ import { finish, type Steps } from "../table/steps.ts";
 import { ChainWeight } from "./chain-weight.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "./hidden-runs.ts";
+import { firstFailing } from "./indexes/entry-list.ts";
 import { RecordPacker } from "./packed-records.ts";
 import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
@@ -281,17 +282,8 @@ export class Revision {
   /** A revision that `skipTo` has freed, this many changes later. */
   after(changes: number): Revision {
     const [records, stamp] = [this.#undo, this.#stamp + changes];
-    let [low, high] = [changes, records.length - 1];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (records[middle]!.stamp.timestamp > stamp) high = middle;
-      else low = middle + 1;
-    }
-    const {
-      numRowsBefore: numRows,
-      nextRowIdBefore: nextRowId,
-      orderedBefore: ordered,
-    } = records[low]!.stamp;
+    const at = firstFailing(changes, records.length - 1, (i) => records[i]!.stamp.timestamp <= stamp);
+    const { numRowsBefore: numRows, nextRowIdBefore: nextRowId, orderedBefore: ordered } = records[at]!.stamp;
     const revision = new Revision(this.#chain, stamp, { numRows, nextRowId, ordered });
     // `#laterRecords` leaves out those that it has already.
     revision.#next = this;

@@ -20,14 +20,8 @@ export type IndexBuild = (isWanted: () => boolean) => Promise<void>;
 /** Undefined if the transaction has nothing to build before its commit. */
 export function indexBuildOf(state: TransactionState, runtime: Runtime): IndexBuild | undefined {
   const { entries } = state.writes;
-  for (let i = 0; i < entries.length; i++) if (isDefinitionOnly(entries[i]!)) return buildOf(state, runtime);
-  return undefined;
-}
-
-function buildOf(state: TransactionState, runtime: Runtime): IndexBuild | undefined {
-  const tables = state.writes.entries
-    .filter(isDefinitionOnly)
-    .flatMap((entry) => copyToIndex(state, entry) ?? []);
+  if (!entries.some(isDefinitionOnly)) return undefined;
+  const tables = entries.filter(isDefinitionOnly).flatMap((entry) => copyToIndex(state, entry) ?? []);
   if (tables.length === 0) return undefined;
   return async (isWanted) => {
     for (const table of tables) await inSlices(table.buildIndexes(), runtime, isWanted);

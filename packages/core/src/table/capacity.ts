@@ -69,21 +69,14 @@ export function uniformSizeBounds(schema: Schema, amount: number): SizeBounds {
   return partsOf(schema).map(() => amount);
 }
 
-/** The remaining capacity of the size-limited parts given the bounds; negative if one exceeds its limit. */
-function roomLeft(schema: Schema, sizeBounds: SizeBounds): number {
-  const shared = new Map<number, number>();
-  let room = Number.POSITIVE_INFINITY;
-  for (const [i, { limit, dictionaryId }] of partsOf(schema).entries()) {
-    const amount = sizeBounds[i]! + (dictionaryId === undefined ? 0 : (shared.get(dictionaryId) ?? 0));
-    if (dictionaryId !== undefined) shared.set(dictionaryId, amount);
-    room = Math.min(room, limit - amount);
-  }
-  return room;
-}
-
 /** Whether every part is within its limit. @internal */
 export function fits(schema: Schema, sizeBounds: SizeBounds): boolean {
-  return roomLeft(schema, sizeBounds) >= 0;
+  const shared = new Map<number, number>();
+  return partsOf(schema).every(({ limit, dictionaryId }, i) => {
+    const amount = sizeBounds[i]! + (dictionaryId === undefined ? 0 : (shared.get(dictionaryId) ?? 0));
+    if (dictionaryId !== undefined) shared.set(dictionaryId, amount);
+    return amount <= limit;
+  });
 }
 
 /** Whether bytes and items are within their limits. The number of dictionary values is ignored. */

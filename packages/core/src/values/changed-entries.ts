@@ -3,6 +3,8 @@
  * of each waiting live query against the same changes, so the entries of the newest revision are kept, and
  * sorted once many ranges have been tested.
  */
+
+import { firstFailing } from "../engine/indexes/entry-list.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
 import type { Revision } from "../engine/revision.ts";
 import { type IndexRange, isBefore, isInRange } from "../table/index-range.ts";
@@ -27,12 +29,7 @@ export class ChangedEntries {
     if (++this.#scanCount === SCANS_MAX + 1) this.#sort();
     if (this.#scanCount <= SCANS_MAX || !this.#fits(range.low.values) || !this.#fits(range.high.values))
       return entries.some((entry) => isInRange(entry, range));
-    let [low, high] = [0, entries.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isBefore(entries[middle]!, range.low)) low = middle + 1;
-      else high = middle;
-    }
+    const low = firstFailing(0, entries.length, (i) => isBefore(entries[i]!, range.low));
     return low < entries.length && isBefore(entries[low]!, range.high);
   }
 
