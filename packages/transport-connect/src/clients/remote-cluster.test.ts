@@ -14,7 +14,7 @@ const ID = { birth: 5, random: 7, home: 0 };
 const ABORTED: CommitResult = { kind: "aborted", reason: { kind: "timeout" } };
 
 /** The nodes' successive responses to the same request. The last one is repeated. */
-type Replies = readonly (TransportErrorCode | "silence" | Uint8Array)[];
+type Replies = readonly (TransportErrorCode | "silence" | "late reset" | Uint8Array)[];
 
 /**
  * Calls two nodes that give these responses, and advances time until there is a result.
@@ -42,6 +42,10 @@ async function callWith(
       if (response === "silence") {
         clock.pass(limitMs);
         throw new TransportError("KHONSU_PEER_TIMEOUT", "the node of the test is silent");
+      }
+      if (response === "late reset") {
+        clock.pass(request.timeoutMs - 500);
+        throw new TransportError("KHONSU_PEER_UNREACHABLE", "the connection of the test was reset");
       }
       if (typeof response === "string") throw new TransportError(response, "the answer of the test");
       return response;
@@ -130,6 +134,15 @@ test("the error names the missing nodes when no other node has responded in time
     code: "KHONSU_UNAVAILABLE",
     message: "The cluster did not answer in time: the answer of the test; no node answers at a:2",
   });
+});
+
+test("the time for which a node holds a long poll does not count against its retries", async () => {
+  const valid = encodeShardResponse({ kind: "valid" });
+  const validation = { snapshot: 1 as CommitTimestamp, reads: [], ranges: [] };
+  const poll = (cluster: RemoteCluster) => cluster.ask(0, { kind: "awaitChange", validation }, 10_000);
+  const { result } = await callWith(["late reset", "late reset", "late reset", valid], poll);
+  expect(result).toMatchObject({ kind: "valid" });
+  expect((await callWith(["silence"], poll)).asked).toHaveLength(2);
 });
 
 test("a long poll is retried for longer than other requests", async () => {

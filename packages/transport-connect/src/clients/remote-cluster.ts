@@ -161,6 +161,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
     let deadline = fromNow();
     for (let attempt = 0; ; attempt++) {
       const link = this.#connections.linkTo(shard) ?? (await this.#anyLink(deadline));
+      const sentAt = this.#runtime.now();
       try {
         const fetchPiece = async (body: Uint8Array) => {
           const piece = await link.call({ ...call, body, isWait: false }, limitMs);
@@ -175,6 +176,9 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
         // whole tables. If a claim reaches no leader, the attempt runs without one.
         const isResponse = isSentOnce(request) && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
         if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
+        // A healthy node holds a long poll, so the retries begin only when its connection breaks.
+        const isBroken = isCoded(error) && error.code === "KHONSU_PEER_UNREACHABLE";
+        if (isWait && isBroken && this.#runtime.now() - sentAt > responseMs) deadline = fromNow();
         // A long poll at a silent node takes all of its time, and the other nodes may be healthy.
         const mayEnd = !isWait || attempt > 0;
         if (mayEnd && this.#runtime.now() >= deadline) throw await this.#unavailable(NO_RESPONSE, error);
