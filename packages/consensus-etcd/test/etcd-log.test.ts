@@ -8,7 +8,7 @@ import type { ReplicaIdentity } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import { Prng } from "@khonsu/testkit/simulator";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { EtcdClient, EtcdError, EtcdLogs, type EtcdLogsOptions } from "../src/index.ts";
+import { EtcdClient, EtcdError, EtcdLogs, type EtcdLogsOptions, type Txn } from "../src/index.ts";
 import { EtcdProcesses, hasEtcd } from "./etcd/etcd-processes.ts";
 import { type EtcdFaults, FaultyEtcd } from "./etcd/faulty-etcd.ts";
 import { command, largeCommand, Recorder } from "./etcd/recorder.ts";
@@ -22,6 +22,11 @@ const NO_FAULTS: EtcdFaults = {
 };
 const encoder = new TextEncoder();
 const voters: readonly ReplicaIdentity[] = [1, 2, 3].map((node) => ({ node, incarnation: 1 }));
+
+function isReadOfEntries({ success }: Txn): boolean {
+  const request = success?.[0]?.request;
+  return request?.case === "requestRange" && request.value.keysOnly === true;
+}
 
 interface Node {
   readonly etcd: FaultyEtcd;
@@ -184,6 +189,74 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(Math.max(...counts.map(Number))).toBe(16);
   });
 
+  test("a replica opens although reads time out, as long as it gets further", async () => {
+    const { log } = await nodeOf(1).open();
+    for (let i = 0; i < 40; i++) await log.propose(command(`entry ${i}`));
+    const late = nodeOf(2, { limits: { proposeMs: 500 } });
+    const txn = late.etcd.txn.bind(late.etcd);
+    let reads = 0;
+    late.etcd.txn = async (request) => {
+      if (!isReadOfEntries(request) || ![2, 6].includes(++reads)) return txn(request);
+      await sleep(600);
+      throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The response took too long");
+    };
+    expect((await late.open()).application.commands).toHaveLength(40);
+  });
+
+  test("barriers that wait for one backlog share its reads", async () => {
+    const [{ log }, reader] = [await nodeOf(1).open(), nodeOf(2)];
+    const { log: follower } = await reader.open();
+    await follower.readBarrier();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    reader.etcd.holdWatches = promise;
+    for (let i = 0; i < 96; i++) await log.propose(command(`entry ${i}`));
+    const barriers: Promise<void>[] = [];
+    const txn = reader.etcd.txn.bind(reader.etcd);
+    let rangesMax = 0;
+    reader.etcd.txn = (request) => {
+      if (isReadOfEntries(request)) rangesMax = Math.max(rangesMax, request.success!.length);
+      if (barriers.length < 5) barriers.push(follower.readBarrier());
+      return txn(request);
+    };
+    await follower.readBarrier();
+    await Promise.all(barriers).finally(resolve);
+    expect([follower.status().applied, rangesMax]).toEqual([96, 2]);
+  });
+
+  test("a failed read during the pause after a failed append ends nothing", async () => {
+    const [{ log: other }, node] = [await nodeOf(1).open(), nodeOf(2)];
+    const { application, log } = await node.open();
+    await log.readBarrier();
+    const held = Promise.withResolvers<void>();
+    node.etcd.holdWatches = held.promise;
+    await other.propose(command("other"));
+    Object.assign(application, { prepare: () => sleep(1) });
+    const [sent, failed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const txn = node.etcd.txn.bind(node.etcd);
+    let requests = 0;
+    // The first entry is refused after the second one has failed, and the next reads fail too.
+    node.etcd.txn = async (request) => {
+      const number = ++requests;
+      if (number === 1) return txn(request).finally(() => Promise.all([sent.resolve(), failed.promise]));
+      if (number > 5) return txn(request);
+      setImmediate(failed.resolve);
+      throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The test dropped a request");
+    };
+    const first = log.propose(command("first"));
+    await sent.promise;
+    await Promise.all([first, log.propose(command("second"))]).finally(held.resolve);
+    expect(application.commands).toEqual(["other", "first", "second"]);
+  });
+
+  test("a compaction that an outage prevents raises no warning", async () => {
+    let rounds = 0;
+    const { etcd, logs, open } = nodeOf(1, { historyMs: 20 });
+    etcd.compact = () => Promise.reject(new EtcdError("KHONSU_ETCD_UNREACHABLE", `round ${++rounds}`));
+    await open();
+    await expect.poll(() => rounds, { timeout: 20_000 }).toBeGreaterThan(1);
+    expect(logs.warnings).toEqual([]);
+  });
+
   test("a failed compaction raises a warning until one succeeds", async () => {
     let changes = 0;
     const { etcd, logs, open } = nodeOf(1, { historyMs: 20, onSpaceChange: () => changes++ });
@@ -290,6 +363,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
       expect(a.application.commands).toHaveLength(2 * i + 2);
     }
     expect([a, b].map(({ log }) => log.status().leader)).toEqual([undefined, undefined]);
+    expect(a.log.status().canLead).toBe(false);
   });
 
   test("leadership moves to another node when the leader stops responding or transfers it", async () => {
@@ -301,7 +375,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     const three = await nodeOf(3).open();
     await b.log.admin!.handOver({ node: 3, incarnation: 1 });
     await expect.poll(() => three.log.status().isLeader).toBe(true);
-    expect(b.log.status()).toMatchObject({ isLeader: false, leader: 3 });
+    expect(b.log.status()).toMatchObject({ isLeader: false, leader: 3, canLead: true });
     await expect(a.log.propose(command("late"))).rejects.toMatchObject({ code: "KHONSU_REPLICA_STOPPED" });
   });
 

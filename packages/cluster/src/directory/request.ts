@@ -15,7 +15,7 @@ export interface GroupView {
   readonly isLeader: boolean;
   readonly voters: readonly ReplicaIdentity[];
   readonly learners: readonly ReplicaIdentity[];
-  /** Whether the node is about to stop and should not lead. */
+  /** Whether the replica should not lead, because its node is about to stop or it could not take over. */
   readonly isStopping: boolean;
 }
 

@@ -68,6 +68,16 @@ test("PL-9: an empty disk with the number of a live member is rejected, and admi
   );
 });
 
+test.each([true, false, undefined])("a replica with canLead %s is inspected accordingly", async (canLead) => {
+  const consensus = {
+    status: () => ({ isLeader: false, leader: 2, applied: 0, canLead }),
+    admin: { membership: () => ({ voters: [], learners: [] }) },
+  };
+  const context = { ...(await nodeOne()), consensusOf: () => consensus as unknown as Consensus };
+  const view = await serveRequest(context, { kind: "inspect", group: 0 }, 2);
+  expect(view).toMatchObject({ kind: "group", isStopping: canLead === false });
+});
+
 test("PL-8: the bootstrap state is given only to a bootstrap member that has its original disk", async () => {
   const context = await nodeOne();
   const founding = async (node: number, nonce: string) => {

@@ -94,7 +94,8 @@ function inspect({ consensusOf, isStopping }: ServeContext, group: number): Dire
   const membership = consensus?.admin?.membership();
   if (consensus === undefined || membership === undefined)
     return unavailable(`there is no replica of group ${group} here`);
-  return { kind: "group", isLeader: consensus.status().isLeader, isStopping, ...membership };
+  const { canLead = true, isLeader } = consensus.status();
+  return { kind: "group", isLeader, isStopping: isStopping || !canLead, ...membership };
 }
 
 async function changeGroup(

@@ -64,6 +64,8 @@ export interface ConsensusStatus {
    * replicas. Default: false.
    */
   readonly isReplaying?: boolean;
+  /** False if a transfer of leadership to this replica would fail. Default: true. */
+  readonly canLead?: boolean;
 }
 
 export interface Consensus {

@@ -301,7 +301,7 @@ export class Appender implements Append {
     const isLearned = read.length > 0 && learn(read);
     const isDecided = !this.#batches.includes(batch);
     if (isDecided || isLearned || !isFirst) this.#offer();
-    else this.#pauseFor(catchUp());
+    else this.#pauseFor(catchUp);
   }
 
   #onFailure(batch: Batch, error: EtcdError): void {
@@ -312,13 +312,13 @@ export class Appender implements Append {
       // Later entries depend on this position being filled, so an empty entry takes it.
       this.#replaceByEmpty(batch);
     } else batch.isInDoubt = true;
-    this.#pauseFor(this.#options.pause(this.#failures++, error));
+    this.#pauseFor(() => this.#options.pause(this.#failures++, error));
   }
 
-  #pauseFor(end: Promise<void>): void {
+  #pauseFor(wait: () => Promise<void>): void {
     if (this.#isPausing) return;
     this.#isPausing = true;
-    end
+    wait()
       .catch((error) => this.#options.pause(this.#failures++, error))
       .finally(() => {
         this.#isPausing = false;

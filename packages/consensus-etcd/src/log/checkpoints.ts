@@ -172,7 +172,7 @@ export class EtcdCheckpoints {
 
   #retrying<T>(attempt: (etcd: Etcd) => Promise<T>): Promise<T> {
     const { etcd, runtime } = this.#options;
-    return retrying(runtime, runtime.now() + TIMEOUT_MS, () => attempt(etcd));
+    return retrying(runtime, TIMEOUT_MS, () => attempt(etcd));
   }
 }
 

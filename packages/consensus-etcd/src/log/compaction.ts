@@ -7,6 +7,7 @@
 import type { Runtime } from "@khonsu/core";
 import { compareModified, type Etcd, put, rangeOf, readBy } from "../client/etcd.ts";
 import type { Keys } from "./keys.ts";
+import { isUnreachable } from "./retrying.ts";
 
 export interface CompactionOptions {
   readonly etcd: Etcd;
@@ -14,7 +15,7 @@ export interface CompactionOptions {
   readonly runtime: Runtime;
   /** In milliseconds. 0 disables compaction. */
   readonly everyMs: number;
-  /** Receives the error of each round, or undefined if it succeeded. */
+  /** Receives the error of each round that reached etcd, or undefined if it succeeded. */
   readonly onRound: (error: unknown) => void;
 }
 
@@ -45,7 +46,10 @@ export class Compaction {
     this.#cancel = runtime.schedule(everyMs, () => {
       // After a failure the next interval compacts more.
       this.#round()
-        .then(onRound, (error) => onRound(ALREADY_DONE.test(String(error)) ? undefined : error))
+        .then(onRound, (error) => {
+          // The node reports an outage as such, and only while it lasts.
+          if (!isUnreachable(error)) onRound(ALREADY_DONE.test(String(error)) ? undefined : error);
+        })
         .finally(() => this.#schedule());
     });
   }

@@ -92,13 +92,12 @@ export class EtcdLog implements Consensus {
   static async open(options: EtcdLogOptions): Promise<EtcdLog> {
     const { etcd, group, how, keys, limits, runtime } = options;
     const { start } = how;
-    const until = runtime.now() + limits.proposeMs;
-    const members = await retrying(runtime, until, () =>
+    const members = await retrying(runtime, limits.proposeMs, () =>
       start.kind === "found" ? found(etcd, keys, group, start.voters) : findMembers(etcd, keys, group),
     );
     const log = new EtcdLog(options, members);
     try {
-      await log.refresh(until);
+      await log.refresh(limits.proposeMs);
     } catch (error) {
       log.#fence.stop(asError(error));
     }
@@ -189,7 +188,8 @@ export class EtcdLog implements Consensus {
   status(): ConsensusStatus {
     const { isLeader, leader } = this.#leadership;
     const isReplaying = this.#refreshes > 0 && this.#replay.wasBehind;
-    return { isLeader, leader, applied: this.#applier.applied, isReplaying };
+    const canLead = this.#options.lease.id !== undefined && !isReplaying;
+    return { isLeader, leader, applied: this.#applier.applied, isReplaying, canLead };
   }
 
   report(): EtcdLogReport {
@@ -217,12 +217,13 @@ export class EtcdLog implements Consensus {
   /**
    * Reads everything that an interrupted watch may have missed.
    *
-   * @param until the deadline for retries, by the runtime's clock. Default: none
+   * @param limitMs how long failed reads are repeated while no entry is applied. Default: without a limit
    */
-  async refresh(until = Number.POSITIVE_INFINITY): Promise<void> {
+  async refresh(limitMs = Number.POSITIVE_INFINITY): Promise<void> {
     this.#refreshes++;
     try {
-      await retrying(this.#options.runtime, until, () => this.#readMissed());
+      const position = () => this.#applier.position;
+      await retrying(this.#options.runtime, limitMs, () => this.#readMissed(), position);
     } finally {
       this.#refreshes--;
     }

@@ -31,6 +31,12 @@ export interface ReplayOptions {
   readonly checkpointing: () => Checkpointing;
 }
 
+interface ReadEntries {
+  readonly position: Position;
+  /** The entry at that position, and those after it. */
+  readonly read: readonly [RangeRead, RangeRead];
+}
+
 /** The maximum number of entries per read. The range ends there too, because etcd scans beyond a `limit`. */
 const READ_MAX = 16;
 
@@ -38,6 +44,8 @@ export class LogReplay {
   readonly #options: ReplayOptions;
   /** The pending read of new entries whose first request has not been sent yet. */
   #reading: Promise<void> | undefined = undefined;
+  /** The request that has not been sent yet. All pending reads share it. */
+  #unsent: Promise<ReadEntries> | undefined = undefined;
   /** Set while a checkpoint replaces the state, or while the application prepares a command. */
   #busy: Promise<void> | undefined = undefined;
   #readMax = READ_MAX;
@@ -141,16 +149,16 @@ export class LogReplay {
   }
 
   /** Reads the last entry that was applied, which must still exist, and those after it. */
-  #readNext(): Promise<{ readonly position: Position; readonly read: readonly [RangeRead, RangeRead] }> {
+  #readNext(): Promise<ReadEntries> {
     const { applier, group, keys, requests } = this.#options;
-    return new Promise((resolve, reject) => {
+    this.#unsent ??= new Promise((resolve, reject) => {
       let isSent = false;
       const next: Read["next"] = (bytesMax) => {
         const count = this.#readMax;
         const bytes = Math.min(count * this.#entryBytes, REQUEST_BYTES_MAX);
         if (isSent || bytes > bytesMax) return undefined;
         isSent = true;
-        this.#reading = undefined;
+        this.#reading = this.#unsent = undefined;
         const { position } = applier;
         const { end, key } = keys.entries(group, position.number + 1, position.number + 1 + READ_MAX);
         return {
@@ -175,6 +183,7 @@ export class LogReplay {
       };
       requests.read({ next });
     });
+    return this.#unsent;
   }
 
   /** Replaces the state with the newest checkpoint, because etcd lacks the entry at `position`. */

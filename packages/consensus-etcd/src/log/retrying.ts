@@ -10,15 +10,28 @@ export function pauseAfter(runtime: Runtime, failures: number): Promise<void> {
   return pause(runtime, backoff(runtime, failures, AGAIN_MS, AGAIN_MAX_MS));
 }
 
-/** @param until the deadline, by the runtime's clock, after which errors are thrown */
-export async function retrying<T>(runtime: Runtime, until: number, attempt: () => Promise<T>): Promise<T> {
+/**
+ * @param limitMs errors are thrown after this time without progress
+ * @param progress returns something else whenever an attempt has got further
+ */
+export async function retrying<T>(
+  runtime: Runtime,
+  limitMs: number,
+  attempt: () => Promise<T>,
+  progress: () => unknown = () => {},
+): Promise<T> {
+  let [reached, since] = [progress(), runtime.now()];
   for (let failures = 0; ; failures++) {
     try {
       return await attempt();
     } catch (error) {
-      const isUnreachable = error instanceof EtcdError && error.code === "KHONSU_ETCD_UNREACHABLE";
-      if (!isUnreachable || runtime.now() > until) throw error;
+      if (progress() !== reached) [reached, since, failures] = [progress(), runtime.now(), 0];
+      if (!isUnreachable(error) || runtime.now() - since > limitMs) throw error;
       await pauseAfter(runtime, failures);
     }
   }
+}
+
+export function isUnreachable(error: unknown): boolean {
+  return error instanceof EtcdError && error.code === "KHONSU_ETCD_UNREACHABLE";
 }
