@@ -1,5 +1,5 @@
 import { RecordBatch, Table, tableFromArrays, tableToIPC } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { fromJson, toJson } from "./json.ts";
 
 test.each<[unknown, string]>([
@@ -34,9 +34,26 @@ test("a value that would lose its contents is refused", () => {
 test.each([
   '{"$other":1}',
   '{"$date":"never"}',
+  '{"$date":"seat 1"}',
+  '{"$date":"03/04/2026"}',
+  '{"$date":"2026-02-30T00:00:00Z"}',
   '{"$bigint":1}',
   '{"$bytes":"*"}',
   '{"$vector":["a"]}',
   '{"$batch":"AAAA"}',
   '{"$object":null}',
 ])("%s is refused", (text) => expect(() => fromJson(text)).toThrow());
+
+test.each([
+  ["2026-03-29T02:30:00", "2026-03-29T02:30:00.000Z"],
+  ["2026-03-29 02:30:00.123456", "2026-03-29T02:30:00.123Z"],
+  ["2026-03-01T02:30+0530", "2026-02-28T21:00:00.000Z"],
+  ["2026-03-29t02:30:00z", "2026-03-29T02:30:00.000Z"],
+  ["2026-03-29", "2026-03-29T00:00:00.000Z"],
+  ["+275760-09-13T00:00:00.000Z", "+275760-09-13T00:00:00.000Z"],
+  ["0001-01-01 00:00:00-08:00", "0001-01-01T08:00:00.000Z"],
+])("the date %s is the same in every time zone", (text, iso) => {
+  vi.stubEnv("TZ", "America/Los_Angeles");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect((fromJson(JSON.stringify({ $date: text })) as Date).toISOString()).toBe(iso);
+});

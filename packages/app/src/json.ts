@@ -101,7 +101,7 @@ function decodeTagged(tag: string, content: unknown, depth: number): unknown {
       // Parsing takes more than linear time.
       return /^-?\d{1,1000}$/.test(content) ? BigInt(content) : undefined;
     case "$date":
-      return Number.isNaN(Date.parse(content)) ? undefined : new Date(content);
+      return dateOf(content);
     case "$bytes":
       return fromBase64(content);
     case "$batch":
@@ -111,6 +111,17 @@ function decodeTagged(tag: string, content: unknown, depth: number): unknown {
     default:
       return undefined;
   }
+}
+
+const ISO_TIME =
+  /^((?:[+-]\d\d)?\d{4}-\d\d-(\d\d))(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:?\d\d)?)?$/i;
+
+/** `Date.parse` guesses at other text, accepts February 30, and takes the node's own zone if none is given. */
+function dateOf(text: string): Date | undefined {
+  const [, date, day, time = "00:00", zone = "Z"] = ISO_TIME.exec(text) ?? [];
+  if (date === undefined || new Date(date).getUTCDate() !== Number(day)) return undefined;
+  const instant = new Date(`${date}T${time}${zone}`);
+  return Number.isNaN(instant.getTime()) ? undefined : instant;
 }
 
 function tagOf(value: object): string | undefined {

@@ -15,7 +15,7 @@ import {
   createGrpcWebTransport,
 } from "@connectrpc/connect-node";
 import { encodeBatches } from "@khonsu/core/values";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { Health } from "../src/gen/grpc/health/v1/health_pb.ts";
 import { ServerReflection } from "../src/gen/grpc/reflection/v1/reflection_pb.ts";
 import { ClientService } from "../src/gen/khonsu/client/v1/client_pb.ts";
@@ -179,6 +179,19 @@ describe("the token file", () => {
     expect(own.authenticate(TOKEN)).toMatchObject({ name: "alice" });
     own.close();
   });
+
+  test.each(["utf8", "utf16le"] as const)(
+    "may be %s with a byte-order mark, and expire in UTC",
+    (encoding) => {
+      vi.stubEnv("TZ", "America/Los_Angeles");
+      onTestFinished(() => void vi.unstubAllEnvs());
+      const content = { tokens: [{ name: "a", token: TOKEN, expires: "2027-01-01T00:00:00" }] };
+      writeFileSync(path, `\ufeff${JSON.stringify(content)}`, encoding);
+      const own = new TokenFile({ path, now: () => now });
+      own.close();
+      expect(own.authenticate(TOKEN)).toEqual({ name: "a", expiresAt: Date.UTC(2027, 0, 1) });
+    },
+  );
 
   const date = "2027-01-01T00:00:00Z";
   test.each<readonly [string, unknown]>([

@@ -90,7 +90,9 @@ function versionOf(path: string): string {
 function readTokens(path: string): Entry[] {
   let content: unknown;
   try {
-    content = JSON.parse(readFileSync(path, "utf8"));
+    const bytes = readFileSync(path);
+    // Tools of Windows write a byte-order mark, and some UTF-16.
+    content = JSON.parse(new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes));
   } catch (cause) {
     throw invalid(path, messageOf(cause), cause);
   }
@@ -115,13 +117,18 @@ function toEntry(entry: unknown, wrong: (why: string) => TransportError): Entry 
   const unknown = Object.keys(rest)[0];
   if (unknown !== undefined) throw wrong(`has an unknown field ${JSON.stringify(unknown)}`);
   if (typeof name !== "string" || name === "") throw wrong('needs a "name"');
-  const expiresAt =
-    expires === undefined ? undefined : typeof expires === "string" ? Date.parse(expires) : Number.NaN;
+  const expiresAt = expires === undefined ? undefined : timeOf(expires);
   if (Number.isNaN(expiresAt))
     throw wrong('has an "expires" that is no date, such as "2027-01-01T00:00:00Z"');
   if (typeof readOnly !== "boolean") throw wrong('has a "readOnly" that is neither true nor false');
   const principal = { name, expiresAt, ...(readOnly && { isReadOnly: true }) };
   return { principal, digest: toDigest(token, sha256, wrong) };
+}
+
+/** A time without a zone is in UTC, so that nodes in different zones agree. */
+function timeOf(text: unknown): number {
+  if (typeof text !== "string") return Number.NaN;
+  return Date.parse(/[T ]\d\d:\d\d(:[\d.]+)?$/.test(text) ? `${text}Z` : text);
 }
 
 function toDigest(token: unknown, sha256: unknown, wrong: (why: string) => TransportError): Uint8Array {
