@@ -1,6 +1,6 @@
-/** Patterns of input files, as a shell on Windows passes them on. */
+/** Patterns of input files that a shell passes on unchanged. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { expandPatterns } from "../src/client/transfer/input-files.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
@@ -11,4 +11,23 @@ test("a backslash in a pattern separates folders on Windows", async () => {
   mkdirSync(join(directory.path, "data"));
   writeFileSync(file, "");
   expect(await expandPatterns([`${directory.path}\\data\\*.parquet`], "win32")).toEqual([file]);
+});
+
+test.each([
+  ["Sales (2026)/*.csv", ["Sales (2026)/a.csv"]],
+  ["Sales [1]/*.csv", ["Sales [1]/a.csv"]],
+  ["Sales (2026)/**", ["Sales (2026)/a.csv"]],
+  ["**/report (1)*.csv", ["x/report (1).csv"]],
+  ["Sales (1|2026)/*.csv", ["Sales 1/a.csv", "Sales 2026/a.csv"]],
+  ["x/!*.csv", ["x/!new.csv"]],
+  ["Sales [0-9]/*.csv", ["Sales 1/a.csv"]],
+])("signs in %s are a pattern only if they cannot be part of a name", async (pattern, expected) => {
+  using directory = new TemporaryDirectory("khonsu-patterns-");
+  const pathOf = (name: string) => join(directory.path, name);
+  const names = ["(2026)", "2026", "[1]", "1"].map((name) => `Sales ${name}/a.csv`);
+  for (const path of [...names, "x/report (1).csv", "x/report 1.csv", "x/!new.csv"].map(pathOf)) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, "");
+  }
+  expect(await expandPatterns([pathOf(pattern)])).toEqual(expected.map(pathOf));
 });

@@ -1,6 +1,6 @@
 /** Expands the patterns among the arguments of an import. A shell passes a quoted pattern on unchanged. */
 import { stat } from "node:fs/promises";
-import { isAbsolute } from "node:path";
+import { join, resolve } from "node:path";
 import { FileError } from "@khonsu/files";
 import { glob, isDynamicPattern } from "tinyglobby";
 
@@ -26,11 +26,25 @@ export async function expandPatterns(
 }
 
 async function matchesOf(pattern: string): Promise<readonly string[]> {
-  const options = { expandDirectories: false, onlyFiles: false, absolute: isAbsolute(pattern) };
-  const matches = await glob(pattern, options);
+  const folder = await existingFolderOf(pattern);
+  // As in a shell, a leading `!` and parentheses without an operator or alternatives are part of a name.
+  const rest = pattern
+    .slice(folder.length)
+    .replace(/^!(?!\()|(?<![?*+@!\\])\([^()|]*\)/g, (text) => text.replace(/[!()]/g, "\\$&"));
+  const matches = await glob(rest, { cwd: resolve(folder), expandDirectories: false, onlyFiles: false });
   if (matches.length === 0)
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file matches this pattern`);
   // The name of a folder ends with a slash. `**` matches both a folder and its files.
   const parents = new Set(matches.map((path) => path.slice(0, path.lastIndexOf("/", path.length - 2) + 1)));
-  return matches.filter((path) => !parents.has(path)).sort();
+  return matches
+    .filter((path) => !parents.has(path))
+    .map((path) => join(folder, path))
+    .sort();
+}
+
+/** The longest start of the pattern that names a folder, whatever characters it has. Empty if none does. */
+async function existingFolderOf(pattern: string): Promise<string> {
+  const folder = pattern.slice(0, pattern.lastIndexOf("/", pattern.length - 2) + 1);
+  if (folder === "" || folder === pattern) return "";
+  return (await stat(folder).catch(() => undefined)) === undefined ? existingFolderOf(folder) : folder;
 }
