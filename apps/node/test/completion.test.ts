@@ -6,7 +6,7 @@ import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
 const KHONSU = `"${process.execPath}" "${testPath("../bin/khonsu.mjs")}"`;
 
 function runIn(shell: string, script: string) {
-  return spawnSync(shell, ["-c", script], { encoding: "utf8", env: khonsuEnvironment() });
+  return spawnSync(shell, ["-c", script], { encoding: "utf8", env: { ...khonsuEnvironment(), LC_ALL: "C" } });
 }
 
 test("bash completes subcommands, with or without the bash-completion package", () => {

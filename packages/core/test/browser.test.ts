@@ -54,7 +54,7 @@ const BROWSER_GLOBALS = [
 
 async function bundle(): Promise<{ text: string; metafile: Metafile }> {
   const { outputFiles, metafile } = await build({
-    stdin: { contents: PROGRAM, resolveDir: new URL("..", import.meta.url).pathname, loader: "ts" },
+    stdin: { contents: PROGRAM, resolveDir: `${import.meta.dirname}/..`, loader: "ts" },
     bundle: true,
     platform: "browser",
     format: "iife",

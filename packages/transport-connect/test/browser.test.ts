@@ -57,7 +57,7 @@ const BROWSER_GLOBALS = [
 
 test("the bundle runs with only browser globals, over HTTP/1.1", async () => {
   const { outputFiles, metafile } = await build({
-    stdin: { contents: PROGRAM, resolveDir: new URL("..", import.meta.url).pathname, loader: "ts" },
+    stdin: { contents: PROGRAM, resolveDir: `${import.meta.dirname}/..`, loader: "ts" },
     bundle: true,
     platform: "browser",
     format: "iife",
