@@ -41,8 +41,9 @@ export function describeFailure(error: unknown): string {
 }
 
 function failureText(error: unknown): string {
-  const code = codeOf(error);
   if (!(error instanceof Error)) return String(error);
+  // The message of a failed call of the file system names the cause and the path.
+  const code = codeOf(error) ?? ("syscall" in error && "path" in error ? "KHONSU_FILE_FAILED" : undefined);
   // The error is unexpected, so its stack is printed for a report.
   if (code === undefined && !isCommandError(error))
     return `KHONSU_INTERNAL: this is a bug in Khonsu, please report it with the following details\n${error.stack ?? error.message}`;

@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { loadConfig } from "../src/node/config/load.ts";
 import { openChosenNode, type StartChoice } from "../src/start/choose-node.ts";
 import { homeFolder } from "../src/start/home.ts";
@@ -29,6 +29,9 @@ test("the home folder follows the system's convention, unless another one is nam
   expect(homeFolder({ XDG_DATA_HOME: "data" }, "linux")).toMatch(/\/\.local\/share\/khonsu$/);
   expect(homeFolder({}, "darwin")).toMatch(/Library\/Application Support\/khonsu$/);
   expect(homeFolder({ KHONSU_HOME: "/here", XDG_DATA_HOME: "/data" }, "linux")).toBe("/here");
+  vi.stubEnv("HOME", "");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(() => homeFolder({}, "linux")).toThrow("KHONSU_HOME");
 });
 
 test("a running node is not started again, and another port is used if its own is not free", async () => {

@@ -26,7 +26,7 @@ export async function writeFile(
     await pipeline(pieces, file.createWriteStream());
     await rename(partial, target);
   } catch (error) {
-    if (partial !== undefined) await rm(partial, { force: true });
+    if (partial !== undefined) await rm(partial, { force: true }).catch(() => {});
     if (!(error instanceof Error && "syscall" in error)) throw error;
     throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${messageOf(error)}`, error);
   }

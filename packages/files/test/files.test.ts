@@ -154,3 +154,8 @@ test("a message escapes the control characters of a cell", async () => {
     String.raw`"\u001b[31m\u{9b}1m\u{202e}red" is not an integer`,
   );
 });
+
+test("a file that cannot be created is reported as that, although its removal fails too", async () => {
+  const written = writeBatches(join(import.meta.filename, "rows.csv"), []);
+  await expect(written).rejects.toMatchObject({ code: "KHONSU_FILE_FAILED" });
+});

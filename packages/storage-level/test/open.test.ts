@@ -4,7 +4,7 @@
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assertContents, commit, loadAll, numbered, put } from "@khonsu/testkit/storage-suite";
@@ -29,6 +29,13 @@ test("a database that is open in this process is locked, and free again once clo
   });
   await storage.close();
   await (await LevelStorage.open({ location })).close();
+});
+
+test("a directory that cannot be read is not taken for a damaged database", async () => {
+  const loop = join(location, "loop");
+  await symlink(loop, loop);
+  const failure = { code: "KHONSU_STORAGE_FAILED", message: expect.stringContaining("ELOOP") };
+  await expect(LevelStorage.open(loop)).rejects.toMatchObject(failure);
 });
 
 test("a database that another process has open is locked", async () => {

@@ -4,13 +4,13 @@
  */
 
 import { createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { CallError, type User } from "@khonsu/app";
 import { frozenUser } from "@khonsu/app/internal";
 import { messageOf } from "@khonsu/core/errors";
 import { createRemoteJWKSet, errors, type JWTVerifyGetKey, jwtVerify } from "jose";
 import { NodeError } from "../node/config/errors.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
+import { readText } from "../read-text.ts";
 
 type UserSettings = NonNullable<NodeConfig["users"]>;
 
@@ -109,7 +109,7 @@ function remoteKeys(address: string, onFailure: (error: unknown) => void): JWTVe
 
 async function readKey({ algorithms, keyFile }: UserSettings): Promise<KeyObject> {
   try {
-    const text = (await readFile(keyFile!, "utf8")).trim();
+    const text = (await readText(keyFile!)).trim();
     if (!algorithms[0]!.startsWith("HS")) return createPublicKey(text);
     // Anyone who knows a public key could sign tokens with its text.
     if (text.includes("-----BEGIN")) throw new Error(`${algorithms[0]} needs a secret, not a PEM file`);

@@ -3,11 +3,11 @@
  * the flags, from the environment, and from the nodes that run on this machine.
  */
 
-import { readFile } from "node:fs/promises";
 import { messageOf } from "@khonsu/core/errors";
 import type { ClientTls } from "@khonsu/transport-connect";
 import { type ConnectionFlags, DEFAULT_ADDRESSES } from "../commands/options.ts";
 import { CommandError } from "../failure.ts";
+import { readText } from "../read-text.ts";
 import { addressesHere } from "../start/running-nodes.ts";
 
 export interface Connection {
@@ -56,7 +56,7 @@ async function tlsOf({ tls, ca, certificate, key }: ConnectionFlags): Promise<Cl
 
 async function textOf(path: string, what: string): Promise<string> {
   try {
-    return await readFile(path, "utf8");
+    return await readText(path);
   } catch (cause) {
     throw new CommandError(`Cannot read the file of the ${what}, ${path}: ${messageOf(cause)}`, {
       code: "KHONSU_FILE_FAILED",

@@ -3,13 +3,12 @@
  * so this one compares copies of the store whenever its files have changed. Several commits to a key between
  * two copies appear as one change.
  */
-import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { type CommitTimestamp, Khonsu, type ScanOptions } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
 import type { RecordBatch } from "apache-arrow";
-import { storeAbsent } from "./embedded-store.ts";
+import { checkPresent } from "./embedded-store.ts";
 import type { ClientWatchOptions, WatchEvent } from "./store-client.ts";
 import { copyStore, stampOf } from "./store-copy.ts";
 
@@ -30,7 +29,7 @@ export async function* watchDirectory(
   directory: string,
   { fromTimestamp, signal, ...selection }: ClientWatchOptions,
 ): AsyncGenerator<WatchEvent, void, undefined> {
-  if (!existsSync(directory)) throw storeAbsent(directory);
+  checkPresent(directory);
   let known: Contents | undefined;
   let seen = "";
   while (signal?.aborted !== true) {

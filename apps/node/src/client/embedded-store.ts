@@ -1,5 +1,5 @@
 /** The embedded store in a directory, with the interface that commands use. */
-import { existsSync } from "node:fs";
+import { statSync } from "node:fs";
 import { Khonsu } from "@khonsu/core";
 import { LevelStorage, type SalvageOptions } from "@khonsu/storage-level";
 import { CommandError } from "../failure.ts";
@@ -11,7 +11,7 @@ export async function openEmbedded(
   create: boolean,
   salvage?: SalvageOptions,
 ): Promise<StoreClient> {
-  if (!create && !existsSync(directory)) throw storeAbsent(directory);
+  if (!create) checkPresent(directory);
   const storage = await LevelStorage.open({ location: directory, salvage });
   const db = await Khonsu.open({ storage }).catch(async (error: unknown) => {
     await storage.close();
@@ -23,6 +23,11 @@ export async function openEmbedded(
     watch: (options) => db.watch(options),
     [Symbol.asyncDispose]: () => db.close(),
   };
+}
+
+/** @throws CommandError `KHONSU_STORE_ABSENT`; the error of the file system if it cannot tell */
+export function checkPresent(directory: string): void {
+  if (statSync(directory, { throwIfNoEntry: false }) === undefined) throw storeAbsent(directory);
 }
 
 export function storeAbsent(directory: string): CommandError {

@@ -106,7 +106,7 @@ async function start(flags: StartFlags): Promise<void> {
   await runUntilStopped(node, () => {
     clearTimeout(waiting);
     const status = node.status();
-    announceNode(opened);
+    announceNode(opened, onWarning);
     const isFound = addressesHere().includes(node.address);
     const hasOwnFolder = data !== undefined;
     process.stdout.write(

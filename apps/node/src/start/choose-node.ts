@@ -42,14 +42,14 @@ const FIRST_PORT = 50_052;
 
 /** @throws CommandError `KHONSU_STORAGE_LOCKED` if all candidates are running; otherwise as `openNode` */
 export async function openChosenNode(choice: StartChoice): Promise<OpenedNode> {
+  if (choice.data !== undefined) {
+    const folder = resolve(choice.data);
+    return openIn(folder, await targetOf(choice, [folder]), choice);
+  }
   const home = homeFolder();
-  const folder = choice.data === undefined ? undefined : resolve(choice.data);
-  const existing = folder === undefined ? await nodesIn(home) : [];
-  const target = await targetOf(
-    choice,
-    folder === undefined ? existing.map((node) => node.folder) : [folder],
-  );
-  if (folder !== undefined) return openIn(folder, target, choice);
+  const existing = await nodesIn(home);
+  const folders = existing.map((node) => node.folder);
+  const target = await targetOf(choice, folders);
   const clusterId = target === undefined ? existing[0]?.clusterId : target.clusterId;
   const own = existing.filter((node) => node.clusterId === clusterId);
   const opened = await openFirstStopped(own, choice, target?.members);

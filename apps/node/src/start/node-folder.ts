@@ -13,6 +13,7 @@ import { readSecret } from "../node/config/cluster-secret.ts";
 import { resolveConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import { addressOf } from "../node/own-address.ts";
+import { readText } from "../read-text.ts";
 
 export const CONFIG_FILE = "khonsu.config.yaml";
 
@@ -142,7 +143,7 @@ async function writeSecret(file: string, { isOptional = false, texts }: ClusterS
 }
 
 async function read(folder: string) {
-  return parseDocument(await readFile(join(folder, CONFIG_FILE), "utf8"));
+  return parseDocument(await readText(join(folder, CONFIG_FILE)));
 }
 
 /** The old file stays until the new one is complete. */

@@ -4,6 +4,8 @@
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve, sep } from "node:path";
+import { messageOf } from "@khonsu/core/errors";
+import { CommandError } from "../failure.ts";
 import { homeFolder } from "./home.ts";
 import type { OpenedNode } from "./open-node.ts";
 
@@ -27,7 +29,7 @@ export function announce(record: Omit<RunningRecord, "pid" | "processStart">, ho
   const { pid } = process;
   const folder = folderOf(home);
   mkdirSync(folder, { recursive: true });
-  for (const { file, record } of read(folder)) if (!isAlive(record)) rmSync(file, { force: true });
+  for (const { file, record } of read(home)) if (!isAlive(record)) rmSync(file, { force: true });
   const file = join(folder, `${pid}.json`);
   writeFileSync(file, `${JSON.stringify({ pid, processStart: processStartOf(pid), ...record })}\n`);
   process.once("exit", () => rmSync(file, { force: true }));
@@ -35,17 +37,25 @@ export function announce(record: Omit<RunningRecord, "pid" | "processStart">, ho
 
 /**
  * Announces a node of this process if it knows its cluster. A member knows it from startup, so that commands
- * and other nodes find it even while it waits for a majority.
+ * and other nodes find it even while it waits for a majority. The node also works if that fails.
  */
-export function announceNode({ folder, node }: Pick<OpenedNode, "folder" | "node">): void {
+export function announceNode(
+  { folder, node }: Pick<OpenedNode, "folder" | "node">,
+  onWarning?: (message: string) => void,
+): void {
   const { clusterId } = node.status();
   if (clusterId === "") return;
-  announce({ node: node.node, address: node.address, clusterId, data: folder, startedAt: Date.now() });
+  try {
+    announce({ node: node.node, address: node.address, clusterId, data: folder, startedAt: Date.now() });
+  } catch (error) {
+    const cause = error instanceof CommandError ? "" : ` (${messageOf(error)})`;
+    onWarning?.(`Commands need --address to find this node, unless KHONSU_HOME is a writable folder${cause}`);
+  }
 }
 
 /** The records whose process is running, oldest first. */
-export function runningNodes(home = homeFolder()): readonly RunningRecord[] {
-  return read(folderOf(home))
+export function runningNodes(home?: string): readonly RunningRecord[] {
+  return read(home)
     .map(({ record }) => record)
     .filter(isAlive)
     .sort((a, b) => a.startedAt - b.startedAt);
@@ -55,26 +65,25 @@ export function runningNodes(home = homeFolder()): readonly RunningRecord[] {
  * The addresses that commands use if the user gives none. All belong to one cluster: that of a node in the
  * home folder, or else that of the node that was started first. Empty if no node runs here.
  */
-export function addressesHere(home = homeFolder()): readonly string[] {
+export function addressesHere(home?: string): readonly string[] {
   const nodes = runningNodes(home);
-  const inside = resolve(home) + sep;
-  const first = nodes.find(({ data }) => data.startsWith(inside)) ?? nodes[0];
+  const first = nodes.find(({ data }) => data.startsWith(resolve(home ?? homeFolder()) + sep)) ?? nodes[0];
   return nodes.filter(({ clusterId }) => clusterId === first?.clusterId).map(({ address }) => address);
 }
 
-function folderOf(home: string): string {
+function folderOf(home = homeFolder()): string {
   return join(home, "running");
 }
 
-function read(folder: string): { readonly file: string; readonly record: RunningRecord }[] {
+function read(home: string | undefined): { readonly file: string; readonly record: RunningRecord }[] {
   let names: string[];
   try {
-    names = readdirSync(folder);
+    names = readdirSync(folderOf(home));
   } catch {
     return [];
   }
   return names.flatMap((name) => {
-    const file = join(folder, name);
+    const file = join(folderOf(home), name);
     try {
       const record = JSON.parse(readFileSync(file, "utf8")) as RunningRecord;
       return Number.isInteger(record.pid) && typeof record.address === "string" ? [{ file, record }] : [];

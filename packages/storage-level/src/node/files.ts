@@ -5,7 +5,7 @@
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { corrupt } from "../failures.ts";
+import { corrupt, levelCodeOf } from "../failures.ts";
 import { damageInLog } from "./log-check.ts";
 
 /** The result of the check. */
@@ -26,7 +26,10 @@ const FIRST_MANIFEST = "MANIFEST-000001";
  * checked.
  */
 export async function checkFiles(location: string, isCovered = false): Promise<Files> {
-  const files: string[] = await readdir(location).catch(() => []);
+  const files: string[] = await readdir(location).catch((error: unknown) => {
+    if (levelCodeOf(error) === "ENOENT") return [];
+    throw error;
+  });
   const logs = files.filter((file) => /^\d+\.log$/.test(file));
   const tables = files.filter((file) => /^\d+\.(ldb|sst)$/.test(file));
   if (!files.includes("CURRENT")) {

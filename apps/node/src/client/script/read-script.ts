@@ -3,7 +3,6 @@
  * in the last line changes nothing.
  */
 
-import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { checkKey, isKhonsuError } from "@khonsu/core";
@@ -21,6 +20,7 @@ import {
   schemaText,
 } from "@khonsu/files/values";
 import type { RecordBatch, Schema } from "apache-arrow";
+import { readText } from "../../read-text.ts";
 import type { Expectation, Script, ScriptStep } from "./operation.ts";
 
 /** A bare word or a JSON string, followed by the rest of the line. */
@@ -34,7 +34,7 @@ export async function readScript(
   if (path === STANDARD) return parseScript(await textOf(stdin), STDIN_NAME, process.cwd());
   let text: string;
   try {
-    text = await readFile(path, "utf8");
+    text = await readText(path);
   } catch (error) {
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
   }

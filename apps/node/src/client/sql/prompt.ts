@@ -3,7 +3,7 @@
  * statement that runs, or discards the one that is being typed. What was typed is kept for the next time.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { describeFailure } from "../../failure.ts";
 import { homeFolder } from "../../start/home.ts";
@@ -29,11 +29,10 @@ export async function runPrompt(
   shell: Shell,
   { input, output }: PromptStreams = { input: process.stdin, output: process.stderr },
 ): Promise<void> {
-  const file = join(homeFolder(), "sql-history");
   const lines = createInterface({
     input,
     output,
-    history: readHistory(file),
+    history: readHistory(),
     historySize: HISTORY_MAX,
     removeHistoryDuplicates: true,
   });
@@ -52,7 +51,7 @@ export async function runPrompt(
     if (entered !== "" && before !== undefined && before === entry && canJoin(before, entered))
       history.splice(0, 2, `${before} ${line!.trim()}`);
     entry = history[0];
-    writeHistory(file, history);
+    writeHistory(history);
   });
   let running: AbortController | undefined;
   // The input may end while a statement runs.
@@ -121,18 +120,20 @@ function canJoin(entry: string, statement: string): boolean {
   return !isInQuotes && !entry.includes("--");
 }
 
-function readHistory(file: string): string[] {
+const historyFile = (): string => join(homeFolder(), "sql-history");
+
+function readHistory(): string[] {
   try {
-    return readFileSync(file, "utf8").split("\n").filter(Boolean);
+    return readFileSync(historyFile(), "utf8").split("\n").filter(Boolean);
   } catch {
     return [];
   }
 }
 
 /** Statements may hold what is nobody else's business. A history that cannot be written is no fault. */
-function writeHistory(file: string, history: readonly string[]): void {
+function writeHistory(history: readonly string[]): void {
   try {
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, `${history.join("\n")}\n`, { mode: 0o600 });
+    mkdirSync(homeFolder(), { recursive: true });
+    writeFileSync(historyFile(), `${history.join("\n")}\n`, { mode: 0o600 });
   } catch {}
 }

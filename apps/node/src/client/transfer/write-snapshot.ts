@@ -4,7 +4,7 @@
  * retried starts a new file.
  */
 
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import type { TransactionContext } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "@khonsu/files";
@@ -36,7 +36,8 @@ export async function writeSnapshot(
   { path, temporary, write, finish }: SnapshotFile,
 ): Promise<Exported> {
   const counts = { rows: 0, keys: 0 };
-  const remove = atEnd(() => rmSync(temporary, { force: true }));
+  // `force` does not cover a path that cannot be reached.
+  const remove = atEnd(() => existsSync(temporary) && rmSync(temporary));
   try {
     // `write` keeps the permissions of this file, and so the final file keeps its own.
     await (await createReplacement(temporary, path)).close();

@@ -3,8 +3,9 @@
  * this node proves to others. The rest are accepted from others while the secret is being replaced, and the
  * word `none` accepts nodes that have no secret yet.
  */
-import { readFile } from "node:fs/promises";
+
 import type { ClusterSecret } from "@khonsu/transport-connect/internal";
+import { readText } from "../../read-text.ts";
 import { NodeError } from "./errors.ts";
 
 export interface SecretSettings {
@@ -42,12 +43,9 @@ export async function readSecret({ secret, secretFile }: SecretSettings): Promis
   if (secretFile === undefined) return undefined;
   const invalid = (why: string, cause?: unknown) =>
     new NodeError("KHONSU_CONFIG_INVALID", `Cannot use the secret of ${secretFile}: ${why}`, cause);
-  const bytes = await readFile(secretFile).catch((cause: Error) => {
+  const text = await readText(secretFile).catch((cause: Error) => {
     throw invalid(cause.message, cause);
   });
-  // Windows PowerShell writes UTF-16 when a command's output is redirected to a file.
-  const isWide = bytes[0] === 0xff && bytes[1] === 0xfe;
-  const text = new TextDecoder(isWide ? "utf-16le" : "utf-8").decode(bytes);
   if (text.trim() === "") throw invalid("the file is empty");
   if (!isSecret(text)) throw invalid(SECRET_FORM);
   return toSecret(text);

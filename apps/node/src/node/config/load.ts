@@ -2,10 +2,11 @@
  * Builds a configuration from a file (JSON or YAML), the environment and flags, and validates it. An error
  * names each invalid value.
  */
-import { readFile } from "node:fs/promises";
+
 import { dirname, resolve } from "node:path";
 import { parse } from "yaml";
 import { type NodeConfigInput, withCurrentNames } from "../../deprecated.ts";
+import { readText } from "../../read-text.ts";
 import { problemsOfUsers } from "./app-settings.ts";
 import { NodeError } from "./errors.ts";
 import { fromFlags, settingsIn } from "./overrides.ts";
@@ -45,7 +46,7 @@ export function resolveConfig(input: NodeConfigInput): NodeConfig {
 async function read(file: string): Promise<unknown> {
   let text: string;
   try {
-    text = await readFile(file, "utf8");
+    text = await readText(file);
   } catch (cause) {
     throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot read the configuration file ${file}`, cause);
   }

@@ -1,8 +1,9 @@
 /** A node's groups, with their logs in an external etcd. */
-import { readFile } from "node:fs/promises";
+
 import type { OpenConsensus } from "@khonsu/cluster";
 import { EtcdClient, type EtcdError, EtcdLogs, type EtcdTls } from "@khonsu/consensus-etcd";
 import type { Runtime } from "@khonsu/core";
+import { readText } from "../../read-text.ts";
 import { NodeError } from "../config/errors.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import type { Logger } from "../logger.ts";
@@ -148,7 +149,7 @@ async function readTls({
 
 async function read(path: string, setting: string): Promise<string> {
   try {
-    return await readFile(path, "utf8");
+    return await readText(path);
   } catch (cause) {
     throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot read consensus.${setting}: ${path}`, cause);
   }
