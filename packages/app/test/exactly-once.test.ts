@@ -3,7 +3,7 @@ import { KeyedTable, rowType } from "@khonsu/core";
 import { Utf8 } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
 import { newCallId } from "../src/call-id.ts";
-import type { Caller, RunningApp } from "../src/index.ts";
+import { type Caller, type RunningApp, startApp } from "../src/index.ts";
 import { errorCodeOf, refusal, resultOf } from "../src/reply.ts";
 import { type Attempt, Resender } from "../src/resend.ts";
 import { add, type Body, bank } from "./bank.ts";
@@ -115,6 +115,42 @@ describe.each(STORES)("on %s", (_, open) => {
     await runtime.elapse(1000);
     expect([errorCodeOf(await send()), (await storedLength()) < 500]).toEqual(["KHONSU_IN_DOUBT", true]);
     expect(await runtime.settle(running.as({ id: "ann" }).balance())).toBe(1);
+  });
+});
+
+describe("a node whose clock is a day ahead", () => {
+  const DAY_MS = 86_400_000;
+
+  async function startAhead(subject: Awaited<ReturnType<typeof embedded>>) {
+    const { runtime, store } = subject;
+    const wall = { aheadMs: DAY_MS };
+    const wallClock = () => wallClockOf(subject) + wall.aheadMs;
+    const options = { limits: { retentionMs: 600 }, runtime, wallClock };
+    const running = await runtime.settle(startApp(bank(), store, options));
+    return { wall, wallClock, send: (id: string) => runtime.settle(sendTo(running, id, 1)) };
+  }
+
+  test("keeps the outcomes of callers with a right clock for the usual time", async () => {
+    await using subject = await embedded();
+    const { send } = await startAhead(subject);
+    const id = newCallId(wallClockOf(subject));
+    const reply = await send(id);
+    await subject.runtime.elapse(300);
+    expect(await send(id)).toBe(reply);
+    await subject.runtime.elapse(500);
+    await send(newCallId(wallClockOf(subject)));
+    await subject.runtime.elapse(100);
+    expect(errorCodeOf(await send(id))).toBe("KHONSU_OUTCOME_EXPIRED");
+  });
+
+  test("names the cause after its correction, if its callers were ahead too", async () => {
+    await using subject = await embedded();
+    const { send, wall, wallClock } = await startAhead(subject);
+    for (const _ of [1, 2]) await send(newCallId(wallClock())).then(() => subject.runtime.elapse(800));
+    wall.aheadMs = 0;
+    expect(await send(newCallId(wallClock()))).toMatch(/KHONSU_OUTCOME_EXPIRED.*clock is or was wrong/);
+    await subject.store.transact((tx) => tx.delete(OUTCOMES));
+    expect(await send(newCallId(wallClock()))).toBe('{"result":3}');
   });
 });
 
@@ -248,6 +284,11 @@ describe("a client", () => {
     ["KHONSU_IN_DOUBT", [lost, expired, done]],
   ])("reports a refusal only if no attempt may have been applied: %s", async (code, replies) => {
     expect(await callWith(replies)).toMatchObject({ result: code, idCount: 1 });
+  });
+
+  test("gives up once every address has refused a corrected id", async () => {
+    const { result, attempts } = await callWith([expired]);
+    expect([result, attempts.length]).toEqual(["KHONSU_OUTCOME_EXPIRED", 3]);
   });
 
   test("corrects its clock if its first id is refused", async () => {

@@ -4,6 +4,7 @@
  * can end (AP-6).
  */
 import { isKhonsuError } from "@khonsu/core";
+import { timeOfId } from "../call-id.ts";
 import type { Environment } from "../options.ts";
 import type { AloneRunner } from "./alone.ts";
 import { ALONE, type BatchedCall, runBatch, STALLED } from "./batch.ts";
@@ -44,7 +45,8 @@ export class MutationQueue {
   readonly #open = new Map<string, Promise<string>>();
   #draining: Promise<void> | undefined = undefined;
   #nextRemovalAt = Number.NEGATIVE_INFINITY;
-  #hasOutcomes = false;
+  /** The greatest time in an id. Undefined until a call has one. */
+  #latestIdMs: number | undefined = undefined;
   #isClosed = false;
   /** When the last call was added, by the runtime's clock. */
   #usedAt = 0;
@@ -64,7 +66,7 @@ export class MutationQueue {
     if (reply === undefined) {
       reply = this.#enqueue(call);
       this.#open.set(key, reply);
-      this.#hasOutcomes = true;
+      this.#latestIdMs = Math.max(this.#latestIdMs ?? 0, timeOfId(key));
     }
     return reply;
   }
@@ -185,11 +187,12 @@ export class MutationQueue {
   /** Runs between two batches, because each batch reads the threshold and would conflict with it. */
   async #removeExpiredOutcomes(): Promise<void> {
     const { limits, onEvent, runtime, wallClock } = this.#environment;
-    if (!this.#hasOutcomes || this.#isClosed || runtime.now() < this.#nextRemovalAt) return;
+    if (this.#latestIdMs === undefined || this.#isClosed || runtime.now() < this.#nextRemovalAt) return;
     this.#nextRemovalAt = runtime.now() + limits.retentionMs / REMOVALS_PER_RETENTION;
     // This is more than a batch adds, so the removal catches up under any load.
     const limit = 4 * limits.batchCallsMax;
-    const end = windowAt(wallClock() - limits.retentionMs);
+    // A clock that is ahead would expire the callers' ids, and so make them adopt its time.
+    const end = windowAt(Math.min(wallClock(), this.#latestIdMs) - limits.retentionMs);
     this.#log.forgetBefore(end);
     try {
       const hasMore = await this.#store.transact((tx) => removeOutcomes(tx, this.#log.route, end, limit), {

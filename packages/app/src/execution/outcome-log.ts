@@ -132,7 +132,7 @@ export class BatchOutcomes {
     const { environment, known, route } = this.#log;
     const name = windowOf(key);
     this.#threshold ??= await readThreshold(this.#tx, route);
-    if (name <= this.#threshold) return expiredReply(environment.wallClock());
+    if (name <= this.#threshold) return expiredReply(environment.wallClock(), this.#threshold);
     const table = outcomeTable(this.#tx, route);
     const chunks = [...(known.get(name) ?? [])];
     const next = chunkKey(name, chunks.length);

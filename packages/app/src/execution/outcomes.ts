@@ -69,9 +69,11 @@ function ownerOf(caller: Caller): string {
 }
 
 /** The reply tells the time, so that a client with a wrong clock can correct its ids. */
-export function expiredReply(wallClockMs: number): string {
+export function expiredReply(wallClockMs: number, threshold = ""): string {
   const message =
-    "The call's id is too old or in the future, so the outcome of an earlier attempt is unknown";
+    windowAt(wallClockMs) <= threshold
+      ? "The ids of the present time have expired, because a node's clock is or was wrong"
+      : "The call's id is too old or in the future, so the outcome of an earlier attempt is unknown";
   return refusal("KHONSU_OUTCOME_EXPIRED", message, { now: wallClockMs });
 }
 
