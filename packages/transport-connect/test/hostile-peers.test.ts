@@ -240,6 +240,10 @@ test("WIRE-1: peers need a certificate signed by the peer CA", async () => {
     link.say(hello());
     expect(await refusalOf(link)).toBe("KHONSU_PEER_UNAUTHENTICATED");
   }
+  const early = await signedBy(authority, "4", new Date(Date.now() + 86_400_000));
+  const link = rawLink(a.address, { ...trusting, cert: early.certificate, key: early.key });
+  link.say(hello());
+  await expect(link.hear()).rejects.toThrow(/CERT_NOT_YET_VALID.*clock/);
   // The other way round: a node does not talk to a server that the CA did not sign.
   const impostor = await startNode(3, { tls: wrong });
   a.network.setPeers(

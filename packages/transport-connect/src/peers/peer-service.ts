@@ -64,7 +64,7 @@ function connectionOf({ response }: StreamCall): unknown {
 /** Serves a stream until its handshake is complete, which must happen within a timeout. */
 function begin(call: StreamCall, options: PeerServiceOptions, firstStep: (stream: PeerStream) => Step): void {
   const { limits, needsCertificate, runtime } = options;
-  const { isPeer, remote } = call.connection;
+  const { certificateError = "", isPeer, remote } = call.connection;
   const stream = new ServerStream(call, frameBytesMax(limits));
   let cancel = (): void => {};
   const refuse = (error: TransportError): void => {
@@ -74,7 +74,9 @@ function begin(call: StreamCall, options: PeerServiceOptions, firstStep: (stream
     stream.end(error);
   };
   if (needsCertificate && !isPeer) {
-    const message = "Peers must present a certificate signed by the peer CA";
+    const message = /^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(certificateError)
+      ? `The peer's certificate is not valid now (${certificateError}): check its dates and the nodes' clocks`
+      : "Peers must present a certificate signed by the peer CA";
     refuse(new TransportError("KHONSU_PEER_UNAUTHENTICATED", message));
     return;
   }

@@ -24,9 +24,10 @@ export async function makeCa(name: string): Promise<TestCa> {
 }
 
 /** A certificate for 127.0.0.1 that is valid for both ends of a connection, together with the peer CA. */
-export async function signedBy(ca: TestCa, name = "node"): Promise<TlsIdentity> {
+export async function signedBy(ca: TestCa, name = "node", notBeforeDate?: Date): Promise<TlsIdentity> {
   const pems = await generate([{ name: "commonName", value: name }], {
     ...BASE,
+    ...(notBeforeDate && { notBeforeDate }),
     ca: { key: ca.key, cert: ca.certificate },
     extensions: [
       { name: "basicConstraints", cA: false },
