@@ -18,6 +18,9 @@ import { shardReports } from "./shard-reports.ts";
 import { trafficHistory } from "./traffic-history.ts";
 import { verdictOf } from "./verdict.ts";
 
+/** Far above the time that the nodes take to respond. */
+const CLOCK_DIFFERENCE_MAX_MS = 30_000;
+
 /**
  * @param status the status of the reporting node
  * @param responses the responses of all members, including that node
@@ -35,7 +38,7 @@ export function makeReport(
   const shards = shardReports(status.shards, digests, reached, needsMajority);
   const nodes = members.map((member) => {
     const response = responses.find(({ node }) => node === member.node);
-    return nodeReport(member, response, shards);
+    return nodeReport(member, response, shards, clockWarnings(response?.digest?.date, digests));
   });
   // The charts include a node's traffic from before it stopped responding.
   const past = responses.flatMap(({ digest, last }) => digest ?? last ?? []);
@@ -85,6 +88,7 @@ function nodeReport(
   { address, link, linkError, node, queuedBytes, state, weight, zone }: MemberStatus,
   response: NodeResponse | undefined,
   shards: readonly ShardReport[],
+  warnings: readonly string[],
 ): NodeReport {
   const digest = response?.digest;
   const why = link === "up" || link === "self" ? response?.problem : (linkError ?? response?.problem);
@@ -96,7 +100,7 @@ function nodeReport(
     state,
     standing: readinessOf(response),
     problems: digest?.problems ?? (why === undefined || response?.isOlder ? [] : [causeOf(why)]),
-    warnings: digest?.warnings ?? [],
+    warnings: [...(digest?.warnings ?? []), ...warnings],
     version: digest?.version ?? null,
     ...(digest?.appVersion !== undefined && { appVersion: digest.appVersion }),
     upMs: digest === undefined ? null : digest.now - digest.startedAt,
@@ -109,6 +113,16 @@ function nodeReport(
     storage: digest?.storage ?? null,
     queuedBytes,
   };
+}
+
+/** Compares a node's clock with the median. Of two nodes, the one that is ahead is named. */
+function clockWarnings(own: number | undefined, digests: readonly NodeDigest[]): string[] {
+  if (own === undefined) return [];
+  const dates = digests.flatMap(({ date }) => date ?? []).sort((a, b) => a - b);
+  const aheadMs = own - dates[(dates.length - 1) >> 1]!;
+  if (Math.abs(aheadMs) <= CLOCK_DIFFERENCE_MAX_MS) return [];
+  const seconds = Math.round(Math.abs(aheadMs) / 1000).toLocaleString("en-US");
+  return [`its clock is ${seconds} s ${aheadMs > 0 ? "ahead of" : "behind"} the other nodes' clocks`];
 }
 
 /** The reason for a broken link, without the node and its address. The report shows these next to it. */

@@ -19,6 +19,8 @@ export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings" | "ap
   readonly format: 1;
   /** The time by the clock of `traffic`. */
   readonly now: number;
+  /** The node's own clock, in milliseconds since 1970. Earlier releases do not report it. */
+  readonly date?: number;
   readonly traffic: readonly TrafficSlot[];
   /** The other nodes that this node has a link to. */
   readonly reaches: readonly number[];
@@ -37,6 +39,7 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
     warnings: status.warnings ?? [],
     ...(status.appVersion !== undefined && { appVersion: status.appVersion }),
     now: time,
+    date: status.now,
     traffic,
     reaches: status.members.filter(({ link }) => link === "up").map((member) => member.node),
     shards: status.shards.flatMap(({ here, shard }) => (here === null ? [] : [{ shard, ...here }])),

@@ -157,3 +157,15 @@ test("slots older than two minutes are dropped", () => {
   expect(slots.length).toBeLessThanOrEqual(60);
   expect(slots.reduce((sum, { refused }) => sum + refused, 0)).toBe(0);
 });
+
+test("a node whose clock differs from those of most others is named", () => {
+  const withClocks = (offsets: Record<number, number>) =>
+    sampleReport(0, { change: (status) => ({ ...status, now: status.now + (offsets[status.node] ?? 0) }) });
+  expect(withClocks({ 2: 3000, 3: -3000 }).verdict).toEqual(withClocks({}).verdict);
+  const { level, points } = withClocks({ 1: 86_400_000, 3: -300_000 }).verdict;
+  expect(level).toBe("weakened");
+  expect(points.filter((point) => point.includes("clock"))).toEqual([
+    "Node 1 warns: its clock is 86,400 s ahead of the other nodes' clocks.",
+    "Node 3 warns: its clock is 300 s behind the other nodes' clocks.",
+  ]);
+});

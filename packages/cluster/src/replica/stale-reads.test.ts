@@ -17,7 +17,9 @@ type Barrier = "passes" | "hangs" | "fails";
 function openReplica() {
   const runtime = new ManualRuntime();
   const log = new ShardLog(0, () => {});
-  const clock = new HybridClock(() => EPOCH_MS + runtime.now());
+  const wall = { offsetMs: 0 };
+  const elapsed = () => runtime.now();
+  const clock = new HybridClock(() => EPOCH_MS + elapsed() + wall.offsetMs, undefined, elapsed);
   const others: { barrier: Barrier; isReplaying: boolean } = { barrier: "passes", isReplaying: false };
   const consensus: Consensus = {
     propose: async (command) => log.apply(1, command),
@@ -45,7 +47,7 @@ function openReplica() {
   };
   const shard = new ShardDriver(0);
   shard.machine = log.machine;
-  return { advance, others, reach, runtime, shard };
+  return { advance, clock, others, reach, runtime, shard, wall };
 }
 
 test("a replica that reaches a quorum is up to date and advances to the requested timestamp", async () => {
@@ -102,4 +104,24 @@ test("TX-46: a replica that is replaying refuses at once, so that the next one i
   await reach(at(0));
   Object.assign(others, { barrier: "hangs", isReplaying: true });
   expect(await reach()).toMatchObject({ answer: { kind: "unavailable" }, took: 0 });
+});
+
+test("the time for which the machine has slept counts towards the age", async () => {
+  const { others, reach, wall } = openReplica();
+  await reach(at(0));
+  others.barrier = "fails";
+  wall.offsetMs = 3_600_000;
+  expect((await reach()).answer).toMatchObject({ ageMs: 3_601_000 });
+});
+
+test.each([
+  ["far behind the log", -60_000, 10 ** 12],
+  ["too far ahead to be followed", 4e10, 4e10],
+])("after a restart without a majority, a clock that is %s gives no low age", async (_, offsetMs, ageMs) => {
+  const { advance, clock, others, reach, wall } = openReplica();
+  others.barrier = "fails";
+  await advance(at(0));
+  clock.merge(at(0));
+  wall.offsetMs = offsetMs;
+  expect((await reach()).answer).toMatchObject({ ageMs });
 });

@@ -32,8 +32,8 @@ const RECENT_MS = 100;
 
 export class StaleReads {
   readonly #options: StaleReadsOptions;
-  /** When the last successful barrier began, by the runtime's clock. */
-  #completeAt: number | undefined = undefined;
+  /** When the last successful barrier began, by the runtime's clock and by the date. */
+  #completeAt: { readonly now: number; readonly date: number } | undefined = undefined;
   #confirming: Promise<void> | undefined = undefined;
   /** Whether the last barrier failed, or is late. */
   #isAlone = false;
@@ -61,7 +61,7 @@ export class StaleReads {
       return { kind: "unavailable", message: "this replica has not applied a key migration yet" };
     // SH-23: the target of a split has no clock before it takes over its keys.
     const { incoming } = machine.migration.state;
-    const age = this.#age() ?? (refusal && incoming && clock.since(incoming.upTo));
+    const age = this.#age() ?? (refusal && incoming && clock.ageOf(incoming.upTo));
     if (age === undefined) return { kind: "unavailable", message: "this replica has received nothing yet" };
     let upTo = machine.watermark;
     for (const [shard, readAt] of cut.entries()) {
@@ -78,7 +78,7 @@ export class StaleReads {
   /** Lets the replica catch up, and advance to `since`, if that takes no longer than `WAIT_MS`. */
   async #meetOthers(since: CommitTimestamp, epoch: number): Promise<void> {
     const { runtime } = this.#options;
-    const isRecent = this.#completeAt !== undefined && runtime.now() - this.#completeAt <= RECENT_MS;
+    const isRecent = this.#completeAt !== undefined && this.#age()! <= RECENT_MS;
     if (isRecent && this.#hasReached(since, epoch)) return;
     this.#confirming ??= this.#confirm();
     const confirming = this.#confirming;
@@ -95,8 +95,8 @@ export class StaleReads {
 
   /** Checks whether the replica has everything that was decided. Never rejects. */
   async #confirm(): Promise<void> {
-    const { consensus, runtime } = this.#options;
-    const began = runtime.now();
+    const { clock, consensus, runtime } = this.#options;
+    const began = { now: runtime.now(), date: clock.date() };
     try {
       await consensus.readBarrier();
       this.#completeAt = began;
@@ -128,8 +128,10 @@ export class StaleReads {
    */
   #age(): number | undefined {
     const { clock, log, runtime } = this.#options;
-    if (this.#completeAt !== undefined) return runtime.now() - this.#completeAt;
-    return log.machine.clock === 0 ? undefined : clock.since(log.machine.clock);
+    const began = this.#completeAt;
+    // The runtime's clock may stand still while the machine sleeps.
+    if (began !== undefined) return Math.max(runtime.now() - began.now, clock.date() - began.date);
+    return log.machine.clock === 0 ? undefined : clock.ageOf(log.machine.clock);
   }
 }
 

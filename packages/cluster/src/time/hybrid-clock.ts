@@ -27,6 +27,16 @@ export const NODE_MAX_AHEAD_MS = 365 * 86_400_000;
 /** How long the node's clock is ignored after a shard has rejected a timestamp, in milliseconds. */
 const DOUBT_MS = 60_000;
 
+/** A clock that is further behind the logs shows that it is wrong, or that another one is or was. */
+const BEHIND_MAX_MS = 10_000;
+/**
+ * Time then continues from the last timestamp of the logs for this long, so that a snapshot of a second ago
+ * includes that commit. It stops afterwards, so that the clock catches up with idle logs.
+ */
+const CONTINUED_MS = 2000;
+/** Stands for an age that is not known. It exceeds any limit, and clients can still make a date of it. */
+const UNKNOWN_AGE_MS = 10 ** 12;
+
 /** Whether a timestamp is so late that the next ones may reach the hard limit. */
 export function isNearLimit(timestamp: number): boolean {
   return timestamp >= TIMESTAMP_MAX - NODE_MAX_AHEAD_MS * UNITS_PER_MILLISECOND;
@@ -40,6 +50,8 @@ export class HybridClock {
   readonly #date: BoundedClock | undefined;
   /** The highest timestamp of a log that this node knows of. */
   #merged = 0;
+  /** When the node learned of it, by the monotonic clock. */
+  #mergedAt = 0;
   #given = 0;
   /** The readings that are ignored: those above `limit`, until `until` by the monotonic clock. */
   #doubted: { readonly limit: number; readonly until: number } | undefined = undefined;
@@ -102,9 +114,23 @@ export class HybridClock {
     return Math.max(this.before(0) - timestamp, 0) / UNITS_PER_MILLISECOND;
   }
 
+  /** Like `since`, but errs towards a higher age if the node's clock and the logs disagree. @internal */
+  ageOf(timestamp: CommitTimestamp): number {
+    const date = this.date();
+    if (date < this.#merged / UNITS_PER_MILLISECOND - BEHIND_MAX_MS) return UNKNOWN_AGE_MS;
+    return Math.max(this.since(timestamp), date - timestamp / UNITS_PER_MILLISECOND);
+  }
+
+  /** Milliseconds since 1970 by the node's clock, however wrong that is. @internal */
+  date(): number {
+    return this.#milliseconds();
+  }
+
   /** Records a timestamp that is in a log or was admitted. */
   merge(timestamp: CommitTimestamp): void {
-    if (timestamp > this.#merged) this.#merged = timestamp;
+    if (timestamp <= this.#merged) return;
+    this.#merged = timestamp;
+    this.#mergedAt = this.#elapsed();
   }
 
   /** Whether a timestamp that may come from no log can be used at a shard whose clock is at `clock`. */
@@ -121,8 +147,16 @@ export class HybridClock {
     if (this.#given > this.#doubted.limit) this.#given = 0;
   }
 
-  /** The node's clock, unless it was rejected recently. */
+  /** The node's clock, unless it is far behind the logs. */
   #reading(): number {
+    const reading = this.#accepted();
+    if (reading >= this.#merged - BEHIND_MAX_MS * UNITS_PER_MILLISECOND) return reading;
+    const passedMs = Math.min(this.#elapsed() - this.#mergedAt, CONTINUED_MS);
+    return this.#merged + Math.floor(passedMs * UNITS_PER_MILLISECOND);
+  }
+
+  /** The node's clock, unless it was rejected recently. */
+  #accepted(): number {
     const physical = this.#physical();
     if (this.#doubted === undefined || physical <= this.#doubted.limit) return physical;
     if (this.#elapsed() < this.#doubted.until) return 0;

@@ -3,10 +3,18 @@ import type { RescueReport } from "../store-client.ts";
 
 const UNITS_PER_MILLISECOND = 2048;
 
+/** A node reports at least this age if it cannot tell the real one. */
+const UNKNOWN_AGE_MS = 10 ** 12;
+
+export function ageText(ageMs: number): string {
+  if (ageMs >= UNKNOWN_AGE_MS) return "of unknown age, because a clock is or was wrong";
+  return `as of ${(ageMs / 1000).toFixed(1)} s ago`;
+}
+
 /** @param began when the copy began, in milliseconds since 1970. The age refers to that moment. */
 export function missingText(ageMs: number, began: number): string {
-  const time = new Date(began - ageMs).toISOString();
-  return `as of ${(ageMs / 1000).toFixed(1)} s ago: commits after ${time} may be missing`;
+  const after = ageMs >= UNKNOWN_AGE_MS ? "" : ` after ${new Date(began - ageMs).toISOString()}`;
+  return `${ageText(ageMs)}: commits${after} may be missing`;
 }
 
 /** @param reports one for each transaction of the copy, at least one */

@@ -1,6 +1,7 @@
 /** The options of the commands that support stale reads from the reachable nodes. */
 import process from "node:process";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { ageText } from "../../client/recovery/rescue-text.ts";
 import type { ClientTransactOptions } from "../../client/store-client.ts";
 
 export interface ConsistencyFlags {
@@ -31,7 +32,7 @@ export function readingOptions({ consistency, maxAge }: ConsistencyFlags): Clien
     readOnly: true,
     consistency,
     maxAge,
-    onAge: (ageMs) => process.stderr.write(`as of ${(ageMs / 1000).toFixed(1)} s ago\n`),
+    onAge: (ageMs) => process.stderr.write(`${ageText(ageMs)}\n`),
   };
 }
 
