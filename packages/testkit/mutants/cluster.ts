@@ -243,8 +243,8 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-35-always-young",
     description: "A replica that was once up to date reports its data as current.",
     file: cluster("replica/stale-reads.ts"),
-    search: "if (this.#completeAt !== undefined) return runtime.now() - this.#completeAt;",
-    replace: "if (this.#completeAt !== undefined) return 0;",
+    search: "return Math.max(runtime.now() - began.now, clock.date() - began.date);",
+    replace: "return 0;",
     profile: "nearby",
   },
   {

@@ -28,14 +28,14 @@ export const NODE_MAX_AHEAD_MS = 365 * 86_400_000;
 const DOUBT_MS = 60_000;
 
 /** A clock that is further behind the logs shows that it is wrong, or that another one is or was. */
-const BEHIND_MAX_MS = 10_000;
+const LAG_MAX_MS = 10_000;
 /**
  * Time then continues from the last timestamp of the logs for this long, so that a snapshot of a second ago
  * includes that commit. It stops afterwards, so that the clock catches up with idle logs.
  */
 const CONTINUED_MS = 2000;
 /** Stands for an age that is not known. It exceeds any limit, and clients can still make a date of it. */
-const UNKNOWN_AGE_MS = 10 ** 12;
+export const UNKNOWN_AGE_MS: number = 10 ** 12;
 
 /** Whether a timestamp is so late that the next ones may reach the hard limit. */
 export function isNearLimit(timestamp: number): boolean {
@@ -117,7 +117,7 @@ export class HybridClock {
   /** Like `since`, but errs towards a higher age if the node's clock and the logs disagree. @internal */
   ageOf(timestamp: CommitTimestamp): number {
     const date = this.date();
-    if (date < this.#merged / UNITS_PER_MILLISECOND - BEHIND_MAX_MS) return UNKNOWN_AGE_MS;
+    if (date < this.#merged / UNITS_PER_MILLISECOND - LAG_MAX_MS) return UNKNOWN_AGE_MS;
     return Math.max(this.since(timestamp), date - timestamp / UNITS_PER_MILLISECOND);
   }
 
@@ -150,7 +150,7 @@ export class HybridClock {
   /** The node's clock, unless it is far behind the logs. */
   #reading(): number {
     const reading = this.#accepted();
-    if (reading >= this.#merged - BEHIND_MAX_MS * UNITS_PER_MILLISECOND) return reading;
+    if (reading >= this.#merged - LAG_MAX_MS * UNITS_PER_MILLISECOND) return reading;
     const passedMs = Math.min(this.#elapsed() - this.#mergedAt, CONTINUED_MS);
     return this.#merged + Math.floor(passedMs * UNITS_PER_MILLISECOND);
   }

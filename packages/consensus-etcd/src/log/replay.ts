@@ -51,7 +51,7 @@ export class LogReplay {
   #readMax = READ_MAX;
   /** The expected size of the next entries, so that the large reads of several groups share no request. */
   #entryBytes = 0;
-  #wasBehind = false;
+  #wasLagging = false;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
@@ -69,8 +69,8 @@ export class LogReplay {
    * Whether the last read found entries that were missing here. It is false after a failed read, so that a
    * backup can rescue the state while etcd is gone.
    */
-  get wasBehind(): boolean {
-    return this.#wasBehind;
+  get wasLagging(): boolean {
+    return this.#wasLagging;
   }
 
   /** @returns false if entries before these are missing, or while the application is busy */
@@ -168,7 +168,7 @@ export class LogReplay {
           ],
           bytes,
           settle: (read) => {
-            this.#wasBehind = !(read instanceof EtcdError) && (read[0].count === 0 || read[1].count > 0);
+            this.#wasLagging = !(read instanceof EtcdError) && (read[0].count === 0 || read[1].count > 0);
             if (read instanceof EtcdError) {
               [this.#readMax, this.#entryBytes] = [1, REQUEST_BYTES_MAX];
               reject(read);
