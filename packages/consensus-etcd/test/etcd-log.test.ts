@@ -437,6 +437,17 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(replica.report().stoppedBecause).toBeUndefined();
   });
 
+  test("a replica that has caught up is not replaying while etcd is gone", async () => {
+    let isGone = false;
+    const { log, replica } = await afterLostWatch(async () => {
+      if (isGone) throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "etcd is gone");
+    });
+    await expect.poll(() => log.status().applied, { timeout: 10_000 }).toBe(40);
+    isGone = true;
+    void replica.refresh();
+    await expect.poll(() => log.status().isReplaying).toBe(false);
+  });
+
   test("a replica repeats the reads after a lost watch until etcd answers them", async () => {
     let failures = 0;
     const { log } = await afterLostWatch(async () => {

@@ -187,7 +187,7 @@ export class EtcdLog implements Consensus {
 
   status(): ConsensusStatus {
     const { isLeader, leader } = this.#leadership;
-    const isReplaying = this.#refreshes > 0 && this.#replay.wasLagging;
+    const isReplaying = this.#refreshes > 0 && this.#replay.isLagging;
     const canLead = this.#options.lease.id !== undefined && !isReplaying;
     return { isLeader, leader, applied: this.#applier.applied, isReplaying, canLead };
   }

@@ -51,7 +51,7 @@ export class LogReplay {
   #readMax = READ_MAX;
   /** The expected size of the next entries, so that the large reads of several groups share no request. */
   #entryBytes = 0;
-  #wasLagging = false;
+  #isLagging = false;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
@@ -65,12 +65,9 @@ export class LogReplay {
     return this.#readMax;
   }
 
-  /**
-   * Whether the last read found entries that were missing here. It is false after a failed read, so that a
-   * backup can rescue the state while etcd is gone.
-   */
-  get wasLagging(): boolean {
-    return this.#wasLagging;
+  /** Whether a read has found missing entries, until they are applied or a further read fails. */
+  get isLagging(): boolean {
+    return this.#isLagging;
   }
 
   /** @returns false if entries before these are missing, or while the application is busy */
@@ -127,7 +124,9 @@ export class LogReplay {
    * before the first read is sent share that read.
    */
   catchUp(): Promise<void> {
-    this.#reading ??= this.#readOn();
+    this.#reading ??= this.#readOn().finally(() => {
+      this.#isLagging = false;
+    });
     return this.#reading;
   }
 
@@ -138,6 +137,7 @@ export class LogReplay {
       const { position, read } = await this.#readNext();
       const [last, next] = read;
       const [found] = last.kvs;
+      this.#isLagging = found === undefined || next.count > 0;
       if (found?.modRevision === position.revision) {
         if (next.count < READ_MAX) end = Math.min(end, position.number + next.count);
         isDone = this.learn(next.kvs) && position.number + next.kvs.length >= end;
@@ -168,7 +168,6 @@ export class LogReplay {
           ],
           bytes,
           settle: (read) => {
-            this.#wasLagging = !(read instanceof EtcdError) && (read[0].count === 0 || read[1].count > 0);
             if (read instanceof EtcdError) {
               [this.#readMax, this.#entryBytes] = [1, REQUEST_BYTES_MAX];
               reject(read);
