@@ -114,14 +114,14 @@ function decodeTagged(tag: string, content: unknown, depth: number): unknown {
 }
 
 const ISO_TIME =
-  /^((?:[+-]\d\d)?\d{4}-\d\d-(\d\d))(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:?\d\d)?)?$/i;
+  /^((?:[+-]\d\d)?\d{4}-\d\d-(\d\d))(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?: ?(?:Z|UTC|([+-]\d\d):?(\d\d)?))?)?$/i;
 
-/** `Date.parse` guesses at other text, accepts February 30, and takes the node's own zone if none is given. */
-function dateOf(text: string): Date | undefined {
-  const [, date, day, time = "00:00", zone = "Z"] = ISO_TIME.exec(text) ?? [];
-  if (date === undefined || new Date(date).getUTCDate() !== Number(day)) return undefined;
-  const instant = new Date(`${date}T${time}${zone}`);
-  return Number.isNaN(instant.getTime()) ? undefined : instant;
+/** `Date.parse` guesses at other text, accepts February 30, and takes the node's zone if none is given. */
+function dateOf(text: string): Date {
+  const [, date = "", day, time = "00:00", hours = "+00", minutes = "00"] = ISO_TIME.exec(text) ?? [];
+  const instant = new Date(`${date}T${time}${hours}:${minutes}`);
+  if (!Number.isNaN(instant.getTime()) && new Date(date).getUTCDate() === Number(day)) return instant;
+  throw new TypeError('The value of $date must be a valid time such as "2026-01-31T20:00:00Z"');
 }
 
 function tagOf(value: object): string | undefined {

@@ -66,7 +66,6 @@ export class Resender {
     const first = this.#preferred;
     let id = newCallId(wallClock() + this.#clockOffsetMs);
     let doubt: { readonly cause: unknown } | undefined;
-    let correctionsLeft = addresses.length;
     for (let count = 0; ; count++) {
       if (this.#isClosed) return unlessInDoubt(name, CLOSED, doubt);
       const position = (first + count) % addresses.length;
@@ -86,7 +85,7 @@ export class Resender {
       else if (!isRefusal(code)) {
         this.#preferred = position;
         return reply;
-      } else if (code === "KHONSU_OUTCOME_EXPIRED" && doubt === undefined && correctionsLeft-- > 0) {
+      } else if (code === "KHONSU_OUTCOME_EXPIRED" && doubt === undefined) {
         // No attempt has been applied, so the call may take a new id by the node's clock.
         this.#clockOffsetMs = JSON.parse(reply).error.data.now - wallClock();
         id = newCallId(wallClock() + this.#clockOffsetMs);

@@ -143,6 +143,14 @@ describe("a node whose clock is a day ahead", () => {
     expect(errorCodeOf(await send(id))).toBe("KHONSU_OUTCOME_EXPIRED");
   });
 
+  test("removes outcomes although the time in the ids stands still", async () => {
+    await using subject = await embedded();
+    const { send } = await startAhead(subject);
+    const time = wallClockOf(subject);
+    for (const _ of [1, 2]) await send(newCallId(time)).then(() => subject.runtime.elapse(800));
+    expect(errorCodeOf(await send(newCallId(time)))).toBe("KHONSU_OUTCOME_EXPIRED");
+  });
+
   test("names the cause after its correction, if its callers were ahead too", async () => {
     await using subject = await embedded();
     const { send, wall, wallClock } = await startAhead(subject);
@@ -286,9 +294,8 @@ describe("a client", () => {
     expect(await callWith(replies)).toMatchObject({ result: code, idCount: 1 });
   });
 
-  test("gives up once every address has refused a corrected id", async () => {
-    const { result, attempts } = await callWith([expired]);
-    expect([result, attempts.length]).toEqual(["KHONSU_OUTCOME_EXPIRED", 3]);
+  test("corrects its clock again if nodes behind one address disagree", async () => {
+    expect(await callWith([expired, expired, expired, done])).toMatchObject({ result: 1 });
   });
 
   test("corrects its clock if its first id is refused", async () => {

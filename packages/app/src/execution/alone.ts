@@ -118,8 +118,9 @@ export class AloneRunner {
   }
 
   async #storedReply(tx: TransactionContext, outcome: OutcomeKey): Promise<string | undefined> {
-    const isExpired = windowOf(outcome.key) <= (await readThreshold(tx, outcome.route));
-    return isExpired ? expiredReply(this.#environment.wallClock()) : readOwnRow(tx, outcome);
+    const threshold = await readThreshold(tx, outcome.route);
+    const isExpired = windowOf(outcome.key) <= threshold;
+    return isExpired ? expiredReply(this.#environment.wallClock(), threshold) : readOwnRow(tx, outcome);
   }
 
   #storeFailed(error: unknown): string {

@@ -45,8 +45,8 @@ export class MutationQueue {
   readonly #open = new Map<string, Promise<string>>();
   #draining: Promise<void> | undefined = undefined;
   #nextRemovalAt = Number.NEGATIVE_INFINITY;
-  /** The greatest time in an id. Undefined until a call has one. */
-  #latestIdMs: number | undefined = undefined;
+  /** How far the time in an id has been ahead of the runtime's clock at most. Undefined before the first. */
+  #idOffsetMs: number | undefined = undefined;
   #isClosed = false;
   /** When the last call was added, by the runtime's clock. */
   #usedAt = 0;
@@ -66,7 +66,8 @@ export class MutationQueue {
     if (reply === undefined) {
       reply = this.#enqueue(call);
       this.#open.set(key, reply);
-      this.#latestIdMs = Math.max(this.#latestIdMs ?? 0, timeOfId(key));
+      const offsetMs = timeOfId(key) - this.#environment.runtime.now();
+      this.#idOffsetMs = Math.max(this.#idOffsetMs ?? offsetMs, offsetMs);
     }
     return reply;
   }
@@ -187,12 +188,12 @@ export class MutationQueue {
   /** Runs between two batches, because each batch reads the threshold and would conflict with it. */
   async #removeExpiredOutcomes(): Promise<void> {
     const { limits, onEvent, runtime, wallClock } = this.#environment;
-    if (this.#latestIdMs === undefined || this.#isClosed || runtime.now() < this.#nextRemovalAt) return;
+    if (this.#idOffsetMs === undefined || this.#isClosed || runtime.now() < this.#nextRemovalAt) return;
     this.#nextRemovalAt = runtime.now() + limits.retentionMs / REMOVALS_PER_RETENTION;
     // This is more than a batch adds, so the removal catches up under any load.
     const limit = 4 * limits.batchCallsMax;
     // A clock that is ahead would expire the callers' ids, and so make them adopt its time.
-    const end = windowAt(Math.min(wallClock(), this.#latestIdMs) - limits.retentionMs);
+    const end = windowAt(Math.min(wallClock(), runtime.now() + this.#idOffsetMs) - limits.retentionMs);
     this.#log.forgetBefore(end);
     try {
       const hasMore = await this.#store.transact((tx) => removeOutcomes(tx, this.#log.route, end, limit), {
