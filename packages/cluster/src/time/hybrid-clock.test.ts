@@ -83,7 +83,7 @@ test("a clock that a shard has rejected is ignored for a minute", () => {
   expect(clock.next()).toBe(1e12 * UNITS);
 });
 
-test("while the logs are far ahead, time continues from them, but not for long without a commit", () => {
+test("while the logs are far ahead, time continues from them slowly, and not for long without a commit", () => {
   let elapsed = 0;
   const clock = new HybridClock(
     () => 1e12 + elapsed,
@@ -92,7 +92,7 @@ test("while the logs are far ahead, time continues from them, but not for long w
   );
   const ahead = 1e12 + 3_600_000;
   clock.merge(at(ahead * UNITS + 1));
-  elapsed = 1500;
+  elapsed = 2000;
   expect(clock.before(1000)).toBe((ahead + 500) * UNITS + 1);
   clock.merge(clock.next());
   elapsed = 600_000;

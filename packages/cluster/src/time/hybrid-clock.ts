@@ -30,10 +30,10 @@ const DOUBT_MS = 60_000;
 /** A clock that is further behind the logs shows that it is wrong, or that another one is or was. */
 const LAG_MAX_MS = 10_000;
 /**
- * Time then continues from the last timestamp of the logs for this long, so that a snapshot of a second ago
- * includes that commit. It stops afterwards, so that the clock catches up with idle logs.
+ * Time then continues from the last timestamp of the logs, so that a snapshot of a second ago soon includes
+ * that commit. It runs slower than the clock and only this far, so that the clock catches up.
  */
-const CONTINUED_MS = 2000;
+const CONTINUED = { rate: 0.75, maxMs: 2000 };
 /** Stands for an age that is not known. It exceeds any limit, and clients can still make a date of it. */
 export const UNKNOWN_AGE_MS: number = 10 ** 12;
 
@@ -151,7 +151,7 @@ export class HybridClock {
   #reading(): number {
     const reading = this.#accepted();
     if (reading >= this.#merged - LAG_MAX_MS * UNITS_PER_MILLISECOND) return reading;
-    const passedMs = Math.min(this.#elapsed() - this.#mergedAt, CONTINUED_MS);
+    const passedMs = Math.min(CONTINUED.rate * (this.#elapsed() - this.#mergedAt), CONTINUED.maxMs);
     return this.#merged + Math.floor(passedMs * UNITS_PER_MILLISECOND);
   }
 
