@@ -20,6 +20,7 @@ test.each([
   ["**/report (1)*.csv", ["x/report (1).csv"]],
   ["Sales (1|2026)/*.csv", ["Sales 1/a.csv", "Sales 2026/a.csv"]],
   ["x/!*.csv", ["x/!new.csv"]],
+  ["Sales ([0-9])/*.csv", ["Sales 1/a.csv"]],
   ["Sales [0-9]/*.csv", ["Sales 1/a.csv"]],
 ])("signs in %s are a pattern only if they cannot be part of a name", async (pattern, expected) => {
   using directory = new TemporaryDirectory("khonsu-patterns-");

@@ -27,11 +27,12 @@ export async function expandPatterns(
 
 async function matchesOf(pattern: string): Promise<readonly string[]> {
   const folder = await existingFolderOf(pattern);
-  // As in a shell, a leading `!` and parentheses without an operator or alternatives are part of a name.
-  const rest = pattern
-    .slice(folder.length)
-    .replace(/^!(?!\()|(?<![?*+@!\\])\([^()|]*\)/g, (text) => text.replace(/[!()]/g, "\\$&"));
-  const matches = await glob(rest, { cwd: resolve(folder), expandDirectories: false, onlyFiles: false });
+  const options = { cwd: resolve(folder), expandDirectories: false, onlyFiles: false };
+  const rest = pattern.slice(folder.length).replace(/^!(?!\()/, "\\!");
+  // Parentheses without an operator or alternatives are a group only if no name has them.
+  const literal = rest.replace(/(?<![?*+@!\\])\(([^()|]*)\)/g, "\\($1\\)");
+  let matches = await glob(literal, options);
+  if (matches.length === 0 && literal !== rest) matches = await glob(rest, options);
   if (matches.length === 0)
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file matches this pattern`);
   // The name of a folder ends with a slash. `**` matches both a folder and its files.
