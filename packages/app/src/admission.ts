@@ -49,8 +49,8 @@ export function validArguments(
     return undefined;
   }
   const validating = schema["~standard"].validate(args);
-  return validating instanceof Promise
-    ? inTime(validating, environment).then((checked) => checkedValue(name, checked))
+  return "then" in validating
+    ? inTime(Promise.resolve(validating), environment).then((checked) => checkedValue(name, checked))
     : checkedValue(name, validating);
 }
 

@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { RecordBatch, Table, tableFromArrays, tableToIPC } from "apache-arrow";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { fromJson, toJson } from "./json.ts";
@@ -59,4 +60,9 @@ test.each([
   vi.stubEnv("TZ", "America/Los_Angeles");
   onTestFinished(() => void vi.unstubAllEnvs());
   expect((fromJson(JSON.stringify({ $date: text })) as Date).toISOString()).toBe(iso);
+});
+
+test("dates and bytes of another realm keep their types", () => {
+  const values = runInNewContext("[new Date(0), Uint8Array.of(1)]");
+  expect(toJson(values)).toBe(toJson([new Date(0), Uint8Array.of(1)]));
 });

@@ -1,4 +1,5 @@
 /** AP-1, AP-11: definitions, access rules, arguments, types and migrations. */
+import { runInNewContext } from "node:vm";
 import { Khonsu, rowType } from "@khonsu/core";
 import { Int32, Utf8 } from "apache-arrow";
 import { describe, expect, expectTypeOf, test } from "vitest";
@@ -154,4 +155,18 @@ describe.each(STORES)("migrations on %s", (_, open) => {
     const { rows } = await runtime.settle(store.transact(async (tx) => tx.table("log", Entry).page()));
     expect(rows.map(({ name }) => name)).toEqual(["a", "b", "c", "d"]);
   });
+});
+
+test("a validator's promise of another realm is awaited, so its refusal counts", async () => {
+  const validate = () => runInNewContext('Promise.resolve({ issues: [{ message: "no" }] })');
+  const args = { "~standard": { version: 1, vendor: "test", validate } } as const;
+  const { define, mutation } = app({ tables: {} });
+  await using db = await Khonsu.open();
+  await using running = await startApp(define({ change: mutation({ args, run: () => 1 }) }), db);
+  const reply = await running.respond({
+    name: "change",
+    args: "1",
+    caller: { kind: "user", user: { id: "ann", issuer: "", claims: {} } },
+  });
+  expect(reply).toContain("KHONSU_INVALID_ARGUMENTS");
 });

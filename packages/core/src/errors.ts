@@ -3,6 +3,7 @@
  * Compare `code` rather than the class, because two copies of a package have two classes. `docs/errors.md`
  * lists the codes. This module has no imports, so `@khonsu/core/errors` does not load Arrow.
  */
+import { isError } from "./value-kinds.ts";
 
 /** The code of an error from any Khonsu package. */
 export type AnyErrorCode = `KHONSU_${string}`;
@@ -109,5 +110,5 @@ export function codeOf(error: unknown): AnyErrorCode | undefined {
 
 /** The message of an error, or the string form of any other thrown value. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return isError(error) ? error.message : String(error);
 }

@@ -1,4 +1,5 @@
 /** Converts the values that a program passes for a statement's parameters to one Arrow row. */
+import { isDate, isUint8Array } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import {
@@ -111,7 +112,7 @@ function isConvertible(value: Parameter, field: Field): boolean {
   const logical = logicalTypeOf(field);
   // As a decimal, an integer would be divided with a fraction.
   if (logical === "HUGEINT") return false;
-  return !isText(field.type) || logical === "JSON" || typeof value === "string" || value instanceof Date;
+  return !isText(field.type) || logical === "JSON" || typeof value === "string" || isDate(value);
 }
 
 /** Whether the engine's cast can change the value. It parses text for other types, or refuses it. */
@@ -121,9 +122,7 @@ function canRound(type: DataType, value: Parameter): boolean {
 }
 
 function hasBytes(value: Parameter): boolean {
-  return (
-    value instanceof Uint8Array || (itemsOf(value) ?? Object.values(membersOf(value) ?? {})).some(hasBytes)
-  );
+  return isUint8Array(value) || (itemsOf(value) ?? Object.values(membersOf(value) ?? {})).some(hasBytes);
 }
 
 function hasBytesType(type: DataType): boolean {
@@ -136,16 +135,16 @@ function itemsOf(value: Parameter): readonly Parameter[] | undefined {
 }
 
 function membersOf(value: Parameter): { readonly [name: string]: Parameter } | undefined {
-  const isOther = Array.isArray(value) || ArrayBuffer.isView(value) || value instanceof Date;
+  const isOther = Array.isArray(value) || ArrayBuffer.isView(value) || isDate(value);
   return typeof value !== "object" || value === null || isOther ? undefined : (value as never);
 }
 
 function plain(value: Parameter): Plain {
-  if (value instanceof Date) {
+  if (isDate(value)) {
     if (Number.isNaN(value.getTime())) throw invalid("A parameter is an invalid Date");
     return value.toISOString().slice(0, -1);
   }
-  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+  if (isUint8Array(value)) return Buffer.from(value).toString("base64");
   const members = membersOf(value);
   if (members === undefined) return itemsOf(value)?.map(plain) ?? (value as Plain);
   return Object.fromEntries(Object.entries(members).map(([name, member]) => [name, plain(member)]));
@@ -155,8 +154,8 @@ function plain(value: Parameter): Plain {
 function ownType(all: readonly Parameter[]): DataType {
   const values = all.filter((value) => value !== null && value !== undefined);
   const every = (test: (value: Parameter) => unknown) => values.length > 0 && values.every(test);
-  if (every((value) => value instanceof Uint8Array)) return new Binary();
-  if (every((value) => value instanceof Date)) return new TimestampMicrosecond();
+  if (every(isUint8Array)) return new Binary();
+  if (every(isDate)) return new TimestampMicrosecond();
   if (every(itemsOf))
     return new List(new Field("item", ownType(values.flatMap((each) => itemsOf(each)!)), true));
   const objects = every(membersOf) ? values.map((value) => membersOf(value)!) : [];

@@ -1,4 +1,5 @@
 /** The types that the values of a program get as parameters. */
+import { runInNewContext } from "node:vm";
 import { rowsOf } from "@khonsu/files/values";
 import { expect, test } from "vitest";
 import type { Parameter } from "../src/index.ts";
@@ -25,6 +26,15 @@ test("bytes, dates and large integers keep their types at any depth", async () =
   expect(await first("select (? + 1)::text", 2n ** 70n)).toBe(String(2n ** 70n + 1n));
   await expect(first("select ?", [bytes, "text"])).rejects.toThrow(/mixes bytes/);
   await expect(first("select ?", new Date(Number.NaN))).rejects.toMatchObject({ code: "KHONSU_SQL_INVALID" });
+});
+
+test("dates and bytes of another realm keep their types", async () => {
+  expect(await first("select ?::text", runInNewContext("new Date(0)"))).toBe(
+    await first("select ?::text", new Date(0)),
+  );
+  expect(await first("select hex(x) from (values (?)) as v(x)", runInNewContext("Uint8Array.of(1)"))).toBe(
+    "01",
+  );
 });
 
 test("a value that its column would round is refused where it is stored, but not where it is compared", async () => {

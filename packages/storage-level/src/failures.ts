@@ -2,6 +2,7 @@
 
 import { KhonsuError } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
+import { isError } from "@khonsu/core/internal";
 
 /** The database is damaged. */
 export function corrupt(what: string, cause?: unknown): KhonsuError {
@@ -29,7 +30,7 @@ export function quoted(key: string): string {
 /** Converts a read error into a Khonsu error. */
 export function readFailure(error: unknown): KhonsuError {
   if (error instanceof KhonsuError) return error;
-  const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
+  const cause = isError(error) && error.cause !== undefined ? error.cause : error;
   if (levelCodeOf(cause) === "LEVEL_CORRUPTION")
     return corrupt(`LevelDB finds it damaged: ${String(cause)}`, cause);
   return failed("Cannot read the database", cause);
@@ -37,7 +38,7 @@ export function readFailure(error: unknown): KhonsuError {
 
 /** The code of an error of LevelDB or of the file system. */
 export function levelCodeOf(error: unknown): unknown {
-  return error instanceof Error && "code" in error ? error.code : undefined;
+  return isError(error) && "code" in error ? error.code : undefined;
 }
 
 /** The caller's signal has ended the wait for the lock of a database. */

@@ -7,9 +7,11 @@ import { once } from "node:events";
 import { mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runInNewContext } from "node:vm";
 import { assertContents, commit, loadAll, numbered, put } from "@khonsu/testkit/storage-suite";
 import { ClassicLevel as Level } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { levelCodeOf } from "../src/failures.ts";
 import { type LevelDatabase, LevelStorage } from "../src/index.ts";
 import { makeDirectory } from "../src/journal/durable-file.ts";
 import { openSynced } from "../src/node/open-database.ts";
@@ -36,6 +38,10 @@ test("a directory that cannot be read is not taken for a damaged database", asyn
   await symlink(loop, loop);
   const failure = { code: "KHONSU_STORAGE_FAILED", message: expect.stringContaining("ELOOP") };
   await expect(LevelStorage.open(loop)).rejects.toMatchObject(failure);
+});
+
+test("an error of the file system has its code also in another realm, as under Jest", () => {
+  expect(levelCodeOf(runInNewContext('Object.assign(new Error("gone"), { code: "ENOENT" })'))).toBe("ENOENT");
 });
 
 test("a database that another process has open is locked", async () => {

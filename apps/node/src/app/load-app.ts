@@ -31,7 +31,8 @@ export async function loadApp(path: string, onFile: (path: string) => void): Pro
   const loaded = await importAnew(path, onFile).catch((cause) => {
     throw failed("", cause);
   });
-  if (!isApp(loaded.exported)) throw failed(": its default export must be the result of define({ … })");
+  if (!isApp(loaded.exported))
+    throw failed(": its default export must be the result of define({ … }), in an ES module");
   return { app: loaded.exported, version: loaded.version };
 }
 

@@ -43,7 +43,7 @@ export class AppClient implements Channel {
     if (args !== undefined && isLargerThan(args, ARGUMENT_BYTES_MAX)) return TOO_LARGE;
     // AP-10: an outcome belongs to a user, so all attempts have the same token.
     const given = this.#token();
-    const token = given instanceof Promise ? await given : given;
+    const token = typeof given === "object" ? await given : given;
     let link: Link | undefined;
     let id = "";
     const reply = await this.#resender.call(name, args, (attempt) => {

@@ -7,6 +7,7 @@ import { type Data, type DataType, Type } from "apache-arrow";
 import { joinBytes } from "../arrow/build-column.ts";
 import { bytesAt } from "../arrow/read-column.ts";
 import { shortText } from "../arrow/short-text.ts";
+import { isUint8Array } from "../value-kinds.ts";
 import type { ValueCodec } from "./value-codec.ts";
 
 const encoder = new TextEncoder();
@@ -17,9 +18,7 @@ export function bytesCodec(type: DataType): ValueCodec {
   const isText = type.typeId === Type.Utf8 || type.typeId === Type.LargeUtf8;
   return {
     name: isText ? "well-formed strings" : "Uint8Arrays",
-    accepts: isText
-      ? (value) => typeof value === "string" && value.isWellFormed()
-      : (value) => value instanceof Uint8Array,
+    accepts: isText ? (value) => typeof value === "string" && value.isWellFormed() : isUint8Array,
     keep: isText ? (value) => value : (value) => new Uint8Array(value as Uint8Array),
     fill: (values) => {
       const pieces = values.map((value) => (typeof value === "string" ? utf8(value) : value)) as (

@@ -9,6 +9,7 @@ import { bitsOf, isPresent } from "../arrow/build-column.ts";
 import { checkType } from "../arrow/checks/check-type.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { type FlatLayout, flatLayoutOf } from "../ipc/flat-schema.ts";
+import { isDate } from "../value-kinds.ts";
 import { bytesCodec } from "./bytes-codec.ts";
 import { nestedCodec } from "./nested-codec.ts";
 import {
@@ -69,7 +70,7 @@ function nullReason(value: unknown): string {
 function describe(value: unknown): string {
   if (typeof value === "number") return `the number ${value}`;
   if (typeof value === "bigint") return `the bigint ${value}n`;
-  if (value instanceof Date) return "a Date (pass its getTime(), or declare the column with date())";
+  if (isDate(value)) return "a Date (pass its getTime(), or declare the column with date())";
   return typeof value === "object" ? "this object" : `this ${typeof value}`;
 }
 

@@ -17,6 +17,7 @@ import {
 } from "apache-arrow";
 import { integerOfWords } from "../arrow/read-column.ts";
 import { KhonsuError } from "../errors.ts";
+import { isDate } from "../value-kinds.ts";
 
 /** An Arrow type whose values a row holds as `T`. */
 export interface ColumnType<T = unknown> {
@@ -71,7 +72,7 @@ export function date(): ColumnType<Date> {
   return {
     arrowType: new TimestampMillisecond(),
     toStored: (value) => {
-      if (value instanceof Date && !Number.isNaN(value.getTime())) return value.getTime();
+      if (isDate(value) && !Number.isNaN(value.getTime())) return value.getTime();
       throw new TypeError("it holds valid instances of Date");
     },
     fromStored: (value) => new Date(value as number),

@@ -5,7 +5,7 @@
  * end of the older file and the beginning of the newer one (SF-10).
  */
 import { readFile } from "node:fs/promises";
-import { corrupt } from "../failures.ts";
+import { corrupt, levelCodeOf } from "../failures.ts";
 import type { BatchOperation } from "../write-batch.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES, type FileHeader, pathOf } from "./journal-file.ts";
 import { ALIGNMENT, decodeRecord, endOfRecord, RECORD_HEADER_BYTES, readUint64 } from "./journal-record.ts";
@@ -97,7 +97,7 @@ async function readIfThere(path: string): Promise<Buffer | undefined> {
   try {
     return await readFile(path);
   } catch (error) {
-    if (error instanceof Error && "code" in error && ABSENT.has(error.code)) return undefined;
+    if (ABSENT.has(levelCodeOf(error))) return undefined;
     throw error;
   }
 }

@@ -2,7 +2,9 @@
  * Opens the LevelDB in a directory, with its journal if it has one. It rejects damage that LevelDB itself
  * would ignore, and a directory that another process has locked.
  */
+
 import { KhonsuError } from "@khonsu/core";
+import { isError } from "@khonsu/core/internal";
 import { ClassicLevel } from "classic-level";
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, failed, levelCodeOf, readFailure } from "../failures.ts";
@@ -97,7 +99,7 @@ function failToOpen(location: string): (error: unknown) => never {
 }
 
 function openFailure(location: string, error: unknown): KhonsuError {
-  const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
+  const cause = isError(error) && error.cause !== undefined ? error.cause : error;
   switch (levelCodeOf(cause)) {
     case "LEVEL_LOCKED":
       return new KhonsuError(
