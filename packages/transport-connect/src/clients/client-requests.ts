@@ -95,9 +95,9 @@ export class ClientRequests {
     this.#release(number);
   }
 
-  /** Discards the received parts of a response, because the request is being resent. */
+  /** Called when a request is resent, which the node then serves from the start. */
   restart(number: number): void {
-    this.#pending.discardParts(number);
+    this.#pending.restart(number);
   }
 
   /** Calls `run` once no request is in flight. */

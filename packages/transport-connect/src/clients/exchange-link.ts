@@ -2,7 +2,7 @@
  * A link for browsers, which cannot open bidirectional streams. The requests of one event loop turn share one
  * HTTP request, and each reply is sent as soon as it is ready. Long polls use a WebSocket if there is one
  * (`wait-socket.ts`). Otherwise they all share one HTTP request: adding a long poll resends the pending ones
- * in a new HTTP request, which is harmless.
+ * in a new HTTP request.
  */
 import { create } from "@bufbuild/protobuf";
 import type { Client } from "@connectrpc/connect";
@@ -35,6 +35,17 @@ interface Sized {
   readonly bytes: number;
 }
 
+interface Wait extends Sized {
+  /** When it was first sent in an HTTP request. */
+  sentAt?: number;
+}
+
+/**
+ * A resend restarts the node's wait, and an idle watch gets a newer position only at its end. So a long poll
+ * that is this old keeps its HTTP request. A wait is no longer, which limits a link to one such request.
+ */
+const RESENT_MAX_MS = 10_000;
+
 export class ExchangeLink implements ClientLink {
   readonly address: string;
   readonly description: DescribeResponse;
@@ -43,9 +54,11 @@ export class ExchangeLink implements ClientLink {
   readonly #requests: ClientRequests;
   readonly #abort = new AbortController();
   #batch: Sized[] = [];
-  /** Long polls that have no reply yet. */
-  readonly #waits = new Map<number, Sized>();
+  /** Long polls that have no reply yet, and may be resent. */
+  readonly #waits = new Map<number, Wait>();
   #waiting = new AbortController();
+  /** Ends the HTTP request of the long polls that are no longer resent. */
+  #kept: AbortController | undefined;
   #isResending = false;
   /** Undefined once a socket could not be opened, for example through a proxy or to an older node. */
   #socket: WaitSocket | undefined;
@@ -88,6 +101,7 @@ export class ExchangeLink implements ClientLink {
     if (this.#abort.signal.aborted) return;
     this.#abort.abort(reason);
     this.#waiting.abort(reason);
+    this.#kept?.abort(reason);
     this.#socket?.close();
     this.#requests.end(reason);
     this.#onBroken(reason);
@@ -111,16 +125,23 @@ export class ExchangeLink implements ClientLink {
     this.#batch.push({ request, bytes });
   }
 
-  /** Sends all long polls in a new HTTP request, which replaces the previous one. */
+  /** Sends the long polls in a new HTTP request, which usually replaces the previous one. */
   #resend(): void {
     if (this.#isResending) return;
     this.#isResending = true;
     queueMicrotask(() => {
       this.#isResending = false;
       if (this.#waits.size === 0 || this.#abort.signal.aborted) return;
-      this.#waiting.abort();
+      const now = this.#options.runtime.now();
+      const isKept = [...this.#waits.values()].some(({ sentAt = now }) => now - sentAt >= RESENT_MAX_MS);
+      if (isKept) this.#kept = this.#waiting;
+      else this.#waiting.abort();
       this.#waiting = new AbortController();
-      for (const number of this.#waits.keys()) this.#requests.restart(number);
+      for (const [number, wait] of this.#waits) {
+        if (isKept && wait.sentAt !== undefined) this.#waits.delete(number);
+        else this.#requests.restart(number);
+        wait.sentAt ??= now;
+      }
       this.#exchangeAll([...this.#waits.values()], this.#waiting.signal);
     });
   }

@@ -70,9 +70,12 @@ export class PendingRequests {
     pending.deadline = this.#options.runtime.now() + pending.timeoutMs;
   }
 
-  discardParts(number: number): void {
+  /** Discards the parts of a response, and starts its timeout again. */
+  restart(number: number): void {
     const pending = this.#pending.get(number);
-    if (pending !== undefined) pending.parts = undefined;
+    if (pending === undefined) return;
+    pending.parts = undefined;
+    pending.deadline = this.#options.runtime.now() + pending.timeoutMs;
   }
 
   /** @param body the response, or its last part */

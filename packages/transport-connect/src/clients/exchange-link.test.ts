@@ -1,0 +1,43 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, test } from "vitest";
+import { ManualClock } from "../../test/helpers/manual-clock.ts";
+import { DescribeResponseSchema, type ExchangeRequest } from "../gen/khonsu/client/v1/client_pb.ts";
+import { ExchangeLink } from "./exchange-link.ts";
+
+test("an idle long poll gets its reply, although busy ones keep replacing their shared request", async () => {
+  const runtime = Object.assign(new ManualClock(), { random: () => 0.5 });
+  const open = { now: 0, max: 0 };
+  /** The node replies to the first request after ten seconds, and to the others after two. */
+  async function* exchange({ questions }: ExchangeRequest, { signal }: { signal: AbortSignal }) {
+    const began = runtime.now();
+    const end = () => void open.now--;
+    open.max = Math.max(open.max, ++open.now);
+    signal.addEventListener("abort", end);
+    for (const { number } of questions.toReversed()) {
+      const leftMs = began + (number === 1 ? 10_000 : 2000) - runtime.now();
+      await new Promise<void>((resolve) => runtime.schedule(leftMs, resolve));
+      signal.throwIfAborted();
+      yield { replies: [{ number, reply: { case: "answer", value: Uint8Array.of(number) } }] };
+    }
+    signal.removeEventListener("abort", end);
+    end();
+  }
+  const description = create(DescribeResponseSchema, { waitsMax: 9, questionsMax: 9, questionBytesMax: 99 });
+  const client = { exchange } as never;
+  const link = new ExchangeLink({ address: "a:1", client, description, runtime, onEnd: () => {} });
+  const poll = () =>
+    link.call({ shard: 0, body: new Uint8Array(1), timeoutMs: 15_000, isWait: true, isSent: false }, 18_000);
+  let idle: unknown;
+  const settle = (result: unknown) => {
+    idle = result;
+  };
+  poll().then(settle, settle);
+  const keepPolling = () => void poll().then(keepPolling);
+  keepPolling();
+  while (idle === undefined && runtime.now() < 60_000) {
+    await new Promise(setImmediate);
+    runtime.pass(500);
+  }
+  expect([idle, open.max]).toEqual([Uint8Array.of(1), 2]);
+  expect(runtime.now()).toBeLessThan(25_000);
+});
