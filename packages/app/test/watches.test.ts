@@ -34,11 +34,10 @@ class FakeSocket extends EventTarget {
   }
 }
 
-async function open(token?: () => string) {
+async function open(token?: () => string, addresses = ["http://a", "http://b"]) {
   const runtime = new VirtualRuntime(new Prng(1));
   const sockets: FakeSocket[] = [];
   const webSocket = (url: string) => sockets[sockets.push(new FakeSocket(url)) - 1] as unknown as AppSocket;
-  const addresses = ["http://a", "http://b"];
   const client = new AppClient({
     addresses,
     runtime,
@@ -67,6 +66,21 @@ test("a reply from another node waits until the subscriptions have moved there",
   sockets[1]!.respond("watch", "value", '{"result":1}');
   await runtime.settle(call);
   expect([seen, sockets[0]!.items.includes("unwatch 1")]).toEqual([[0, 1, "resolved"], true]);
+});
+
+test("a node that has failed a call gets a new connection, since a balancer may lead to another", async () => {
+  const { client, runtime, sockets } = await open(undefined, ["http://balancer"]);
+  const call = client.call("add", undefined);
+  for (let second = 0; second < 7 && sockets.length === 1; second++) {
+    await runtime.elapse(1);
+    sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAVAILABLE", ""));
+    await runtime.elapse(1000);
+  }
+  expect([sockets.length, runtime.now() > 5000]).toEqual([2, true]);
+  sockets[1]!.respond("call", "reply", '{"result":1}');
+  expect(await runtime.settle(call)).toBe('{"result":1}');
+  client.close();
+  expect(sockets.map(({ isClosed }) => isClosed)).toEqual([true, true]);
 });
 
 test("a silent node is given up, and an unused connection is closed", async () => {

@@ -20,8 +20,8 @@ const TOO_LARGE = refusal("KHONSU_FRAME_TOO_LARGE", "The arguments of the call a
 export class AppClient implements Channel {
   readonly #options: AppClientOptions;
   readonly #resender: Resender;
-  /** By address. After a failure there may be several for a while, until the unused ones close. */
-  readonly #links = new Map<string, Link>();
+  /** The newest last. After a failure there may be several for a while, until the unused ones close. */
+  #links: Link[] = [];
   readonly #watches: Watches;
   #checkedToken: string | undefined = undefined;
   #isClosed = false;
@@ -68,7 +68,7 @@ export class AppClient implements Channel {
     this.#isClosed = true;
     this.#resender.close();
     this.#watches.close();
-    for (const link of this.#links.values()) link.close();
+    for (const link of this.#links) link.close();
   }
 
   #token(): MaybePromise<string | undefined> {
@@ -86,11 +86,11 @@ export class AppClient implements Channel {
 
   /** Undefined if there can be no socket, for example because of a content security policy. */
   #linkTo(address: string): Link | undefined {
-    const known = this.#links.get(address);
-    if (known !== undefined && !known.isEnded) return known;
+    const known = this.#links.findLast((link) => link.address === address);
+    if (known?.isUsable) return known;
     try {
       const link = new Link(address, this.#options);
-      this.#links.set(address, link);
+      this.#links = [...this.#links.filter(({ isEnded }) => !isEnded), link];
       return link;
     } catch {
       return undefined;

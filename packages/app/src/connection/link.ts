@@ -41,6 +41,7 @@ interface Request {
 const TICK_MS = 5000;
 /** An open socket keeps a process alive, so an unused one is closed after this many ticks. */
 const IDLE_TICKS = 2;
+const FAILURE = /^\{"error":\{"code":"KHONSU_(UNAVAILABLE|IN_DOUBT)"/;
 const DECODER = new TextDecoder();
 
 export class Link {
@@ -58,6 +59,9 @@ export class Link {
   #isFlushDue = false;
   #silentTicks = 0;
   #idleTicks = 0;
+  #hasTicked = false;
+  /** Whether the node could not serve the last call or subscription that it has ended. */
+  #isFailing = false;
   #cancelTick: () => void;
   /** One timer serves all requests. It is set for the earliest deadline. */
   #timerAt = Number.POSITIVE_INFINITY;
@@ -83,6 +87,14 @@ export class Link {
     socket.addEventListener("close", onBreak);
     socket.addEventListener("error", onBreak);
     this.#cancelTick = runtime.schedule(TICK_MS, this.#tick);
+  }
+
+  /**
+   * False once a new connection may do better, because a load balancer can lead it to another node. In an
+   * outage that happens once per tick.
+   */
+  get isUsable(): boolean {
+    return !this.isEnded && !(this.#isFailing && this.#hasTicked);
   }
 
   /** Resolves with the reply. Rejects if there is none, although the node may have received the call. */
@@ -172,16 +184,19 @@ export class Link {
     for (const line of message.split("\n")) {
       const fields = new Fields(line);
       const [kind, number] = [fields.next(), Number(fields.next())];
+      const rest = fields.rest();
+      if (kind === "reply" || kind === "end") this.#isFailing = FAILURE.test(rest);
       if (kind === "reply") {
-        this.#requests.get(number)?.resolve(fields.rest());
+        this.#requests.get(number)?.resolve(rest);
         this.#requests.delete(number);
-      } else if (kind === "value") this.watcher?.onReplies(number, fields.rest().split(PART_SEPARATOR));
-      else if (kind === "end") this.watcher?.onEnd(number, fields.rest());
+      } else if (kind === "value") this.watcher?.onReplies(number, rest.split(PART_SEPARATOR));
+      else if (kind === "end") this.watcher?.onEnd(number, rest);
     }
   }
 
   /** Counts ticks instead of time, because a browser delays the timers of a hidden page. */
   readonly #tick = (): void => {
+    this.#hasTicked = true;
     this.#idleTicks = this.#requests.size === 0 && this.watcher === undefined ? this.#idleTicks + 1 : 0;
     if (this.#silentTicks++ > 1 || this.#idleTicks > IDLE_TICKS) this.close();
     if (this.isEnded) return;
@@ -209,6 +224,7 @@ export class Link {
       else if (!this.#isOpen) this.close();
       else {
         this.#requests.delete(number);
+        this.#isFailing = true;
         this.#fail(request);
       }
     }
@@ -218,6 +234,7 @@ export class Link {
 
 /** A WebSocket does not tell why it could not be opened. */
 export function unreachable(address: string): string {
-  const why = "the node is down, runs no app, or does not allow this origin or host name";
+  const why =
+    "the node is down, runs no app, or does not allow this origin or host name; or a proxy blocks WebSockets";
   return refusal("KHONSU_UNAVAILABLE", `Cannot connect to ${address}: ${why}`);
 }
