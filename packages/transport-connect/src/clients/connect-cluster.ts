@@ -1,6 +1,6 @@
 /** Clients in Node. They open one bidirectional stream over HTTP/2 to each node that they use. */
 
-import type { SecureClientSessionOptions } from "node:http2";
+import type { ClientHttp2Stream, SecureClientSessionOptions } from "node:http2";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { systemRuntime } from "@khonsu/core";
@@ -76,7 +76,7 @@ function sessionOpener({ tls, token, silenceMs = 1000 }: ConnectOptions): LinkOp
     return async (address, signal) => {
       const baseUrl = `${tls === undefined ? "http" : "https"}://${address}`;
       const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
-      const sessionManager = new Http2SessionManager(baseUrl, {}, { ...secure, settings });
+      const sessionManager = new SessionManager(baseUrl, {}, { ...secure, settings });
       const interceptors = withToken(token);
       const client = createClient(
         ClientService,
@@ -112,6 +112,15 @@ function sessionOpener({ tls, token, silenceMs = 1000 }: ConnectOptions): LinkOp
   };
 }
 
+/** A stream reports an error before its session does. Connect no longer listens to the session by then. */
+class SessionManager extends Http2SessionManager {
+  override async request(...args: Parameters<Http2SessionManager["request"]>): Promise<ClientHttp2Stream> {
+    const stream = await super.request(...args);
+    stream.session?.on("error", () => {});
+    return stream;
+  }
+}
+
 /** Calls `ClientService.Session` without Connect, because the messages are small and frequent. */
 async function openSession(manager: Http2SessionManager, authorization: string | undefined) {
   const headers = {
@@ -121,8 +130,6 @@ async function openSession(manager: Http2SessionManager, authorization: string |
   };
   const stream = await manager.request("POST", SESSION_PATH, headers, {});
   stream.session?.setLocalWindowSize(2 * WINDOW_BYTES);
-  // The stream reports the error first. No other code listens to the session by then.
-  stream.session?.on("error", () => {});
   const toError = (reason: unknown) =>
     new TransportError("KHONSU_PEER_UNREACHABLE", messageOf(reason), { cause: reason });
   return new ClientStream(stream, FRAME_BYTES_MAX, toError);

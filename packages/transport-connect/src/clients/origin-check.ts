@@ -33,7 +33,7 @@ export async function explainingOrigin<T>(call: () => Promise<T>, check: OriginC
     return await call();
   } catch (cause) {
     if (!isFetchFailure(cause)) throw cause;
-    const message = `${baseUrl} answers, but does not allow pages of the origin ${JSON.stringify(origin)}. Add the origin to the node's setting browserOrigins`;
+    const message = `${baseUrl} answers, but does not allow pages of the origin ${JSON.stringify(origin)}. Add the origin to the node's setting browserOrigins, unless a proxy has answered for a node that is down`;
     throw new TransportError(isFinal ? "KHONSU_PERMISSION_DENIED" : "KHONSU_PEER_UNREACHABLE", message, {
       cause,
     });

@@ -141,7 +141,11 @@ function call(
   const universal = universalRequestFromNodeRequest(request, response, undefined, values);
   const body = bodyUntil(universal.body as AsyncIterable<Uint8Array>, timeoutOf(request));
   handler({ ...universal, body })
-    .then((result) => respond(request, response, result))
+    .then((result) => {
+      // nginx would hold back a message until the stream ends.
+      if (handler.method.methodKind !== "unary") result.header?.set("x-accel-buffering", "no");
+      return respond(request, response, result);
+    })
     .catch((error: unknown) => {
       if (!isClientGone(response, error)) options.onFailure(handler.requestPath, error);
       response.destroy();
@@ -196,11 +200,12 @@ export function respondWithText(response: NodeResponse, status: number, text: st
 
 /**
  * Puts an IPv6 address in the authority into brackets. Node's HTTP/2 client omits them, and Connect cannot
- * build a URL from `::1:50052`.
+ * build a URL from `::1:50052`. Nor can it without a host, which a health check over HTTP/1.0 may lack.
  */
 function correctAuthority({ headers }: NodeRequest): void {
   const authority = headers[":authority"];
   if (typeof authority === "string") headers[":authority"] = bracketed(authority);
+  else headers.host ??= "localhost";
 }
 
 function bracketed(authority: string): string {
