@@ -67,14 +67,12 @@ function createCellType(type: DataType): CellType {
   }
 }
 
-/** A column with 32-bit indices into `values`. */
-export function buildDictionary(
+/** The type with 32-bit indices, and the column of its values. */
+export function dictionaryOf(
   { dictionary, id, isOrdered }: Dictionary,
-  positions: readonly (number | null)[],
   values: readonly Cell[],
-): Data {
-  const type = new Dictionary(dictionary, new Int32(), id, isOrdered);
-  return dictionaryColumn(type, positions, cellTypeOf(dictionary).build(values));
+): [Dictionary, Data] {
+  return [new Dictionary(dictionary, new Int32(), id, isOrdered), cellTypeOf(dictionary).build(values)];
 }
 
 function dictionaryCells(type: Dictionary): CellType {
@@ -89,7 +87,8 @@ function dictionaryCells(type: Dictionary): CellType {
     build: (cells) => {
       const present: Cell[] = [];
       const positions = cells.map((cell) => (cell === null ? null : present.push(cell) - 1));
-      return buildDictionary(type, positions, present);
+      const [wide, entries] = dictionaryOf(type, present);
+      return dictionaryColumn(wide, positions, entries);
     },
   };
 }

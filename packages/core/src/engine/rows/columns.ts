@@ -4,7 +4,7 @@
  *
  * RW-17: a column that is shared, with a caller or with a copy of the table, is never written again.
  */
-import { type Data, DataType, type Dictionary, Type } from "apache-arrow";
+import { type Data, DataType, type Dictionary, Type, Vector } from "apache-arrow";
 import { copyBits, newBitmap } from "../../arrow/bitmap.ts";
 import { offsetsOf } from "../../arrow/build-column.ts";
 import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
@@ -21,7 +21,7 @@ import {
   textOfCell,
 } from "../cells/cell.ts";
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
-import { buildDictionary, type CellType, isNumeric } from "../cells/cell-types.ts";
+import { type CellType, dictionaryOf, isNumeric } from "../cells/cell-types.ts";
 import { type FloatArray, readNaN, writeNaN } from "../cells/flat-cells.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
@@ -577,9 +577,14 @@ class DictionaryColumn extends Column {
   }
 
   override toArrow(size: number): Data {
-    const positions: (number | null)[] = [];
-    for (const index of this.#indices.subarray(0, size)) positions.push(index === 0 ? null : index - 1);
-    return buildDictionary(this.type.type as Dictionary, positions, this.#values.slice(1));
+    const indices = new Int32Array(size);
+    for (let slot = 0; slot < size; slot++) {
+      this.setNull(slot, this.#indices[slot] === 0);
+      indices[slot] = Math.max(0, this.#indices[slot]! - 1);
+    }
+    const { nulls, bitmap } = this.arrowValidity(size);
+    const [type, values] = dictionaryOf(this.type.type as Dictionary, this.#values.slice(1));
+    return build(type, size, nulls, { values: indices, bitmap }, { dictionary: new Vector([values]) });
   }
 
   #indexOf(cell: Cell): number {
