@@ -63,6 +63,6 @@ test.each([
 });
 
 test("dates and bytes of another realm keep their types", () => {
-  const values = runInNewContext("[new Date(0), Uint8Array.of(1)]");
-  expect(toJson(values)).toBe(toJson([new Date(0), Uint8Array.of(1)]));
+  const values = runInNewContext("[new Date(0), Uint8Array.of(1), Float32Array.of(2)]");
+  expect(toJson(values)).toBe(toJson([new Date(0), Uint8Array.of(1), Float32Array.of(2)]));
 });

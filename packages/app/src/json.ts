@@ -3,7 +3,7 @@
  * with `$`, such as `{"$bigint":"7"}`. Ordinary JSON therefore means what it says, and curl can send it.
  * Stored outcomes have this format too, so a tag never changes its meaning.
  */
-import { isDate, isUint8Array } from "@khonsu/core/internal";
+import { isDate, isFloat32Array, isUint8Array } from "@khonsu/core/internal";
 import { decodeForeign, encodeBatches, toRecordBatch } from "@khonsu/core/values";
 import { RecordBatch, Table } from "apache-arrow";
 
@@ -45,7 +45,7 @@ function encodeObject(value: object, depth: number): unknown {
     return encodeProperties(value, depth);
   if (isDate(value)) return { $date: value.toISOString() };
   if (isUint8Array(value)) return { $bytes: toBase64(value) };
-  if (value instanceof Float32Array) return { $vector: encode([...value], depth) };
+  if (isFloat32Array(value)) return { $vector: encode([...value], depth) };
   if (RecordBatch.isRecordBatch(value)) return { $batch: toBase64(encodeBatches([toRecordBatch(value)])) };
   if (Table.isTable(value)) return { $table: toBase64(encodeBatches([toRecordBatch(value)])) };
   if ("toJSON" in value && typeof value.toJSON === "function") return encode(value.toJSON(), depth);

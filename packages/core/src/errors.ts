@@ -1,7 +1,7 @@
 /**
  * The base class of operating errors. Each error has a stable code, and reports whether a retry can succeed.
  * Compare `code` rather than the class, because two copies of a package have two classes. `docs/errors.md`
- * lists the codes. This module has no imports, so `@khonsu/core/errors` does not load Arrow.
+ * lists the codes. This module must not load Arrow, so that `@khonsu/core/errors` is quick to import.
  */
 import { isError } from "./value-kinds.ts";
 

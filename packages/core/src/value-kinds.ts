@@ -16,3 +16,11 @@ export function isUint8Array(value: unknown): value is Uint8Array {
 export function isError(value: unknown): value is Error {
   return value instanceof Error || hasTag(value, "[object Error]");
 }
+
+export function isFloat32Array(value: unknown): value is Float32Array {
+  return ArrayBuffer.isView(value) && hasTag(value, "[object Float32Array]");
+}
+
+export function isMap(value: unknown): value is Map<unknown, unknown> {
+  return value instanceof Map || hasTag(value, "[object Map]");
+}

@@ -1,6 +1,6 @@
 /** Jest runs code in another realm than Node's modules, whose values then fail `instanceof`. */
 import { runInNewContext } from "node:vm";
-import { Binary, Int32 } from "apache-arrow";
+import { Binary, Field, Int32, Map_, Struct, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { messageOf } from "../src/errors.ts";
 import { date, Khonsu, rowType } from "../src/index.ts";
@@ -14,6 +14,16 @@ test("a row may have dates and bytes of another realm", async () => {
     return tx.table("t", Row).get(1);
   });
   expect(row).toEqual({ id: 1, at: new Date(5), bytes: Uint8Array.of(7) });
+});
+
+test("a map of another realm fits a map column", () => {
+  const entry = new Struct([new Field("key", new Utf8(), false), new Field("value", new Int32())]);
+  const Row = rowType(
+    { id: new Int32(), counts: new Map_(new Field("entries", entry as never, false)) },
+    { key: "id" },
+  );
+  const batch = Row.toBatch([{ id: 1, counts: runInNewContext('new Map([["a", 1]])') }]);
+  expect(batch.get(0)!.counts.toJSON()).toEqual({ a: 1 });
 });
 
 test("an error of another realm has its message", () => {

@@ -1,4 +1,5 @@
 /** Converts the values that a program passes for a statement's parameters to one Arrow row. */
+import { types } from "node:util";
 import { isDate, isUint8Array } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
@@ -130,7 +131,7 @@ function hasBytesType(type: DataType): boolean {
 }
 
 function itemsOf(value: Parameter): readonly Parameter[] | undefined {
-  if (value instanceof Float32Array || value instanceof Float64Array) return [...value];
+  if (types.isFloat32Array(value) || types.isFloat64Array(value)) return [...value];
   return Array.isArray(value) ? value : undefined;
 }
 

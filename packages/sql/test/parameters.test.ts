@@ -29,6 +29,7 @@ test("bytes, dates and large integers keep their types at any depth", async () =
 });
 
 test("dates and bytes of another realm keep their types", async () => {
+  expect(await first("select len(?)::int", runInNewContext("Float32Array.of(1, 2)"))).toBe(2);
   expect(await first("select ?::text", runInNewContext("new Date(0)"))).toBe(
     await first("select ?::text", new Date(0)),
   );

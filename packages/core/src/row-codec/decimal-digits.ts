@@ -5,6 +5,7 @@
 import { DataType, type Field, type Schema } from "apache-arrow";
 import { someType } from "../arrow/layout.ts";
 import { integerOfWords } from "../arrow/read-column.ts";
+import { isMap } from "../value-kinds.ts";
 import type { StoredRow } from "./stored-rows.ts";
 import { unfitValue } from "./value-codec.ts";
 
@@ -36,7 +37,7 @@ function checkValue(column: string, type: DataType, value: unknown): void {
     for (const child of children) checkValue(column, child.type, (value as StoredRow)[child.name]);
   } else if (DataType.isMap(type)) {
     const parts: Field[] = children[0]!.type.children;
-    for (const entry of value instanceof Map ? value : [])
+    for (const entry of isMap(value) ? value : [])
       for (const [i, part] of parts.entries()) checkValue(column, part.type, entry[i]);
   } else if (Array.isArray(value) && children.length === 1) {
     for (const item of value) checkValue(column, children[0]!.type, item);

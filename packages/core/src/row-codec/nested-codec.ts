@@ -27,6 +27,7 @@ import { layoutOf } from "../arrow/layout.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { bytesAt, entryAt, itemsAt, memberAt } from "../arrow/read-column.ts";
+import { isMap } from "../value-kinds.ts";
 import { type ColumnCodec, owned, unfitValue } from "./value-codec.ts";
 
 type CodecOf = (field: Field) => ColumnCodec;
@@ -228,7 +229,7 @@ function maps(field: Field, entries: ColumnCodec): Layout {
   const list = lists(field, entries);
   const toEntries = (map: unknown) => {
     if (isNull(map)) return null;
-    if (!(map instanceof Map)) throw unfitValue(field.name, "it holds instances of Map");
+    if (!isMap(map)) throw unfitValue(field.name, "it holds instances of Map");
     return Array.from(map, (entry) => ({ [key]: entry[0], [value]: entry[1] }));
   };
   return {

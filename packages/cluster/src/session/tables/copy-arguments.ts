@@ -1,5 +1,5 @@
 /** Copies the arguments of a row operation, which the caller may change while the operation waits. */
-import { isDate } from "@khonsu/core/internal";
+import { isDate, isMap } from "@khonsu/core/internal";
 import type { SomeRowType } from "@khonsu/core/tables";
 import { DataType, type Field } from "apache-arrow";
 
@@ -16,7 +16,7 @@ export function copyOf(value: unknown, type?: DataType): unknown {
     return value.map((each, i) => copyOf(each, fields[isPair ? i : 0]?.type));
   }
   if (isDate(value)) return structuredClone(value);
-  if (value instanceof Map) return new Map(copyOf([...value], type) as [unknown, unknown][]);
+  if (isMap(value)) return new Map(copyOf([...value], type) as [unknown, unknown][]);
   // `Buffer.prototype.slice` does not copy.
   if (ArrayBuffer.isView(value)) return "length" in value ? Uint8Array.prototype.slice.call(value) : value;
   if (DataType.isStruct(type)) return copyOfFields(value, fields, true);
