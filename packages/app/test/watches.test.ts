@@ -83,6 +83,26 @@ test("a node that has failed a call gets a new connection, since a balancer may 
   expect(sockets.map(({ isClosed }) => isClosed)).toEqual([true, true]);
 });
 
+test("late replies on a replaced connection do not restart the subscriptions", async () => {
+  const { client, runtime, sockets } = await open(undefined, ["http://balancer"]);
+  const late = client.call("add", undefined);
+  await runtime.elapse(5500);
+  const failed = client.call("add", undefined);
+  await runtime.elapse(1);
+  sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAVAILABLE", ""));
+  await runtime.elapse(100);
+  sockets[1]!.respond("call", "reply", '{"result":1}');
+  await runtime.elapse(1);
+  sockets[1]!.respond("watch", "value", '{"result":1}');
+  await runtime.settle(failed);
+  sockets[0]!.dispatchEvent(new MessageEvent("message", { data: Buffer.from('reply 2 {"result":2}') }));
+  await runtime.elapse(1);
+  // They follow the reply, so that the next one on its connection finds them there.
+  const watches = sockets.map(({ items }) => items.filter((item) => item.startsWith("watch")).length);
+  expect(watches).toEqual([2, 1]);
+  await runtime.settle(late);
+});
+
 test("a silent node is given up, and an unused connection is closed", async () => {
   const { runtime, seen, sockets, stop } = await open();
   await runtime.elapse(16_000);

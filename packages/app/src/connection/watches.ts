@@ -70,6 +70,8 @@ export class Watches implements LinkWatcher {
     if (this.isEmpty) return undefined;
     if (link !== this.#link) {
       this.#detach();
+      // The address may have a newer link by now.
+      this.#link = link;
       for (const watch of this.#all) this.#awaited.add(watch);
       void this.#send();
     }
@@ -135,7 +137,7 @@ export class Watches implements LinkWatcher {
       this.#isSending = false;
     }
     if (this.isEmpty) return;
-    this.#link ??= this.#options.linkTo(this.#address);
+    if (this.#link === undefined || this.#link.isEnded) this.#link = this.#options.linkTo(this.#address);
     if (this.#link === undefined) this.onClose();
     else this.#attachTo(this.#link, token);
   }

@@ -1,8 +1,13 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
+import { TransportError } from "../errors.ts";
 import { DescribeResponseSchema, type ExchangeRequest } from "../gen/khonsu/client/v1/client_pb.ts";
 import { ExchangeLink } from "./exchange-link.ts";
+
+const description = create(DescribeResponseSchema, { waitsMax: 9, questionsMax: 9, questionBytesMax: 99 });
+const LINK = { address: "a:1", description, onEnd: () => {} };
+const POLL = { shard: 0, body: new Uint8Array(1), timeoutMs: 15_000, isWait: true, isSent: false };
 
 test("an idle long poll gets its reply, although busy ones keep replacing their shared request", async () => {
   const runtime = Object.assign(new ManualClock(), { random: () => 0.5 });
@@ -22,11 +27,8 @@ test("an idle long poll gets its reply, although busy ones keep replacing their 
     signal.removeEventListener("abort", end);
     end();
   }
-  const description = create(DescribeResponseSchema, { waitsMax: 9, questionsMax: 9, questionBytesMax: 99 });
-  const client = { exchange } as never;
-  const link = new ExchangeLink({ address: "a:1", client, description, runtime, onEnd: () => {} });
-  const poll = () =>
-    link.call({ shard: 0, body: new Uint8Array(1), timeoutMs: 15_000, isWait: true, isSent: false }, 18_000);
+  const link = new ExchangeLink({ ...LINK, client: { exchange } as never, runtime });
+  const poll = () => link.call(POLL, 18_000);
   let idle: unknown;
   const settle = (result: unknown) => {
     idle = result;
@@ -40,4 +42,21 @@ test("an idle long poll gets its reply, although busy ones keep replacing their 
   }
   expect([idle, open.max]).toEqual([Uint8Array.of(1), 2]);
   expect(runtime.now()).toBeLessThan(25_000);
+});
+
+test("closing a link to a silent node ends all its HTTP requests", async () => {
+  const runtime = Object.assign(new ManualClock(), { random: () => 0.5 });
+  const signals: AbortSignal[] = [];
+  async function* exchange(_: ExchangeRequest, { signal }: { signal: AbortSignal }) {
+    signals.push(signal);
+    yield await new Promise(() => {});
+  }
+  const link = new ExchangeLink({ ...LINK, client: { exchange } as never, runtime });
+  for (let i = 0; i < 3; i++) {
+    link.call(POLL, 18_000).catch(() => {});
+    await new Promise(setImmediate);
+    runtime.pass(10_000);
+  }
+  link.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "closed"));
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, true]);
 });

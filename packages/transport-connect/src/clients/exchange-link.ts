@@ -42,7 +42,7 @@ interface Wait extends Sized {
 
 /**
  * A resend restarts the node's wait, and an idle watch gets a newer position only at its end. So a long poll
- * that is this old keeps its HTTP request. A wait is no longer, which limits a link to one such request.
+ * that is this old keeps its HTTP request. A wait is no longer, so there is usually one such request.
  */
 const RESENT_MAX_MS = 10_000;
 
@@ -57,8 +57,8 @@ export class ExchangeLink implements ClientLink {
   /** Long polls that have no reply yet, and may be resent. */
   readonly #waits = new Map<number, Wait>();
   #waiting = new AbortController();
-  /** Ends the HTTP request of the long polls that are no longer resent. */
-  #kept: AbortController | undefined;
+  /** These end the HTTP requests of long polls, including those that are no longer resent. */
+  readonly #polling = new Set<AbortController>();
   #isResending = false;
   /** Undefined once a socket could not be opened, for example through a proxy or to an older node. */
   #socket: WaitSocket | undefined;
@@ -100,8 +100,7 @@ export class ExchangeLink implements ClientLink {
   close(reason: TransportError): void {
     if (this.#abort.signal.aborted) return;
     this.#abort.abort(reason);
-    this.#waiting.abort(reason);
-    this.#kept?.abort(reason);
+    for (const polling of this.#polling) polling.abort(reason);
     this.#socket?.close();
     this.#requests.end(reason);
     this.#onBroken(reason);
@@ -119,7 +118,7 @@ export class ExchangeLink implements ClientLink {
       queueMicrotask(() => {
         const batch = this.#batch;
         this.#batch = [];
-        this.#exchangeAll(batch, this.#abort.signal);
+        void this.#exchangeAll(batch, this.#abort.signal);
       });
     }
     this.#batch.push({ request, bytes });
@@ -134,32 +133,37 @@ export class ExchangeLink implements ClientLink {
       if (this.#waits.size === 0 || this.#abort.signal.aborted) return;
       const now = this.#options.runtime.now();
       const isKept = [...this.#waits.values()].some(({ sentAt = now }) => now - sentAt >= RESENT_MAX_MS);
-      if (isKept) this.#kept = this.#waiting;
-      else this.#waiting.abort();
-      this.#waiting = new AbortController();
+      if (!isKept) this.#waiting.abort();
+      const waiting = new AbortController();
+      this.#waiting = waiting;
+      this.#polling.add(waiting);
       for (const [number, wait] of this.#waits) {
         if (isKept && wait.sentAt !== undefined) this.#waits.delete(number);
         else this.#requests.restart(number);
         wait.sentAt ??= now;
       }
-      this.#exchangeAll([...this.#waits.values()], this.#waiting.signal);
+      void this.#exchangeAll([...this.#waits.values()], waiting.signal).then(() =>
+        this.#polling.delete(waiting),
+      );
     });
   }
 
   /** Sends the requests in as few HTTP requests as the node's limits allow. */
-  #exchangeAll(all: readonly Sized[], signal: AbortSignal): void {
+  #exchangeAll(all: readonly Sized[], signal: AbortSignal): Promise<unknown> {
+    const exchanges: Promise<void>[] = [];
     let requests: Question[] = [];
     let size = 0;
     for (const { request, bytes } of all) {
       if (size + bytes > this.description.questionBytesMax && requests.length > 0) {
-        void this.#exchange(requests, signal);
+        exchanges.push(this.#exchange(requests, signal));
         requests = [];
         size = 0;
       }
       requests.push(request);
       size += bytes;
     }
-    if (requests.length > 0) void this.#exchange(requests, signal);
+    if (requests.length > 0) exchanges.push(this.#exchange(requests, signal));
+    return Promise.all(exchanges);
   }
 
   async #exchange(requests: Question[], signal: AbortSignal): Promise<void> {
