@@ -374,9 +374,7 @@ export class KhonsuNode implements RunningNode {
       memory: {
         get: (other) => this.#member?.record.current.seen?.[other],
         set: (other, start) => {
-          this.#member?.record
-            .remember(other, start)
-            .catch((err) => this.#telemetry.log.error({ err }, "node.json could not be written"));
+          this.#member?.record.remember(other, start).catch(this.#onRecordFailure);
         },
       },
     });
@@ -522,6 +520,10 @@ export class KhonsuNode implements RunningNode {
     if (problem !== undefined) log.warn({ address, listens: listen.host }, problem);
   }
 
+  readonly #onRecordFailure = (err: unknown): void => {
+    this.#telemetry.log.error({ err }, "node.json could not be written");
+  };
+
   /**
    * Stops participating, because this node runs on a copy of its directory. Its votes could replace those
    * that the copy lacks.
@@ -531,6 +533,7 @@ export class KhonsuNode implements RunningNode {
     this.#joinFailure = error;
     this.#telemetry.log.fatal({ err: error }, "THIS NODE STANDS ASIDE: its data directory is a copy");
     this.#peers?.close();
+    this.#member?.record.uncountStart().catch(this.#onRecordFailure);
     void this.#member?.close();
   }
 

@@ -52,11 +52,16 @@ test("an old copy of a directory cannot use its votes to undo later writes", asy
     message: expect.stringContaining("older than what other nodes have heard"),
   });
   expect(stale.status().problems.join()).toContain("Stop this process");
+  // A supervisor restarts it more often than a node keeps marks of its starts.
+  await cluster.stop(3);
+  for (let start = 0; start < 33; start++) {
+    await using again = await startNode({ ...cluster.configs[2]!, log: { level: "silent" } });
+    await expect(again.ready()).rejects.toMatchObject({ code: "KHONSU_PEER_STALE" });
+  }
   await (await cluster.start(1)).ready();
   expect(await countOn(2)).toBe(20);
 
   // The message says how to continue.
-  await cluster.stop(3);
   await rm(data, { recursive: true });
   await (await cluster.start(3)).ready();
   expect(await countOn(3)).toBe(20);

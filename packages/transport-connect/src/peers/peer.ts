@@ -387,6 +387,6 @@ function closed(): TransportError {
 function stale(node: number, why: string): TransportError {
   const what = `The data directory that node ${node} was started on ${why}`;
   const next =
-    "Stop this process. Start the node on its own directory, or on an empty one to be admitted again";
+    "Stop this process. Start the node on its own directory, or on an empty one to be admitted again. If this is the original, keep it and stop its copies first";
   return new TransportError("KHONSU_PEER_STALE", `${what}. ${next}`);
 }

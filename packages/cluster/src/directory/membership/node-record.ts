@@ -98,6 +98,7 @@ export class NodeRecordKeeper {
   readonly #store: RecordStore;
   #record: NodeRecord;
   #durable: NodeRecord;
+  #startsBefore: Starts | undefined;
   #saving: Promise<void> = Promise.resolve();
 
   private constructor(store: RecordStore, record: NodeRecord) {
@@ -153,7 +154,18 @@ export class NodeRecordKeeper {
    * @param wallClock in milliseconds
    */
   countStart(mark: number, wallClock: number): Promise<void> {
+    this.#startsBefore = this.#record.starts;
     return this.change((record) => ({ ...record, starts: startedAgain(record.starts, mark, wallClock) }));
+  }
+
+  /**
+   * Undoes `countStart` once other nodes have refused this disk as a copy. A supervisor's restarts would
+   * otherwise push out the mark that reveals it.
+   *
+   * @internal
+   */
+  uncountStart(): Promise<void> {
+    return this.change((record) => ({ ...record, starts: this.#startsBefore }));
   }
 
   /** Records the start that was seen for another node. */
