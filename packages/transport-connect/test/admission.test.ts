@@ -4,7 +4,7 @@
  */
 
 import { createHash, X509Certificate } from "node:crypto";
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -178,6 +178,26 @@ describe("the token file", () => {
     await expect.poll(() => failures).toHaveLength(1);
     expect(own.authenticate(TOKEN)).toMatchObject({ name: "alice" });
     own.close();
+  });
+
+  test("that keeps its size and its time of modification is read again", async () => {
+    const change = (token: string) => {
+      writeFileSync(path, JSON.stringify({ tokens: [{ name: "a", token }] }));
+      utimesSync(path, 1, 1);
+    };
+    const other = TOKEN.toUpperCase();
+    change(other);
+    await expect.poll(() => tokens.authenticate(other), { timeout: 5000 }).toBeDefined();
+    change(TOKEN);
+    await expect.poll(() => tokens.authenticate(other), { timeout: 5000 }).toBeUndefined();
+  });
+
+  test("with a syntax error is a problem until it is mended, and no token is quoted", async () => {
+    write(`{ "tokens": [{ "token": ${TOKEN} }] }`);
+    await expect.poll(() => tokens.problem, { timeout: 5000 }).toContain("JSON");
+    expect(tokens.problem).not.toContain(TOKEN.slice(0, 5));
+    write({ tokens: [] });
+    await expect.poll(() => tokens.problem).toBeUndefined();
   });
 
   test.each(["utf8", "utf16le"] as const)(

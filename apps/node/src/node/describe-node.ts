@@ -42,6 +42,8 @@ export interface StatusSources {
   readonly links: readonly PeerStatus[];
   /** Additional reasons why the node does not serve, besides those that its parts report. */
   readonly problems: readonly string[];
+  /** Besides those of the groups. */
+  readonly warnings?: readonly string[];
 }
 
 export function describeNode(sources: StatusSources): NodeStatus {
@@ -68,7 +70,7 @@ export function describeNode(sources: StatusSources): NodeStatus {
     now,
     ready: problems.length === 0,
     problems,
-    warnings: sources.groups.warnings ?? [],
+    warnings: [...(sources.groups.warnings ?? []), ...(sources.warnings ?? [])],
     needsMajority: sources.groups.needsMajority,
     clock: describeClock(shards, now),
     placement: {

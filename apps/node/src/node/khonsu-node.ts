@@ -99,6 +99,8 @@ export class KhonsuNode implements RunningNode {
   #app: AppHost | undefined;
   /** The last reason why a replica could not be opened, by group. */
   readonly #openFailures = new Map<number, unknown>();
+  /** The files that are reloaded, by what stays in use while they cannot be. */
+  readonly #reloaded = new Map<string, { readonly problem: string | undefined }>();
   #session: ClusterSession | undefined;
   #address: string;
   #peerAddresses = new PeerAddresses(new Map(), {});
@@ -237,6 +239,9 @@ export class KhonsuNode implements RunningNode {
       comparison: this.#comparison,
       openFailures: this.#openFailures,
       links: this.#peers?.status() ?? [],
+      warnings: [...this.#reloaded].flatMap(([what, { problem }]) =>
+        problem === undefined ? [] : `it still uses the previous ${what}: ${problem}`,
+      ),
       problems: [
         ...(this.#app?.problems ?? []),
         ...(this.#stopping === undefined ? [] : ["the node is stopping"]),
@@ -299,6 +304,7 @@ export class KhonsuNode implements RunningNode {
     };
     const files = this.#config.tls!;
     const renewal = new TlsReloader({ files, identity, log: this.#telemetry.log, onRenewed });
+    this.#reloaded.set("files of `tls`", renewal);
     this.#closers.defer(renewal.start());
   }
 
@@ -308,6 +314,7 @@ export class KhonsuNode implements RunningNode {
     if (config.secretFile === undefined || config.secret !== undefined) return;
     const onRenewed = (renewed: ClusterSecret | undefined): void => peers.renewSecret(renewed);
     const renewal = new SecretReloader({ config, secret, log: this.#telemetry.log, onRenewed });
+    this.#reloaded.set("cluster secret", renewal);
     this.#closers.defer(renewal.start());
   }
 
@@ -478,6 +485,7 @@ export class KhonsuNode implements RunningNode {
     const { log, metrics } = this.#telemetry;
     const isServing = (): boolean => this.status().ready;
     const authenticator = authenticatorOf(this.#config, log, this.#closers);
+    if (authenticator !== undefined) this.#reloaded.set("tokens", authenticator);
     const clients = clientAccess(this.#config, member, this.#telemetry, isServing, authenticator, this.#room);
     const access = { authenticator, needsCertificate: tls?.clientCa !== undefined };
     const flights = flightAccess({

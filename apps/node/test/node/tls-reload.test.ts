@@ -58,6 +58,19 @@ test("renewed files are used once certificate and key match, and one that expire
   expect(used).toEqual([{ certificate: renewed.certificate, key: renewed.key }]);
 });
 
+test("a CA file that is empty or cut off is refused by its name", async () => {
+  const { certificate, key, peerCa } = await signedBy(await makeCa("nodes"));
+  const withCa = { ...files, peerCa: join(folder, "ca.pem") };
+  writeFileSync(files.certificate, certificate);
+  writeFileSync(files.key, key);
+  for (const text of ["", peerCa!.slice(0, 300), peerCa! + peerCa!.slice(0, 300)]) {
+    writeFileSync(withCa.peerCa, text);
+    await expect(readIdentity(withCa)).rejects.toThrow(withCa.peerCa);
+  }
+  writeFileSync(withCa.peerCa, `# two copies\n${peerCa}\n${peerCa}`);
+  expect((await readIdentity(withCa))!.peerCa).toContain(peerCa);
+});
+
 /** The certificate that a server presents. */
 function shownBy(address: string): Promise<string> {
   const port = Number(address.split(":").at(-1));
@@ -93,5 +106,12 @@ test("a running node presents renewed certificates to clients and to other nodes
   for (let i = 0; i < 2; i++) await renewal.check();
   expect(await shownBy(node.address)).toBe(serialOf(renewed));
   expect(links).toHaveBeenCalledWith(expect.objectContaining({ certificate: renewed }));
+  writeFileSync(files.key, "");
+  for (let i = 0; i < 2; i++) await renewal.check();
+  expect(node.status().warnings).toEqual([
+    expect.stringMatching(/previous files of `tls`.*node-key.pem: it is empty/),
+  ]);
+  await use().then(() => renewal.check());
+  expect(node.status().warnings).toEqual([]);
   vi.restoreAllMocks();
 });

@@ -44,8 +44,8 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsIdentity> {
   const identity: TlsIdentity = {
     certificate: await read(certificateFile),
     key: await read(keyFile),
-    ...(peerCaFile !== undefined && { peerCa: await read(peerCaFile) }),
-    ...(clientCaFile !== undefined && { clientCa: await read(clientCaFile) }),
+    ...(peerCaFile !== undefined && { peerCa: await readCa(peerCaFile) }),
+    ...(clientCaFile !== undefined && { clientCa: await readCa(clientCaFile) }),
   };
   assertUsable(identity);
   return identity;
@@ -80,9 +80,22 @@ export function caCertificatesOf({ clientCa, peerCa }: TlsIdentity): string[] {
   return [peerCa, clientCa].filter((ca) => ca !== undefined);
 }
 
+/** Node ignores text that is no certificate, so a file that is being written would replace the CA with none. */
+async function readCa(path: string): Promise<string> {
+  const pem = await read(path);
+  const [begun, ended] = ["BEGIN", "END"].map(
+    (word) => pem.split(`-----${word} CERTIFICATE-----`).length - 1,
+  );
+  if (ended! > 0 && begun === ended) return pem;
+  throw new TransportError("KHONSU_TLS_INVALID", `Cannot use ${path}: it lacks a certificate, or is cut off`);
+}
+
 async function read(path: string): Promise<string> {
   try {
-    return await readFile(path, "utf8");
+    const text = await readFile(path, "utf8");
+    // Node would take it for no certificate or no key.
+    if (text === "") throw new Error("it is empty");
+    return text;
   } catch (cause) {
     throw new TransportError("KHONSU_TLS_INVALID", `Cannot read ${path}: ${messageOf(cause)}`, { cause });
   }

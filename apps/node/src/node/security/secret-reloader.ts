@@ -23,6 +23,8 @@ interface Finding {
 }
 
 export class SecretReloader {
+  /** Why the changed file cannot be used, once that is logged. */
+  problem: string | undefined;
   readonly #options: SecretReloaderOptions;
   /** The last result that was applied, or logged as a problem. */
   #handled: string;
@@ -58,6 +60,7 @@ export class SecretReloader {
     this.#last = text;
     if (!isSettled || text === this.#handled) return;
     this.#handled = text;
+    this.problem = found.problem;
     if (found.problem !== undefined) {
       log.error(
         { problem: found.problem },

@@ -45,6 +45,11 @@ export class TlsReloader {
     return () => clearInterval(timer);
   }
 
+  /** Why the changed files cannot be used, once that is logged. */
+  get problem(): string | undefined {
+    return this.#problem?.isLogged ? this.#problem.message : undefined;
+  }
+
   /** Applies changed files if they are usable, and repeats the warning once a day. */
   async check(): Promise<void> {
     const { files, log, onRenewed } = this.#options;

@@ -32,6 +32,8 @@ export interface TokenFileOptions {
 const TOKEN_LENGTH_MIN = 16;
 
 export class TokenFile implements Authenticator {
+  /** Why the changed file cannot be used. The previous tokens stay valid meanwhile. */
+  problem: string | undefined;
   readonly #options: TokenFileOptions;
   readonly #now: () => number;
   readonly #timer: NodeJS.Timeout;
@@ -71,7 +73,9 @@ export class TokenFile implements Authenticator {
     this.#version = version;
     try {
       this.#entries = readTokens(this.#options.path);
+      this.problem = undefined;
     } catch (error) {
+      this.problem = messageOf(error);
       if (error instanceof TransportError) this.#options.onFailure?.(error);
     }
   }
@@ -80,8 +84,9 @@ export class TokenFile implements Authenticator {
 /** A string that changes when the file is changed, replaced or removed. */
 function versionOf(path: string): string {
   try {
-    const { ino, size, mtimeNs } = statSync(path, { bigint: true });
-    return [ino, size, mtimeNs].join();
+    // Unlike the time of modification, `ctime` also changes with the owner, and no tool can preserve it.
+    const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
+    return [ino, size, mtimeNs, ctimeNs].join();
   } catch (error) {
     return messageOf(error);
   }
@@ -94,6 +99,9 @@ function readTokens(path: string): Entry[] {
     // Tools of Windows write a byte-order mark, and some UTF-16.
     content = JSON.parse(new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes));
   } catch (cause) {
+    // The parser's message may quote a token.
+    if (cause instanceof SyntaxError)
+      throw invalid(path, `it is not valid JSON${/ at position \d+.*$/.exec(cause.message)?.[0] ?? ""}`);
     throw invalid(path, messageOf(cause), cause);
   }
   if (!isObject(content) || !Array.isArray(content.tokens)) throw invalid(path, 'it has no list "tokens"');
