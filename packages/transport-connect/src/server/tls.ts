@@ -80,7 +80,7 @@ export function caCertificatesOf({ clientCa, peerCa }: TlsIdentity): string[] {
   return [peerCa, clientCa].filter((ca) => ca !== undefined);
 }
 
-/** Node ignores text that is no certificate, so a file that is being written would replace the CA with none. */
+/** Node ignores text that is no certificate, so a half-written file would replace the CA with none. */
 async function readCa(path: string): Promise<string> {
   const pem = await read(path);
   const [begun, ended] = ["BEGIN", "END"].map(
