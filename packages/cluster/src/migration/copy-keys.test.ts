@@ -377,7 +377,7 @@ test("SH-13: an old snapshot with a lease outlasts a slow migration", () =>
     const reader = session.begin({ isolation: "repeatable-read" });
     await reader.read("other");
     source.leases.renew(source.log.machine.clock, world.time.now());
-    await world.pause(1400);
+    await world.pause(1500);
     await session.transact((tx) => tx.write("guest", amount(2)));
     await world.copy(layout, () => false, 4000);
     await world.pause(500);
