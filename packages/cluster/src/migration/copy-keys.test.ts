@@ -114,7 +114,8 @@ describe("keys move between shards while transactions, scans and watches continu
         for (const [key, isThere] of guests) await visit(own, key, isThere, world);
       })();
       const guarded = [...workers, visits].map((worker) => worker.catch((error) => failures.push(error)));
-      for (let migration = 0; migration < 6; migration++) {
+      // A claim may hold the writers back for a second (TX-50), so a shorter run could have few commits.
+      for (let migration = 0; migration < 6 || world.time.now() < 2000; migration++) {
         await world.migrate();
         await world.pause(100 * world.random());
       }
