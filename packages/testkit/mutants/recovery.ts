@@ -149,6 +149,14 @@ const mutants: readonly Mutant[] = [
     replace: "each other.",
   },
   {
+    name: "tx-50-outlasts-commit",
+    trial: inCluster(STARVATION, "has committed in another shard"),
+    description: "A hold continues after another shard has committed the claimant.",
+    file: cluster("replica/claims.ts"),
+    search: "if (isCommitted ||",
+    replace: "if (false ||",
+  },
+  {
     name: "tx-50-only-width",
     trial: inCluster(STARVATION, "a row that the table's writers read"),
     description: "A rival that uses as much of a table as the claimant is never held back.",

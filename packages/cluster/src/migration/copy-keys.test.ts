@@ -114,8 +114,7 @@ describe("keys move between shards while transactions, scans and watches continu
         for (const [key, isThere] of guests) await visit(own, key, isThere, world);
       })();
       const guarded = [...workers, visits].map((worker) => worker.catch((error) => failures.push(error)));
-      // A claim may hold the writers back for a second (TX-50), so a shorter run could have few commits.
-      for (let migration = 0; migration < 6 || world.time.now() < 2000; migration++) {
+      for (let migration = 0; migration < 6; migration++) {
         await world.migrate();
         await world.pause(100 * world.random());
       }
@@ -171,6 +170,30 @@ function withGuest(steps: (world: World, session: ClusterSession) => Promise<voi
     await steps(world, session);
   });
 }
+
+test("TX-50: a claim holds no writer back once its keys have moved", () =>
+  withGuest(async (world, session) => {
+    const write = () => world.node.session().transact((tx) => tx.write("guest", amount(2)));
+    await session.transact((tx) => tx.write("other", amount(1)));
+    const reading = session.transact(
+      async (tx) => {
+        for await (const _ of tx.scan({ prefix: "guest" }));
+        await world.pause(300);
+        await write();
+        tx.write("other", amount(2));
+      },
+      { maxAttempts: 2 },
+    );
+    await expect(reading).rejects.toThrow();
+    let isHeld = true;
+    const writing = write().then(() => (isHeld = false));
+    await world.pause(100);
+    expect(isHeld).toBe(true);
+    await world.copy(layout, () => false);
+    const movedAt = world.time.now();
+    await writing;
+    expect(world.time.now() - movedAt).toBeLessThan(100);
+  }));
 
 test("SH-5: a replica that lags behind the target shard's position sends nothing", () =>
   withGuest(async (world) => {

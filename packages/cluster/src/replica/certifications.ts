@@ -68,6 +68,7 @@ export class Certifications {
   constructor(options: CertificationsOptions) {
     this.#options = options;
     this.#claims = new Claims(options.runtime, options.log);
+    options.log.listen(() => this.#claims.review());
     this.#requested = new RequestedClaims(options.runtime, options.log);
   }
 

@@ -33,7 +33,7 @@ function setUp() {
 
 /** A reader that was refused twice, 100 ms apart, and a writer that waits for it. */
 async function starved() {
-  const { claims, runtime } = setUp();
+  const { claims, log, runtime } = setUp();
   claims.note(READER, REFUSED);
   expect(claims.admit(WRITER)).toBeUndefined();
   await runtime.pass(100);
@@ -43,7 +43,7 @@ async function starved() {
     isWaiting = false;
   });
   const waitsAfter = (milliseconds: number) => runtime.pass(milliseconds).then(() => isWaiting);
-  return { claims, waitsAfter };
+  return { claims, log, waitsAfter };
 }
 
 test("only the row writes of that table wait, and only until the reader commits", async () => {
@@ -60,6 +60,41 @@ test("only the row writes of that table wait, and only until the reader commits"
 test("a reader that does not return delays writes by little more than two of its attempts", async () => {
   const { waitsAfter } = await starved();
   expect([await waitsAfter(249), await waitsAfter(2)]).toEqual([true, false]);
+});
+
+test("an attempt that is refused for another reason does not prolong the hold to a second", async () => {
+  for (const status of [
+    refusedAt("other"),
+    { kind: "aborted", reason: { kind: "timeout" } } as ShardStatus,
+  ]) {
+    const { claims, waitsAfter } = await starved();
+    claims.admit(READER);
+    await waitsAfter(100);
+    claims.note(READER, status);
+    expect([await waitsAfter(249), await waitsAfter(2)]).toEqual([true, false]);
+  }
+});
+
+test("the hold ends when another shard commits the prepared claimant, but not when it aborts it", async () => {
+  const { claims, log, waitsAfter } = await starved();
+  const prepare = async () => {
+    const { id } = log.prepare(ROW);
+    await waitsAfter(100);
+    claims.note({ ...READER, id }, { kind: "prepared" } as ShardStatus);
+    return id;
+  };
+  log.apply({
+    kind: "decide",
+    id: await prepare(),
+    outcome: { kind: "aborted", reason: { kind: "recovery" } },
+  });
+  claims.review();
+  const id = await prepare();
+  claims.review();
+  expect(await waitsAfter(0)).toBe(true);
+  log.decide(id);
+  claims.review();
+  expect(await waitsAfter(0)).toBe(false);
 });
 
 test("a reader that keeps failing delays a write by at most a second", async () => {

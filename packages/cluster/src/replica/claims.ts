@@ -14,6 +14,7 @@ import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { CommitRequest } from "../ports/messages.ts";
 import { estimatedFootprint, type Footprint } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
+import type { Refusal } from "../shard/refusal.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { WHOLE_TABLE_QUERY } from "../shard/tables/whole-table.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
@@ -49,6 +50,8 @@ interface Claim extends Obstacle {
   hasRivals: boolean;
   /** Undefined until rivals are held back. */
   heldUntil: number | undefined;
+  /** The last peer that was prepared during the hold. */
+  prepared: TransactionId | undefined;
   readonly waiting: (() => void)[];
   cancelExpiry: () => void;
 }
@@ -64,6 +67,8 @@ export class Claims {
   readonly #log: { readonly machine: ShardStateMachine };
   /** By `indexKeyOf`, so that a transaction passes only over the claims that can concern it. */
   readonly #claims = new Map<string | undefined, Set<Claim>>();
+  /** Those of `#claims` that hold their rivals back. */
+  readonly #held = new Set<Claim>();
   /** The signatures of the last refusals, each with a function that cancels its expiry. */
   readonly #refused = new Map<string, () => void>();
   #count = 0;
@@ -101,7 +106,7 @@ export class Claims {
     const signature = this.#refused.size === 0 ? undefined : this.#signatureOf(request, key);
     const waits = this.#claimsOf(id, request, key, signature).map((claim) => {
       this.#noteHolder(claim, holder);
-      if (claim.hasRivals) claim.heldUntil ??= now + HOLD_MAX_MS;
+      if (claim.hasRivals) this.#hold(claim);
       this.#expireAfter(claim, HOLD_MAX_MS);
       return (claim.heldUntil ?? now) - now;
     });
@@ -110,36 +115,56 @@ export class Claims {
 
   /** Records the result of a certification. */
   note({ id, request }: Certification, status: ShardStatus): void {
-    if (status.kind === "committed" || status.kind === "prepared") {
-      for (const claim of this.#concerning(request)) {
-        if (!this.#isPeer(request, claim)) continue;
-        // Another shard may still refuse a prepared claimant, whose next attempt needs the hold here too.
-        const isRetried = claim.heldUntil !== undefined && claim.attemptedAt !== undefined;
-        if (status.kind === "prepared" && isRetried) this.#noteAttempt(claim);
-        else this.#release(claim);
-      }
-      return;
-    }
     const refusal = status.kind === "aborted" && "reason" in status.reason ? status.reason.reason : undefined;
-    if (refusal?.kind !== "busy" && (refusal?.kind !== "conflict" || refusal.conflict === "version")) return;
+    const renewed = refusal === undefined ? NO_ITEMS : this.#noteRefusal(id, request, refusal);
+    for (const claim of this.#concerning(request)) {
+      if (renewed.includes(claim) || !this.#isPeer(request, claim)) continue;
+      const isRetried = claim.heldUntil !== undefined && claim.attemptedAt !== undefined;
+      if (isRetried && status.kind !== "committed") {
+        // Another shard may still refuse a prepared claimant, whose next attempt needs the hold here too.
+        if (status.kind === "prepared") claim.prepared = id;
+        this.#noteAttempt(claim);
+      } else if (status.kind === "committed" || status.kind === "prepared") this.#release(claim);
+    }
+  }
+
+  /**
+   * Ends the holds whose claimant another shard has committed, and those from before a migration, after which
+   * the claimant may not return to this shard. Called after each entry.
+   */
+  review(): void {
+    if (this.#held.size === 0) return;
+    const { machine } = this.#log;
+    for (const claim of this.#held) {
+      const isCommitted =
+        claim.prepared !== undefined && machine.statusOf(claim.prepared).kind === "committed";
+      if (isCommitted || (claim.transaction.epoch ?? 0) < machine.migration.epoch) this.#release(claim);
+    }
+  }
+
+  /** @returns the claims that the refusal makes or renews */
+  #noteRefusal(id: TransactionId, request: ShardTransaction, refusal: Refusal): readonly Claim[] {
+    if (refusal.kind !== "busy" && (refusal.kind !== "conflict" || refusal.conflict === "version"))
+      return NO_ITEMS;
     const { key } = refusal;
     const isPhantom = refusal.kind === "conflict" && refusal.conflict === "phantom";
     const scanned = isPhantom ? request.ranges.find((range) => contains(range, refusal.key)) : undefined;
     // Writers of one row conflict too, and their retries may use other rows. Advisory locks order those.
     const signature = refusal.kind === "busy" ? this.#signatureOf(request, key) : undefined;
-    for (const claim of this.#claimsOf(id, request, scanned ?? key, signature)) {
+    const claims = this.#claimsOf(id, request, scanned ?? key, signature);
+    for (const claim of claims) {
       if (refusal.kind === "conflict") claim.isOnlyLocked = false;
       const hadRivals = claim.hasRivals;
       if (refusal.kind === "busy") this.#noteHolder(claim, refusal.holder);
       // A retry that reads nothing comes soon, so its rivals wait from the first refusal on.
-      if (claim.isOnlyLocked ? claim.hasRivals : hadRivals)
-        claim.heldUntil ??= this.#runtime.now() + HOLD_MAX_MS;
+      if (claim.isOnlyLocked ? claim.hasRivals : hadRivals) this.#hold(claim);
       this.#noteAttempt(claim);
     }
-    if (signature === undefined) return;
+    if (signature === undefined) return claims;
     this.#refused.get(signature)?.();
     const forget = () => this.#refused.delete(signature);
     this.#refused.set(signature, this.#runtime.schedule(HOLD_MAX_MS, forget));
+    return claims;
   }
 
   /** At least the claims of which the transaction is a peer or a rival, the oldest first. */
@@ -193,6 +218,7 @@ export class Claims {
       isOnlyLocked: read === NOTHING,
       hasRivals: false,
       heldUntil: undefined,
+      prepared: undefined,
       waiting: [],
       cancelExpiry: () => {},
     };
@@ -245,6 +271,11 @@ export class Claims {
     claim.hasRivals ||= prepared !== undefined && !this.#isPeer(prepared.transaction, claim);
   }
 
+  #hold(claim: Claim): void {
+    claim.heldUntil ??= this.#runtime.now() + HOLD_MAX_MS;
+    this.#held.add(claim);
+  }
+
   #noteAttempt(claim: Claim): void {
     const now = this.#runtime.now();
     const lastMs = now - (claim.attemptedAt ?? now - (claim.isOnlyLocked ? SLACK_MS : HOLD_MAX_MS));
@@ -263,6 +294,7 @@ export class Claims {
   #release(claim: Claim): void {
     const claims = this.#claims.get(indexKeyOf(claim));
     if (claims?.delete(claim) && claims.size === 0) this.#claims.delete(indexKeyOf(claim));
+    this.#held.delete(claim);
     claim.cancelExpiry();
     for (const resolve of claim.waiting) resolve();
   }

@@ -134,6 +134,31 @@ test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable", attemptsM
   }),
 );
 
+test("writers continue as soon as the claimant has committed in another shard", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const [session, writer] = [cluster.node(1).session(), cluster.node(2).session()];
+    const write = () => writer.transact((tx) => seats(tx).upsert({ id: 1, seat: 1 }));
+    await runtime.settle(write());
+    let isOver = false;
+    const writing = (async () => {
+      while (!isOver) await write().then(() => runtime.sleep(5));
+    })();
+    let attempts = 0;
+    const slowly: Body = async (tx) => {
+      attempts++;
+      await tx.read(EVEN);
+      await runtime.sleep(200);
+      tx.write(ODD, batch(1));
+    };
+    await runtime.settle(session.transact(slowly));
+    const committedAt = runtime.now();
+    isOver = true;
+    await runtime.settle(writing);
+    expect(attempts).toBe(3);
+    expect(runtime.now() - committedAt).toBeLessThan(100);
+  }));
+
 test("read committed sees each acknowledged commit, although the shard's clock is below it", () =>
   inCluster({}, async (cluster) => {
     const [writer, reader] = [cluster.node(1).session(), cluster.node(2).session()];
