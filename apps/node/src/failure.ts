@@ -1,5 +1,5 @@
 /** The errors of commands, and the text that a failed command prints on standard error. */
-import { codeOf } from "@khonsu/core/errors";
+import { codeOf, isError } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";
 
 /** Advice for library errors, whose messages say what happened but do not know the options of commands. */
@@ -41,7 +41,7 @@ export function describeFailure(error: unknown): string {
 }
 
 function failureText(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!isError(error)) return String(error);
   // The message of a failed call of the file system names the cause and the path.
   const code = codeOf(error) ?? ("syscall" in error && "path" in error ? "KHONSU_FILE_FAILED" : undefined);
   // The error is unexpected, so its stack is printed for a report.
@@ -50,7 +50,7 @@ function failureText(error: unknown): string {
   const next = isCommandError(error) ? undefined : NEXT_STEPS[code ?? ""];
   const what = next === undefined ? error.message : `${error.message}. ${next}`;
   const lines = [code === undefined ? what : `${code}: ${what}`];
-  for (let cause = error.cause; cause instanceof Error; cause = cause.cause) {
+  for (let cause = error.cause; isError(cause); cause = cause.cause) {
     const { message } = cause;
     if (!lines.some((line) => line.includes(message))) lines.push(`  ${message}`);
   }

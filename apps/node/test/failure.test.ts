@@ -1,5 +1,6 @@
 /** The text that a failed command prints, for expected errors and for bugs. */
 import { readFileSync } from "node:fs";
+import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { CommandError, describeFailure, NEXT_STEPS } from "../src/failure.ts";
 
@@ -28,6 +29,13 @@ test("a library error is printed with advice", () => {
   expect(describeFailure(error)).toMatch(/^KHONSU_STORAGE_LOCKED: Cannot open it\. Stop the process/);
   const page = readFileSync(new URL("../../../docs/errors.md", import.meta.url), "utf8");
   for (const code of Object.keys(NEXT_STEPS)) expect(page).toContain(`\`${code}\``);
+});
+
+test("an error of another realm is printed with its code and its cause", () => {
+  const error = runInNewContext('new Error("Cannot do it", { cause: new Error("gone") })');
+  expect(describeFailure(Object.assign(error, { code: "KHONSU_UNAVAILABLE" }))).toBe(
+    "KHONSU_UNAVAILABLE: Cannot do it\n  gone",
+  );
 });
 
 test("describeFailure escapes control characters and keeps line ends", () => {

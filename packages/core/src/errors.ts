@@ -5,6 +5,9 @@
  */
 import { isError } from "./value-kinds.ts";
 
+/** @internal It is not in `@khonsu/core/internal`, because that loads Arrow. */
+export { isError };
+
 /** The code of an error from any Khonsu package. */
 export type AnyErrorCode = `KHONSU_${string}`;
 
@@ -104,7 +107,7 @@ export function isKhonsuError(error: unknown, code?: AnyErrorCode): boolean {
 
 /** The code of a Khonsu error, or undefined for any other thrown value. */
 export function codeOf(error: unknown): AnyErrorCode | undefined {
-  if (!(error instanceof Error) || !("code" in error) || typeof error.code !== "string") return undefined;
+  if (!isError(error) || !("code" in error) || typeof error.code !== "string") return undefined;
   return error.code.startsWith("KHONSU_") ? (error.code as AnyErrorCode) : undefined;
 }
 

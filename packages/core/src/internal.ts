@@ -68,4 +68,4 @@ export { type AddedRows, isAddition, MergeOperation } from "./transaction/merge-
 export { silence } from "./transaction/operation-queue.ts";
 export { checkCount } from "./transaction/options.ts";
 export { andThen, untilAborted } from "./transaction/promise.ts";
-export { isDate, isError, isFloat32Array, isMap, isUint8Array } from "./value-kinds.ts";
+export { isDate, isFloat32Array, isMap, isUint8Array } from "./value-kinds.ts";

@@ -1,5 +1,5 @@
 /** The errors for files, schemas and scripts. Each has a stable code and, if possible, the line. */
-import { KhonsuError } from "@khonsu/core/errors";
+import { isError, KhonsuError } from "@khonsu/core/errors";
 import { printable } from "./printable.ts";
 
 export type FileErrorCode =
@@ -19,4 +19,10 @@ export class FileError extends KhonsuError<FileErrorCode> {
     // Messages quote cells and names from files.
     super(code, printable(message), { cause });
   }
+}
+
+/** Converts the error of a system call. Any other error is not about the file, and is returned as it is. */
+export function fileFailure(what: string, error: unknown): unknown {
+  if (!(isError(error) && "syscall" in error)) return error;
+  return new FileError("KHONSU_FILE_FAILED", `${what}: ${error.message}`, error);
 }

@@ -1,4 +1,5 @@
 /** `@khonsu/files/internal`: what only the packages of Khonsu use. It may change in any release. */
+export { fileFailure } from "./file-error.ts";
 export { jsonRows } from "./json/json-read.ts";
 export { type BatchesInput, type BatchesOptions, batchesInput, wholeInput } from "./read-whole.ts";
 export { type ListedFile, listFiles } from "./source/list-files.ts";

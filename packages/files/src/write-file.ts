@@ -3,9 +3,7 @@
 import type { Stats } from "node:fs";
 import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
-import { messageOf } from "@khonsu/core/errors";
-import { isError } from "@khonsu/core/internal";
-import { FileError } from "./file-error.ts";
+import { fileFailure } from "./file-error.ts";
 
 /**
  * Writes a file, which gets its name only once it is complete. A pipe or a device is written directly.
@@ -28,8 +26,7 @@ export async function writeFile(
     await rename(partial, target);
   } catch (error) {
     if (partial !== undefined) await rm(partial, { force: true }).catch(() => {});
-    if (!(isError(error) && "syscall" in error)) throw error;
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${messageOf(error)}`, error);
+    throw fileFailure(`Cannot write ${path}`, error);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Converts the values that a program passes for a statement's parameters to one Arrow row. */
 import { types } from "node:util";
-import { isDate, isUint8Array } from "@khonsu/core/internal";
+import { isDate, isFloat32Array, isUint8Array } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import {
@@ -131,7 +131,7 @@ function hasBytesType(type: DataType): boolean {
 }
 
 function itemsOf(value: Parameter): readonly Parameter[] | undefined {
-  if (types.isFloat32Array(value) || types.isFloat64Array(value)) return [...value];
+  if (isFloat32Array(value) || types.isFloat64Array(value)) return [...value];
   return Array.isArray(value) ? value : undefined;
 }
 

@@ -1,8 +1,7 @@
 /** The errors of this storage. */
 
 import { KhonsuError } from "@khonsu/core";
-import { messageOf } from "@khonsu/core/errors";
-import { isError } from "@khonsu/core/internal";
+import { isError, messageOf } from "@khonsu/core/errors";
 
 /** The database is damaged. */
 export function corrupt(what: string, cause?: unknown): KhonsuError {
@@ -30,10 +29,15 @@ export function quoted(key: string): string {
 /** Converts a read error into a Khonsu error. */
 export function readFailure(error: unknown): KhonsuError {
   if (error instanceof KhonsuError) return error;
-  const cause = isError(error) && error.cause !== undefined ? error.cause : error;
+  const cause = causeOf(error);
   if (levelCodeOf(cause) === "LEVEL_CORRUPTION")
     return corrupt(`LevelDB finds it damaged: ${String(cause)}`, cause);
   return failed("Cannot read the database", cause);
+}
+
+/** The Level library wraps the errors of LevelDB, whose codes tell what happened. */
+export function causeOf(error: unknown): unknown {
+  return isError(error) && error.cause !== undefined ? error.cause : error;
 }
 
 /** The code of an error of LevelDB or of the file system. */

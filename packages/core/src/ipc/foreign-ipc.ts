@@ -6,7 +6,7 @@ import type { RecordBatch } from "apache-arrow";
 import { checkBatch } from "../arrow/checks/check-batch.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { concatBatches } from "../arrow/concat.ts";
-import { KhonsuError } from "../errors.ts";
+import { isError, KhonsuError } from "../errors.ts";
 import { readBatchesOf } from "./read-stream.ts";
 import { verifyFile, verifyStream } from "./verify-stream.ts";
 
@@ -34,7 +34,7 @@ export function decodeForeign(bytes: Uint8Array): RecordBatch {
     if (batches.length > 0) return concatBatches(batches);
   } catch (cause) {
     if (cause instanceof KhonsuError) throw cause;
-    throw invalid(cause instanceof Error ? `: ${cause.message}` : "", cause);
+    throw invalid(isError(cause) ? `: ${cause.message}` : "", cause);
   }
   throw invalid(": there is no batch in them");
 }

@@ -6,8 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { messageOf } from "@khonsu/core/errors";
-import { isError } from "@khonsu/core/internal";
-import { FileError } from "../file-error.ts";
+import { FileError, fileFailure } from "../file-error.ts";
 import { bytesOf, type TextSource } from "../text/text-options.ts";
 import { START_BYTES, type Wrapping, wrappingOf } from "./formats.ts";
 import { unwrapped } from "./wrap.ts";
@@ -172,8 +171,7 @@ async function* observed(
       yield bytes;
     }
   } catch (error) {
-    if (!(isError(error) && "syscall" in error)) throw error;
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${name}: ${messageOf(error)}`, error);
+    throw fileFailure(`Cannot read ${name}`, error);
   }
 }
 

@@ -4,10 +4,9 @@
  */
 
 import { KhonsuError } from "@khonsu/core";
-import { isError } from "@khonsu/core/internal";
 import { ClassicLevel } from "classic-level";
 import type { LevelDatabase } from "../database.ts";
-import { corrupt, failed, levelCodeOf, readFailure } from "../failures.ts";
+import { causeOf, corrupt, failed, levelCodeOf, readFailure } from "../failures.ts";
 import { formatIn, isSame, needsJournal, readableFormats } from "../format.ts";
 import { makeDirectory } from "../journal/durable-file.ts";
 import type { JournalLimits } from "../journal/journal.ts";
@@ -99,7 +98,7 @@ function failToOpen(location: string): (error: unknown) => never {
 }
 
 function openFailure(location: string, error: unknown): KhonsuError {
-  const cause = isError(error) && error.cause !== undefined ? error.cause : error;
+  const cause = causeOf(error);
   switch (levelCodeOf(cause)) {
     case "LEVEL_LOCKED":
       return new KhonsuError(

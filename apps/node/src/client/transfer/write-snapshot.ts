@@ -6,9 +6,7 @@
 
 import { existsSync, rmSync } from "node:fs";
 import type { TransactionContext } from "@khonsu/core";
-import { messageOf } from "@khonsu/core/errors";
-import { FileError } from "@khonsu/files";
-import { createReplacement } from "@khonsu/files/internal";
+import { createReplacement, fileFailure } from "@khonsu/files/internal";
 import { atEnd } from "../../ending.ts";
 import type { StoreClient } from "../store-client.ts";
 
@@ -51,8 +49,7 @@ export async function writeSnapshot(
     );
     await finish();
   } catch (error) {
-    if (!(error instanceof Error && "syscall" in error)) throw error;
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot write ${path}: ${messageOf(error)}`, error);
+    throw fileFailure(`Cannot write ${path}`, error);
   } finally {
     remove();
   }
