@@ -8,6 +8,7 @@ import {
   type ReplicaComparison,
   shardsOf,
 } from "@khonsu/cluster/internal";
+import { UNITS_PER_MILLISECOND } from "@khonsu/cluster/time-format";
 import type { LinkState, PeerStatus } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "./config/schema.ts";
 import type { GroupReport, HostedGroups } from "./consensus/hosted-groups.ts";
@@ -23,7 +24,6 @@ import type {
 } from "./node-status.ts";
 import { VERSION } from "./version.ts";
 
-const UNITS_PER_MILLISECOND = 2048;
 const JOINING: ReadonlySet<string> = new Set(["learner", "outsider"]);
 
 /** The parts that a status is built from. */

@@ -8,8 +8,9 @@
  */
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { BoundedClock } from "./bounded-clock.ts";
+import { UNITS_PER_MILLISECOND, UNKNOWN_AGE_MS } from "./time-format.ts";
 
-const UNITS_PER_MILLISECOND = 2048;
+export { UNKNOWN_AGE_MS };
 
 /**
  * How far a timestamp that comes from no log may be ahead of the latest time known to the clock, in
@@ -34,8 +35,6 @@ const LAG_MAX_MS = 10_000;
  * that commit. It runs slower than the clock and only this far, so that the clock catches up.
  */
 const CONTINUED = { rate: 0.75, maxMs: 2000 };
-/** Stands for an age that is not known. It exceeds any limit, and clients can still make a date of it. */
-export const UNKNOWN_AGE_MS: number = 10 ** 12;
 
 /** Whether a timestamp is so late that the next ones may reach the hard limit. */
 export function isNearLimit(timestamp: number): boolean {

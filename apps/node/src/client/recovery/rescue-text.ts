@@ -1,14 +1,9 @@
 /** Tells the operator what a copy without a majority lacks, and which commits it has only in part (TX-48). */
+import { UNITS_PER_MILLISECOND, UNKNOWN_AGE_MS, UNKNOWN_AGE_TEXT } from "@khonsu/cluster/time-format";
 import type { RescueReport } from "../store-client.ts";
 
-const UNITS_PER_MILLISECOND = 2048;
-
-/** A node reports at least this age if it cannot tell the real one. */
-const UNKNOWN_AGE_MS = 10 ** 12;
-
 export function ageText(ageMs: number): string {
-  if (ageMs >= UNKNOWN_AGE_MS) return "of unknown age, because a clock is or was wrong";
-  return `as of ${(ageMs / 1000).toFixed(1)} s ago`;
+  return ageMs >= UNKNOWN_AGE_MS ? UNKNOWN_AGE_TEXT : `as of ${(ageMs / 1000).toFixed(1)} s ago`;
 }
 
 /** @param began when the copy began, in milliseconds since 1970. The age refers to that moment. */
