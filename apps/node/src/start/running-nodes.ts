@@ -24,12 +24,14 @@ export interface RunningRecord {
   readonly startedAt: number;
 }
 
+const FOLDER = "running";
+
 /** Writes the record of this process, and removes it when the process ends. */
 export function announce(record: Omit<RunningRecord, "pid" | "processStart">, home = homeFolder()): void {
   const { pid } = process;
-  const folder = folderOf(home);
+  const folder = join(home, FOLDER);
   mkdirSync(folder, { recursive: true });
-  for (const { file, record } of read(home)) if (!isAlive(record)) rmSync(file, { force: true });
+  for (const { file, record } of read(folder)) if (!isAlive(record)) rmSync(file, { force: true });
   const file = join(folder, `${pid}.json`);
   writeFileSync(file, `${JSON.stringify({ pid, processStart: processStartOf(pid), ...record })}\n`);
   process.once("exit", () => rmSync(file, { force: true }));
@@ -54,8 +56,9 @@ export function announceNode(
 }
 
 /** The records whose process is running, oldest first. */
-export function runningNodes(home?: string): readonly RunningRecord[] {
-  return read(home)
+export function runningNodes(home = homeIfAny()): readonly RunningRecord[] {
+  if (home === undefined) return [];
+  return read(join(home, FOLDER))
     .map(({ record }) => record)
     .filter(isAlive)
     .sort((a, b) => a.startedAt - b.startedAt);
@@ -65,25 +68,32 @@ export function runningNodes(home?: string): readonly RunningRecord[] {
  * The addresses that commands use if the user gives none. All belong to one cluster: that of a node in the
  * home folder, or else that of the node that was started first. Empty if no node runs here.
  */
-export function addressesHere(home?: string): readonly string[] {
+export function addressesHere(home = homeIfAny()): readonly string[] {
+  if (home === undefined) return [];
   const nodes = runningNodes(home);
-  const first = nodes.find(({ data }) => data.startsWith(resolve(home ?? homeFolder()) + sep)) ?? nodes[0];
+  const inHome = resolve(home) + sep;
+  const first = nodes.find(({ data }) => data.startsWith(inHome)) ?? nodes[0];
   return nodes.filter(({ clusterId }) => clusterId === first?.clusterId).map(({ address }) => address);
 }
 
-function folderOf(home = homeFolder()): string {
-  return join(home, "running");
+/** A user without a home folder has no records, and can still run commands. */
+function homeIfAny(): string | undefined {
+  try {
+    return homeFolder();
+  } catch {
+    return undefined;
+  }
 }
 
-function read(home: string | undefined): { readonly file: string; readonly record: RunningRecord }[] {
+function read(folder: string): { readonly file: string; readonly record: RunningRecord }[] {
   let names: string[];
   try {
-    names = readdirSync(folderOf(home));
+    names = readdirSync(folder);
   } catch {
     return [];
   }
   return names.flatMap((name) => {
-    const file = join(folderOf(home), name);
+    const file = join(folder, name);
     try {
       const record = JSON.parse(readFileSync(file, "utf8")) as RunningRecord;
       return Number.isInteger(record.pid) && typeof record.address === "string" ? [{ file, record }] : [];
