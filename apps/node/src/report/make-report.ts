@@ -36,9 +36,11 @@ export function makeReport(
   const reached = reachedBy(responses, digests, members);
   const { needsMajority = true } = status;
   const shards = shardReports(status.shards, digests, reached, needsMajority);
+  const dates = digests.flatMap(({ date }) => date ?? []).sort((a, b) => a - b);
+  const medianDate = dates[(dates.length - 1) >> 1];
   const nodes = members.map((member) => {
     const response = responses.find(({ node }) => node === member.node);
-    return nodeReport(member, response, shards, clockWarnings(response?.digest?.date, digests));
+    return nodeReport(member, response, shards, clockWarnings(response?.digest?.date, medianDate));
   });
   // The charts include a node's traffic from before it stopped responding.
   const past = responses.flatMap(({ digest, last }) => digest ?? last ?? []);
@@ -116,10 +118,8 @@ function nodeReport(
 }
 
 /** Compares a node's clock with the median. Of two nodes, the one that is ahead is named. */
-function clockWarnings(own: number | undefined, digests: readonly NodeDigest[]): string[] {
-  if (own === undefined) return [];
-  const dates = digests.flatMap(({ date }) => date ?? []).sort((a, b) => a - b);
-  const aheadMs = own - dates[(dates.length - 1) >> 1]!;
+function clockWarnings(own: number | undefined, median: number | undefined): string[] {
+  const aheadMs = own === undefined ? 0 : own - median!;
   if (Math.abs(aheadMs) <= CLOCK_DIFFERENCE_MAX_MS) return [];
   const seconds = Math.round(Math.abs(aheadMs) / 1000).toLocaleString("en-US");
   return [`its clock is ${seconds} s ${aheadMs > 0 ? "ahead of" : "behind"} the other nodes' clocks`];
