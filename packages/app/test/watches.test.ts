@@ -68,20 +68,23 @@ test("a reply from another node waits until the subscriptions have moved there",
   expect([seen, sockets[0]!.items.includes("unwatch 1")]).toEqual([[0, 1, "resolved"], true]);
 });
 
-test("a node that has failed a call gets a new connection, since a balancer may lead to another", async () => {
-  const { client, runtime, sockets } = await open(undefined, ["http://balancer"]);
-  const call = client.call("add", undefined);
-  for (let second = 0; second < 7 && sockets.length === 1; second++) {
-    await runtime.elapse(1);
-    sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAVAILABLE", ""));
-    await runtime.elapse(1000);
-  }
-  expect([sockets.length, runtime.now() > 5000]).toEqual([2, true]);
-  sockets[1]!.respond("call", "reply", '{"result":1}');
-  expect(await runtime.settle(call)).toBe('{"result":1}');
-  client.close();
-  expect(sockets.map(({ isClosed }) => isClosed)).toEqual([true, true]);
-});
+test.each([refusal("KHONSU_UNAVAILABLE", ""), '{"error":{"message":"","code":"KHONSU_UNAVAILABLE"}}'])(
+  "after the reply %s a call gets a new connection, which may lead to another node",
+  async (reply) => {
+    const { client, runtime, sockets } = await open(undefined, ["http://balancer"]);
+    const call = client.call("add", undefined);
+    for (let second = 0; second < 7 && sockets.length === 1; second++) {
+      await runtime.elapse(1);
+      sockets[0]!.respond("call", "reply", reply);
+      await runtime.elapse(1000);
+    }
+    expect([sockets.length, runtime.now() > 5000]).toEqual([2, true]);
+    sockets[1]!.respond("call", "reply", '{"result":1}');
+    expect(await runtime.settle(call)).toBe('{"result":1}');
+    client.close();
+    expect(sockets.map(({ isClosed }) => isClosed)).toEqual([true, true]);
+  },
+);
 
 test("late replies on a replaced connection do not restart the subscriptions", async () => {
   const { client, runtime, sockets } = await open(undefined, ["http://balancer"]);

@@ -1,7 +1,7 @@
 /** A client's WebSocket to one node. It does not reconnect: the client replaces a link that has ended. */
 import type { Runtime } from "@khonsu/core";
 import type { WatchRequest } from "../live/watch.ts";
-import { refusal } from "../reply.ts";
+import { errorCodeOf, refusal } from "../reply.ts";
 import type { Attempt } from "../resend.ts";
 import type { HandshakeCheck } from "./handshake-check.ts";
 import { Fields, MESSAGE_LENGTH_MAX, PART_SEPARATOR, SOCKET_PATH } from "./protocol.ts";
@@ -41,7 +41,7 @@ interface Request {
 const TICK_MS = 5000;
 /** An open socket keeps a process alive, so an unused one is closed after this many ticks. */
 const IDLE_TICKS = 2;
-const FAILURE = /^\{"error":\{"code":"KHONSU_(UNAVAILABLE|IN_DOUBT)"/;
+const FAILURES: readonly unknown[] = ["KHONSU_UNAVAILABLE", "KHONSU_IN_DOUBT"];
 const DECODER = new TextDecoder();
 
 export class Link {
@@ -185,7 +185,7 @@ export class Link {
       const fields = new Fields(line);
       const [kind, number] = [fields.next(), Number(fields.next())];
       const rest = fields.rest();
-      if (kind === "reply" || kind === "end") this.#isFailing = FAILURE.test(rest);
+      if (kind === "reply" || kind === "end") this.#isFailing = FAILURES.includes(errorCodeOf(rest));
       if (kind === "reply") {
         this.#requests.get(number)?.resolve(rest);
         this.#requests.delete(number);
