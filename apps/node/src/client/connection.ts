@@ -3,7 +3,6 @@
  * the flags, from the environment, and from the nodes that run on this machine.
  */
 
-import { messageOf } from "@khonsu/core/errors";
 import type { ClientTls } from "@khonsu/transport-connect";
 import { type ConnectionFlags, DEFAULT_ADDRESSES } from "../commands/options.ts";
 import { CommandError } from "../failure.ts";
@@ -54,13 +53,10 @@ async function tlsOf({ tls, ca, certificate, key }: ConnectionFlags): Promise<Cl
   };
 }
 
-async function textOf(path: string, what: string): Promise<string> {
-  try {
-    return await readText(path);
-  } catch (cause) {
-    throw new CommandError(`Cannot read the file of the ${what}, ${path}: ${messageOf(cause)}`, {
-      code: "KHONSU_FILE_FAILED",
-      cause,
-    });
-  }
+function textOf(path: string, what: string): Promise<string> {
+  const failed = `Cannot read the file of the ${what}, ${path}`;
+  return readText(
+    path,
+    (why, cause) => new CommandError(`${failed}: ${why}`, { code: "KHONSU_FILE_FAILED", cause }),
+  );
 }

@@ -32,12 +32,10 @@ export async function readScript(
   stdin: NodeJS.ReadableStream = process.stdin,
 ): Promise<Script> {
   if (path === STANDARD) return parseScript(await textOf(stdin), STDIN_NAME, process.cwd());
-  let text: string;
-  try {
-    text = await readText(path);
-  } catch (error) {
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
-  }
+  const text = await readText(
+    path,
+    (why, cause) => new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${why}`, cause),
+  );
   return parseScript(text, path, dirname(resolve(path)));
 }
 

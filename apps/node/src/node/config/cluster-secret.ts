@@ -43,9 +43,7 @@ export async function readSecret({ secret, secretFile }: SecretSettings): Promis
   if (secretFile === undefined) return undefined;
   const invalid = (why: string, cause?: unknown) =>
     new NodeError("KHONSU_CONFIG_INVALID", `Cannot use the secret of ${secretFile}: ${why}`, cause);
-  const text = await readText(secretFile).catch((cause: Error) => {
-    throw invalid(cause.message, cause);
-  });
+  const text = await readText(secretFile, invalid);
   if (text.trim() === "") throw invalid("the file is empty");
   if (!isSecret(text)) throw invalid(SECRET_FORM);
   return toSecret(text);

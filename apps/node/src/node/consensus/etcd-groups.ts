@@ -147,10 +147,7 @@ async function readTls({
   };
 }
 
-async function read(path: string, setting: string): Promise<string> {
-  try {
-    return await readText(path);
-  } catch (cause) {
-    throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot read consensus.${setting}: ${path}`, cause);
-  }
+function read(path: string, setting: string): Promise<string> {
+  const message = `Cannot read consensus.${setting}: ${path}`;
+  return readText(path, (_, cause) => new NodeError("KHONSU_CONFIG_INVALID", message, cause));
 }
