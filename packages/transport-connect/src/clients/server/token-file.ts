@@ -97,7 +97,8 @@ function readTokens(path: string): Entry[] {
   try {
     const bytes = readFileSync(path);
     // Tools of Windows write a byte-order mark, and some UTF-16.
-    content = JSON.parse(new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes));
+    const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
+    content = JSON.parse(new TextDecoder(encoding).decode(bytes));
   } catch (cause) {
     // The parser's message may quote a token.
     if (cause instanceof SyntaxError)
