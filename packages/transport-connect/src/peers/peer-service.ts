@@ -4,6 +4,7 @@
  * larger than the limit is never read in full (WIRE-5).
  */
 
+import type { TLSSocket } from "node:tls";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";
@@ -64,7 +65,7 @@ function connectionOf({ response }: StreamCall): unknown {
 /** Serves a stream until its handshake is complete, which must happen within a timeout. */
 function begin(call: StreamCall, options: PeerServiceOptions, firstStep: (stream: PeerStream) => Step): void {
   const { limits, needsCertificate, runtime } = options;
-  const { certificateError = "", isPeer, remote } = call.connection;
+  const { isPeer, remote } = call.connection;
   const stream = new ServerStream(call, frameBytesMax(limits));
   let cancel = (): void => {};
   const refuse = (error: TransportError): void => {
@@ -74,6 +75,7 @@ function begin(call: StreamCall, options: PeerServiceOptions, firstStep: (stream
     stream.end(error);
   };
   if (needsCertificate && !isPeer) {
+    const certificateError = String((call.request.socket as TLSSocket).authorizationError);
     const message = /^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(certificateError)
       ? `The peer's certificate is not valid now (${certificateError}): check its dates and the nodes' clocks`
       : "Peers must present a certificate signed by the peer CA";

@@ -18,8 +18,6 @@ export interface ConnectionInfo {
   readonly isPeer: boolean;
   /** Whether the other side has a certificate signed by the client CA. */
   readonly isClient: boolean;
-  /** Why its certificate was not accepted, as a code of OpenSSL. */
-  readonly certificateError?: string | undefined;
 }
 
 const UNKNOWN: ConnectionInfo = { remote: "unknown", isEncrypted: false, isPeer: false, isClient: false };
@@ -37,6 +35,5 @@ export function connectionOf(request: NodeRequest): ConnectionInfo {
     remote: remoteAddress === undefined ? "unknown" : `${remoteAddress}:${remotePort}`,
     isEncrypted: socket.encrypted === true,
     ...certifiedAs(socket),
-    certificateError: socket.authorizationError?.toString(),
   };
 }
