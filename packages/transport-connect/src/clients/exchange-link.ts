@@ -56,9 +56,8 @@ export class ExchangeLink implements ClientLink {
   #batch: Sized[] = [];
   /** Long polls that have no reply yet, and may be resent. */
   readonly #waits = new Map<number, Wait>();
+  /** Ends the newest HTTP requests of long polls. */
   #waiting = new AbortController();
-  /** These end the HTTP requests of long polls, including those that are no longer resent. */
-  readonly #polling = new Set<AbortController>();
   #isResending = false;
   /** Undefined once a socket could not be opened, for example through a proxy or to an older node. */
   #socket: WaitSocket | undefined;
@@ -100,7 +99,6 @@ export class ExchangeLink implements ClientLink {
   close(reason: TransportError): void {
     if (this.#abort.signal.aborted) return;
     this.#abort.abort(reason);
-    for (const polling of this.#polling) polling.abort(reason);
     this.#socket?.close();
     this.#requests.end(reason);
     this.#onBroken(reason);
@@ -118,7 +116,7 @@ export class ExchangeLink implements ClientLink {
       queueMicrotask(() => {
         const batch = this.#batch;
         this.#batch = [];
-        void this.#exchangeAll(batch, this.#abort.signal);
+        this.#exchangeAll(batch, this.#abort.signal);
       });
     }
     this.#batch.push({ request, bytes });
@@ -134,36 +132,33 @@ export class ExchangeLink implements ClientLink {
       const now = this.#options.runtime.now();
       const isKept = [...this.#waits.values()].some(({ sentAt = now }) => now - sentAt >= RESENT_MAX_MS);
       if (!isKept) this.#waiting.abort();
-      const waiting = new AbortController();
-      this.#waiting = waiting;
-      this.#polling.add(waiting);
+      this.#waiting = new AbortController();
       for (const [number, wait] of this.#waits) {
         if (isKept && wait.sentAt !== undefined) this.#waits.delete(number);
         else this.#requests.restart(number);
         wait.sentAt ??= now;
       }
-      void this.#exchangeAll([...this.#waits.values()], waiting.signal).then(() =>
-        this.#polling.delete(waiting),
+      this.#exchangeAll(
+        [...this.#waits.values()],
+        AbortSignal.any([this.#waiting.signal, this.#abort.signal]),
       );
     });
   }
 
   /** Sends the requests in as few HTTP requests as the node's limits allow. */
-  #exchangeAll(all: readonly Sized[], signal: AbortSignal): Promise<unknown> {
-    const exchanges: Promise<void>[] = [];
+  #exchangeAll(all: readonly Sized[], signal: AbortSignal): void {
     let requests: Question[] = [];
     let size = 0;
     for (const { request, bytes } of all) {
       if (size + bytes > this.description.questionBytesMax && requests.length > 0) {
-        exchanges.push(this.#exchange(requests, signal));
+        void this.#exchange(requests, signal);
         requests = [];
         size = 0;
       }
       requests.push(request);
       size += bytes;
     }
-    if (requests.length > 0) exchanges.push(this.#exchange(requests, signal));
-    return Promise.all(exchanges);
+    if (requests.length > 0) void this.#exchange(requests, signal);
   }
 
   async #exchange(requests: Question[], signal: AbortSignal): Promise<void> {
