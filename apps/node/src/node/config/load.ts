@@ -4,7 +4,7 @@
  */
 
 import { dirname, resolve } from "node:path";
-import { parse } from "yaml";
+import { parse, type YAMLError } from "yaml";
 import { type NodeConfigInput, withCurrentNames } from "../../deprecated.ts";
 import { readText } from "../../read-text.ts";
 import { problemsOfUsers } from "./app-settings.ts";
@@ -12,6 +12,7 @@ import { NodeError } from "./errors.ts";
 import { fromFlags, settingsIn } from "./overrides.ts";
 import { inPlainWords } from "./plain-words.ts";
 import { configSchema, type NodeConfig } from "./schema.ts";
+import { toYamlText } from "./yaml-text.ts";
 
 export interface ConfigSources {
   /**
@@ -44,19 +45,15 @@ export function resolveConfig(input: NodeConfigInput): NodeConfig {
 }
 
 async function read(file: string): Promise<unknown> {
-  let text: string;
+  const unreadable = (what: string, cause?: unknown) =>
+    new NodeError("KHONSU_CONFIG_INVALID", `Cannot read ${what}`, cause);
+  const text = await readText(file, (_, cause) => unreadable(`the configuration file ${file}`, cause));
   try {
-    text = await readText(file);
+    return parse(toYamlText(text));
   } catch (cause) {
-    throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot read the configuration file ${file}`, cause);
-  }
-  try {
-    // Every JSON text is also YAML.
-    return parse(text);
-  } catch (cause) {
-    if (/call stack/.test(String(cause)))
-      throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot read ${file}: it is nested too deeply`);
-    throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot read ${file}: it is neither JSON nor YAML`, cause);
+    if (/call stack/.test(String(cause))) throw unreadable(`${file}: it is nested too deeply`);
+    const line = (cause as YAMLError).linePos?.[0].line;
+    throw unreadable(`${file}: it is neither JSON nor YAML${line ? ` (see line ${line})` : ""}`, cause);
   }
 }
 
