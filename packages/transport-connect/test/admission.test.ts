@@ -240,6 +240,12 @@ describe("the token file", () => {
     expect(() => new TokenFile({ path })).toThrow(expect.objectContaining({ code: "KHONSU_TOKENS_INVALID" }));
     write({ tokens: [] });
   });
+
+  test("that has a token as the name of a field is refused without quoting it", () => {
+    write({ tokens: [{ [TOKEN]: "alice" }] });
+    expect(() => new TokenFile({ path })).toThrow(/has an unknown field$/);
+    write({ tokens: [] });
+  });
 });
 
 describe("a page in a browser", () => {

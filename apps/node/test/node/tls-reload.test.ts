@@ -58,17 +58,21 @@ test("renewed files are used once certificate and key match, and one that expire
   expect(used).toEqual([{ certificate: renewed.certificate, key: renewed.key }]);
 });
 
-test("a CA file that is empty or cut off is refused by its name", async () => {
+test("a CA file that is empty or damaged is refused by its name", async () => {
   const { certificate, key, peerCa } = await signedBy(await makeCa("nodes"));
   const withCa = { ...files, peerCa: join(folder, "ca.pem") };
   writeFileSync(files.certificate, certificate);
   writeFileSync(files.key, key);
-  for (const text of ["", peerCa!.slice(0, 300), peerCa! + peerCa!.slice(0, 300)]) {
+  const lacksLine = peerCa!.split("\n").toSpliced(3, 1).join("\n");
+  for (const text of ["", peerCa!.slice(0, 300), peerCa! + peerCa!.slice(0, 300), lacksLine]) {
     writeFileSync(withCa.peerCa, text);
     await expect(readIdentity(withCa)).rejects.toThrow(withCa.peerCa);
   }
   writeFileSync(withCa.peerCa, `# two copies\n${peerCa}\n${peerCa}`);
   expect((await readIdentity(withCa))!.peerCa).toContain(peerCa);
+  // `cat` joins files that lack the last line end like this, and OpenSSL would read neither certificate.
+  writeFileSync(withCa.peerCa, peerCa!.trim() + peerCa!.trim());
+  expect((await readIdentity(withCa))!.peerCa).toBe(`${peerCa!.trim()}\n${peerCa!.trim()}`);
 });
 
 /** The certificate that a server presents. */

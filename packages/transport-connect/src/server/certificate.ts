@@ -5,7 +5,7 @@
  */
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket, Server as TlsServer } from "node:tls";
-import type { TlsIdentity } from "./tls.ts";
+import { certificatesIn, type TlsIdentity } from "./tls.ts";
 
 export interface CertifiedAs {
   /** Whether the peer CA signed the certificate. */
@@ -90,9 +90,4 @@ export function expiriesOf(identity: TlsIdentity): ReadonlyMap<Exclude<keyof Tls
     return all.length === 0 ? [] : [[kind, Math.min(...all)] as const];
   });
   return new Map(ends);
-}
-
-function certificatesIn(pem = ""): X509Certificate[] {
-  const texts = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  return texts.map((text) => new X509Certificate(text));
 }

@@ -3,7 +3,7 @@
  * name the file.
  */
 
-import { constants } from "node:crypto";
+import { constants, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { messageOf } from "@khonsu/core/errors";
@@ -82,12 +82,25 @@ export function caCertificatesOf({ clientCa, peerCa }: TlsIdentity): string[] {
 
 /** Node ignores text that is no certificate, so a half-written file would replace the CA with none. */
 async function readCa(path: string): Promise<string> {
-  const pem = await read(path);
-  const [begun, ended] = ["BEGIN", "END"].map(
-    (word) => pem.split(`-----${word} CERTIFICATE-----`).length - 1,
-  );
-  if (ended! > 0 && begun === ended) return pem;
-  throw new TransportError("KHONSU_TLS_INVALID", `Cannot use ${path}: it lacks a certificate, or is cut off`);
+  // OpenSSL needs each marker on its own line, which joined files may lack.
+  const pem = (await read(path)).replaceAll("----------BEGIN", "-----\n-----BEGIN");
+  if (hasWholeCertificates(pem)) return pem;
+  throw new TransportError("KHONSU_TLS_INVALID", `Cannot use ${path}: it lacks a certificate, or is damaged`);
+}
+
+/** @throws Error if one is damaged */
+export function certificatesIn(pem = ""): X509Certificate[] {
+  const texts = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return texts.map((text) => new X509Certificate(text));
+}
+
+function hasWholeCertificates(pem: string): boolean {
+  try {
+    const { length } = certificatesIn(pem);
+    return length > 0 && length === pem.split("-----BEGIN CERTIFICATE-----").length - 1;
+  } catch {
+    return false;
+  }
 }
 
 async function read(path: string): Promise<string> {

@@ -124,7 +124,11 @@ function toEntry(entry: unknown, wrong: (why: string) => TransportError): Entry 
   if (!isObject(entry)) throw wrong("is not an object");
   const { name, token, sha256, expires, readOnly = false, ...rest } = entry;
   const unknown = Object.keys(rest)[0];
-  if (unknown !== undefined) throw wrong(`has an unknown field ${JSON.stringify(unknown)}`);
+  // A long name may be a token, and the message is logged.
+  if (unknown !== undefined)
+    throw wrong(
+      `has an unknown field${unknown.length < TOKEN_LENGTH_MIN ? ` ${JSON.stringify(unknown)}` : ""}`,
+    );
   if (typeof name !== "string" || name === "") throw wrong('needs a "name"');
   const expiresAt = expires === undefined ? undefined : timeOf(expires);
   if (Number.isNaN(expiresAt))
