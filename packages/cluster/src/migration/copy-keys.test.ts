@@ -182,7 +182,7 @@ test("TX-50: a claim holds no writer back once its keys have moved", () =>
         await write();
         tx.write("other", amount(2));
       },
-      { maxAttempts: 2 },
+      { maxRetries: 1 },
     );
     await expect(reading).rejects.toThrow();
     let isHeld = true;

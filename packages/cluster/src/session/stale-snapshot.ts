@@ -8,7 +8,7 @@ import { ClusterError } from "../errors.ts";
 import { REPLAYING, type ServedResponse, type ShardRequest } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import { UNKNOWN_AGE_MS } from "../time/hybrid-clock.ts";
+import { UNKNOWN_AGE_MS, UNKNOWN_AGE_TEXT } from "../time/time-format.ts";
 import { type Part, shardsWithKeys } from "./parts.ts";
 import type { SeenTimes } from "./seen-times.ts";
 
@@ -71,8 +71,7 @@ export function checkedAge(
   if (responses.every((response) => response === undefined)) throw unavailable("any shard");
   const ageMs = Math.max(...responses.map((response) => response?.ageMs ?? 0));
   if (ageMs > maxAgeMs) {
-    const age =
-      ageMs < UNKNOWN_AGE_MS ? `${ageMs} ms old` : "of unknown age, because a clock is or was wrong";
+    const age = ageMs < UNKNOWN_AGE_MS ? `${ageMs} ms old` : UNKNOWN_AGE_TEXT;
     throw tooOld(`is ${age}, and ${maxAgeMs} ms are allowed`, { ageMs, maxAgeMs });
   }
   return ageMs;

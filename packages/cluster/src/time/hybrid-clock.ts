@@ -10,8 +10,6 @@ import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { BoundedClock } from "./bounded-clock.ts";
 import { UNITS_PER_MILLISECOND, UNKNOWN_AGE_MS } from "./time-format.ts";
 
-export { UNKNOWN_AGE_MS };
-
 /**
  * How far a timestamp that comes from no log may be ahead of the latest time known to the clock, in
  * milliseconds.
