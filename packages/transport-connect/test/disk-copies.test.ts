@@ -52,6 +52,13 @@ test("a second process on a copy does not take over from a running one", async (
   expect(disowned(copy)).toContain("is a copy, and the node itself runs");
   expect(stateOf(witness, original)).toBe("up");
   expect(witness.network.status()[0]!.links).toBe(1);
+
+  // The original restarts before the witness has noticed that the link to its former process is dead.
+  await copy.stop();
+  const restarted = await startNode(3, { starts: { count: 6, marks: [61, 50, 40] } });
+  restarted.network.setPeers(new Map([[2, witness.address]]));
+  await until(() => restarted.events.length > 0);
+  expect(restarted.events[0]).toMatchObject({ kind: "down", code: "KHONSU_PEER_MISMATCH" });
 });
 
 test("a node that does not count its starts can still connect", async () => {

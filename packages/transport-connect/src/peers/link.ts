@@ -52,11 +52,9 @@ export class Link {
   #pingedAt: number | undefined;
   #lastPing = 0;
   #roundTripMs: number | undefined;
-  /**
-   * The ping whose pong proves that the other node is still running; undefined if that is not in question.
-   */
-  #challenge: number | undefined;
-  #hasProved = false;
+  /** By the mark of another start of the node, the ping whose pong proves that this one is still running. */
+  readonly #challenges = new Map<number, number>();
+  #lastPong = -1;
 
   constructor(options: LinkOptions) {
     this.remote = options.remote;
@@ -112,15 +110,16 @@ export class Link {
   }
 
   /**
-   * Whether the other node has responded on this link since the first call, which shows that it is running
-   * alongside another process with the same number.
+   * Whether the other node has responded on this link since the first call with this mark, which shows that
+   * it is running alongside the process that has the mark.
    */
-  isProvedAlive(): boolean {
-    if (this.#challenge === undefined) {
+  isProvedAlive(mark: number): boolean {
+    if (!this.#challenges.has(mark)) {
       this.#pingedAt = this.#options.runtime.now();
-      this.#challenge = this.#lastPing = this.outbox.ping();
+      this.#lastPing = this.outbox.ping();
+      this.#challenges.set(mark, this.#lastPing);
     }
-    return this.#hasProved;
+    return this.#lastPong >= this.#challenges.get(mark)!;
   }
 
   /** Ends both streams. If the other side is at fault, it is told why. */
@@ -158,7 +157,7 @@ export class Link {
         break;
       case FrameKind.PONG:
         this.outbox.onPong(number);
-        if (this.#challenge !== undefined && number >= this.#challenge) this.#hasProved = true;
+        this.#lastPong = number;
         if (number === this.#lastPing && this.#pingedAt !== undefined) {
           this.#roundTripMs = this.#options.runtime.now() - this.#pingedAt;
         }

@@ -295,13 +295,14 @@ export class Peer {
     const relation = relationOf(starts, incarnation, this.#start);
     if (relation === "same") return;
     if (relation === "stale") throw stale(this.node, "is older than what other nodes have heard from it");
+    const mark = starts.marks[0]!;
     if (this.#link?.remote.starts !== undefined) {
       // After a restart, the link to the former process may appear to be up for a while.
-      if (this.#link.isProvedAlive()) throw stale(this.node, "is a copy, and the node itself runs");
+      if (this.#link.isProvedAlive(mark)) throw stale(this.node, "is a copy, and the node itself runs");
       const message = `Node ${this.node} is already linked: checking whether it is still running`;
       throw new TransportError("KHONSU_PEER_MISMATCH", message);
     }
-    this.#start = { incarnation, count: starts.count, mark: starts.marks[0]! };
+    this.#start = { incarnation, count: starts.count, mark };
     memory?.set(this.node, this.#start);
   }
 

@@ -8,7 +8,7 @@ import { xxHash32 } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import type { DirectoryState } from "../state.ts";
 import { type BootstrapJson, fromBootstrapJson, toBootstrapJson } from "./bootstrap-json.ts";
-import { type SeenStart, type Starts, startedAgain } from "./starts.ts";
+import { type SeenStart, type Starts, type StartVerdict, startedAgain, withVerdict } from "./starts.ts";
 
 /** Stores one short string. */
 export interface RecordStore {
@@ -98,7 +98,6 @@ export class NodeRecordKeeper {
   readonly #store: RecordStore;
   #record: NodeRecord;
   #durable: NodeRecord;
-  #startsBefore: Starts | undefined;
   #saving: Promise<void> = Promise.resolve();
 
   private constructor(store: RecordStore, record: NodeRecord) {
@@ -154,18 +153,12 @@ export class NodeRecordKeeper {
    * @param wallClock in milliseconds
    */
   countStart(mark: number, wallClock: number): Promise<void> {
-    this.#startsBefore = this.#record.starts;
     return this.change((record) => ({ ...record, starts: startedAgain(record.starts, mark, wallClock) }));
   }
 
-  /**
-   * Undoes `countStart` once other nodes have refused this disk as a copy. A supervisor's restarts would
-   * otherwise push out the mark that reveals it.
-   *
-   * @internal
-   */
-  uncountStart(): Promise<void> {
-    return this.change((record) => ({ ...record, starts: this.#startsBefore }));
+  /** Records what has become of the start that `countStart` has counted. @internal */
+  noteVerdict(verdict: StartVerdict): Promise<void> {
+    return this.change((record) => ({ ...record, starts: withVerdict(record.starts!, verdict) }));
   }
 
   /** Records the start that was seen for another node. */

@@ -7,6 +7,9 @@
  * of the remembered one in its history. An old copy repeats start counts that its node has already used, so
  * its marks differ.
  *
+ * Counting pauses while a node cannot take part. A supervisor's restarts of a copy would otherwise push out
+ * the mark that reveals it. No start is ever undone, because another node may remember it.
+ *
  * A copy has the same history as the original if the original has not started since. The two then cannot be
  * distinguished.
  */
@@ -16,6 +19,8 @@ export interface Starts {
   readonly count: number;
   /** The marks of the latest starts, the last one first. */
   readonly marks: readonly number[];
+  /** The starts since the node was last ready. It is stored, but not sent. Default: 0. */
+  readonly unconfirmed?: number;
 }
 
 /** The last start of a node that another node has seen. */
@@ -25,6 +30,9 @@ export interface SeenStart {
   readonly count: number;
   readonly mark: number;
 }
+
+/** @internal */
+export type StartVerdict = "ready" | "refused";
 
 /** With more marks, a node can be away for more starts of another node and still recognize an old copy. */
 const MARKS_MAX = 32;
@@ -39,7 +47,17 @@ const MARKS_MAX = 32;
  */
 export function startedAgain(before: Starts | undefined, mark: number, wallClock: number): Starts {
   if (before === undefined) return { count: Math.floor(wallClock / 1000), marks: [mark] };
-  return { count: before.count + 1, marks: [mark, ...before.marks.slice(0, MARKS_MAX - 1)] };
+  const { count, marks, unconfirmed = 0 } = before;
+  if (unconfirmed >= MARKS_MAX) return before;
+  return { count: count + 1, marks: [mark, ...marks.slice(0, MARKS_MAX - 1)], unconfirmed: unconfirmed + 1 };
+}
+
+/**
+ * The starts once the node is ready, or another node has refused it. A refusal pauses the counting at once,
+ * because a node that has missed a start may let the copy become ready first, at each restart.
+ */
+export function withVerdict(starts: Starts, verdict: StartVerdict): Starts {
+  return { ...starts, unconfirmed: verdict === "ready" ? 0 : MARKS_MAX };
 }
 
 /**
