@@ -12,7 +12,6 @@ import { CommandError } from "../failure.ts";
 import { readSecret } from "../node/config/cluster-secret.ts";
 import { resolveConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
-import { toYamlText } from "../node/config/yaml-text.ts";
 import { addressOf } from "../node/own-address.ts";
 import { readText } from "../read-text.ts";
 
@@ -144,7 +143,7 @@ async function writeSecret(file: string, { isOptional = false, texts }: ClusterS
 }
 
 async function read(folder: string) {
-  return parseDocument(toYamlText(await readText(join(folder, CONFIG_FILE))));
+  return parseDocument(await readText(join(folder, CONFIG_FILE)));
 }
 
 /** The old file stays until the new one is complete. */

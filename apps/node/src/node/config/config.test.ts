@@ -4,7 +4,7 @@
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, test } from "vitest";
 import { jsonSchema, SCHEMA_FILE } from "./json-schema.ts";
@@ -49,34 +49,24 @@ test("JSON and YAML are equivalent, and the JSON Schema matches the code", async
   expect(JSON.parse(readFileSync(SCHEMA_FILE, "utf8"))).toEqual(JSON.parse(jsonSchema()));
 });
 
-const PRETTY = JSON.stringify({ ...SMALL, data: 'a //b/*c*/" //d' }, undefined, 2);
+const PRETTY = JSON.stringify(SMALL, undefined, 2);
 
-test.each([
-  ["a comment at its start", `// The node's "settings": see https://example.com\n${PRETTY}`],
-  ["a comment after a number", PRETTY.replace('"node": 1,', '"node": 1 // the first\n,')],
-  ["a setting that is commented out", PRETTY.replace("{", '{\n  // "lisen": {},')],
-  ["a comment of several lines", PRETTY.replace("{", "{ /* one\ntwo */")],
-  ["a comment and a trailing comma", PRETTY.replace(/\n}$/, ", // more later\n}")],
-  ["CR as line ends", PRETTY.replaceAll("\n", "\r")],
-  ["CR as line ends and a comment", `// old\n${PRETTY}`.replaceAll("\n", "\r")],
-])("a JSON file with %s gives the same settings as a clean one", async (_, text) => {
+test("a file with CR as line ends gives the same settings as a clean one", async () => {
   const clean = await loadConfig({ file: file("clean.json", PRETTY) });
-  expect(clean.data).toBe(join(directory, 'a /b/*c*/" /d'));
-  expect(await loadConfig({ file: file("untidy.json", text) })).toEqual(clean);
-});
-
-test.each([
-  "# small\rnode: 1\rcluster: small\rdata: /a //b\rjoin: [2@a:1]\r",
-  '{ "node": 1, "cluster": "small", "data": /a //b\n, "join": ["2@a:1"] }',
-])("slashes in the YAML %j are no comment", async (text) => {
-  expect((await loadConfig({ file: file("slashes.yaml", text) })).data).toBe(resolve("/a /b"));
+  expect(await loadConfig({ file: file("cr.json", PRETTY.replaceAll("\n", "\r")) })).toEqual(clean);
 });
 
 test.each([
   ["node: 1\n// the first\ncluster: small\n", 2],
-  ['/* one\rtwo */ {\r  "cluster": "small"\r  "node": 1\r}', 4],
+  [`// the first\n${PRETTY}`, 1],
+  ['{\r  "cluster": "small"\r  "node": 1\r}', 3],
 ])("the syntax error in %j is reported with its line", async (text, line) => {
   await expect(loadConfig({ file: file("wrong.json", text) })).rejects.toThrow(`YAML (see line ${line})`);
+});
+
+test("a comment in JSON that the parser takes for a name is quoted", async () => {
+  const text = PRETTY.replace("{", '{\n  // "listen": {},');
+  await expect(loadConfig({ file: file("comment.json", text) })).rejects.toThrow(/\/\/ \\?"listen/);
 });
 
 test("flags override the environment, which overrides the file", async () => {

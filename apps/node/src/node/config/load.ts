@@ -12,7 +12,6 @@ import { NodeError } from "./errors.ts";
 import { fromFlags, settingsIn } from "./overrides.ts";
 import { inPlainWords } from "./plain-words.ts";
 import { configSchema, type NodeConfig } from "./schema.ts";
-import { toYamlText } from "./yaml-text.ts";
 
 export interface ConfigSources {
   /**
@@ -49,7 +48,8 @@ async function read(file: string): Promise<unknown> {
     new NodeError("KHONSU_CONFIG_INVALID", `Cannot read ${what}`, cause);
   const text = await readText(file, (_, cause) => unreadable(`the configuration file ${file}`, cause));
   try {
-    return parse(toYamlText(text));
+    // Every JSON text is also YAML. The parser does not take CR for a line end.
+    return parse(text.replace(/\r\n?/g, "\n"));
   } catch (cause) {
     if (/call stack/.test(String(cause))) throw unreadable(`${file}: it is nested too deeply`);
     const line = (cause as YAMLError).linePos?.[0].line;
