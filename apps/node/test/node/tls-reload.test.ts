@@ -64,7 +64,13 @@ test("a CA file that is empty or damaged is refused by its name", async () => {
   writeFileSync(files.certificate, certificate);
   writeFileSync(files.key, key);
   const lacksLine = peerCa!.split("\n").toSpliced(3, 1).join("\n");
-  for (const text of ["", peerCa!.slice(0, 300), peerCa! + peerCa!.slice(0, 300), lacksLine]) {
+  for (const text of [
+    "",
+    peerCa!.slice(0, 300),
+    peerCa! + peerCa!.slice(0, 300),
+    peerCa! + peerCa!.slice(9),
+    lacksLine,
+  ]) {
     writeFileSync(withCa.peerCa, text);
     await expect(readIdentity(withCa)).rejects.toThrow(withCa.peerCa);
   }

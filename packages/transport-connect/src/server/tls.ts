@@ -97,7 +97,7 @@ export function certificatesIn(pem = ""): X509Certificate[] {
 function hasWholeCertificates(pem: string): boolean {
   try {
     const { length } = certificatesIn(pem);
-    return length > 0 && length === pem.split("-----BEGIN CERTIFICATE-----").length - 1;
+    return length > 0 && 2 * length === pem.match(/-----(BEGIN|END) CERTIFICATE-----/g)!.length;
   } catch {
     return false;
   }
