@@ -36,9 +36,23 @@ test.each([1, 3])("node %i on an old copy is rejected, even after both have rest
   expect(disowned(restarted)).toBeUndefined();
   await copy.stop();
 
+  // A supervisor restarts the copy until its marks no longer reach back to the original's.
+  const later = await startNode(node, { starts: { count: 7, marks: [71, 61] } });
+  introduce(restarted, later);
+  await until(() => disowned(later) !== undefined);
+  await Promise.all([later.stop(), restarted.stop()]);
+  const [last, latest] = [
+    await startNode(2, { memory }),
+    await startNode(node, { starts: { count: 8, marks: [81, 71] } }),
+  ];
+  introduce(last, latest);
+  await until(() => disowned(latest) !== undefined || stateOf(last, latest) === "up");
+  expect(disowned(latest)).toContain("is older");
+  await latest.stop();
+
   const again = await startNode(node, { starts: { count: 7, marks: [70, 60, 50] } });
-  introduce(restarted, again);
-  await up(restarted, again);
+  introduce(last, again);
+  await up(last, again);
   expect(disowned(again)).toBeUndefined();
 });
 

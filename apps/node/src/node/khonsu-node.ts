@@ -181,10 +181,6 @@ export class KhonsuNode implements RunningNode {
     this.#peerAddresses = new PeerAddresses(seedsOf(this.#config), member.record.current.addresses);
     peers.setPeers(this.#peerAddresses.atStart());
     this.#join(member);
-    this.ready().then(
-      () => member.record.noteVerdict("ready").catch(this.#onRecordFailure),
-      () => {},
-    );
     this.#app?.start();
     this.#telemetry.log.info({ address: this.address, version: VERSION }, "started");
   }
@@ -545,7 +541,6 @@ export class KhonsuNode implements RunningNode {
     this.#joinFailure = error;
     this.#telemetry.log.fatal({ err: error }, "THIS NODE STANDS ASIDE: its data directory is a copy");
     this.#peers?.close();
-    this.#member?.record.noteVerdict("refused").catch(this.#onRecordFailure);
     void this.#member?.close();
   }
 

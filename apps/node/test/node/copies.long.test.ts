@@ -54,7 +54,7 @@ test("an old copy of a directory cannot use its votes to undo later writes", asy
   await cluster.stop(3);
   await rm(data, { recursive: true });
   await rename(`${data}.copy`, data);
-  // A supervisor restarts it more often than a node keeps marks of its starts, first while its port is taken.
+  // A supervisor restarts it, first while its port is taken.
   const config = { ...cluster.configs[2]!, log: { level: "silent" } } as const;
   const other = createServer().listen(config.listen!.port, "127.0.0.1");
   await once(other, "listening");
@@ -89,7 +89,6 @@ test("a start that one node refuses stays valid for another, which has accepted 
     await cluster!.stop(3);
     await (await cluster!.start(3)).ready();
     await expect.poll(() => recordOf(1).seen![3]!.mark, LONG_TIMEOUTS).toBe(recordOf(3).starts!.marks[0]);
-    await expect.poll(() => recordOf(3).starts!.unconfirmed, LONG_TIMEOUTS).toBe(0);
   };
   await cluster.stop(2);
   await restart();

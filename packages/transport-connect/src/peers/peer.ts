@@ -290,20 +290,27 @@ export class Peer {
   #checkStart({ incarnation, starts }: Agreed): void {
     // A node without an incarnation has no replicas yet.
     if (starts === undefined || incarnation === 0) return;
-    const { memory } = this.#context;
-    this.#start ??= memory?.get(this.node);
-    const relation = relationOf(starts, incarnation, this.#start);
+    this.#start ??= this.#context.memory?.get(this.node);
+    const seen = this.#start;
+    const relation = relationOf(starts, incarnation, seen);
     if (relation === "same") return;
-    if (relation === "stale") throw stale(this.node, "is older than what other nodes have heard from it");
-    const mark = starts.marks[0]!;
+    const [count, mark] = [starts.count, starts.marks[0]!];
+    if (relation === "stale") {
+      if (seen!.refused?.mark !== mark) this.#remember({ ...seen!, refused: { count, mark } });
+      throw stale(this.node, "is older than what other nodes have heard from it");
+    }
     if (this.#link?.remote.starts !== undefined) {
       // After a restart, the link to the former process may appear to be up for a while.
       if (this.#link.isProvedAlive(mark)) throw stale(this.node, "is a copy, and the node itself runs");
       const message = `Node ${this.node} is already linked: checking whether it is still running`;
       throw new TransportError("KHONSU_PEER_MISMATCH", message);
     }
-    this.#start = { incarnation, count: starts.count, mark };
-    memory?.set(this.node, this.#start);
+    this.#remember({ ...seen, incarnation, count, mark });
+  }
+
+  #remember(start: SeenStart): void {
+    this.#start = start;
+    this.#context.memory?.set(this.node, start);
   }
 
   /** Decides which link is used, and replaces the other. */

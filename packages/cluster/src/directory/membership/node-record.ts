@@ -8,7 +8,7 @@ import { xxHash32 } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import type { DirectoryState } from "../state.ts";
 import { type BootstrapJson, fromBootstrapJson, toBootstrapJson } from "./bootstrap-json.ts";
-import { type SeenStart, type Starts, type StartVerdict, startedAgain, withVerdict } from "./starts.ts";
+import { type SeenStart, type Starts, startedAgain } from "./starts.ts";
 
 /** Stores one short string. */
 export interface RecordStore {
@@ -154,11 +154,6 @@ export class NodeRecordKeeper {
    */
   countStart(mark: number, wallClock: number): Promise<void> {
     return this.change((record) => ({ ...record, starts: startedAgain(record.starts, mark, wallClock) }));
-  }
-
-  /** Records what has become of the start that `countStart` has counted. @internal */
-  noteVerdict(verdict: StartVerdict): Promise<void> {
-    return this.change((record) => ({ ...record, starts: withVerdict(record.starts!, verdict) }));
   }
 
   /** Records the start that was seen for another node. */

@@ -7,8 +7,9 @@
  * of the remembered one in its history. An old copy repeats start counts that its node has already used, so
  * its marks differ.
  *
- * Counting pauses while a node cannot take part. A supervisor's restarts of a copy would otherwise push out
- * the mark that reveals it. No start is ever undone, because another node may remember it.
+ * Every start counts, also one that fails: another node may remember it, and a start without a new mark could
+ * not be told from a copy. Enough restarts of a copy therefore push out the mark that reveals it, so a node
+ * also remembers the last start that it has refused, and refuses those that follow it.
  *
  * A copy has the same history as the original if the original has not started since. The two then cannot be
  * distinguished.
@@ -19,8 +20,6 @@ export interface Starts {
   readonly count: number;
   /** The marks of the latest starts, the last one first. */
   readonly marks: readonly number[];
-  /** The starts since the node was last ready. It is stored, but not sent. Default: 0. */
-  readonly unconfirmed?: number;
 }
 
 /** The last start of a node that another node has seen. */
@@ -29,13 +28,12 @@ export interface SeenStart {
   readonly incarnation: number;
   readonly count: number;
   readonly mark: number;
+  /** The last start of a copy that was refused. */
+  readonly refused?: { readonly count: number; readonly mark: number } | undefined;
 }
 
-/** @internal */
-export type StartVerdict = "ready" | "refused";
-
-/** With more marks, a node can be away for more starts of another node and still recognize an old copy. */
-const MARKS_MAX = 32;
+/** A copy is recognized after this many starts that nobody saw. A handshake may have no more marks. */
+const MARKS_MAX = 1024;
 
 /**
  * The starts after one more start.
@@ -47,17 +45,7 @@ const MARKS_MAX = 32;
  */
 export function startedAgain(before: Starts | undefined, mark: number, wallClock: number): Starts {
   if (before === undefined) return { count: Math.floor(wallClock / 1000), marks: [mark] };
-  const { count, marks, unconfirmed = 0 } = before;
-  if (unconfirmed >= MARKS_MAX) return before;
-  return { count: count + 1, marks: [mark, ...marks.slice(0, MARKS_MAX - 1)], unconfirmed: unconfirmed + 1 };
-}
-
-/**
- * The starts once the node is ready, or another node has refused it. A refusal pauses the counting at once,
- * because a node that has missed a start may let the copy become ready first, at each restart.
- */
-export function withVerdict(starts: Starts, verdict: StartVerdict): Starts {
-  return { ...starts, unconfirmed: verdict === "ready" ? 0 : MARKS_MAX };
+  return { count: before.count + 1, marks: [mark, ...before.marks.slice(0, MARKS_MAX - 1)] };
 }
 
 /**
@@ -76,7 +64,10 @@ export function relationOf(
   if (seen === undefined || incarnation > seen.incarnation) return "later";
   if (incarnation < seen.incarnation || count < seen.count) return "stale";
   const mark = marks[count - seen.count];
-  if (mark === undefined) return "later";
+  if (mark === undefined) {
+    const { refused } = seen;
+    return refused !== undefined && marks[count - refused.count] === refused.mark ? "stale" : "later";
+  }
   if (mark !== seen.mark) return "stale";
   return count === seen.count ? "same" : "later";
 }
