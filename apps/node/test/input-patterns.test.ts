@@ -1,5 +1,5 @@
 /** Patterns of input files that a shell passes on unchanged. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { expandPatterns } from "../src/client/transfer/input-files.ts";
@@ -30,5 +30,20 @@ test.each([
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, "");
   }
+  expect(await expandPatterns([pathOf(pattern)])).toEqual(expected.map(pathOf));
+});
+
+test.each([
+  ["parts/*", ["parts/linked/", "parts/own/"]],
+  ["parts/l*/", ["parts/linked/"]],
+  ["parts/**", ["parts/linked/a.csv", "parts/own/b.csv"]],
+])("%s matches a link to a folder like a folder", async (pattern, expected) => {
+  using directory = new TemporaryDirectory("khonsu-patterns-");
+  const pathOf = (name: string) => join(directory.path, name);
+  for (const path of ["elsewhere/a.csv", "parts/own/b.csv"].map(pathOf)) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, "");
+  }
+  symlinkSync(pathOf("elsewhere"), pathOf("parts/linked"), "junction");
   expect(await expandPatterns([pathOf(pattern)])).toEqual(expected.map(pathOf));
 });

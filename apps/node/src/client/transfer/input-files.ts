@@ -27,25 +27,37 @@ export async function expandPatterns(
 
 async function matchesOf(pattern: string): Promise<readonly string[]> {
   const folder = await existingFolderOf(pattern);
-  const options = { cwd: resolve(folder), expandDirectories: false, onlyFiles: false };
   const rest = pattern.slice(folder.length).replace(/^!(?!\()/, "\\!");
   // Parentheses without an operator or alternatives are a group only if no name has them.
   const literal = rest.replace(/(?<![?*+@!\\])\(([^()|]*)\)/g, "\\($1\\)");
-  let matches = await glob(literal, options);
-  if (matches.length === 0 && literal !== rest) matches = await glob(rest, options);
+  let matches = await matchesIn(folder, literal);
+  if (matches.length === 0 && literal !== rest) matches = await matchesIn(folder, rest);
   if (matches.length === 0)
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file matches this pattern`);
-  // The name of a folder ends with a slash. `**` matches both a folder and its files.
-  const parents = new Set(matches.map((path) => path.slice(0, path.lastIndexOf("/", path.length - 2) + 1)));
+  // `**` matches both a folder and its files.
+  const parents = new Set(matches.map(parentOf));
   return matches
     .filter((path) => !parents.has(path))
     .map((path) => join(folder, path))
     .sort();
 }
 
+/** The library lists the contents of a link to a folder, but not the link, so it is found as their parent. */
+async function matchesIn(folder: string, pattern: string): Promise<readonly string[]> {
+  const options = { cwd: resolve(folder), expandDirectories: false, onlyFiles: false };
+  const contents = await glob(pattern.replace(/\/?$/, "/*"), options);
+  const folders = contents.map(parentOf).filter((path) => path !== "");
+  return [...new Set([...(await glob(pattern, options)), ...folders])];
+}
+
+/** The name of a folder ends with a slash. Empty if the path has no folder. */
+function parentOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/", path.length - 2) + 1);
+}
+
 /** The longest start of the pattern that names a folder, whatever characters it has. Empty if none does. */
 async function existingFolderOf(pattern: string): Promise<string> {
-  const folder = pattern.slice(0, pattern.lastIndexOf("/", pattern.length - 2) + 1);
+  const folder = parentOf(pattern);
   if (folder === "" || folder === pattern) return "";
   return (await stat(folder).catch(() => undefined)) === undefined ? existingFolderOf(folder) : folder;
 }
