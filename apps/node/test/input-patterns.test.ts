@@ -19,6 +19,8 @@ test.each([
   ["Sales (2026)/**", ["Sales (2026)/a.csv"]],
   ["**/report (1)*.csv", ["x/report (1).csv"]],
   ["Sales (1|2026)/*.csv", ["Sales 1/a.csv", "Sales 2026/a.csv"]],
+  ["x/!(report*)", ["x/!new.csv"]],
+  ["x/[!r]*", ["x/!new.csv"]],
   ["x/!*.csv", ["x/!new.csv"]],
   ["Sales ([0-9])/*.csv", ["Sales 1/a.csv"]],
   ["Sales [0-9]/*.csv", ["Sales 1/a.csv"]],

@@ -46,8 +46,9 @@ async function matchesOf(pattern: string): Promise<readonly string[]> {
 async function matchesIn(folder: string, pattern: string): Promise<readonly string[]> {
   const options = { cwd: resolve(folder), expandDirectories: false, onlyFiles: false };
   const contents = await glob(pattern.replace(/\/?$/, "/*"), options);
-  const folders = contents.map(parentOf).filter((path) => path !== "");
-  return [...new Set([...(await glob(pattern, options)), ...folders])];
+  const matches = new Set([...(await glob(pattern, options)), ...contents.map(parentOf)]);
+  // The folder itself matches a negation, and would bring back the files that it excludes.
+  return [...matches].filter((path) => path !== "" && path !== ".");
 }
 
 /** The name of a folder ends with a slash. Empty if the path has no folder. */
