@@ -69,7 +69,7 @@ export class Clients {
       let through = operation.node;
       while (!this.#cluster.isServing(through)) {
         await runtime.sleep(20);
-        through = (through % this.#setup.nodes) + 1;
+        through = (through % this.#cluster.ids.length) + 1;
       }
       await this.execute(operation, through);
     }

@@ -22,7 +22,7 @@ export async function checkHealed(cluster: TestCluster): Promise<void> {
     await cluster.runtime.elapse(100);
   }
   checkStates(cluster);
-  for (const id of cluster.ids) if (cluster.isRunning(id)) await checkServes(cluster, id);
+  for (const id of cluster.ids) if (cluster.isStaying(id)) await checkServes(cluster, id);
 }
 
 /** Describes why the cluster is not quiescent yet; undefined if it is. */

@@ -39,4 +39,5 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
     found:
       "reads of rows went to a new shard without their feature version, and no replica could decode them",
   },
+  { seed: "130626cc11ba-203", found: "all bootstrap nodes left, and the simulated clients tried no other" },
 ];

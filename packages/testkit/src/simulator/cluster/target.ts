@@ -300,7 +300,7 @@ class ClusterSimulation {
   /** Checks that all acknowledged writes are present, by adding one more read of all keys to the history. */
   async #checkPresent(): Promise<void> {
     const { parts, setup } = this.#plan;
-    const through = this.#cluster.ids.find((id) => this.#cluster.isServing(id)) ?? 1;
+    const through = this.#cluster.ids.find((id) => this.#cluster.isStaying(id)) ?? 1;
     await this.#tables.check(through);
     this.#indexes?.check();
     await this.#calls?.check();

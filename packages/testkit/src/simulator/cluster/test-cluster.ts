@@ -171,6 +171,11 @@ export class TestCluster {
     return this.#running.get(id)?.member.directory.state !== undefined;
   }
 
+  /** Whether a node runs and has not left the cluster. The operator stops one that has, and its clients. */
+  isStaying(id: number): boolean {
+    return this.isRunning(id) && !this.member(id).isRetired;
+  }
+
   get running(): ClusterNode[] {
     return [...this.#running.values()].map(({ member }) => member.node);
   }

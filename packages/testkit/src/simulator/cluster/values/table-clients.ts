@@ -152,7 +152,7 @@ export class TableClients {
     let through = operation.node;
     while (!cluster.isServing(through)) {
       await runtime.sleep(20);
-      through = (through % this.#setup.nodes) + 1;
+      through = (through % cluster.ids.length) + 1;
     }
     const attempt = cluster.onNode(through, (node) =>
       this.#transact(this.#session(node, through), operation),
