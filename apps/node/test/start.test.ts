@@ -80,6 +80,16 @@ test("manual edits of a node's configuration are kept when it moves", async () =
   });
 });
 
+test("a node whose configuration has CR as line ends can move", async () => {
+  const folder = place("line-ends");
+  await createNode(folder, { node: 3, cluster: "c", host: "::1", port: 1, join: ["1@a:1"], guards: {} });
+  const file = join(folder, CONFIG_FILE);
+  writeFileSync(file, (await readFile(file, "utf8")).replaceAll("\n", "\r"));
+  expect(await nodeIn(folder)).toMatchObject({ node: 3 });
+  await moveNode(folder, "::1", 2);
+  expect(await loadConfig({ file })).toMatchObject({ node: 3, listen: { port: 2 } });
+});
+
 test("commands use one cluster, preferring that of the home folder, and ignore nodes that have ended", () => {
   const home = place("home");
   const running = join(home, "running");

@@ -6,12 +6,13 @@
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterSecret } from "@khonsu/transport-connect/internal";
-import { Document, parseDocument } from "yaml";
+import { Document } from "yaml";
 import { namesOf } from "../deprecated.ts";
 import { CommandError } from "../failure.ts";
 import { readSecret } from "../node/config/cluster-secret.ts";
 import { resolveConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
+import { parseSettings } from "../node/config/settings-text.ts";
 import { addressOf } from "../node/own-address.ts";
 import { readText } from "../read-text.ts";
 
@@ -142,8 +143,8 @@ async function writeSecret(file: string, { isOptional = false, texts }: ClusterS
   await writeFile(file, `${lines.join("\n")}\n`, { mode: 0o600 });
 }
 
-async function read(folder: string) {
-  return parseDocument(await readText(join(folder, CONFIG_FILE)));
+async function read(folder: string): Promise<Document> {
+  return parseSettings(await readText(join(folder, CONFIG_FILE)));
 }
 
 /** The old file stays until the new one is complete. */

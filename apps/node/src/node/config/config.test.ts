@@ -4,7 +4,7 @@
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, test } from "vitest";
 import { jsonSchema, SCHEMA_FILE } from "./json-schema.ts";
@@ -64,9 +64,42 @@ test.each([
   await expect(loadConfig({ file: file("wrong.json", text) })).rejects.toThrow(`YAML (see line ${line})`);
 });
 
-test("a comment in JSON that the parser takes for a name is quoted", async () => {
-  const text = PRETTY.replace("{", '{\n  // "listen": {},');
-  await expect(loadConfig({ file: file("comment.json", text) })).rejects.toThrow(/\/\/ \\?"listen/);
+test.each([
+  ['"data": "data"', '"data": /* here */ "d"', 4],
+  ['"data": "data"', '"data":/*here*/"d"', 4],
+  ['"data": "data"', '"data": // here\n "d"', 4],
+  ['"data": "data"', '"data":\r\n //here\r\n "d"', 5],
+  ['"data": "data"', '"data": /* one, or: [two] */ "d"', 4],
+  ['"data": "data"', "data: //here\n 'd'", 4],
+  ['"data": "data"', '"data": "d" //here\n', 4],
+  ['"data": "data"', '"data": null /* none */', 4],
+  ['"node": 1,', '"node": 1\n//here\n,', 3],
+  ['"node": 1,', '"node": //here\n 1,', 2],
+  ['"node": 1,', '"node": /**here*/ 1,', 2],
+  ["{", '{\n  // "listen": {},', 2],
+  ["{", "/* here */ {", 1],
+  ["{", "//here\n{", 1],
+  ["]\n}", "]\n} // here", 11],
+])("JSON with %j changed to %j is refused for its comment", async (clean, commented, line) => {
+  await expect(loadConfig({ file: file("comment.json", PRETTY.replace(clean, commented)) })).rejects.toThrow(
+    `(see line ${line}): JSON has no comments`,
+  );
+});
+
+test.each([
+  ["{ data: /var/lib/x, REST }", "/var/lib/x"],
+  ['{ "data": //server/my share,\n "node": 1, cluster: small, join: [2@a:1] }', "//server/my share"],
+  ["{ data: /*/x/*/y, REST }", "/*/x/*/y"],
+  ["{ data: /a //b\n, REST }", "/a //b"],
+  ["{ data: 2026//a, REST }", "2026//a"],
+  ['{ "data": "/* a */ // b", REST } # // c', "/* a */ // b"],
+  ["{ data: '// a', REST }", "// a"],
+  ['data: /* a */ "b"\nREST', '/* a */ "b"'],
+  ["data: >-\n  // a\n  /* b */\nREST", "// a /* b */"],
+])("slashes in the YAML %j are no comment", async (text, data) => {
+  const rest = ["node: 1", "cluster: small", "join: [2@a:1]"].join(text.startsWith("{") ? ", " : "\n");
+  const config = await loadConfig({ file: file("slashes.yaml", text.replace("REST", rest)) });
+  expect(config.data).toBe(resolve(directory, data));
 });
 
 test("flags override the environment, which overrides the file", async () => {

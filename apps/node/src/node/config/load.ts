@@ -4,7 +4,7 @@
  */
 
 import { dirname, resolve } from "node:path";
-import { parse, type YAMLError } from "yaml";
+import type { YAMLError } from "yaml";
 import { type NodeConfigInput, withCurrentNames } from "../../deprecated.ts";
 import { readText } from "../../read-text.ts";
 import { problemsOfUsers } from "./app-settings.ts";
@@ -12,6 +12,7 @@ import { NodeError } from "./errors.ts";
 import { fromFlags, settingsIn } from "./overrides.ts";
 import { inPlainWords } from "./plain-words.ts";
 import { configSchema, type NodeConfig } from "./schema.ts";
+import { lineOfComment, parseSettings, settingsOf } from "./settings-text.ts";
 
 export interface ConfigSources {
   /**
@@ -47,14 +48,19 @@ async function read(file: string): Promise<unknown> {
   const unreadable = (what: string, cause?: unknown) =>
     new NodeError("KHONSU_CONFIG_INVALID", `Cannot read ${what}`, cause);
   const text = await readText(file, (_, cause) => unreadable(`the configuration file ${file}`, cause));
+  const malformed = (detail: string, cause?: unknown) =>
+    unreadable(`${file}: it is neither JSON nor YAML${detail}`, cause);
+  let comment: number | undefined;
   try {
-    // Every JSON text is also YAML. The parser does not take CR for a line end.
-    return parse(text.replace(/\r\n?/g, "\n"));
+    const document = parseSettings(text);
+    comment = lineOfComment(text, document);
+    if (comment === undefined) return settingsOf(document);
   } catch (cause) {
     if (/call stack/.test(String(cause))) throw unreadable(`${file}: it is nested too deeply`);
     const line = (cause as YAMLError).linePos?.[0].line;
-    throw unreadable(`${file}: it is neither JSON nor YAML${line ? ` (see line ${line})` : ""}`, cause);
+    throw malformed(line ? ` (see line ${line})` : "", cause);
   }
+  throw malformed(` (see line ${comment}): JSON has no comments, and those of YAML begin with #`);
 }
 
 function checkConfig(given: unknown, base: string, file: string | undefined): NodeConfig {
