@@ -241,6 +241,12 @@ describe("the token file", () => {
     write({ tokens: [] });
   });
 
+  test.each(["/* here */", "// here\n"])("that has the comment %j is refused with its line", (comment) => {
+    writeFileSync(path, `{ "tokens": [\n{ "name": "a\\"//b",\n"token": ${comment} "${TOKEN}" }] }`);
+    expect(() => new TokenFile({ path })).toThrow(/valid JSON \(see line 3\): JSON has no comments$/);
+    write({ tokens: [] });
+  });
+
   test("that has a token as the name of a field is refused without quoting it", () => {
     write({ tokens: [{ [TOKEN]: "alice" }] });
     expect(() => new TokenFile({ path })).toThrow(/has an unknown field$/);

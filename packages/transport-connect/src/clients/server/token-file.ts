@@ -30,6 +30,7 @@ export interface TokenFileOptions {
 }
 
 const TOKEN_LENGTH_MIN = 16;
+const STRING = /"(?:[^"\\]|\\.)*"/g;
 
 export class TokenFile implements Authenticator {
   /** Why the changed file cannot be used. The previous tokens stay valid meanwhile. */
@@ -93,16 +94,16 @@ function versionOf(path: string): string {
 }
 
 function readTokens(path: string): Entry[] {
+  let text = "";
   let content: unknown;
   try {
     const bytes = readFileSync(path);
     // Tools of Windows write a byte-order mark, and some UTF-16.
     const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
-    content = JSON.parse(new TextDecoder(encoding).decode(bytes));
+    text = new TextDecoder(encoding).decode(bytes);
+    content = JSON.parse(text);
   } catch (cause) {
-    // The parser's message may quote a token.
-    if (cause instanceof SyntaxError)
-      throw invalid(path, `it is not valid JSON${/ at position \d+.*$/.exec(cause.message)?.[0] ?? ""}`);
+    if (cause instanceof SyntaxError) throw invalid(path, `it is not valid JSON${detailOf(cause, text)}`);
     throw invalid(path, messageOf(cause), cause);
   }
   if (!isObject(content) || !Array.isArray(content.tokens)) throw invalid(path, 'it has no list "tokens"');
@@ -118,6 +119,13 @@ function readTokens(path: string): Entry[] {
     firstIndexes.set(text, index);
   }
   return entries;
+}
+
+/** The parser's message may quote a token, so only its position is used. */
+function detailOf({ message }: SyntaxError, text: string): string {
+  const index = text.split(/\r\n?|\n/).findIndex((line) => /^[^"]*\/[/*]/.test(line.replace(STRING, "")));
+  if (index >= 0) return ` (see line ${index + 1}): JSON has no comments`;
+  return / at position \d+.*$/.exec(message)?.[0] ?? "";
 }
 
 function toEntry(entry: unknown, wrong: (why: string) => TransportError): Entry {
