@@ -1,5 +1,5 @@
 /** Patterns of input files that a shell passes on unchanged. */
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { expandPatterns } from "../src/client/transfer/input-files.ts";
@@ -48,4 +48,44 @@ test.each([
   }
   symlinkSync(pathOf("elsewhere"), pathOf("parts/linked"), "junction");
   expect(await expandPatterns([pathOf(pattern)])).toEqual(expected.map(pathOf));
+});
+
+/** The matches of a pattern in a tree with the given links. All paths are relative to the tree. */
+async function matchesWith(links: Readonly<Record<string, string>>, pattern: string): Promise<string[]> {
+  using directory = new TemporaryDirectory("khonsu-patterns-");
+  const root = realpathSync(directory.path);
+  for (const name of ["in/a.csv", "in/own/b.csv", "in/own/deep/c.csv", "out/d.csv", "out/sub/e.csv"]) {
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), "");
+  }
+  for (const [link, target] of Object.entries(links))
+    symlinkSync(join(root, target), join(root, link), "junction");
+  // `join` would remove a `..` from the pattern.
+  return (await expandPatterns([`${root}/${pattern}`])).map((path) => path.slice(root.length + 1));
+}
+
+const OWN_FILES = ["in/a.csv", "in/own/b.csv", "in/own/deep/c.csv"];
+
+test.each([
+  ["in/**/*.csv", { "in/latest": "in/own" }, OWN_FILES],
+  ["in/**/*.csv", { "in/x": "out/sub", "in/y": "out/sub" }, [...OWN_FILES, "in/x/e.csv"]],
+  ["in/**", { "in/own/up": "in" }, OWN_FILES],
+  ["in/**", { "in/own/x": "out/sub", "out/sub/y": "in/own" }, [...OWN_FILES, "in/own/x/e.csv"]],
+  ["in/*", { "in/latest": "in/own" }, ["in/a.csv", "in/own/"]],
+  ["in/*", { "in/latest": "in/own/deep" }, ["in/a.csv", "in/own/"]],
+  ["in/*", { "in/self": "in", "in/broken": "none" }, ["in/a.csv", "in/own/"]],
+])("%s with the links %j lists each file once", async (pattern, links, expected) => {
+  expect(await matchesWith(links, pattern)).toEqual(expected);
+});
+
+test.skipIf(process.platform === "win32").each([
+  // Tools that store files by their content link equal files to one place.
+  ["in/*.csv", { "in/equal.csv": "in/a.csv" }, ["in/a.csv", "in/equal.csv"]],
+  ["in/link/../*.csv", { "in/link": "out/sub" }, ["out/d.csv"]],
+  ["in/link/../s*", { "in/link": "out/sub" }, ["out/sub/"]],
+  ["in/link/sub/../*.csv", { "in/link": "out" }, ["in/link/d.csv"]],
+  ["in/!(own*)", { "in/link": "out" }, ["in/a.csv", "in/link/"]],
+  ["in/!(link*)", { "in/link": "out" }, ["in/a.csv", "in/own/"]],
+])("%s with the links %j matches what a shell does", async (pattern, links, expected) => {
+  expect(await matchesWith(links, pattern)).toEqual(expected);
 });

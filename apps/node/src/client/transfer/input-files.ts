@@ -1,8 +1,17 @@
 /** Expands the patterns among the arguments of an import. A shell passes a quoted pattern on unchanged. */
-import { stat } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import type { Dirent } from "node:fs";
+import { readdir, realpath, stat } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
+import { callbackify } from "node:util";
 import { FileError } from "@khonsu/files";
-import { glob, isDynamicPattern } from "tinyglobby";
+import { type FileSystemAdapter, glob, isDynamicPattern } from "tinyglobby";
+
+interface Match {
+  /** Relative to the folder that is searched. The name of a folder ends with a slash. */
+  readonly path: string;
+  /** The absolute path without links to folders. Links to files stay: equal files may share a target. */
+  readonly location: string;
+}
 
 /**
  * The paths in the given order. The matches of a pattern are sorted by name. They are files and
@@ -26,29 +35,73 @@ export async function expandPatterns(
 }
 
 async function matchesOf(pattern: string): Promise<readonly string[]> {
-  const folder = await existingFolderOf(pattern);
-  const rest = pattern.slice(folder.length).replace(/^!(?!\()/, "\\!");
+  const start = await existingFolderOf(pattern);
+  const root = await realpath(start || ".");
+  // `join` removes `link/..`, which the file system takes for the parent of the link's target.
+  const folder = (await realpath(join(start)).catch(() => undefined)) === root ? start : root;
+  const rest = pattern.slice(start.length).replace(/^!(?!\()/, "\\!");
   // Parentheses without an operator or alternatives are a group only if no name has them.
   const literal = rest.replace(/(?<![?*+@!\\])\(([^()|]*)\)/g, "\\($1\\)");
   let matches = await matchesIn(folder, literal);
   if (matches.length === 0 && literal !== rest) matches = await matchesIn(folder, rest);
   if (matches.length === 0)
     throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file matches this pattern`);
-  // `**` matches both a folder and its files.
-  const parents = new Set(matches.map(parentOf));
-  return matches
-    .filter((path) => !parents.has(path))
+  return withoutRepeats(matches, root)
     .map((path) => join(folder, path))
     .sort();
 }
 
-/** The library lists the contents of a link to a folder, but not the link, so it is found as their parent. */
-async function matchesIn(folder: string, pattern: string): Promise<readonly string[]> {
-  const options = { cwd: resolve(folder), expandDirectories: false, onlyFiles: false };
-  const contents = await glob(pattern.replace(/\/?$/, "/*"), options);
-  const matches = new Set([...(await glob(pattern, options)), ...contents.map(parentOf)]);
+async function matchesIn(folder: string, pattern: string): Promise<readonly Match[]> {
+  const fs = { readdir: callbackify(entriesOf) } as unknown as FileSystemAdapter;
+  const paths = await glob(pattern, { cwd: resolve(folder), expandDirectories: false, onlyFiles: false, fs });
+  const locate = async (path: string): Promise<Match> => {
+    const full = resolve(folder, path);
+    if (await isFolder(full)) return { path: path.replace(/\/?$/, "/"), location: await realpath(full) };
+    return { path, location: join(await realpath(dirname(full)), basename(full)) };
+  };
   // The folder itself matches a negation, and would bring back the files that it excludes.
-  return [...matches].filter((path) => path !== "" && path !== ".");
+  return Promise.all(
+    paths
+      .filter((path) => path !== "" && path !== ".")
+      .sort()
+      .map(locate),
+  );
+}
+
+/** The library follows a link to a folder, but matches the link only if it is also listed as a file. */
+async function entriesOf(folder: string, options: { withFileTypes: true }): Promise<Partial<Dirent>[]> {
+  const entries = await readdir(folder, options);
+  const links: Partial<Dirent>[] = [];
+  for (const { name } of entries.filter((entry) => entry.isSymbolicLink())) {
+    const path = join(folder, name);
+    // A link to a folder that contains the link would have no end.
+    if ((await isFolder(path)) && !lineageOf(await realpath(folder)).includes(await realpath(path)))
+      links.push({ name, isFile: () => true });
+  }
+  return [...entries, ...links];
+}
+
+/** Leaves one way to each file, so that no rows are imported twice. */
+function withoutRepeats(matches: readonly Match[], root: string): readonly string[] {
+  // `**` matches both a folder and its files.
+  const parents = new Set(matches.map(({ path }) => parentOf(path)));
+  const expanded = new Set(matches.filter(({ path }) => parents.has(path)).map(({ location }) => location));
+  const paths = new Map<string, string>();
+  for (const { location, path } of matches.filter((match) => !expanded.has(match.location))) {
+    // The path without a link wins, since the names of its folders may hold the values of a partition.
+    if (!paths.has(location) || resolve(root, path) === location) paths.set(location, path);
+  }
+  const isCovered = (location: string): boolean => lineageOf(dirname(location)).some((at) => paths.has(at));
+  return [...paths].filter(([location]) => !isCovered(location)).map(([, path]) => path);
+}
+
+/** The folder and those that contain it. */
+function lineageOf(folder: string): readonly string[] {
+  return dirname(folder) === folder ? [folder] : [folder, ...lineageOf(dirname(folder))];
+}
+
+async function isFolder(path: string): Promise<boolean> {
+  return (await stat(path).catch(() => undefined))?.isDirectory() === true;
 }
 
 /** The name of a folder ends with a slash. Empty if the path has no folder. */
@@ -60,5 +113,5 @@ function parentOf(path: string): string {
 async function existingFolderOf(pattern: string): Promise<string> {
   const folder = parentOf(pattern);
   if (folder === "" || folder === pattern) return "";
-  return (await stat(folder).catch(() => undefined)) === undefined ? existingFolderOf(folder) : folder;
+  return (await isFolder(folder)) ? folder : existingFolderOf(folder);
 }
