@@ -9,7 +9,7 @@ import { checkKey, isKhonsuError } from "@khonsu/core";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import { narrowed, widestSchema } from "@khonsu/core/values";
 import { FileError, type RowsInput } from "@khonsu/files";
-import { jsonRows, STANDARD, STDIN_NAME, wholeInput } from "@khonsu/files/internal";
+import { fileFailure, jsonRows, STANDARD, STDIN_NAME, wholeInput } from "@khonsu/files/internal";
 import {
   fitRows,
   type Json,
@@ -32,10 +32,9 @@ export async function readScript(
   stdin: NodeJS.ReadableStream = process.stdin,
 ): Promise<Script> {
   if (path === STANDARD) return parseScript(await textOf(stdin), STDIN_NAME, process.cwd());
-  const text = await readText(
-    path,
-    (why, cause) => new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${why}`, cause),
-  );
+  const text = await readText(path).catch((error: unknown) => {
+    throw fileFailure(`Cannot read ${path}`, error);
+  });
   return parseScript(text, path, dirname(resolve(path)));
 }
 
