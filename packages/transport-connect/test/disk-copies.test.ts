@@ -1,6 +1,7 @@
 /** Tests that a node on a copy of its disk is rejected and told why, and that restarts are not (WIRE-13). */
 import type { SeenStart } from "@khonsu/cluster/internal";
 import { afterEach, expect, test } from "vitest";
+import { startedAgain } from "../../cluster/src/directory/membership/starts.ts";
 import { introduce, startNode, stateOf, stopAll, type TestNode, until, up } from "./helpers/nodes.ts";
 
 afterEach(stopAll);
@@ -32,6 +33,7 @@ test.each([1, 3])("node %i on an old copy is rejected, even after both have rest
   introduce(restarted, copy);
   await until(() => disowned(copy) !== undefined);
   expect(disowned(copy)).toContain("is older than what other nodes have heard from it");
+  expect(disowned(copy)).toContain("If a copy has misled node 2, stop that node too");
   expect(stateOf(restarted, copy)).not.toBe("up");
   expect(disowned(restarted)).toBeUndefined();
   await copy.stop();
@@ -73,6 +75,16 @@ test("a second process on a copy does not take over from a running one", async (
   restarted.network.setPeers(new Map([[2, witness.address]]));
   await until(() => restarted.events.length > 0);
   expect(restarted.events[0]).toMatchObject({ kind: "down", code: "KHONSU_PEER_MISMATCH" });
+});
+
+test("the handshake accepts all the marks that a node keeps", async () => {
+  let starts = startedAgain(undefined, 0, 0);
+  // The count begins at 0, so the marks outnumber it until the first one is dropped.
+  while (starts.marks.length > starts.count) starts = startedAgain(starts, starts.count + 1, 0);
+  const [first, second] = [await startNode(2, { starts }), await startNode(3, { starts })];
+  introduce(first, second);
+  await until(() => first.events.length > 0);
+  expect(first.events[0]).toMatchObject({ kind: "up" });
 });
 
 test("a node that does not count its starts can still connect", async () => {

@@ -15,6 +15,8 @@ import { startNode } from "../../src/node/start-node.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
 const LONG_TIMEOUTS = { timeout: 30_000 };
+/** Far too few to push out a mark. `disk-copies.test.ts` of the transport covers a copy that has done so. */
+const RESTARTS = 3;
 const KEYS = Array.from({ length: 20 }, (_, i) => `key/${i}`);
 
 let cluster: LocalCluster | undefined;
@@ -41,7 +43,7 @@ async function countOn(node: number): Promise<number> {
   );
 }
 
-test("an old copy of a directory cannot use its votes to undo later writes", async () => {
+test("an old copy of a directory cannot undo later writes, even after failed and refused starts", async () => {
   cluster = await LocalCluster.open(3);
   const data = cluster.configs[2]!.data;
   await cluster.stop(3);
@@ -58,7 +60,7 @@ test("an old copy of a directory cannot use its votes to undo later writes", asy
   const config = { ...cluster.configs[2]!, log: { level: "silent" } } as const;
   const other = createServer().listen(config.listen!.port, "127.0.0.1");
   await once(other, "listening");
-  for (let start = 0; start < 33; start++)
+  for (let start = 0; start < RESTARTS; start++)
     await expect(startNode(config)).rejects.toMatchObject({ code: "KHONSU_LISTEN_FAILED" });
   await other[Symbol.asyncDispose]();
   const [, stale] = await Promise.all([cluster.start(2), cluster.start(3)]);
@@ -68,7 +70,7 @@ test("an old copy of a directory cannot use its votes to undo later writes", asy
   });
   expect(stale.status().problems.join()).toContain("Stop this process");
   await cluster.stop(3);
-  for (let start = 0; start < 33; start++) {
+  for (let start = 0; start < RESTARTS; start++) {
     await using again = await startNode(config);
     await expect(again.ready()).rejects.toMatchObject({ code: "KHONSU_PEER_STALE" });
   }

@@ -13,7 +13,7 @@ export const PEER_PROTOCOL: ProtocolRange = Object.freeze({ min: 1, max: 1 });
 
 const NODE_MAX = 2 ** 21 - 1;
 export const LINK_ID_BYTES = 16;
-/** The maximum number of start marks that are read. Later versions may send more than this one. */
+/** As many as a node keeps (`starts.ts` of the cluster package). Fewer would refuse a much restarted node. */
 const MARKS_MAX = 1024;
 
 /** A node's description of itself, and the version that both nodes use. */

@@ -297,7 +297,9 @@ export class Peer {
     const [count, mark] = [starts.count, starts.marks[0]!];
     if (relation === "stale") {
       if (seen!.refused?.mark !== mark) this.#remember({ ...seen!, refused: { count, mark } });
-      throw stale(this.node, "is older than what other nodes have heard from it");
+      // A node that has accepted a copy takes the original for one.
+      const remedy = `If a copy has misled node ${this.#context.identity().node}, stop that node too`;
+      throw stale(this.node, "is older than what other nodes have heard from it", remedy);
     }
     if (this.#link?.remote.starts !== undefined) {
       // After a restart, the link to the former process may appear to be up for a while.
@@ -392,9 +394,9 @@ function closed(): TransportError {
   return new TransportError("KHONSU_TRANSPORT_CLOSED", "The network between the nodes is closed");
 }
 
-function stale(node: number, why: string): TransportError {
+function stale(node: number, why: string, ...remedies: readonly string[]): TransportError {
   const what = `The data directory that node ${node} was started on ${why}`;
   const next =
     "Stop this process. Start the node on its own directory, or on an empty one to be admitted again. If this is the original, keep it and stop its copies first";
-  return new TransportError("KHONSU_PEER_STALE", `${what}. ${next}`);
+  return new TransportError("KHONSU_PEER_STALE", [what, next, ...remedies].join(". "));
 }

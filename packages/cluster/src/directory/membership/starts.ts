@@ -32,7 +32,10 @@ export interface SeenStart {
   readonly refused?: { readonly count: number; readonly mark: number } | undefined;
 }
 
-/** A copy is recognized after this many starts that nobody saw. A handshake may have no more marks. */
+/**
+ * One mark is that of the current start, so a copy is recognized after up to 1,023 starts that nobody saw.
+ * The handshake of `@khonsu/transport-connect` refuses more marks.
+ */
 const MARKS_MAX = 1024;
 
 /**
