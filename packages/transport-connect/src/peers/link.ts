@@ -52,7 +52,10 @@ export class Link {
   #pingedAt: number | undefined;
   #lastPing = 0;
   #roundTripMs: number | undefined;
-  /** By the mark of another start of the node, the ping whose pong proves that this one is still running. */
+  /**
+   * When a second process claims to be the remote node, this link sends a ping. A pong proves that the first
+   * process still runs. The key is the start mark of the second process, and the value is the ping's number.
+   */
   readonly #challenges = new Map<number, number>();
   #lastPong = -1;
 

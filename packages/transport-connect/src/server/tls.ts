@@ -94,6 +94,10 @@ export function certificatesIn(pem = ""): X509Certificate[] {
   return texts.map((text) => new X509Certificate(text));
 }
 
+/**
+ * `certificatesIn` skips a certificate that is cut off or has a damaged marker. Such a certificate leaves a
+ * marker behind, so the markers are counted: a whole file has two for each certificate found.
+ */
 function hasWholeCertificates(pem: string): boolean {
   try {
     const { length } = certificatesIn(pem);
