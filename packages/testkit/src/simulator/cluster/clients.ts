@@ -66,12 +66,7 @@ export class Clients {
     const { runtime } = this.#cluster;
     for (const operation of operations) {
       await runtime.sleep(operation.thinkMs);
-      let through = operation.node;
-      while (!this.#cluster.isServing(through)) {
-        await runtime.sleep(20);
-        through = (through % this.#cluster.ids.length) + 1;
-      }
-      await this.execute(operation, through);
+      await this.#cluster.whenServing(operation.node, (through) => this.execute(operation, through));
     }
   }
 

@@ -171,6 +171,19 @@ export class TestCluster {
     return this.#running.get(id)?.member.directory.state !== undefined;
   }
 
+  /**
+   * Tries the nodes in turn, beginning with `first`, and calls `use` with one that serves. A caller that
+   * awaited the id instead could find that the node has crashed since.
+   */
+  async whenServing<T>(first: number, use: (id: number) => Promise<T>): Promise<T> {
+    let id = first;
+    while (!this.isServing(id)) {
+      await this.runtime.sleep(20);
+      id = (id % this.ids.length) + 1;
+    }
+    return use(id);
+  }
+
   /** Whether a node runs and has not left the cluster. The operator stops one that has, and its clients. */
   isStaying(id: number): boolean {
     return this.isRunning(id) && !this.member(id).isRetired;

@@ -23,6 +23,9 @@ const WRITERS = 4;
 /** How long a client waits before it counts the outcome as unknown, in milliseconds. */
 const TIMEOUT_MS = 10_000;
 
+type Body = (tx: ClusterTransaction) => Promise<void>;
+type Outcome = "ok" | "fail" | "unknown";
+
 const rowOf = (id: number, stamp: number) => ({ id, stamp, name: `${stamp} is the stamp of ${id}` });
 
 export class IndexClients {
@@ -113,13 +116,13 @@ export class IndexClients {
     }
   }
 
-  async #transact(
-    body: (tx: ClusterTransaction) => Promise<void>,
-    options?: ClusterTransactOptions,
-  ): Promise<"ok" | "fail" | "unknown"> {
+  #transact(body: Body, options?: ClusterTransactOptions): Promise<Outcome> {
+    const first = this.#prng.pick(this.#cluster.ids);
+    return this.#cluster.whenServing(first, (through) => this.#transactOn(through, body, options));
+  }
+
+  async #transactOn(through: number, body: Body, options?: ClusterTransactOptions): Promise<Outcome> {
     const cluster = this.#cluster;
-    const through = this.#prng.integer(1, 3);
-    if (!cluster.isServing(through)) return "fail";
     const attempt = cluster.onNode(through, (node) =>
       node
         .session()

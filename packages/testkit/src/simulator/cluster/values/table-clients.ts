@@ -101,7 +101,10 @@ export class TableClients {
   /** Resolves once every client has finished its operations. */
   async run(operations: readonly TableOperation[]): Promise<void> {
     const processes = Array.from({ length: PROCESSES }, async (_, process) => {
-      for (const operation of operations) if (operation.process === process) await this.#execute(operation);
+      for (const operation of operations.filter((each) => each.process === process)) {
+        await this.#cluster.runtime.sleep(operation.thinkMs);
+        await this.#cluster.whenServing(operation.node, (through) => this.#execute(operation, through));
+      }
     });
     await Promise.all(processes);
   }
@@ -144,16 +147,10 @@ export class TableClients {
     }
   }
 
-  async #execute(operation: TableOperation): Promise<void> {
+  async #execute(operation: TableOperation, through: number): Promise<void> {
     const cluster = this.#cluster;
     const { runtime, trace } = cluster;
     const { action, process, stamp, tables } = operation;
-    await runtime.sleep(operation.thinkMs);
-    let through = operation.node;
-    while (!cluster.isServing(through)) {
-      await runtime.sleep(20);
-      through = (through % cluster.ids.length) + 1;
-    }
     const attempt = cluster.onNode(through, (node) =>
       this.#transact(this.#session(node, through), operation),
     );
