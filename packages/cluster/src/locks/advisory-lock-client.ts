@@ -10,8 +10,8 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
-import { onlyRowsOf } from "../session/write-intent.ts";
-import type { Footprint } from "./advisory-lock-table.ts";
+import { onlyRowsOf, type WriteIntent } from "../session/write-intent.ts";
+import type { AdvisoryLockTable, Footprint } from "./advisory-lock-table.ts";
 import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, DEFAULT_LOCK_LIMITS } from "./advisory-locks.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
@@ -132,6 +132,13 @@ export function footprintOf({ isolation, reads, writes }: ClusterState): Footpri
     for (const name of rows.map((row) => nameOf(key, row))) if (!own.has(name)) read.push(name);
   }
   return { written, read };
+}
+
+/** How many transactions hold or await a lock on a written key, or on the most contended of its rows. */
+export function contentionOf({ intent, key }: WriteIntent, locks: AdvisoryLockTable): number {
+  if (locks.isEmpty) return 0;
+  const rows = onlyRowsOf(intent)?.rows.slice(0, ADVISORY_LOCK_KEYS_MAX) ?? [];
+  return rows.reduce((most, row) => Math.max(most, locks.wanted(nameOf(key, row.key))), locks.wanted(key));
 }
 
 /** The name of a row in a lock request: a key that no transaction uses otherwise. */

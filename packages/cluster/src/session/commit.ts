@@ -9,6 +9,7 @@ import { constraintViolated, decodeQuery } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "../errors.ts";
+import { contentionOf } from "../locks/advisory-lock-client.ts";
 import { CLAIM_MAX_MS, isClaim } from "../locks/claim-request.ts";
 import type { CommitResult } from "../ports/shard-access.ts";
 import type { Refusal } from "../shard/refusal.ts";
@@ -250,19 +251,19 @@ async function confirmRefusal(
 }
 
 /**
- * Chooses the transaction's home shard, which takes no locks. It is the shard of the most contended key. Ties
- * go to the key that was written first, and without writes to the lowest shard.
+ * Chooses the transaction's home shard, which takes no locks. It is the shard of the most contended key or
+ * row. Ties go to the key that was written first, and without writes to the lowest shard.
  */
 function homeOf(tx: ClusterState, requests: ReadonlyMap<number, ShardTransaction>): number {
   if (requests.size === 1) return requests.keys().next().value!;
   const slowest = slowestShardOf(tx, requests);
   if (slowest !== undefined) return slowest;
   let [home, most] = [Math.min(...requests.keys()), -1];
-  for (const { key } of tx.writes.entries) {
-    const wanted = tx.host.advisoryLocks.wanted(key);
+  for (const entry of tx.writes.entries) {
+    const wanted = contentionOf(entry, tx.host.advisoryLocks);
     if (wanted <= most) continue;
     for (const [shard, { writes }] of requests) {
-      if (writes.some((write) => write.key === key)) [home, most] = [shard, wanted];
+      if (writes.some((write) => write.key === entry.key)) [home, most] = [shard, wanted];
     }
   }
   return home;

@@ -3,6 +3,8 @@
  * that hold a lock are lost.
  */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
@@ -207,6 +209,33 @@ test.each([
     expect(node.advisoryLocks.isEmpty).toBe(true);
     await cluster.runtime.elapse(50);
     expect([advisoryLocks.held, advisoryLocks.counters.expired]).toEqual([0, 0]);
+  }),
+);
+
+test.each([
+  [EVEN, 0],
+  [ODD, 1],
+])("the shard of a contended row of %s is the home, where no prepare locks the row", (hot, shard) =>
+  inCluster({}, async (cluster) => {
+    const Count = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });
+    const node = cluster.node(1);
+    const upsert = (ids: (table: string) => number) =>
+      node.session().transact(async (tx) => {
+        for (const table of [EVEN, ODD]) {
+          const value = (await tx.table(table, Count).get(ids(table)))?.value ?? 0;
+          tx.table(table, Count).upsert({ id: ids(table), value: value + 1 });
+        }
+      });
+    await cluster.runtime.settle(upsert(() => 0));
+    const homes: number[] = [];
+    const commit = node.coordinators.commit.bind(node.coordinators);
+    node.coordinators.commit = (id, requests) => {
+      if (node.advisoryLocks.wanted(`${hot}\u00000`) > 1) homes.push(id.home);
+      return commit(id, requests);
+    };
+    const calls = [1, 2, 3, 4, 5, 6].map((caller) => upsert((table) => (table === hot ? 0 : caller)));
+    await cluster.runtime.settle(Promise.all(calls));
+    expect(new Set(homes)).toEqual(new Set([shard]));
   }),
 );
 
