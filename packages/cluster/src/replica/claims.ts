@@ -48,8 +48,6 @@ interface Claim extends Obstacle {
   /** Whether only locks are in its way, so that commits which take none may pass. */
   isOnlyLocked: boolean;
   hasRivals: boolean;
-  /** Undefined until rivals are held back. */
-  heldUntil: number | undefined;
   /** The last peer that was prepared during the hold. */
   prepared: TransactionId | undefined;
   readonly waiting: (() => void)[];
@@ -67,8 +65,8 @@ export class Claims {
   readonly #log: { readonly machine: ShardStateMachine };
   /** By `indexKeyOf`, so that a transaction passes only over the claims that can concern it. */
   readonly #claims = new Map<string | undefined, Set<Claim>>();
-  /** Those of `#claims` that hold their rivals back. */
-  readonly #held = new Set<Claim>();
+  /** Those of `#claims` that hold their rivals back, with the time at which that ends at the latest. */
+  readonly #held = new Map<Claim, number>();
   /** The signatures of the last refusals, each with a function that cancels its expiry. */
   readonly #refused = new Map<string, () => void>();
   #count = 0;
@@ -81,7 +79,7 @@ export class Claims {
   /** @returns undefined if the transaction may be proposed immediately */
   admit({ kind, request }: Certification): Hold | undefined {
     for (const claim of this.#concerning(request)) {
-      const isHeld = claim.heldUntil !== undefined;
+      const isHeld = this.#held.has(claim);
       if (this.#isPeer(request, claim)) {
         if (!isHeld) continue;
         this.#expireAfter(claim, HOLD_MAX_MS);
@@ -108,7 +106,7 @@ export class Claims {
       this.#noteHolder(claim, holder);
       if (claim.hasRivals) this.#hold(claim);
       this.#expireAfter(claim, HOLD_MAX_MS);
-      return (claim.heldUntil ?? now) - now;
+      return (this.#held.get(claim) ?? now) - now;
     });
     return Math.max(...waits);
   }
@@ -117,14 +115,16 @@ export class Claims {
   note({ id, request }: Certification, status: ShardStatus): void {
     const refusal = status.kind === "aborted" && "reason" in status.reason ? status.reason.reason : undefined;
     const renewed = refusal === undefined ? NO_ITEMS : this.#noteRefusal(id, request, refusal);
+    const isAccepted = status.kind === "committed" || status.kind === "prepared";
+    if (!isAccepted && this.#held.size === 0) return;
     for (const claim of this.#concerning(request)) {
-      if (renewed.includes(claim) || !this.#isPeer(request, claim)) continue;
-      const isRetried = claim.heldUntil !== undefined && claim.attemptedAt !== undefined;
+      const isRetried = this.#held.has(claim) && claim.attemptedAt !== undefined;
+      if (!(isAccepted || isRetried) || renewed.includes(claim) || !this.#isPeer(request, claim)) continue;
       if (isRetried && status.kind !== "committed") {
         // Another shard may still refuse a prepared claimant, whose next attempt needs the hold here too.
         if (status.kind === "prepared") claim.prepared = id;
         this.#noteAttempt(claim);
-      } else if (status.kind === "committed" || status.kind === "prepared") this.#release(claim);
+      } else this.#release(claim);
     }
   }
 
@@ -135,7 +135,7 @@ export class Claims {
   review(): void {
     if (this.#held.size === 0) return;
     const { machine } = this.#log;
-    for (const claim of this.#held) {
+    for (const claim of this.#held.keys()) {
       const isCommitted =
         claim.prepared !== undefined && machine.statusOf(claim.prepared).kind === "committed";
       if (isCommitted || (claim.transaction.epoch ?? 0) < machine.migration.epoch) this.#release(claim);
@@ -217,7 +217,6 @@ export class Claims {
       attemptedAt: undefined,
       isOnlyLocked: read === NOTHING,
       hasRivals: false,
-      heldUntil: undefined,
       prepared: undefined,
       waiting: [],
       cancelExpiry: () => {},
@@ -272,19 +271,18 @@ export class Claims {
   }
 
   #hold(claim: Claim): void {
-    claim.heldUntil ??= this.#runtime.now() + HOLD_MAX_MS;
-    this.#held.add(claim);
+    if (!this.#held.has(claim)) this.#held.set(claim, this.#runtime.now() + HOLD_MAX_MS);
   }
 
   #noteAttempt(claim: Claim): void {
     const now = this.#runtime.now();
     const lastMs = now - (claim.attemptedAt ?? now - (claim.isOnlyLocked ? SLACK_MS : HOLD_MAX_MS));
-    this.#expireAfter(claim, claim.heldUntil === undefined ? HOLD_MAX_MS : 2 * lastMs + SLACK_MS);
+    this.#expireAfter(claim, this.#held.has(claim) ? 2 * lastMs + SLACK_MS : HOLD_MAX_MS);
     claim.attemptedAt = now;
   }
 
   #expireAfter(claim: Claim, milliseconds: number): void {
-    const leftMs = (claim.heldUntil ?? Number.POSITIVE_INFINITY) - this.#runtime.now();
+    const leftMs = (this.#held.get(claim) ?? Number.POSITIVE_INFINITY) - this.#runtime.now();
     claim.cancelExpiry();
     claim.cancelExpiry = this.#runtime.schedule(Math.max(0, Math.min(milliseconds, leftMs)), () =>
       this.#release(claim),
