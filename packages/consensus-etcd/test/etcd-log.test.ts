@@ -437,6 +437,45 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     expect(replica.report().stoppedBecause).toBeUndefined();
   });
 
+  test.each(["fails", "is older than the missing entries"])(
+    "a replica is still replaying after another read that %s (ET-12)",
+    async (outcome) => {
+      const [one, two] = [nodeOf(1), nodeOf(2)];
+      const [a, b] = [await one.open(), await two.open()];
+      await expect.poll(() => b.log.status()).toMatchObject({ leader: 1, canLead: true });
+      const gate = (): PromiseWithResolvers<void> => Promise.withResolvers();
+      const [wasRead, mayRespond, isPaused, mayApply] = [gate(), gate(), gate(), gate()];
+      two.etcd.holdWatches = mayApply.promise;
+      const txn = two.etcd.txn.bind(two.etcd);
+      two.etcd.txn = async (request) => {
+        if (!isReadOfEntries(request)) return txn(request);
+        two.etcd.txn = txn;
+        const response = await txn(request);
+        wasRead.resolve();
+        await mayRespond.promise;
+        if (outcome === "fails") throw new EtcdError("KHONSU_ETCD_UNREACHABLE", "The response took too long");
+        return response;
+      };
+      b.log.readBarrier().catch(() => {});
+      await wasRead.promise;
+      await a.log.propose(command("missed"));
+      const prepare = (): Promise<void> => {
+        isPaused.resolve();
+        return mayApply.promise;
+      };
+      Object.assign(b.application, { prepare });
+      const refreshed = two.logs.get(0)!.refresh();
+      await isPaused.promise;
+      mayRespond.resolve();
+      await new Promise(setImmediate);
+      const status = b.log.status();
+      mayApply.resolve();
+      await refreshed;
+      expect(status).toMatchObject({ applied: 0, isReplaying: true, canLead: false });
+      expect(b.log.status()).toMatchObject({ applied: 1, isReplaying: false, canLead: true });
+    },
+  );
+
   test("a replica that has caught up is not replaying while etcd is gone", async () => {
     let isGone = false;
     const { log, replica } = await afterLostWatch(async () => {

@@ -51,7 +51,8 @@ export class LogReplay {
   #readMax = READ_MAX;
   /** The expected size of the next entries, so that the large reads of several groups share no request. */
   #entryBytes = 0;
-  #isLagging = false;
+  /** The runs of `#readOn` whose last read has found missing entries. They overlap, and end separately. */
+  readonly #lagging = new Set<symbol>();
 
   constructor(options: ReplayOptions) {
     this.#options = options;
@@ -65,9 +66,9 @@ export class LogReplay {
     return this.#readMax;
   }
 
-  /** Whether a read has found missing entries, until they are applied or a further read fails. */
+  /** Whether a read has found missing entries, until they are applied or its next request fails. */
   get isLagging(): boolean {
-    return this.#isLagging;
+    return this.#lagging.size > 0;
   }
 
   /** @returns false if entries before these are missing, or while the application is busy */
@@ -124,20 +125,20 @@ export class LogReplay {
    * before the first read is sent share that read.
    */
   catchUp(): Promise<void> {
-    this.#reading ??= this.#readOn().finally(() => {
-      this.#isLagging = false;
-    });
+    const run = Symbol();
+    this.#reading ??= this.#readOn(run).finally(() => this.#lagging.delete(run));
     return this.#reading;
   }
 
-  async #readOn(): Promise<void> {
+  async #readOn(run: symbol): Promise<void> {
     // The last entry of the log, once a read has seen it. Entries that are appended later are not waited for.
     let end = Number.POSITIVE_INFINITY;
     for (let isDone = false; !isDone && this.#options.fence.reason === undefined; ) {
       const { position, read } = await this.#readNext();
       const [last, next] = read;
       const [found] = last.kvs;
-      this.#isLagging = found === undefined || next.count > 0;
+      if (found === undefined || next.count > 0) this.#lagging.add(run);
+      else this.#lagging.delete(run);
       if (found?.modRevision === position.revision) {
         if (next.count < READ_MAX) end = Math.min(end, position.number + next.count);
         isDone = this.learn(next.kvs) && position.number + next.kvs.length >= end;
