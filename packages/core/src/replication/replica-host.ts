@@ -14,6 +14,7 @@ import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import type { TransactionOptions } from "../transaction/options.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
+import type { Watch, Watcher, WatchOptions } from "../watch/watcher.ts";
 import { evaluate, holdAfterOtherRows, mayConflict } from "./effects.ts";
 
 /** The newest version of a key. */
@@ -60,6 +61,13 @@ export abstract class ReplicaHost extends StoreHost {
   ): Promise<TransactionState> {
     this.catchUp();
     return super.beginDeferrable(...parameters);
+  }
+
+  /** A replay publishes all commits that this replica has missed in one step. */
+  override watch(options: WatchOptions, after?: CommitTimestamp): Watch {
+    const watcher = super.watch(options, after) as Watcher;
+    watcher.allowBursts();
+    return watcher;
   }
 
   protected override stateOf(

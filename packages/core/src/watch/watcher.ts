@@ -29,7 +29,10 @@ export interface Committed {
 export type WatchOptions = KeySelection & {
   /** Begin with the changes after this commit rather than with the next one. */
   readonly fromTimestamp?: CommitTimestamp | undefined;
-  /** How many commits the watch buffers for its consumer. Default: 1024. */
+  /**
+   * How many commits the watch buffers for its consumer. Default: 1024. In `@khonsu/threads`, a replay may
+   * add 262,144 more at once, and again whenever the consumer has caught up.
+   */
   readonly bufferCommits?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
@@ -130,6 +133,9 @@ function eventFor(committed: Committed, range: KeyRange): CommitEvent | undefine
   return changes.length === 0 ? undefined : { timestamp: committed.timestamp, changes };
 }
 
+/** How many commits a burst may add to a full buffer. Those of one row then take about 120 MB. */
+const BURST_COMMITS_MAX = 2 ** 18;
+
 /** One watch: it buffers the commits that have not been consumed yet, up to a limit. */
 export class Watcher implements Watch {
   readonly #range: KeyRange;
@@ -138,7 +144,12 @@ export class Watcher implements Watch {
   readonly #bufferCommits: number;
   readonly #signal: AbortSignal | undefined;
   readonly #onEnd: () => void;
-  readonly #buffer: CommitEvent[] = [];
+  /** The events from `#first` on are not consumed yet. `shift` would take quadratic time after a burst. */
+  #buffer: (CommitEvent | undefined)[] = [];
+  #first = 0;
+  /** The size of a full buffer. It is above `#bufferCommits` from a burst until the consumer catches up. */
+  #limit: number;
+  #allowsBursts = false;
   #pending: {
     resolve: (result: IteratorResult<CommitEvent, undefined>) => void;
     reject: (error: unknown) => void;
@@ -162,6 +173,7 @@ export class Watcher implements Watch {
       throw new KhonsuError("KHONSU_INVALID_OPTION", `fromTimestamp is a commit timestamp: ${fromTimestamp}`);
     this.#after = fromTimestamp;
     this.#bufferCommits = bufferCommits;
+    this.#limit = bufferCommits;
     this.#signal = signal;
     this.#onEnd = onEnd;
   }
@@ -173,13 +185,18 @@ export class Watcher implements Watch {
     if (this.#signal?.aborted) this.#abort();
   }
 
+  /** Lets one synchronous step overfill the buffer, since no consumer can keep up within it. */
+  allowBursts(): void {
+    this.#allowsBursts = true;
+  }
+
   offer(committed: Committed): void {
     if (this.#end !== undefined || committed.timestamp <= this.#after) return;
     const event = eventFor(committed, this.#range);
     if (event === undefined) return;
     const waiting = this.#pending.shift();
     if (waiting !== undefined) waiting.resolve({ done: false, value: event });
-    else if (this.#buffer.length < this.#bufferCommits) this.#buffer.push(event);
+    else if (this.#size < this.#limit || this.#beginBurst()) this.#buffer.push(event);
     else this.#overflow();
   }
 
@@ -196,8 +213,7 @@ export class Watcher implements Watch {
   }
 
   next(): Promise<IteratorResult<CommitEvent, undefined>> {
-    const event = this.#buffer.shift();
-    if (event !== undefined) return Promise.resolve({ done: false, value: event });
+    if (this.#size > 0) return Promise.resolve({ done: false, value: this.#take() });
     if (this.#end === undefined) {
       return new Promise((resolve, reject) => this.#pending.push({ resolve, reject }));
     }
@@ -208,7 +224,7 @@ export class Watcher implements Watch {
   }
 
   return(): Promise<IteratorResult<CommitEvent, undefined>> {
-    this.#buffer.length = 0;
+    this.#buffer.length = this.#first = 0;
     this.end();
     this.#end = "done";
     return Promise.resolve({ done: true, value: undefined });
@@ -222,12 +238,40 @@ export class Watcher implements Watch {
     await this.return();
   }
 
+  get #size(): number {
+    return this.#buffer.length - this.#first;
+  }
+
+  #take(): CommitEvent {
+    const event = this.#buffer[this.#first]!;
+    this.#buffer[this.#first++] = undefined;
+    if (this.#first >= 64 && this.#first >= this.#size) {
+      this.#buffer = this.#buffer.slice(this.#first);
+      this.#first = 0;
+    }
+    this.#lowerLimit();
+    return event;
+  }
+
+  /** Returns false if the consumer has not caught up since the last burst. */
+  #beginBurst(): boolean {
+    if (!this.#allowsBursts || this.#limit > this.#bufferCommits) return false;
+    this.#limit += BURST_COMMITS_MAX;
+    void Promise.resolve().then(() => this.#lowerLimit());
+    return true;
+  }
+
+  /** After a burst, the consumer may fall `#bufferCommits` behind the closest that it has come. */
+  #lowerLimit(): void {
+    this.#limit = Math.min(this.#limit, this.#size + this.#bufferCommits);
+  }
+
   #overflow(): void {
     const last = this.#buffer[this.#buffer.length - 1];
     this.end(
       new KhonsuError(
         "KHONSU_WATCH_OVERFLOW",
-        `Cannot keep more than ${this.#bufferCommits} commits for a watch that is not consumed: continue with fromTimestamp ${last?.timestamp ?? 0}`,
+        `Cannot keep more than ${this.#limit} commits for a watch that is not consumed: continue with fromTimestamp ${last?.timestamp ?? 0}`,
       ),
     );
   }
