@@ -117,6 +117,21 @@ test.each([
   expect(text).toContain(message);
 });
 
+test("a split or merge that writers keep from ending is reported with its cause and remedy", () => {
+  const cause = "clients write the keys as fast as they are copied";
+  const stalledMigration = { to: 7, stalledMs: 600_000, cause };
+  const change = (status: NodeStatus): NodeStatus => ({
+    ...status,
+    shards: status.shards.map((each) =>
+      status.node === 1 && each.shard === 0 ? { ...each, here: { ...each.here!, stalledMigration } } : each,
+    ),
+  });
+  const report = sampleReport(300, { change });
+  expect(report.verdict.level).toBe("weakened");
+  expect(statusText(report)).toContain(cause);
+  expect(report.verdict.points).toContainEqual(expect.stringMatching(/shard 0 .*`khonsu shards cancel`/));
+});
+
 test.each([
   [[2], "No node may fail: without node 1, 3 or 4"],
   [[1, 2, 3, 4], "Too few replicas can write the log of 16 shards."],

@@ -18,6 +18,8 @@ interface Members extends Pick<ShardReport, "shard" | "replicas" | "voting"> {
 
 /** A replica that lags by more entries than this is reported as a problem. */
 const LAG_MAX = 1000;
+/** The start of the trouble of a split or merge that makes no progress. The verdict adds the remedy. */
+export const STALLED_MIGRATION = "key migration to shard";
 /** The roles that vote. A candidate votes as well. */
 const VOTING: ReadonlySet<string> = new Set(["leader", "follower", "candidate"]);
 
@@ -136,7 +138,7 @@ function leaderFindings(node: number, { comparison, stalledMigration }: HostedSh
   );
   if (stalledMigration) {
     const { cause, stalledMs, to } = stalledMigration;
-    const stalled = `key migration to shard ${to} without progress for ${Math.floor(stalledMs / 1000)} s`;
+    const stalled = `${STALLED_MIGRATION} ${to} without progress for ${Math.floor(stalledMs / 1000)} s`;
     findings.push(cause === null ? stalled : `${stalled}: ${cause}`);
   }
   return findings;

@@ -4,6 +4,7 @@
  * sentences.
  */
 import type { NodeReport, ShardReport, Verdict } from "./cluster-report.ts";
+import { STALLED_MIGRATION } from "./shard-reports.ts";
 
 export interface VerdictFacts {
   readonly seenBy: number;
@@ -42,6 +43,7 @@ export function verdictOf(facts: VerdictFacts): Verdict {
     ...(isKnown && !isFull && !(isHealthy && stopped.length === 0) ? [workingPoint(shards, stopped)] : []),
     ...(isKnown && stopped.length < shards.length ? [sparePoint(facts, unreachable.length > 0)] : []),
     ...directoryPoints(facts),
+    ...migrationPoints(troubled),
     ...resources,
   ];
   if (isFull)
@@ -139,6 +141,16 @@ function directoryPoints({ directoryReplicas, needsMajority, reached }: VerdictF
   const there = directoryReplicas.filter((node) => reached.has(node)).length;
   if (!needsMajority || directoryReplicas.length === 0 || 2 * there > directoryReplicas.length) return [];
   return ["No majority of the directory responds: members cannot be changed."];
+}
+
+function migrationPoints(shards: readonly ShardReport[]): string[] {
+  const stalled = shards.filter(({ troubles }) =>
+    troubles.some((each) => each.startsWith(STALLED_MIGRATION)),
+  );
+  if (stalled.length === 0) return [];
+  return [
+    `The split or merge of ${shardList(stalled)} makes no progress. If clients write as fast as it copies, slow them down until it ends. \`khonsu shards cancel\` gives it up.`,
+  ];
 }
 
 function resourceProblems({ memory, node, storage, warnings = [] }: NodeReport): string[] {
