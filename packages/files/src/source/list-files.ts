@@ -1,7 +1,7 @@
 /** Finds the data files of a table among the files of folders and archives. */
 
-import { readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { readdir, realpath, stat } from "node:fs/promises";
+import { basename, dirname, join, sep } from "node:path";
 import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "../file-error.ts";
 import { hasDataEnding, STANDARD } from "./formats.ts";
@@ -25,7 +25,8 @@ const LOGS: readonly (readonly [RegExp, string])[] = [
 const NATURAL = new Intl.Collator("en", { numeric: true });
 
 /**
- * The files that `readFiles` reads for these paths, in order. A folder stands for its data files.
+ * The files that `readFiles` reads for these paths, in order. A folder stands for its data files. A link to a
+ * folder inside it adds only files that are not listed otherwise, so that no rows are read twice.
  *
  * @throws FileError `KHONSU_FILE_FAILED` if a path does not exist; `KHONSU_FILE_INVALID` for a folder that is
  *   not a table
@@ -35,23 +36,35 @@ export async function listFiles(
   paths: readonly string[],
   onNote?: (note: string, path: string) => void,
 ): Promise<readonly ListedFile[]> {
-  const found: ListedFile[] = [];
+  const found: (Partial<Origin> & { readonly file: ListedFile })[] = [];
   for (const path of paths) {
     try {
       const stats = path === STANDARD ? undefined : await stat(path);
       if (!stats?.isDirectory()) {
-        found.push({ path, size: stats?.isFile() ? stats.size : undefined, partition: partitionOf(path) });
+        const file = { path, size: stats?.isFile() ? stats.size : undefined, partition: partitionOf(path) };
+        const location = stats?.isFile() ? join(await realpath(dirname(path)), basename(path)) : undefined;
+        found.push({ file, location });
         continue;
       }
-      for (const { name, size } of dataFiles(await filesIn(path, ""), path, (note) => onNote?.(note, path)))
-        found.push({ path: join(path, name), size, partition: partitionOf(name, partitionOf(`${path}/.`)) });
+      const entries = dataFiles(await filesIn(path), path, (note) => onNote?.(note, path));
+      for (const { name, size, ...origin } of entries) {
+        const partition = partitionOf(name, partitionOf(`${path}/.`));
+        found.push({ file: { path: join(path, name), size, partition }, ...origin });
+      }
     } catch (error) {
       if (error instanceof FileError) throw error;
       throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${path}: ${messageOf(error)}`, error);
     }
   }
-  const parts = found.filter(({ path, size }) => size !== 0 && !MARKER.test(path));
-  return parts.length > 0 ? parts : found;
+  // The path without a link wins, since the names of its folders may hold the values of a partition.
+  const taken = new Set(found.filter(({ isLinked }) => !isLinked).map(({ location }) => location));
+  const files: ListedFile[] = [];
+  for (const { file, isLinked, location } of found) {
+    if (!isLinked || !taken.has(location)) files.push(file);
+    taken.add(location);
+  }
+  const parts = files.filter(({ path, size }) => size !== 0 && !MARKER.test(path));
+  return parts.length > 0 ? parts : files;
 }
 
 interface Entry {
@@ -60,18 +73,37 @@ interface Entry {
   readonly size: number;
 }
 
-async function filesIn(root: string, folder: string): Promise<Entry[]> {
-  const found: Entry[] = [];
-  for (const child of await readdir(join(root, folder))) {
-    const name = folder + child;
-    // A link that leads to its own folder ends with ELOOP.
-    const stats = await stat(join(root, name));
-    if (stats.isFile()) found.push({ name, size: stats.size });
-    if (!stats.isDirectory()) continue;
-    // Only the name of a hidden folder matters.
-    const inner = isHidden(name) ? [{ name: `${name}/`, size: 0 }] : await filesIn(root, `${name}/`);
-    for (const entry of inner) found.push(entry);
-  }
+interface Origin {
+  /** The absolute path without links to folders. Links to files stay: equal files may share a target. */
+  readonly location: string | undefined;
+  /** Whether a link inside the given folder leads there. */
+  readonly isLinked: boolean;
+}
+
+async function filesIn(root: string): Promise<readonly (Entry & Origin)[]> {
+  const found: (Entry & Origin)[] = [];
+  // Links lead into each folder only once, which ends their cycles.
+  const linked = new Set<string>();
+  const visit = async (folder: string, parent: string, isLinked: boolean): Promise<void> => {
+    if (isLinked && linked.has(parent)) return;
+    if (isLinked) linked.add(parent);
+    for (const child of (await readdir(parent)).sort()) {
+      const [name, location] = [folder + child, join(parent, child)];
+      const stats = await stat(join(root, name));
+      if (stats.isFile()) found.push({ name, size: stats.size, location, isLinked });
+      if (!stats.isDirectory()) continue;
+      // Only the name of a hidden folder matters.
+      if (isHidden(name)) found.push({ name: `${name}/`, size: 0, location, isLinked });
+      else {
+        const target = await realpath(location);
+        // A link to a folder that contains the link would bring in the files around the table.
+        const isAround = location.startsWith(join(target, sep));
+        if (!isAround) await visit(`${name}/`, target, isLinked || target !== location);
+      }
+    }
+  };
+  // `join` removes `link/..`, as it does from the paths that are listed.
+  await visit("", await realpath(join(root)), false);
   return found;
 }
 
