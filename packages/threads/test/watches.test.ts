@@ -38,16 +38,27 @@ test.each([0, 30])(
     await using db = await SharedKhonsu.open();
     await createAccounts(db, 1);
     await using busy = await SharedKhonsu.join(db.handle);
-    const watch = busy.watch({ bufferCommits: 4 });
+    const watch = busy.watch({});
     const watchersAfter = async (commits: number): Promise<number> => {
       await burst(db, commits);
       return busy.stats().watchers;
     };
-    expect(await watchersAfter(50)).toBe(1);
+    expect(await watchersAfter(1500)).toBe(1);
     await new Promise(setImmediate);
     await take(watch, taken);
-    expect([await watchersAfter(4), await watchersAfter(1)]).toEqual([1, 0]);
-    expect((await take(watch, 54 - taken)).at(-1)).toBe(154);
+    expect([await watchersAfter(1024), await watchersAfter(1)]).toEqual([1, 0]);
+    expect((await take(watch, 2524 - taken)).at(-1)).toBe(2624);
     await expect(watch.next()).rejects.toMatchObject(OVERFLOW);
   },
 );
+
+test("a replay does not exceed a limit that the caller has set", async () => {
+  await using db = await SharedKhonsu.open();
+  await createAccounts(db, 1);
+  await using busy = await SharedKhonsu.join(db.handle);
+  const watch = busy.watch({ bufferCommits: 4 });
+  await burst(db, 5);
+  expect(busy.stats().watchers).toBe(0);
+  expect(await take(watch, 4)).toEqual([101, 102, 103, 104]);
+  await expect(watch.next()).rejects.toMatchObject(OVERFLOW);
+});

@@ -63,10 +63,10 @@ export abstract class ReplicaHost extends StoreHost {
     return super.beginDeferrable(...parameters);
   }
 
-  /** A replay publishes all commits that this replica has missed in one step. */
+  /** A replay publishes all commits that this replica missed in one step. A caller's limit stays exact. */
   override watch(options: WatchOptions, after?: CommitTimestamp): Watch {
     const watcher = super.watch(options, after) as Watcher;
-    watcher.allowBursts();
+    if (options.bufferCommits === undefined) watcher.allowBursts();
     return watcher;
   }
 

@@ -30,8 +30,8 @@ export type WatchOptions = KeySelection & {
   /** Begin with the changes after this commit rather than with the next one. */
   readonly fromTimestamp?: CommitTimestamp | undefined;
   /**
-   * How many commits the watch buffers for its consumer. Default: 1024. In `@khonsu/threads`, a replay may
-   * add 262,144 more at once, and again whenever the consumer has caught up.
+   * How many commits the watch buffers for its consumer. Default: 1024; in `@khonsu/threads`, also up to
+   * 262,144 more that arrive at once, and again whenever the consumer has caught up.
    */
   readonly bufferCommits?: number | undefined;
   readonly signal?: AbortSignal | undefined;
