@@ -116,6 +116,9 @@ export class WriteEntry<V, P> implements WriteResult<V> {
   }
 }
 
+/** The keys whose writes have changed. Undefined stands for a rollback, which may have changed any. */
+export type ChangedKeys = Set<string | undefined>;
+
 const SEARCHED_MAX = 8;
 
 /**
@@ -132,6 +135,8 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
   declare revision: number;
   /** The number of open savepoints. Without one, nothing is remembered for a rollback. */
   declare savepoints: number;
+  /** One for each open `WriteWatch`. */
+  declare watches: readonly ChangedKeys[] | undefined;
 
   constructor() {
     this.entries = NONE;
@@ -139,6 +144,7 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
     this.undo = undefined;
     this.revision = 0;
     this.savepoints = 0;
+    this.watches = undefined;
   }
 
   get(key: string): E | undefined {
@@ -155,12 +161,14 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
       return;
     }
     this.revision++;
+    this.noteChange(entry.key);
     if (this.savepoints > 0) this.restoreLater(index, isContinued);
     (this.entries as E[])[index] = entry;
   }
 
   /** Like `set`, for a key without an entry. */
   add(entry: E): void {
+    this.noteChange(entry.key);
     this.revision++;
     if (this.savepoints > 0) this.restoreLater(-1, false);
     this.entries = appended(this.entries, entry);
@@ -189,12 +197,17 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
 
   /** Undoes all writes since `mark`. The savepoint stays open. */
   rollbackTo(mark: number): void {
+    this.noteChange(undefined);
     this.revision++;
     while (this.undo !== undefined && this.undo.length > mark) this.undo.pop()!();
   }
 
   release(): void {
     if (--this.savepoints === 0) this.undo = undefined;
+  }
+
+  noteChange(key: string | undefined): void {
+    if (this.watches !== undefined) for (const changed of this.watches) changed.add(key);
   }
 
   private indexLast(): void {

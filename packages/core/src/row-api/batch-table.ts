@@ -194,6 +194,7 @@ export class BatchTable {
    *
    * @param keyColumn the key of the table, or a column without duplicates that becomes its working key
    * @param before complete rows, none with a null key
+   * @param apply gets the write once the rows are checked, and decides when to make it
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. The table is left unchanged.
    */
   async replace(
@@ -201,6 +202,7 @@ export class BatchTable {
     keyColumn: string,
     before: RecordBatch,
     after: RecordBatch,
+    apply = (write: () => void): MaybePromise<void> => write(),
   ): Promise<void> {
     const name = this.#name;
     // The caller may have another copy of apache-arrow.
@@ -221,10 +223,12 @@ export class BatchTable {
     const isLarge = rows.numRows > ROW_WRITES_MAX;
     const puts = isLarge || rows.numRows === 0 ? emptyBatchOf(rows.schema) : rows;
     const isInsert = (key: KeyValue | null) => !keepsKeys && !replaced.has(key);
-    if (deleted.length + puts.numRows > 0)
-      this.#access.write(keyColumn, rows.schema, { deleted, puts, isPartial: true, isInsert });
-    if (isLarge && old.numRows === 0) this.#tx.append(name, rows);
-    else if (isLarge) this.#tx.upsert(name, rows, { keyColumn });
+    await apply(() => {
+      if (deleted.length + puts.numRows > 0)
+        this.#access.write(keyColumn, rows.schema, { deleted, puts, isPartial: true, isInsert });
+      if (isLarge && old.numRows === 0) this.#tx.append(name, rows);
+      else if (isLarge) this.#tx.upsert(name, rows, { keyColumn });
+    });
   }
 
   async #checkUnique(head: TableMetadata, index: IndexDefinition, old: RecordBatch, rows: RecordBatch) {

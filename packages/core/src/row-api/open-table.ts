@@ -288,7 +288,12 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const buffer = isCandidate ? steps!.asRowsOf(base, this.snapshot) : undefined;
     if (buffer === undefined) return steps;
     const expanded = new MergeOperation(entry!.key, buffer);
+    // The rows stay the same, so a statement that reads them need not run again.
+    const { writes } = this.state;
+    const { watches } = writes;
+    writes.watches = undefined;
     this.entry = continueWrite(this.state, entry!.key, expanded, entry!.policy, false);
+    writes.watches = watches;
     return expanded;
   }
 

@@ -4,6 +4,7 @@
  */
 
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
+import { WriteSet } from "../isolation/write-set.ts";
 import { checkKey } from "../key.ts";
 import { describeTable, headOf } from "../row-api/table-metadata.ts";
 import { keepsNoDefinitions, wholeTable } from "../row-api/whole-table.ts";
@@ -17,6 +18,7 @@ import { requestRetry, runNested, runOrElse } from "../transaction/scopes.ts";
 import type { RowTableContext, TableDescription } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { ScopedState, TransactionStatus } from "../transaction/transaction-state.ts";
+import { WriteWatch } from "../transaction/write-watch.ts";
 
 /**
  * The class has no fields, and gets its state from the subclass. V8 constructs an object several times faster
@@ -289,6 +291,13 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   /** Waits for the calls that were not awaited, as the commit does. @internal */
   finishOperations(): Promise<void> | undefined {
     return this.state.finishOperations();
+  }
+
+  /** @internal */
+  watchWrites(): WriteWatch | undefined {
+    const { state, scope } = this;
+    state.checkUsable(scope);
+    return state.writes instanceof WriteSet ? new WriteWatch(state, scope, state.writes) : undefined;
   }
 
   [Symbol.dispose](): void {

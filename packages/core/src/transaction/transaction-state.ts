@@ -182,6 +182,11 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     return this.queue?.finish();
   }
 
+  /** See `OperationQueue.read`. Operations that `start` calls at once precede all later ones. @internal */
+  afterOperations<R>(start: () => Promise<R>): Promise<R> {
+    return this.queue === undefined ? start() : this.queue.read(start);
+  }
+
   /** Whether a body that has returned leaves nothing to wait for. @internal */
   get isReadyToCommit(): boolean {
     return this.status === "open" && !this.wantsRetry && this.queue === undefined && this.scope === 0;
