@@ -4,6 +4,7 @@
  */
 import type { TransactionContext } from "@khonsu/core";
 import { untilAborted } from "@khonsu/core/internal";
+import type { ChangeSnapshot, RolledBack } from "./change/guarded-writes.ts";
 import { aborted } from "./engine/engine.ts";
 
 interface Call {
@@ -46,9 +47,13 @@ export function inOrder<C extends Call, R>(
     if (unfinished.changes === all) unfinished.changes = undefined;
   });
   const run = async () => {
-    const signal = earlier === undefined || isQuery ? call.signal : signalOfWaiting(call, own);
+    const tx = isQuery ? undefined : call.tx;
+    // A statement that starts at once may turn out to be a query, so only its write checks for a rollback.
+    const waiting = tx && earlier && new AbortController();
+    const rolledBack = tx && watchRollback(tx, own, waiting);
+    const signal = either(call.signal, waiting?.signal);
     if (earlier !== undefined) await untilAborted(earlier, signal, aborted);
-    return statement({ ...call, signal, isOrdered: true });
+    return statement({ ...call, signal, rolledBack, isOrdered: true });
   };
   return run().finally(resolve);
 }
@@ -69,31 +74,48 @@ export async function inCallback(call: Call, callback: () => Promise<void>): Pro
 }
 
 /** Runs the writes of one statement, and undoes them all if one fails (TB-7). */
-export async function atomically<R>(tx: TransactionContext, body: () => Promise<R>): Promise<R> {
+export async function atomically<R>({ tx, progress }: ChangeSnapshot, body: () => Promise<R>): Promise<R> {
   const name = "khonsu:statement";
+  // A rollback to an earlier savepoint removes this one.
+  const hasSavepoint = () => progress.rolledBack?.reason === undefined;
   tx.savepoint(name);
   try {
     return await body();
   } catch (error) {
     isUndoingStatement = true;
-    tx.rollbackTo(name);
+    // The rollback also undoes what the program has written meanwhile, so it must not happen needlessly.
+    if (progress.hasWritten && hasSavepoint()) tx.rollbackTo(name);
     throw error;
   } finally {
     isUndoingStatement = false;
-    tx.release(name);
+    if (hasSavepoint()) tx.release(name);
   }
 }
 
-/** A rollback to an earlier savepoint also ends the statement, which would write after it otherwise. */
-function signalOfWaiting({ signal, tx }: Call, ended: Promise<void>): AbortSignal | undefined {
-  if (tx === undefined) return signal;
-  let undone: AbortController | undefined = new AbortController();
+/**
+ * A rollback to an earlier savepoint also ends the statement, which would write after it otherwise.
+ *
+ * @param waiting aborted by the rollback too
+ */
+function watchRollback(tx: TransactionContext, ended: Promise<void>, waiting?: AbortController): RolledBack {
+  const rolledBack: { reason: Error | undefined } = { reason: undefined };
+  let hasEnded = false;
   // The rows of a statement that has ended may still be read.
   void ended.then(() => {
-    undone = undefined;
+    hasEnded = true;
+    waiting = undefined;
   });
-  tx.onRollback(() => {
-    if (!isUndoingStatement) undone?.abort(new Error("The statement was rolled back before it ended"));
-  });
-  return signal === undefined ? undone.signal : AbortSignal.any([signal, undone.signal]);
+  const hook = () => {
+    if (hasEnded) return;
+    // A rollback removes the hooks that it runs.
+    if (isUndoingStatement) return tx.onRollback(hook);
+    rolledBack.reason = new Error("The statement was rolled back before it ended");
+    waiting?.abort(rolledBack.reason);
+  };
+  tx.onRollback(hook);
+  return rolledBack;
+}
+
+function either(a: AbortSignal | undefined, b: AbortSignal | undefined): AbortSignal | undefined {
+  return a === undefined || b === undefined ? (a ?? b) : AbortSignal.any([a, b]);
 }

@@ -1,8 +1,9 @@
 /** Runs work of a session on a snapshot: that of the caller's transaction, or one of its own. */
 import type { IsolationLevel, TransactionContext } from "@khonsu/core";
+import { type ChangeSnapshot, guarded, type RolledBack } from "./change/guarded-writes.ts";
 import { inOrder } from "./statement-order.ts";
 import type { SqlStore } from "./store.ts";
-import type { Snapshot } from "./tables/snapshot.ts";
+import type { WorkSnapshot } from "./tables/snapshot.ts";
 import type { SqlTransaction } from "./transaction.ts";
 
 /** The transaction and the signal of a statement. */
@@ -18,10 +19,8 @@ export interface SqlCall {
    */
   readonly snapshot?: WorkSnapshot | undefined;
   readonly signal?: AbortSignal | undefined;
-}
-
-export interface WorkSnapshot extends Snapshot {
-  readonly written: Set<string>;
+  /** @internal */
+  readonly rolledBack?: RolledBack | undefined;
 }
 
 type Body<R> = (snapshot: WorkSnapshot) => Promise<R>;
@@ -42,8 +41,10 @@ export class Work {
     return inOrder(call, (own) => this.#run(own, true, body), true);
   }
 
-  write<R>(call: SqlCall, body: Body<R>): Promise<R> {
-    return inOrder(call, (own) => this.#run(own, false, body));
+  write<R>(call: SqlCall, body: (snapshot: ChangeSnapshot) => Promise<R>): Promise<R> {
+    return inOrder(call, (own) =>
+      this.#run(own, false, (snapshot) => guarded(snapshot, own.rolledBack, body)),
+    );
   }
 
   #run<R>({ transaction, tx, snapshot, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {

@@ -18,8 +18,8 @@ import { atomically } from "../statement-order.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { KEY_COLUMN, type TableValue } from "../tables/table-value.ts";
-import type { WorkSnapshot } from "../work.ts";
 import { batchFromColumns, columnsAt, fittedFrom } from "./fitted.ts";
+import type { ChangeSnapshot } from "./guarded-writes.ts";
 import { takeRows } from "./merge-rows.ts";
 import { asOnConflict, insertResolving, replacesSomeColumns } from "./on-conflict.ts";
 import { isInsert, scratchFor } from "./scratch-table.ts";
@@ -28,7 +28,7 @@ import { TableWriter } from "./table-writer.ts";
 export interface ChangeContext {
   readonly engine: Engine;
   readonly cache: TableCache;
-  readonly snapshot: WorkSnapshot;
+  readonly snapshot: ChangeSnapshot;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -191,7 +191,7 @@ function unsupported(message: string): SqlError {
 
 /** @param isWhole whether `value` has all rows of the table */
 async function writeChanged(
-  snapshot: WorkSnapshot,
+  snapshot: ChangeSnapshot,
   { kind, table, assigned }: PlannedTarget,
   shape: TableShape,
   value: TableValue,
@@ -215,30 +215,38 @@ async function writeChanged(
     const writer = new TableWriter(snapshot, table.ref.key, shape);
     return writer.change(value.batches, isWhole, changedAt, valuesFor(value.schema, 0)(rows));
   }
-  // Each batch of a prefix is one key. A violation in one of them undoes the others.
-  const { tx } = snapshot;
+  // Each batch of a prefix is one key. All are checked before any is written, so no call comes in between.
+  const writes = new Map<string, () => unknown>();
+  const collecting: ChangeSnapshot = {
+    ...snapshot,
+    written: new Set(),
+    write: async ([key], write) => void writes.set(key!, write),
+  };
   const order = [...changedAt.keys()].sort((a, b) => changedAt[a]! - changedAt[b]!);
-  await atomically(tx, async () => {
-    let [start, next] = [0, 0];
-    for (const batch of value.batches) {
-      const first = next;
-      while (next < order.length && changedAt[order[next]!]! < start + batch.numRows) next++;
-      const own = order.slice(first, next);
-      if (own.length > 0) {
-        const key = batch.getChildAt(0)!.get(0) as string;
-        const keyShape = planned(await readShape(snapshot, { key }));
-        const { schemaOfRows: schema } = keyShape;
-        const current = batchFromColumns(
-          schema.fields,
-          batch.data.children.slice(1),
-          batch.numRows,
-          schema.metadata,
-        );
-        const values = valuesFor(schema, 1)(takeRows([rows], own));
-        const positions = own.map((i) => changedAt[i]! - start);
-        await new TableWriter(snapshot, key, keyShape).change([current], true, positions, values);
-      }
-      start += batch.numRows;
+  let [start, next] = [0, 0];
+  for (const batch of value.batches) {
+    const first = next;
+    while (next < order.length && changedAt[order[next]!]! < start + batch.numRows) next++;
+    const own = order.slice(first, next);
+    if (own.length > 0) {
+      const key = batch.getChildAt(0)!.get(0) as string;
+      const keyShape = planned(await readShape(snapshot, { key }));
+      const { schemaOfRows: schema } = keyShape;
+      const current = batchFromColumns(
+        schema.fields,
+        batch.data.children.slice(1),
+        batch.numRows,
+        schema.metadata,
+      );
+      const values = valuesFor(schema, 1)(takeRows([rows], own));
+      const positions = own.map((i) => changedAt[i]! - start);
+      await new TableWriter(collecting, key, keyShape).change([current], true, positions, values);
     }
-  });
+    start += batch.numRows;
+  }
+  const writeAll = async () => {
+    for (const write of writes.values()) write();
+  };
+  await snapshot.write([...writes.keys()], () => atomically(snapshot, writeAll));
+  for (const key of writes.keys()) snapshot.written.add(key);
 }

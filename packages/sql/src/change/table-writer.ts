@@ -2,7 +2,7 @@
  * Writes the effect of a statement to one key: by row if the table has a key, and otherwise whole. The size
  * of the table does not change the outcome (SQ-5).
  */
-import { concatBatches, isKhonsuError } from "@khonsu/core";
+import { concatBatches, isKhonsuError, type MaybePromise } from "@khonsu/core";
 import {
   type BatchTable,
   batchTableOf,
@@ -26,16 +26,16 @@ import { atomically } from "../statement-order.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { needsKey } from "../text/check-statement.ts";
-import type { WorkSnapshot } from "../work.ts";
+import type { ChangeSnapshot } from "./guarded-writes.ts";
 import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
 
 export class TableWriter {
   readonly shape: TableShape;
-  readonly #snapshot: WorkSnapshot;
+  readonly #snapshot: ChangeSnapshot;
   readonly #key: string;
   readonly #table: BatchTable | undefined;
 
-  constructor(snapshot: WorkSnapshot, key: string, shape: TableShape) {
+  constructor(snapshot: ChangeSnapshot, key: string, shape: TableShape) {
     this.shape = shape;
     this.#snapshot = snapshot;
     this.#key = key;
@@ -54,27 +54,24 @@ export class TableWriter {
   }
 
   async replace(old: RecordBatch, rows: RecordBatch, keyColumn = this.shape.head!.keyColumn!): Promise<void> {
-    await this.#table!.replace(this.shape.head!, keyColumn, old, rows);
-    this.#snapshot.written.add(this.#key);
+    await this.#table!.replace(this.shape.head!, keyColumn, old, rows, (write) => this.#apply(write));
   }
 
   async insert(rows: RecordBatch): Promise<void> {
-    const { tx, written } = this.#snapshot;
+    const { tx } = this.#snapshot;
     const none = rows.slice(0, 0);
     if (this.shape.constraints.length > 0) return this.replace(none, rows);
     if (this.shape.head?.keyColumn === undefined) {
       // Without this read, the rows would create the table again after a concurrent DROP TABLE.
       await tx.has(this.#key);
-      tx.append(this.#key, rows);
-      written.add(this.#key);
-      return;
+      return this.#apply(() => tx.append(this.#key, rows));
     }
     try {
       await this.replace(none, rows);
     } catch (error) {
       if (!isDuplicate(error)) throw error;
       // The first duplicate removes an inferred key.
-      this.#write(narrowed(concatWidening([toRecordBatch((await tx.read(this.#key))!), rows])));
+      await this.#write(narrowed(concatWidening([toRecordBatch((await tx.read(this.#key))!), rows])));
     }
   }
 
@@ -93,18 +90,17 @@ export class TableWriter {
   async upsert(rows: RecordBatch): Promise<void> {
     const [key] = this.shape.constraints;
     if (key === undefined) {
-      const { tx, written, isImplicit } = this.#snapshot;
+      const { tx, isImplicit } = this.#snapshot;
       await tx.has(this.#key);
       const keyColumn = this.#inferredKey();
       if (this.shape.schemaOfRows.metadata.has(NO_KEY) && keyColumn === undefined)
         throw needsKey("INSERT OR REPLACE");
-      await atomically(tx, async () => {
+      const upsert = async () => {
         tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn });
         // A column that is not the key yet may have duplicates, which only a read or the commit finds.
         if (!isImplicit && this.shape.head?.keyColumn === undefined) await tx.has(this.#key);
-      });
-      written.add(this.#key);
-      return;
+      };
+      return this.#apply(() => atomically(this.#snapshot, upsert));
     }
     const last = new Map(this.keysOf(rows).map((each, row) => [each, row]));
     const distinct = takeRows([rows], [...last.values()]);
@@ -141,7 +137,7 @@ export class TableWriter {
     if (isByRow) return this.replace(old, changed?.rows ?? old.slice(0, 0), keyColumn);
     if (changed === undefined) this.#table?.heap?.checkHeap(total * HEAP_BYTES.listedPosition);
     const all = concatBatches(batches);
-    this.#write(changed === undefined ? removeRows(all, positions) : replaceRows(all, changed));
+    return this.#write(changed === undefined ? removeRows(all, positions) : replaceRows(all, changed));
   }
 
   /** The key, or the store's key column if it is unique among these rows. */
@@ -169,8 +165,12 @@ export class TableWriter {
     return head?.keyColumn ?? (column === undefined ? undefined : this.#table!.inferredKey(column));
   }
 
-  #write(rows: RecordBatch): void {
-    this.#snapshot.tx.write(this.#key, rows);
+  #write(rows: RecordBatch): Promise<void> {
+    return this.#apply(() => this.#snapshot.tx.write(this.#key, rows));
+  }
+
+  async #apply(write: () => MaybePromise<void>): Promise<void> {
+    await this.#snapshot.write([this.#key], write);
     this.#snapshot.written.add(this.#key);
   }
 }

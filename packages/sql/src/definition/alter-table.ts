@@ -22,13 +22,14 @@ export async function alterTable(
   change: Alteration,
 ): Promise<void> {
   const { snapshot } = context;
-  const { tx } = snapshot;
+  const { tx, write } = snapshot;
   const { key } = table;
   const definition = table.head?.definition;
   if (change.kind === "add") return addColumn(context, table, change.column, change.ifNotExists);
   if (change.kind === "key") {
     if (definition !== undefined) throw invalid("The table already has a primary key");
-    await tx.defineTable(key, { key: change.columns.map((name) => columnNamed(table, name)) });
+    const columns = change.columns.map((name) => columnNamed(table, name));
+    await write([key], () => tx.defineTable(key, { key: columns }));
     return verify(snapshot, key);
   }
   if (change.kind === "renameTable") {
@@ -36,9 +37,11 @@ export async function alterTable(
     const other = await findTable(snapshot, [to], true);
     if (other !== undefined && other.key !== key) throw present(other.key);
     const rows = await rowsOf(context, key);
-    tx.delete(key);
     snapshot.written.add(to);
-    return loadRows(tx, to, rows, { mode: "replace", definition });
+    return write([key, to], () => {
+      tx.delete(key);
+      loadRows(tx, to, rows, { mode: "replace", definition });
+    });
   }
   if (change.kind === "drop" && change.ifExists && !hasColumn(table, change.column)) return;
   const name = columnNamed(table, change.column);
@@ -47,13 +50,15 @@ export async function alterTable(
   if (change.kind === "rename" && hasColumn(table, change.to) && columnNamed(table, change.to) !== name)
     throw takenName(change.to);
   if (definition !== undefined)
-    return tx.alterTable(key, change.kind === "drop" ? { drop: [name] } : { rename: { [name]: change.to } });
+    return write([key], () =>
+      tx.alterTable(key, change.kind === "drop" ? { drop: [name] } : { rename: { [name]: change.to } }),
+    );
   const { schema, data, numRows } = await rowsOf(context, key);
   const at = schema.fields.findIndex((field) => field.name === name);
   const [fields, children] = [[...schema.fields], [...data.children]];
   if (change.kind === "rename") fields[at] = fields[at]!.clone({ name: change.to });
   else for (const list of [fields, children]) list.splice(at, 1);
-  tx.write(key, batchFromColumns(fields, children, numRows, schema.metadata));
+  await write([key], () => tx.write(key, batchFromColumns(fields, children, numRows, schema.metadata)));
 }
 
 async function addColumn(
@@ -62,7 +67,7 @@ async function addColumn(
   text: string,
   ifNotExists: boolean,
 ): Promise<void> {
-  const { tx } = context.snapshot;
+  const { tx, write } = context.snapshot;
   const { fields, key, unique } = await interpretColumns(context, text);
   if (fields.length > 1 || key !== undefined || unique.length > 0)
     throw unsupported("ADD COLUMN with a constraint or several columns", "Use a statement for each.");
@@ -74,7 +79,9 @@ async function addColumn(
   const schema = new Schema([field]);
   const definition = table.head?.definition;
   if (definition !== undefined && field.nullable && field.metadata.size === 0)
-    return tx.defineTable(table.key, { schema, key: definition.key, reuseNames: true });
+    return write([table.key], () =>
+      tx.defineTable(table.key, { schema, key: definition.key, reuseNames: true }),
+    );
   const old = await rowsOf(context, table.key);
   const added = await defaults(context, field, old.numRows);
   const all = [...old.schema.fields, field];
@@ -85,8 +92,10 @@ async function addColumn(
     old.schema.metadata,
   );
   const retiredColumns = definition?.retiredColumns.filter((name) => name !== field.name) ?? [];
-  if (definition === undefined) tx.write(table.key, rows);
-  else loadRows(tx, table.key, rows, { mode: "replace", definition: { ...definition, retiredColumns } });
+  await write([table.key], () => {
+    if (definition === undefined) tx.write(table.key, rows);
+    else loadRows(tx, table.key, rows, { mode: "replace", definition: { ...definition, retiredColumns } });
+  });
 }
 
 /** A column that holds the default in each row. */

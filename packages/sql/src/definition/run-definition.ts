@@ -28,14 +28,14 @@ export async function runDefinition(
   parameters: RecordBatch | undefined,
 ): Promise<number> {
   const { snapshot } = context;
-  return atomically(snapshot.tx, async () => {
+  return atomically(snapshot, async () => {
     if (definition.kind === "create") return createTable(context, work, definition, parameters);
     if (definition.kind === "createIndex") await createIndex(context, definition);
     else if (definition.kind === "dropIndex") await dropIndex(context, definition.name, definition.ifExists);
     else {
       const table = await findTable(snapshot, definition.table, definition.ifExists);
       if (table === undefined) return 0;
-      if (definition.kind === "drop") snapshot.tx.delete(table.key);
+      if (definition.kind === "drop") await snapshot.write([table.key], () => snapshot.tx.delete(table.key));
       else await alterTable(context, table, definition.change);
       snapshot.written.add(table.key);
     }
@@ -49,7 +49,7 @@ async function createTable(
   statement: CreateTable,
   parameters: RecordBatch | undefined,
 ): Promise<number> {
-  const { tx, written } = context.snapshot;
+  const { tx, written, write } = context.snapshot;
   const old = await findTable(context.snapshot, statement.table, true);
   if (old !== undefined && statement.ifPresent === "keep") return 0;
   if (old !== undefined && statement.ifPresent === "fail") throw present(old.key);
@@ -63,11 +63,14 @@ async function createTable(
   if (columns?.key === undefined && columns?.unique.length)
     throw unsupported("UNIQUE in a table without a key", "Add a PRIMARY KEY.");
   written.add(key);
-  if (old !== undefined) tx.delete(key);
+  const replace = (batch: RecordBatch) => {
+    if (old !== undefined) tx.delete(key);
+    tx.write(key, batch);
+  };
   if (columns?.key === undefined) {
-    tx.write(
-      key,
-      batchFromColumns(rows.schema.fields, rows.data.children, rows.numRows, new Map([[NO_KEY, "true"]])),
+    const metadata = new Map([[NO_KEY, "true"]]);
+    await write([key], () =>
+      replace(batchFromColumns(rows.schema.fields, rows.data.children, rows.numRows, metadata)),
     );
     return rows.numRows;
   }
@@ -79,8 +82,11 @@ async function createTable(
     indexes.findIndex(([each]) => each === name) < i ? name + i : name,
     index,
   ]);
-  tx.write(key, rows);
-  await tx.defineTable(key, { key: columns.key, indexes: Object.fromEntries(named), reuseNames: true });
+  const options = { key: columns.key, indexes: Object.fromEntries(named), reuseNames: true };
+  await write([key], () => {
+    replace(rows);
+    return tx.defineTable(key, options);
+  });
   return 0;
 }
 
@@ -115,7 +121,9 @@ async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex):
   const key = table.constraints[0]?.on;
   if (key === undefined) throw needsKey("CREATE INDEX");
   const on = statement.on.map((column) => columnNamed(table, column));
-  await snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true });
+  await snapshot.write([table.key], () =>
+    snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true }),
+  );
   if (unique) await verify(snapshot, table.key);
   snapshot.written.add(table.key);
 }
@@ -141,6 +149,8 @@ async function dropIndex(
       "KHONSU_SQL_INVALID",
       `Several tables have an index ${JSON.stringify(name)}: write table.index`,
     );
-  await snapshot.tx.alterTable(first.key, { dropIndexes: [first.index.name] });
+  await snapshot.write([first.key], () =>
+    snapshot.tx.alterTable(first.key, { dropIndexes: [first.index.name] }),
+  );
   snapshot.written.add(first.key);
 }

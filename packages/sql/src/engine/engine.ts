@@ -179,7 +179,7 @@ function failed(cause: Error): SqlError {
   );
 }
 
-export function aborted(signal: AbortSignal): SqlError {
+export function aborted(signal: Pick<AbortSignal, "reason">): SqlError {
   return new SqlError("KHONSU_ABORTED", "The statement was cancelled", { cause: signal.reason });
 }
 

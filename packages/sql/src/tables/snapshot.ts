@@ -11,3 +11,7 @@ export interface Snapshot {
   /** Whether the transaction has only this statement. */
   readonly isImplicit?: boolean | undefined;
 }
+
+export interface WorkSnapshot extends Snapshot {
+  readonly written: Set<string>;
+}
