@@ -75,7 +75,7 @@ export {
   strictDefineOf,
   type TableChange,
 } from "./table/table-change.ts";
-export { writeWatchOf } from "./transaction/write-watch.ts";
+export { type Overwritten, writeWatchOf } from "./transaction/write-watch.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
 export type { ChangePart } from "./values/change-part.ts";
 export { batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";

@@ -98,6 +98,35 @@ test("a change runs once after earlier writes of its table, and beside writes of
 });
 
 test.for([
+  "update t set a = 1 where id = 1",
+  "delete from t where id = 1",
+  "insert into t values (3, 0, 0)",
+  "create index by_a on t (a)",
+])("%s ends during a loop that writes other rows", async (text) => {
+  const statement = await session.prepare(text, { tx });
+  let hasEnded = false;
+  const changing = statement.change(undefined, { tx }).finally(() => (hasEnded = true));
+  let b = 0;
+  while (!hasEnded && b < 10_000) await tx.table("t").update(2, { b: ++b });
+  await changing;
+  expect(await tx.table("t").get(2)).toMatchObject({ b });
+});
+
+test("an insert into a table without a key runs once beside appends", async () => {
+  const append = (a: number) => tx.append("plain", rows("a: int32", { a }));
+  expect(await overlapped("insert into plain select 7", append)).toBe(1);
+  expect(await stored("plain")).toHaveLength(3);
+});
+
+test("a change does not move a row onto one that is written meanwhile", async () => {
+  await tx.table("t").update(2, { b: 2 });
+  const insert = (runs: number) => runs === 1 && tx.table("t").insert({ id: 3, a: 0, b: 5 });
+  await expect(overlapped("update t set id = 3 where id + 0 = 1", insert)).rejects.toMatchObject({
+    code: "KHONSU_CONSTRAINT_VIOLATED",
+  });
+});
+
+test.for([
   ["update t set a = a + 1", "t"],
   ["insert into plain select count(*) from t", "plain"],
   ['delete from "p/*" where a = 0', "p/x"],

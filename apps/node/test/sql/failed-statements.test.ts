@@ -1,7 +1,8 @@
-/** A statement that fails changes nothing, and its transaction stays usable. */
-import { rowType } from "@khonsu/core";
+/** A statement that fails or runs again changes nothing, and its transaction stays usable. */
+import { rowType, type TransactionContext } from "@khonsu/core";
+import { BatchTable } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { oneNode, sharedStore } from "../model/subjects.ts";
 import { withSql } from "./stores.ts";
 
@@ -153,3 +154,71 @@ test.for(["read-committed", "repeatable-read"] as const)(
     await expect(tx.commit()).rejects.toMatchObject(VIOLATED);
   },
 );
+
+describe.for(["read-committed", "serializable"] as const)("a node's change under %s (SQ-11)", (isolation) => {
+  const { store, run } = STORES[1]!;
+  const writes: Record<string, (tx: TransactionContext, id: number, n: number) => unknown> = {
+    row: (tx, id, n) => tx.table("t", Row).upsert({ id, n }),
+    upsert: (tx, id, n) => tx.upsert("t", Row.toBatch([{ id, n }])),
+    append: (tx, id, n) => tx.append("t", Row.toBatch([{ id, n }])),
+  };
+  const INCREMENT = "update t set n = n + 1 where id = 1";
+
+  beforeEach(async () => {
+    await run("create or replace table t (id int primary key, n int unique)");
+    await run("insert into t values (1, 1)");
+  });
+
+  /** Calls `overlap` each time that the change has read its rows. Resolves with that count. */
+  async function overlapped(tx: TransactionContext, text: string, overlap: (runs: number) => unknown) {
+    const { replace } = BatchTable.prototype;
+    let runs = 0;
+    using _ = vi.spyOn(BatchTable.prototype, "replace").mockImplementation(function (
+      this: BatchTable,
+      ...args
+    ) {
+      overlap(++runs);
+      return replace.apply(this, args);
+    });
+    await run(text, { tx });
+    return runs;
+  }
+
+  test.for(Object.keys(writes))(
+    "ends although each run overlaps a write of another row: %s",
+    async (kind) => {
+      using tx = store.begin({ isolation });
+      const runs = await overlapped(tx, INCREMENT, (i) => writes[kind]!(tx, 10 + i, 10 + i));
+      await tx.commit();
+      expect(await run("select n from t where id = 1")).toEqual([{ n: 2 }]);
+      expect(await run("from t")).toHaveLength(1 + runs);
+    },
+  );
+
+  test.for(["row", "upsert"])("follows the %s that overlaps it", async (kind) => {
+    using tx = store.begin({ isolation });
+    // The second write joins the entry of this one.
+    writes[kind]!(tx, 2, 20);
+    await overlapped(tx, INCREMENT, (i) => i === 1 && writes[kind]!(tx, 1, 5));
+    expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 6 });
+  });
+
+  test.for(Object.keys(writes))("does not insert over the %s that overlaps it", async (kind) => {
+    using tx = store.begin({ isolation });
+    const inserting = overlapped(
+      tx,
+      "insert into t values (3, 3)",
+      (i) => i === 1 && writes[kind]!(tx, 3, 5),
+    );
+    await expect(inserting).rejects.toMatchObject(VIOLATED);
+    expect(await tx.table("t").get(3)).toEqual({ id: 3, n: 5 });
+  });
+
+  test("is ended by a rollback to an earlier savepoint", async () => {
+    using tx = store.begin({ isolation });
+    tx.savepoint("s");
+    const changing = overlapped(tx, INCREMENT, () => tx.rollbackTo("s"));
+    await expect(changing).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
+    expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 1 });
+  });
+});

@@ -31,7 +31,7 @@ export interface Savepoints {
   readonly savepoints: number;
   onRollback(undo: () => void): void;
   /** Reports a write within an entry to the transaction's write set. */
-  noteChange?(key: string): void;
+  noteRow?(buffer: RowBuffer, row: PendingRow): void;
 }
 
 export const NO_SAVEPOINTS: Savepoints = { savepoints: 0, onRollback: () => {} };
@@ -168,7 +168,7 @@ export class RowBuffer {
     if (row.origin === "insert") this.countInsert(row);
     if (row.onConflict === "ignore") this.noteIgnoring(row, earlier);
     this.changed(row.key, row.position, row);
-    savepoints.noteChange?.(this.table.name);
+    savepoints.noteRow?.(this, row);
     if (savepoints.savepoints > 0) this.undoLater(savepoints, row, earlier, cells?.includes(undefined));
   }
 

@@ -116,8 +116,12 @@ export class WriteEntry<V, P> implements WriteResult<V> {
   }
 }
 
-/** The keys whose writes have changed. Undefined stands for a rollback, which may have changed any. */
-export type ChangedKeys = Set<string | undefined>;
+/** Learns of each change of a write set. */
+export interface WriteListener {
+  noteEntry(entry: { readonly key: string }, former: object | undefined): void;
+  noteRow(buffer: object, row: object): void;
+  noteRollback(): void;
+}
 
 const SEARCHED_MAX = 8;
 
@@ -136,7 +140,7 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
   /** The number of open savepoints. Without one, nothing is remembered for a rollback. */
   declare savepoints: number;
   /** One for each open `WriteWatch`. */
-  declare watches: readonly ChangedKeys[] | undefined;
+  declare watches: readonly WriteListener[] | undefined;
 
   constructor() {
     this.entries = NONE;
@@ -161,14 +165,14 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
       return;
     }
     this.revision++;
-    this.noteChange(entry.key);
+    if (this.watches !== undefined) this.noteEntry(entry, this.entries[index]);
     if (this.savepoints > 0) this.restoreLater(index, isContinued);
     (this.entries as E[])[index] = entry;
   }
 
   /** Like `set`, for a key without an entry. */
   add(entry: E): void {
-    this.noteChange(entry.key);
+    if (this.watches !== undefined) this.noteEntry(entry, undefined);
     this.revision++;
     if (this.savepoints > 0) this.restoreLater(-1, false);
     this.entries = appended(this.entries, entry);
@@ -197,7 +201,7 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
 
   /** Undoes all writes since `mark`. The savepoint stays open. */
   rollbackTo(mark: number): void {
-    this.noteChange(undefined);
+    if (this.watches !== undefined) for (const watch of this.watches) watch.noteRollback();
     this.revision++;
     while (this.undo !== undefined && this.undo.length > mark) this.undo.pop()!();
   }
@@ -206,8 +210,12 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
     if (--this.savepoints === 0) this.undo = undefined;
   }
 
-  noteChange(key: string | undefined): void {
-    if (this.watches !== undefined) for (const changed of this.watches) changed.add(key);
+  noteRow(buffer: object, row: object): void {
+    if (this.watches !== undefined) for (const watch of this.watches) watch.noteRow(buffer, row);
+  }
+
+  private noteEntry(entry: E, former: E | undefined): void {
+    for (const watch of this.watches!) watch.noteEntry(entry, former);
   }
 
   private indexLast(): void {

@@ -18,6 +18,7 @@ import { type SortValue, sortValueAt } from "../table/sort-value.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
+import type { Overwritten } from "../transaction/write-watch.ts";
 import { findRows } from "../values/rows-by-key.ts";
 import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
@@ -202,7 +203,7 @@ export class BatchTable {
     keyColumn: string,
     before: RecordBatch,
     after: RecordBatch,
-    apply = (write: () => void): MaybePromise<void> => write(),
+    apply = (_: Overwritten, write: () => void): MaybePromise<void> => write(),
   ): Promise<void> {
     const name = this.#name;
     // The caller may have another copy of apache-arrow.
@@ -223,7 +224,8 @@ export class BatchTable {
     const isLarge = rows.numRows > ROW_WRITES_MAX;
     const puts = isLarge || rows.numRows === 0 ? emptyBatchOf(rows.schema) : rows;
     const isInsert = (key: KeyValue | null) => !keepsKeys && !replaced.has(key);
-    await apply(() => {
+    const allKeys = () => new Set(keysIn(old, keyColumn, name).concat(keys));
+    await apply({ key: name, rows: { keyColumn, keys: allKeys } }, () => {
       if (deleted.length + puts.numRows > 0)
         this.#access.write(keyColumn, rows.schema, { deleted, puts, isPartial: true, isInsert });
       if (isLarge && old.numRows === 0) this.#tx.append(name, rows);

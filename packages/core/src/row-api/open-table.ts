@@ -292,8 +292,11 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const { writes } = this.state;
     const { watches } = writes;
     writes.watches = undefined;
-    this.entry = continueWrite(this.state, entry!.key, expanded, entry!.policy, false);
-    writes.watches = watches;
+    try {
+      this.entry = continueWrite(this.state, entry!.key, expanded, entry!.policy, false);
+    } finally {
+      writes.watches = watches;
+    }
     return expanded;
   }
 

@@ -73,6 +73,8 @@ export class MergeOperation {
   /** For a first step that changes rows: those that conflict with the newest commit. */
   conflictingRows: (() => PendingRow[]) | undefined = undefined;
   prebuilt: PrebuiltIndexes | undefined = undefined;
+  /** The rows of the `adding` call that made it. `step` may have those of earlier calls too. */
+  added: (AddedRows & { readonly rows: RecordBatch }) | undefined = undefined;
   /** Whether the transaction has used the result. */
   isEvaluated = false;
   /** Whether all steps change the definition. */
@@ -127,9 +129,9 @@ export class MergeOperation {
       (joinsUpserts || keyColumn === undefined) &&
       (last.isDefaultKey === true ? isDefaultKey : last.keyColumn === keyColumn) &&
       !isOwnStep(last.rows.schema, rows.schema, isDeclared);
-    if (!isJoined) return new MergeOperation(key, added, previous);
+    if (!isJoined) return Object.assign(new MergeOperation(key, added, previous), { added });
     const both = { ...last, rows: appendRows(last.rows, rows, keyColumn, key), keyColumn };
-    return new MergeOperation(key, both, previous!.previous);
+    return Object.assign(new MergeOperation(key, both, previous!.previous), { added });
   }
 
   /** From first to last. */

@@ -3,11 +3,11 @@
  * as those of `tx.table` do not wait for statements, so a change checks for them at the moment of its write.
  */
 import { KhonsuError, type MaybePromise } from "@khonsu/core";
-import { writeWatchOf } from "@khonsu/core/tables";
+import { type Overwritten, writeWatchOf } from "@khonsu/core/tables";
 import { aborted } from "../engine/engine.ts";
 import type { WorkSnapshot } from "../tables/snapshot.ts";
 
-/** A program that writes the table until the statement has ended would keep it running forever. */
+/** A program that writes the same rows until the statement has ended would keep it running forever. */
 const RUNS_MAX = 100;
 
 /** Like the signal of a rollback to a savepoint from before the call. A real one would slow each change. */
@@ -20,20 +20,20 @@ export interface ChangeSnapshot extends WorkSnapshot {
   /**
    * Every write of the statement goes through this function.
    *
-   * @param keys those that `write` changes
+   * @param overwritten what `write` could undo. Empty if it only adds rows, or depends on none.
    * @param write must make its writes before its first `await`
    */
-  readonly write: (keys: readonly string[], write: () => MaybePromise<void>) => Promise<void>;
+  readonly write: (overwritten: readonly Overwritten[], write: () => MaybePromise<void>) => Promise<void>;
   readonly progress: {
     readonly hasWritten: boolean;
     readonly rolledBack: RolledBack | undefined;
   };
 }
 
-/** The transaction has written a key between the statement's read and its write. */
+/** The transaction has written the same rows between the statement's read and its write. */
 class Overlapped extends Error {}
 
-/** Runs a change, and runs it again if the program has written its table meanwhile. */
+/** Runs a change, and runs it again if the program has written the same rows meanwhile. */
 export async function guarded<R>(
   { tx, written, store, isImplicit }: WorkSnapshot,
   rolledBack: RolledBack | undefined,
@@ -43,14 +43,14 @@ export async function guarded<R>(
   for (let runs = 0; runs < RUNS_MAX; runs++) {
     // With `store`, only SQL writes in the transaction.
     const watch = store === undefined ? writeWatchOf(tx) : undefined;
-    const write: ChangeSnapshot["write"] = (keys, apply) => {
+    const write: ChangeSnapshot["write"] = (overwritten, apply) => {
       const checked = async (isChanged: boolean) => {
         if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
         if (isChanged) throw new Overlapped();
         progress.hasWritten = true;
         await apply();
       };
-      return watch?.write(keys, checked) ?? checked(false);
+      return watch?.write(overwritten, checked) ?? checked(false);
     };
     try {
       if (rolledBack?.reason !== undefined) throw aborted(rolledBack);

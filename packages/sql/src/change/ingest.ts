@@ -64,7 +64,7 @@ export async function ingest(
       if (isShared && isAdded && table?.head?.definition && rows.numRows <= LOOKUPS_MAX)
         return new TableWriter(snapshot, key, table).insert(rows.batch!);
       const mode = table === undefined ? "write" : target.ifPresent === "append" ? "append" : "replace";
-      await snapshot.write([key], () => rows.writeIn(tx, { mode }));
+      await snapshot.write(mode === "write" ? [{ key }] : [], () => rows.writeIn(tx, { mode }));
       written.add(key);
     });
     return rows.numRows;

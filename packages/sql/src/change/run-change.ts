@@ -3,7 +3,7 @@
  * and reports the changed rows through RETURNING. These become a write of the transaction.
  */
 import { concatBatches } from "@khonsu/core";
-import { batchTableOf, HEAP_BYTES, plainKeyName } from "@khonsu/core/tables";
+import { batchTableOf, HEAP_BYTES, type Overwritten, plainKeyName } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { runDirect } from "../direct/run-direct.ts";
@@ -216,11 +216,11 @@ async function writeChanged(
     return writer.change(value.batches, isWhole, changedAt, valuesFor(value.schema, 0)(rows));
   }
   // Each batch of a prefix is one key. All are checked before any is written, so no call comes in between.
-  const writes = new Map<string, () => unknown>();
+  const writes = new Map<Overwritten, () => unknown>();
   const collecting: ChangeSnapshot = {
     ...snapshot,
     written: new Set(),
-    write: async ([key], write) => void writes.set(key!, write),
+    write: async ([overwritten], write) => void writes.set(overwritten!, write),
   };
   const order = [...changedAt.keys()].sort((a, b) => changedAt[a]! - changedAt[b]!);
   let [start, next] = [0, 0];
@@ -248,5 +248,5 @@ async function writeChanged(
     for (const write of writes.values()) write();
   };
   await snapshot.write([...writes.keys()], () => atomically(snapshot, writeAll));
-  for (const key of writes.keys()) snapshot.written.add(key);
+  for (const { key } of writes.keys()) snapshot.written.add(key);
 }

@@ -10,6 +10,7 @@ import {
   type IndexDefinition,
   keyIndexOf,
   keyNameOf,
+  type Overwritten,
   plainKeyName,
   tableBy,
 } from "@khonsu/core/tables";
@@ -54,7 +55,9 @@ export class TableWriter {
   }
 
   async replace(old: RecordBatch, rows: RecordBatch, keyColumn = this.shape.head!.keyColumn!): Promise<void> {
-    await this.#table!.replace(this.shape.head!, keyColumn, old, rows, (write) => this.#apply(write));
+    await this.#table!.replace(this.shape.head!, keyColumn, old, rows, (overwritten, write) =>
+      this.#apply([overwritten], write),
+    );
   }
 
   async insert(rows: RecordBatch): Promise<void> {
@@ -64,7 +67,7 @@ export class TableWriter {
     if (this.shape.head?.keyColumn === undefined) {
       // Without this read, the rows would create the table again after a concurrent DROP TABLE.
       await tx.has(this.#key);
-      return this.#apply(() => tx.append(this.#key, rows));
+      return this.#apply([], () => tx.append(this.#key, rows));
     }
     try {
       await this.replace(none, rows);
@@ -100,7 +103,7 @@ export class TableWriter {
         // A column that is not the key yet may have duplicates, which only a read or the commit finds.
         if (!isImplicit && this.shape.head?.keyColumn === undefined) await tx.has(this.#key);
       };
-      return this.#apply(() => atomically(this.#snapshot, upsert));
+      return this.#apply([], () => atomically(this.#snapshot, upsert));
     }
     const last = new Map(this.keysOf(rows).map((each, row) => [each, row]));
     const distinct = takeRows([rows], [...last.values()]);
@@ -166,11 +169,11 @@ export class TableWriter {
   }
 
   #write(rows: RecordBatch): Promise<void> {
-    return this.#apply(() => this.#snapshot.tx.write(this.#key, rows));
+    return this.#apply([{ key: this.#key }], () => this.#snapshot.tx.write(this.#key, rows));
   }
 
-  async #apply(write: () => MaybePromise<void>): Promise<void> {
-    await this.#snapshot.write([this.#key], write);
+  async #apply(overwritten: readonly Overwritten[], write: () => MaybePromise<void>): Promise<void> {
+    await this.#snapshot.write(overwritten, write);
     this.#snapshot.written.add(this.#key);
   }
 }

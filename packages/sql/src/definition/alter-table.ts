@@ -29,7 +29,7 @@ export async function alterTable(
   if (change.kind === "key") {
     if (definition !== undefined) throw invalid("The table already has a primary key");
     const columns = change.columns.map((name) => columnNamed(table, name));
-    await write([key], () => tx.defineTable(key, { key: columns }));
+    await write([], () => tx.defineTable(key, { key: columns }));
     return verify(snapshot, key);
   }
   if (change.kind === "renameTable") {
@@ -38,7 +38,7 @@ export async function alterTable(
     if (other !== undefined && other.key !== key) throw present(other.key);
     const rows = await rowsOf(context, key);
     snapshot.written.add(to);
-    return write([key, to], () => {
+    return write([{ key }, { key: to }], () => {
       tx.delete(key);
       loadRows(tx, to, rows, { mode: "replace", definition });
     });
@@ -50,7 +50,7 @@ export async function alterTable(
   if (change.kind === "rename" && hasColumn(table, change.to) && columnNamed(table, change.to) !== name)
     throw takenName(change.to);
   if (definition !== undefined)
-    return write([key], () =>
+    return write([], () =>
       tx.alterTable(key, change.kind === "drop" ? { drop: [name] } : { rename: { [name]: change.to } }),
     );
   const { schema, data, numRows } = await rowsOf(context, key);
@@ -58,7 +58,7 @@ export async function alterTable(
   const [fields, children] = [[...schema.fields], [...data.children]];
   if (change.kind === "rename") fields[at] = fields[at]!.clone({ name: change.to });
   else for (const list of [fields, children]) list.splice(at, 1);
-  await write([key], () => tx.write(key, batchFromColumns(fields, children, numRows, schema.metadata)));
+  await write([{ key }], () => tx.write(key, batchFromColumns(fields, children, numRows, schema.metadata)));
 }
 
 async function addColumn(
@@ -79,9 +79,7 @@ async function addColumn(
   const schema = new Schema([field]);
   const definition = table.head?.definition;
   if (definition !== undefined && field.nullable && field.metadata.size === 0)
-    return write([table.key], () =>
-      tx.defineTable(table.key, { schema, key: definition.key, reuseNames: true }),
-    );
+    return write([], () => tx.defineTable(table.key, { schema, key: definition.key, reuseNames: true }));
   const old = await rowsOf(context, table.key);
   const added = await defaults(context, field, old.numRows);
   const all = [...old.schema.fields, field];
@@ -92,7 +90,7 @@ async function addColumn(
     old.schema.metadata,
   );
   const retiredColumns = definition?.retiredColumns.filter((name) => name !== field.name) ?? [];
-  await write([table.key], () => {
+  await write([{ key: table.key }], () => {
     if (definition === undefined) tx.write(table.key, rows);
     else loadRows(tx, table.key, rows, { mode: "replace", definition: { ...definition, retiredColumns } });
   });

@@ -35,7 +35,7 @@ export async function runDefinition(
     else {
       const table = await findTable(snapshot, definition.table, definition.ifExists);
       if (table === undefined) return 0;
-      if (definition.kind === "drop") await snapshot.write([table.key], () => snapshot.tx.delete(table.key));
+      if (definition.kind === "drop") await snapshot.write([], () => snapshot.tx.delete(table.key));
       else await alterTable(context, table, definition.change);
       snapshot.written.add(table.key);
     }
@@ -69,7 +69,7 @@ async function createTable(
   };
   if (columns?.key === undefined) {
     const metadata = new Map([[NO_KEY, "true"]]);
-    await write([key], () =>
+    await write([{ key }], () =>
       replace(batchFromColumns(rows.schema.fields, rows.data.children, rows.numRows, metadata)),
     );
     return rows.numRows;
@@ -83,7 +83,7 @@ async function createTable(
     index,
   ]);
   const options = { key: columns.key, indexes: Object.fromEntries(named), reuseNames: true };
-  await write([key], () => {
+  await write([{ key }], () => {
     replace(rows);
     return tx.defineTable(key, options);
   });
@@ -121,7 +121,7 @@ async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex):
   const key = table.constraints[0]?.on;
   if (key === undefined) throw needsKey("CREATE INDEX");
   const on = statement.on.map((column) => columnNamed(table, column));
-  await snapshot.write([table.key], () =>
+  await snapshot.write([], () =>
     snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true }),
   );
   if (unique) await verify(snapshot, table.key);
@@ -149,8 +149,6 @@ async function dropIndex(
       "KHONSU_SQL_INVALID",
       `Several tables have an index ${JSON.stringify(name)}: write table.index`,
     );
-  await snapshot.write([first.key], () =>
-    snapshot.tx.alterTable(first.key, { dropIndexes: [first.index.name] }),
-  );
+  await snapshot.write([], () => snapshot.tx.alterTable(first.key, { dropIndexes: [first.index.name] }));
   snapshot.written.add(first.key);
 }
