@@ -15,8 +15,8 @@ import { startNode } from "../../src/node/start-node.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
 const LONG_TIMEOUTS = { timeout: 30_000 };
-/** Far too few to push out a mark. `disk-copies.test.ts` of the transport covers a copy that has done so. */
-const RESTARTS = 3;
+/** More than the 32 marks of earlier releases. `disk-copies.test.ts` covers a copy that has lost its mark. */
+const RESTARTS = 33;
 const KEYS = Array.from({ length: 20 }, (_, i) => `key/${i}`);
 
 let cluster: LocalCluster | undefined;
