@@ -139,7 +139,7 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
   declare revision: number;
   /** The number of open savepoints. Without one, nothing is remembered for a rollback. */
   declare savepoints: number;
-  /** One for each open `WriteWatch`. */
+  /** One for each open `WriteWatch`. @internal */
   declare watches: readonly WriteListener[] | undefined;
 
   constructor() {
