@@ -472,7 +472,10 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
       mayApply.resolve();
       await refreshed;
       expect(status).toMatchObject({ applied: 0, isReplaying: true, canLead: false });
-      expect(b.log.status()).toMatchObject({ applied: 1, isReplaying: false, canLead: true });
+      // The refresh that follows the start of the watch may still have a read to finish.
+      await expect
+        .poll(() => b.log.status())
+        .toMatchObject({ applied: 1, isReplaying: false, canLead: true });
     },
   );
 
