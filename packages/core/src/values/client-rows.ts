@@ -115,13 +115,15 @@ function projectionOf(schema: Schema, positions: readonly number[]): Schema {
 }
 
 const EMPTY_TABLES_MAX = 16;
-const emptyTables = new WeakMap<Schema, Table[]>();
+/** A program may use one row type for any number of keys. */
+const TABLE_NAMES_MAX = 1024;
+const emptyTables = new WeakMap<Schema, Map<string, readonly Table[]>>();
 
 /**
  * A table without rows, which nobody changes. It is kept, because row types are bound to it.
  *
  * @internal
- * @param name for the messages of errors until the next call
+ * @param name each has its own table, since errors and watches take the name from it later
  * @param definition is ignored if it has another key
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`
  */
@@ -131,15 +133,16 @@ export function emptyTable(
   definition: TableDefinition | undefined,
   keyColumn: string,
 ): Table {
-  const known = emptyTables.get(schema) ?? [];
+  const known = emptyTables.get(schema)?.get(name) ?? [];
   let table = known.find((each) => each.definition === definition && each.keyColumn === keyColumn);
   if (table === undefined) {
     if (definition !== undefined && !isSameKeyName(keyNameOf(definition.key), keyColumn))
       return emptyTable(name, schema, undefined, keyColumn);
     table = new Table(name, new RowStore({ schema, metadata: new Map() }), keyColumn, definition);
-    emptyTables.set(schema, [table, ...known].slice(0, EMPTY_TABLES_MAX));
+    const byName = emptyTables.get(schema) ?? new Map<string, readonly Table[]>();
+    if (byName.size === TABLE_NAMES_MAX) byName.clear();
+    emptyTables.set(schema, byName.set(name, [table, ...known].slice(0, EMPTY_TABLES_MAX)));
   }
-  table.name = name;
   return table;
 }
 
