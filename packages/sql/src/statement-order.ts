@@ -4,7 +4,7 @@
  */
 import type { TransactionContext } from "@khonsu/core";
 import { untilAborted } from "@khonsu/core/internal";
-import type { ChangeSnapshot, RolledBack } from "./change/guarded-writes.ts";
+import type { AnyTransaction, RolledBack } from "./change/guarded-writes.ts";
 import { aborted } from "./engine/engine.ts";
 
 interface Call {
@@ -24,8 +24,6 @@ interface Unfinished {
 }
 
 const transactions = new WeakMap<object, Unfinished>();
-/** Whether a failed statement is rolling back its own writes, which ends no other statement. */
-let isUndoingStatement = false;
 
 /** @param isQuery whether the statement is known to change nothing, so that it may overlap other queries */
 export function inOrder<C extends Call, R>(
@@ -73,42 +71,22 @@ export async function inCallback(call: Call, callback: () => Promise<void>): Pro
   }
 }
 
-/** Runs the writes of one statement, and undoes them all if one fails (TB-7). */
-export async function atomically<R>({ tx, progress }: ChangeSnapshot, body: () => Promise<R>): Promise<R> {
-  const name = "khonsu:statement";
-  // A rollback to an earlier savepoint removes this one.
-  const hasSavepoint = () => progress.rolledBack?.reason === undefined;
-  tx.savepoint(name);
-  try {
-    return await body();
-  } catch (error) {
-    isUndoingStatement = true;
-    // The rollback also undoes what the program has written meanwhile, so it must not happen needlessly.
-    if (progress.hasWritten && hasSavepoint()) tx.rollbackTo(name);
-    throw error;
-  } finally {
-    isUndoingStatement = false;
-    if (hasSavepoint()) tx.release(name);
-  }
-}
-
 /**
  * A rollback to an earlier savepoint also ends the statement, which would write after it otherwise.
  *
  * @param waiting aborted by the rollback too
  */
-function watchRollback(tx: TransactionContext, ended: Promise<void>, waiting?: AbortController): RolledBack {
+function watchRollback(tx: AnyTransaction, ended: Promise<void>, waiting?: AbortController): RolledBack {
   const rolledBack: { reason: Error | undefined } = { reason: undefined };
   let hasEnded = false;
   // The rows of a statement that has ended may still be read.
   void ended.then(() => {
     hasEnded = true;
     waiting = undefined;
+    tx.removeRollbackHook?.(hook);
   });
   const hook = () => {
     if (hasEnded) return;
-    // A rollback removes the hooks that it runs.
-    if (isUndoingStatement) return tx.onRollback(hook);
     rolledBack.reason = new Error("The statement was rolled back before it ended");
     waiting?.abort(rolledBack.reason);
   };

@@ -150,14 +150,20 @@ test("a change does not write back what a rollback to a later savepoint has undo
 test("a rollback ends a change that was started during a definition that failed", async () => {
   tx.savepoint("s");
   let later: Promise<unknown> | undefined;
-  const savepoint = tx.savepoint.bind(tx);
-  tx.savepoint = (name) => {
-    savepoint(name);
+  const defineTable = tx.defineTable.bind(tx);
+  tx.defineTable = (...args) => {
     later ??= session.execute("update t set a = 1", [], { tx });
+    return defineTable(...args);
   };
   await expect(session.execute("create unique index u on t (a)", [], { tx })).rejects.toThrow();
   tx.rollbackTo("s");
   await expect(later).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
+});
+
+test("a definition that fails changes nothing in a transaction of another kind of store", async () => {
+  Object.assign(tx, { atomically: undefined, removeRollbackHook: undefined });
+  await expect(session.execute("create unique index u on t (a)", [], { tx })).rejects.toThrow();
+  expect((await tx.describeTable("t"))!.indexes).toEqual({});
 });
 
 test("a change of a transaction that has ended says so", async () => {

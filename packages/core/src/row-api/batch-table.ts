@@ -153,8 +153,8 @@ export class BatchTable {
    *
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
    */
-  async verify(): Promise<void> {
-    await this.#access.verify();
+  verify(): MaybePromise<void> {
+    return this.#access.verify();
   }
 
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */

@@ -293,6 +293,17 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     return this.state.finishOperations();
   }
 
+  /** See `ScopedState.atomically`. @internal */
+  atomically(steps: readonly (() => unknown)[]): MaybePromise<void> {
+    this.state.checkUsable(this.scope);
+    return this.state.atomically(steps);
+  }
+
+  /** @internal */
+  removeRollbackHook(hook: () => void): void {
+    this.state.removeRollbackHook(hook);
+  }
+
   /** @internal */
   watchWrites(): WriteWatch | undefined {
     const { state, scope } = this;

@@ -29,6 +29,7 @@ import type { Version } from "../isolation/version-chain.ts";
 import { type RowCheck, type WriteResult, WriteSet } from "../isolation/write-set.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { OperationQueue } from "./operation-queue.ts";
+import type { MaybePromise } from "./promise.ts";
 import type { RowReadTimes } from "./row-read-times.ts";
 
 export type TransactionStatus = "open" | "committing" | "committed" | "rolled back";
@@ -47,7 +48,7 @@ export interface Savepoint {
   readonly name: string | undefined;
   readonly mark: number;
   readonly commitHooks: number;
-  readonly rollbackHooks: number;
+  rollbackHooks: number;
 }
 
 /** A nested transaction, or a branch of `orElse`, that is running. */
@@ -187,6 +188,39 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     return this.queue === undefined ? start() : this.queue.read(start);
   }
 
+  /**
+   * Makes calls of the transaction one operation, which changes nothing if one fails (IS-14). No other call
+   * takes effect while its savepoint is open, so the rollback cannot undo one.
+   *
+   * @internal
+   * @param steps are all called at once. Each returns the result of its call, which is a promise only in a
+   *   store whose calls wait in the queue.
+   */
+  atomically(steps: readonly (() => unknown)[]): MaybePromise<void> {
+    const start = this.mark(undefined);
+    const end = (hasFailed: boolean): void => {
+      if (hasFailed) this.writes.rollbackTo(start.mark);
+      this.writes.release();
+    };
+    let results: readonly unknown[];
+    try {
+      results = steps.map((step) => step());
+    } catch (error) {
+      this.inOrder(() => end(true));
+      throw error;
+    }
+    if (!results.some((result) => result instanceof Promise)) return this.inOrder(() => end(false));
+    const settled = Promise.allSettled(results);
+    return this.operations.modify(
+      () => settled,
+      (outcomes) => {
+        const failure = outcomes.find((outcome) => outcome.status === "rejected");
+        end(failure !== undefined);
+        if (failure !== undefined) throw failure.reason;
+      },
+    );
+  }
+
   /** Whether a body that has returned leaves nothing to wait for. @internal */
   get isReadyToCommit(): boolean {
     return this.status === "open" && !this.wantsRetry && this.queue === undefined && this.scope === 0;
@@ -256,6 +290,15 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   onRollback(hook: () => void): void {
     this.rollbackHooks ??= [];
     this.rollbackHooks.push(hook);
+  }
+
+  /** Does nothing if the hook has run. @internal */
+  removeRollbackHook(hook: () => void): void {
+    const index = this.rollbackHooks?.lastIndexOf(hook) ?? -1;
+    if (index < 0) return;
+    this.rollbackHooks!.splice(index, 1);
+    for (const savepoint of this.savepointsMade ?? [])
+      if (savepoint.rollbackHooks > index) savepoint.rollbackHooks--;
   }
 
   /** Ends the transaction without a change. Does nothing unless it is open. */

@@ -2,7 +2,7 @@
  * Keeps a change from undoing what the program does in the same transaction while it runs (SQ-11). Calls such
  * as those of `tx.table` do not wait for statements, so a change checks for them at the moment of its write.
  */
-import { KhonsuError, type MaybePromise } from "@khonsu/core";
+import { KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
 import { type Overwritten, writeWatchOf } from "@khonsu/core/tables";
 import { aborted } from "../engine/engine.ts";
 import type { WorkSnapshot } from "../tables/snapshot.ts";
@@ -24,10 +24,34 @@ export interface ChangeSnapshot extends WorkSnapshot {
    * @param write must make its writes before its first `await`
    */
   readonly write: (overwritten: readonly Overwritten[], write: () => MaybePromise<void>) => Promise<void>;
-  readonly progress: {
-    readonly hasWritten: boolean;
-    readonly rolledBack: RolledBack | undefined;
-  };
+}
+
+/** Only the transactions of this project's stores have these methods. */
+export interface AnyTransaction extends TransactionContext {
+  atomically?(steps: readonly (() => unknown)[]): MaybePromise<void>;
+  removeRollbackHook?(hook: () => void): void;
+}
+
+/**
+ * Makes the calls of one write, and undoes them all if one fails (TB-7).
+ *
+ * @param steps must not be `async`: an embedded store has to see a failure before the program's next call
+ */
+export async function atomically(tx: AnyTransaction, steps: readonly (() => unknown)[]): Promise<void> {
+  if (tx.atomically !== undefined) return tx.atomically(steps);
+  const name = "khonsu:statement";
+  tx.savepoint(name);
+  try {
+    for (const step of steps) {
+      const result = step();
+      if (result instanceof Promise) await result;
+    }
+  } catch (error) {
+    tx.rollbackTo(name);
+    throw error;
+  } finally {
+    tx.release(name);
+  }
 }
 
 /** The transaction has written the same rows between the statement's read and its write. */
@@ -39,7 +63,6 @@ export async function guarded<R>(
   rolledBack: RolledBack | undefined,
   body: (snapshot: ChangeSnapshot) => Promise<R>,
 ): Promise<R> {
-  const progress = { hasWritten: false, rolledBack };
   for (let runs = 0; runs < RUNS_MAX; runs++) {
     // With `store`, only SQL writes in the transaction.
     const watch = store === undefined ? writeWatchOf(tx) : undefined;
@@ -47,14 +70,13 @@ export async function guarded<R>(
       const checked = async (isChanged: boolean) => {
         if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
         if (isChanged) throw new Overlapped();
-        progress.hasWritten = true;
         await apply();
       };
       return watch?.write(overwritten, checked) ?? checked(false);
     };
     try {
       if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
-      return await body({ tx, written, store, isImplicit, write, progress });
+      return await body({ tx, written, store, isImplicit, write });
     } catch (error) {
       if (!(error instanceof Overlapped)) throw error;
     } finally {

@@ -14,12 +14,11 @@ import { fetchByKey } from "../query/key-access.ts";
 import { type Plan, type PlannedTarget, positionsOf, withAllColumns } from "../query/plan.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
-import { atomically } from "../statement-order.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { KEY_COLUMN, type TableValue } from "../tables/table-value.ts";
 import { batchFromColumns, columnsAt, fittedFrom } from "./fitted.ts";
-import type { ChangeSnapshot } from "./guarded-writes.ts";
+import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
 import { takeRows } from "./merge-rows.ts";
 import { asOnConflict, insertResolving, replacesSomeColumns } from "./on-conflict.ts";
 import { isInsert, scratchFor } from "./scratch-table.ts";
@@ -244,9 +243,6 @@ async function writeChanged(
     }
     start += batch.numRows;
   }
-  const writeAll = async () => {
-    for (const write of writes.values()) write();
-  };
-  await snapshot.write([...writes.keys()], () => atomically(snapshot, writeAll));
+  await snapshot.write([...writes.keys()], () => atomically(snapshot.tx, [...writes.values()]));
   for (const { key } of writes.keys()) snapshot.written.add(key);
 }

@@ -23,11 +23,10 @@ import {
   toRecordBatch,
 } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
-import { atomically } from "../statement-order.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { needsKey } from "../text/check-statement.ts";
-import type { ChangeSnapshot } from "./guarded-writes.ts";
+import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
 import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
 
 export class TableWriter {
@@ -98,12 +97,12 @@ export class TableWriter {
       const keyColumn = this.#inferredKey();
       if (this.shape.schemaOfRows.metadata.has(NO_KEY) && keyColumn === undefined)
         throw needsKey("INSERT OR REPLACE");
-      const upsert = async () => {
-        tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn });
+      const steps = [
+        () => tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn }),
         // A column that is not the key yet may have duplicates, which only a read or the commit finds.
-        if (!isImplicit && this.shape.head?.keyColumn === undefined) await tx.has(this.#key);
-      };
-      return this.#apply([], () => atomically(this.#snapshot, upsert));
+        () => !isImplicit && this.shape.head?.keyColumn === undefined && tx.has(this.#key),
+      ];
+      return this.#apply([], () => atomically(tx, steps));
     }
     const last = new Map(this.keysOf(rows).map((each, row) => [each, row]));
     const distinct = takeRows([rows], [...last.values()]);

@@ -5,6 +5,7 @@ import { emptyBatchOf, loadRows } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type Field, type RecordBatch, Schema } from "apache-arrow";
 import { batchFromColumns, fittedFrom } from "../change/fitted.ts";
+import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
@@ -29,8 +30,8 @@ export async function alterTable(
   if (change.kind === "key") {
     if (definition !== undefined) throw invalid("The table already has a primary key");
     const columns = change.columns.map((name) => columnNamed(table, name));
-    await write([], () => tx.defineTable(key, { key: columns }));
-    return verify(snapshot, key);
+    const steps = [() => tx.defineTable(key, { key: columns }), () => verify(snapshot, key)];
+    return write([], () => atomically(tx, steps));
   }
   if (change.kind === "renameTable") {
     const to = keyFor([keyOf({ schema: nameOf(key).schema, name: change.to })]);
@@ -38,10 +39,8 @@ export async function alterTable(
     if (other !== undefined && other.key !== key) throw present(other.key);
     const rows = await rowsOf(context, key);
     snapshot.written.add(to);
-    return write([{ key }, { key: to }], () => {
-      tx.delete(key);
-      loadRows(tx, to, rows, { mode: "replace", definition });
-    });
+    const steps = [() => tx.delete(key), () => loadRows(tx, to, rows, { mode: "replace", definition })];
+    return write([{ key }, { key: to }], () => atomically(tx, steps));
   }
   if (change.kind === "drop" && change.ifExists && !hasColumn(table, change.column)) return;
   const name = columnNamed(table, change.column);
@@ -90,10 +89,11 @@ async function addColumn(
     old.schema.metadata,
   );
   const retiredColumns = definition?.retiredColumns.filter((name) => name !== field.name) ?? [];
-  await write([{ key: table.key }], () => {
+  const replace = (): void => {
     if (definition === undefined) tx.write(table.key, rows);
     else loadRows(tx, table.key, rows, { mode: "replace", definition: { ...definition, retiredColumns } });
-  });
+  };
+  await write([{ key: table.key }], () => atomically(tx, [replace]));
 }
 
 /** A column that holds the default in each row. */

@@ -1,4 +1,5 @@
 /** Finds the table and the columns that a definition names. */
+import type { MaybePromise } from "@khonsu/core";
 import { batchTableOf } from "@khonsu/core/tables";
 import { similarRef } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
@@ -52,8 +53,10 @@ export function columnNamed({ columns, schemaOfRows, key }: FoundTable, name: st
 }
 
 /** Makes a duplicate in a new key or unique index fail the statement, unless the commit is part of that. */
-export async function verify({ tx, isImplicit }: Snapshot, key: string): Promise<void> {
-  if (!isImplicit) await (batchTableOf(tx, key)?.verify() ?? tx.has(key));
+export function verify({ tx, isImplicit }: Snapshot, key: string): MaybePromise<unknown> {
+  if (isImplicit) return undefined;
+  const table = batchTableOf(tx, key);
+  return table === undefined ? tx.has(key) : table.verify();
 }
 
 export function present(key: string): SqlError {

@@ -3,11 +3,11 @@ import { concatBatches } from "@khonsu/core";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import { type RecordBatch, Schema } from "apache-arrow";
 import { batchFromColumns } from "../change/fitted.ts";
+import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import { openQuery } from "../query/open-query.ts";
 import { planStatement } from "../query/plan.ts";
 import { SqlError } from "../sql-error.ts";
-import { atomically } from "../statement-order.ts";
 import { listTables, NO_KEY } from "../tables/catalog.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { withCatalog } from "../tables/listing.ts";
@@ -28,19 +28,17 @@ export async function runDefinition(
   parameters: RecordBatch | undefined,
 ): Promise<number> {
   const { snapshot } = context;
-  return atomically(snapshot, async () => {
-    if (definition.kind === "create") return createTable(context, work, definition, parameters);
-    if (definition.kind === "createIndex") await createIndex(context, definition);
-    else if (definition.kind === "dropIndex") await dropIndex(context, definition.name, definition.ifExists);
-    else {
-      const table = await findTable(snapshot, definition.table, definition.ifExists);
-      if (table === undefined) return 0;
-      if (definition.kind === "drop") await snapshot.write([], () => snapshot.tx.delete(table.key));
-      else await alterTable(context, table, definition.change);
-      snapshot.written.add(table.key);
-    }
-    return 0;
-  });
+  if (definition.kind === "create") return createTable(context, work, definition, parameters);
+  if (definition.kind === "createIndex") await createIndex(context, definition);
+  else if (definition.kind === "dropIndex") await dropIndex(context, definition.name, definition.ifExists);
+  else {
+    const table = await findTable(snapshot, definition.table, definition.ifExists);
+    if (table === undefined) return 0;
+    if (definition.kind === "drop") await snapshot.write([], () => snapshot.tx.delete(table.key));
+    else await alterTable(context, table, definition.change);
+    snapshot.written.add(table.key);
+  }
+  return 0;
 }
 
 async function createTable(
@@ -69,9 +67,8 @@ async function createTable(
   };
   if (columns?.key === undefined) {
     const metadata = new Map([[NO_KEY, "true"]]);
-    await write([{ key }], () =>
-      replace(batchFromColumns(rows.schema.fields, rows.data.children, rows.numRows, metadata)),
-    );
+    const batch = batchFromColumns(rows.schema.fields, rows.data.children, rows.numRows, metadata);
+    await write([{ key }], () => atomically(tx, [() => replace(batch)]));
     return rows.numRows;
   }
   const indexes = columns.unique.map(
@@ -83,10 +80,7 @@ async function createTable(
     index,
   ]);
   const options = { key: columns.key, indexes: Object.fromEntries(named), reuseNames: true };
-  await write([{ key }], () => {
-    replace(rows);
-    return tx.defineTable(key, options);
-  });
+  await write([{ key }], () => atomically(tx, [() => replace(rows), () => tx.defineTable(key, options)]));
   return 0;
 }
 
@@ -121,10 +115,11 @@ async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex):
   const key = table.constraints[0]?.on;
   if (key === undefined) throw needsKey("CREATE INDEX");
   const on = statement.on.map((column) => columnNamed(table, column));
-  await snapshot.write([], () =>
-    snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true }),
-  );
-  if (unique) await verify(snapshot, table.key);
+  const steps = [
+    () => snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true }),
+    () => unique && verify(snapshot, table.key),
+  ];
+  await snapshot.write([], () => atomically(snapshot.tx, steps));
   snapshot.written.add(table.key);
 }
 
