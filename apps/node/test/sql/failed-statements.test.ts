@@ -155,8 +155,11 @@ test.for(["read-committed", "repeatable-read"] as const)(
   },
 );
 
-describe.for(["read-committed", "serializable"] as const)("a node's change under %s (SQ-11)", (isolation) => {
-  const { store, run } = STORES[1]!;
+const LEVELS = ["read-committed", "serializable"] as const;
+const CASES = STORES.flatMap((subject) => LEVELS.map((isolation) => ({ subject, isolation })));
+
+describe.for(CASES)("a change in $subject.name under $isolation (SQ-11)", ({ subject, isolation }) => {
+  const { store, run } = subject;
   const writes: Record<string, (tx: TransactionContext, id: number, n: number) => unknown> = {
     row: (tx, id, n) => tx.table("t", Row).upsert({ id, n }),
     upsert: (tx, id, n) => tx.upsert("t", Row.toBatch([{ id, n }])),
@@ -212,6 +215,59 @@ describe.for(["read-committed", "serializable"] as const)("a node's change under
     );
     await expect(inserting).rejects.toMatchObject(VIOLATED);
     expect(await tx.table("t").get(3)).toEqual({ id: 3, n: 5 });
+  });
+
+  test("follows a write that comes after one of another table with the same row type", async () => {
+    await store.transact(async (tx) => {
+      for (const key of ["t", "u"]) {
+        tx.delete(key);
+        await tx.table(key, Row).upsert({ id: 1, n: 1 });
+      }
+    }, {});
+    using tx = store.begin({ isolation });
+    const [t, u] = [tx.table("t", Row), tx.table("u", Row)];
+    await t.upsert({ id: 2, n: 2 });
+    await overlapped(tx, INCREMENT, (i) => i === 1 && [u.upsert({ id: 7, n: 7 }), t.upsert({ id: 1, n: 5 })]);
+    expect(await t.get(1)).toEqual({ id: 1, n: 6 });
+  });
+
+  test.for(Object.keys(writes))("tells the rows of a table of its transaction apart: %s", async (kind) => {
+    using tx = store.begin({ isolation });
+    await run("create or replace table t (id int primary key, n int)", { tx });
+    await run("insert into t values (1, 1)", { tx });
+    expect(await overlapped(tx, INCREMENT, (i) => writes[kind]!(tx, 10 + i, 0))).toBe(1);
+    const write = (i: number) => i === 1 && writes[kind]!(tx, 3, 5);
+    await expect(overlapped(tx, "insert into t values (3, 3)", write)).rejects.toMatchObject(VIOLATED);
+    await tx.commit();
+    expect(await run("select n from t order by id")).toEqual([{ n: 2 }, { n: 5 }, { n: 0 }]);
+  });
+
+  test.for(Object.keys(writes))("runs once beside a rollback of other tables and rows: %s", async (kind) => {
+    using tx = store.begin({ isolation });
+    const undo = () => {
+      tx.savepoint("s");
+      tx.delete("u");
+      writes[kind]!(tx, 9, 9);
+      tx.rollbackTo("s");
+    };
+    expect(await overlapped(tx, INCREMENT, undo)).toBe(1);
+  });
+
+  test.for([
+    ["row", false],
+    ["row", true],
+    ["upsert", false],
+    ["upsert", true],
+  ] as const)("follows the rollback of a %s from before its run (joined: %s)", async ([kind, isJoined]) => {
+    using tx = store.begin({ isolation });
+    if (isJoined) writes[kind]!(tx, 2, 20);
+    await overlapped(tx, INCREMENT, (i) => {
+      if (i === 2) tx.rollbackTo("s");
+      if (i > 1) return;
+      tx.savepoint("s");
+      writes[kind]!(tx, 1, 5);
+    });
+    expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 2 });
   });
 
   test("is ended by a rollback to an earlier savepoint", async () => {

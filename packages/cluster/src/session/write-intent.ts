@@ -17,8 +17,14 @@ export type MergeStep =
   | { readonly change: TableChange; readonly keyColumn?: undefined };
 
 export type Intent =
-  /** `rows` has one step, which changes single rows of the value. */
-  | { readonly kind: "put"; readonly value: StoredValue; readonly rows?: MergeOperation }
+  | {
+      readonly kind: "put";
+      readonly value: StoredValue;
+      /** One step, which changes single rows of the value. */
+      readonly rows?: MergeOperation;
+      /** The rows that were merged into the former value, so that a running statement can ignore others. */
+      readonly added?: MergeOperation["added"];
+    }
   | { readonly kind: "delete" }
   | { readonly kind: "ensure" }
   | MergeOperation;

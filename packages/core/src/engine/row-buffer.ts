@@ -30,7 +30,7 @@ export type RowResolution = "fail" | "ignore" | "replace" | "append";
 export interface Savepoints {
   readonly savepoints: number;
   onRollback(undo: () => void): void;
-  /** Reports a write within an entry to the transaction's write set. */
+  /** Reports a write within an entry, or its rollback, to the transaction's write set. */
   noteRow?(buffer: RowBuffer, row: PendingRow): void;
 }
 
@@ -214,6 +214,7 @@ export class RowBuffer {
       else (this.rows as PendingRow[])[row.position] = earlier;
       this.inserts += Number(earlier?.origin === "insert") - Number(row.origin === "insert");
       this.changed(row.key, row.position, earlier);
+      savepoints.noteRow?.(this, row);
     });
   }
 

@@ -116,11 +116,10 @@ export class WriteEntry<V, P> implements WriteResult<V> {
   }
 }
 
-/** Learns of each change of a write set. */
+/** Learns of each change of a write set, and again when a rollback undoes it. */
 export interface WriteListener {
   noteEntry(entry: { readonly key: string }, former: object | undefined): void;
   noteRow(buffer: object, row: object): void;
-  noteRollback(): void;
 }
 
 const SEARCHED_MAX = 8;
@@ -201,7 +200,6 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
 
   /** Undoes all writes since `mark`. The savepoint stays open. */
   rollbackTo(mark: number): void {
-    if (this.watches !== undefined) for (const watch of this.watches) watch.noteRollback();
     this.revision++;
     while (this.undo !== undefined && this.undo.length > mark) this.undo.pop()!();
   }
@@ -229,6 +227,7 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
     const old = this.entries[index];
     this.onRollback(() => {
       const entries = this.entries as E[];
+      if (this.watches !== undefined) this.noteEntry(entries.at(index)!, old);
       if (old === undefined) {
         const { key } = entries.pop()!;
         this.indexByKey?.delete(key);

@@ -4,11 +4,11 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
+import { type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { isKhonsuError } from "../errors.ts";
 import type { WriteListener, WriteSet } from "../isolation/write-set.ts";
 import { isInferredKey, isSameKeyName } from "../row-codec/composite-key.ts";
-import { MergeOperation } from "./merge-operation.ts";
+import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import type { TransactionContext } from "./transaction-context.ts";
 import type { ScopedState } from "./transaction-state.ts";
 
@@ -23,7 +23,7 @@ export interface Overwritten {
 interface AnyEntry {
   readonly key: string;
   readonly operation?: unknown;
-  readonly intent?: unknown;
+  readonly intent?: { readonly rows?: MergeOperation; readonly added?: AddedBatch };
 }
 
 /** The writes of one key. */
@@ -48,7 +48,6 @@ export class WriteWatch implements WriteListener {
   readonly #scope: number;
   readonly #writes: Watched;
   readonly #changes = new Map<string, Changes>();
-  #isRolledBack = false;
   #isWriting = false;
 
   constructor(state: ScopedState, scope: number, writes: Watched) {
@@ -84,17 +83,14 @@ export class WriteWatch implements WriteListener {
     // Under read committed each write of a row renews the entry, which changes no other row.
     if (this.#isWriting || operation === (former?.operation ?? former?.intent)) return;
     const changes = this.#changesOf(entry.key);
-    if (operation instanceof MergeOperation && operation.added !== undefined)
-      changes.batches.push(operation.added);
+    const step = lastStepOf(entry);
+    if (step instanceof RowBuffer) for (const row of step.rows) this.noteRow(step, row);
+    else if (step !== undefined) changes.batches.push(step);
     else changes.isWhole = true;
   }
 
   noteRow({ table, keyColumn }: RowBuffer, { key }: PendingRow): void {
     if (!this.#isWriting) this.#changesOf(table.name).rows.push({ keyColumn, key });
-  }
-
-  noteRollback(): void {
-    if (!this.#isWriting) this.#isRolledBack = true;
   }
 
   #changesOf(key: string): Changes {
@@ -104,7 +100,6 @@ export class WriteWatch implements WriteListener {
   }
 
   #isChanged({ key, rows }: Overwritten): boolean {
-    if (this.#isRolledBack) return true;
     const changes = this.#changes.get(key);
     if (changes === undefined) return false;
     if (changes.isWhole || rows === undefined) return true;
@@ -114,6 +109,14 @@ export class WriteWatch implements WriteListener {
       changes.batches.some((batch) => keysOf(batch, keyColumn, key)?.some((each) => keys.has(each)) ?? true)
     );
   }
+}
+
+/** The rows that an entry adds to the former write of its key. Undefined if it may change any row. */
+function lastStepOf({ operation, intent }: AnyEntry): RowBuffer | AddedBatch | undefined {
+  if (operation instanceof RowBuffer) return operation;
+  const last = operation instanceof OwnValue ? operation.steps : (operation ?? intent?.rows ?? intent);
+  if (!(last instanceof MergeOperation)) return intent?.added;
+  return last.step instanceof RowBuffer ? last.step : last.added;
 }
 
 /** Undefined if the batch may affect rows with other keys. A duplicate in it would remove an inferred key. */

@@ -80,7 +80,7 @@ export function addRows(
   const isDeclared = head?.definition !== undefined;
   if (replacesValue(former)) {
     const value = mergeRows(applyIntent(ownIntent(state, key), undefined), batch, keyColumn, key);
-    state.setWrite(key, { kind: "put", value }, policy);
+    state.setWrite(key, { kind: "put", value, added: { rows: batch, keyColumn } }, policy);
     return;
   }
   if (keyColumn !== undefined) checkUniqueKeys(batch, keyColumn, key, false);
