@@ -54,7 +54,7 @@ test.each([
 async function matchesWith(links: Readonly<Record<string, string>>, pattern: string): Promise<string[]> {
   using directory = new TemporaryDirectory("khonsu-patterns-");
   const root = realpathSync(directory.path);
-  for (const name of ["in/a.csv", "in/own/b.csv", "in/own/deep/c.csv", "out/d.csv", "out/sub/e.csv"]) {
+  for (const name of [...OWN_FILES, "out/d.csv", "out/sub/e.csv", "to/old/_v2/f.csv"]) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), "");
   }
@@ -73,6 +73,9 @@ test.each([
   ["in/**", { "in/own/x": "out/sub", "out/sub/y": "in/own" }, [...OWN_FILES, "in/own/x/e.csv"]],
   ["in/*", { "in/latest": "in/own" }, ["in/a.csv", "in/own/"]],
   ["in/*", { "in/latest": "in/own/deep" }, ["in/a.csv", "in/own/"]],
+  ["in/*", { "in/x": "out/sub", "in/y=1": "out/sub" }, ["in/a.csv", "in/own/", "in/y=1/"]],
+  ["in/*/*.csv", { "in/x": "out/sub", "in/y=1": "out/sub" }, ["in/own/b.csv", "in/y=1/e.csv"]],
+  ["to/*", { "to/current": "to/old/_v2" }, ["to/current/", "to/old/"]],
   ["in/*", { "in/self": "in", "in/broken": "none" }, ["in/a.csv", "in/own/"]],
 ])("%s with the links %j lists each file once", async (pattern, links, expected) => {
   expect(await matchesWith(links, pattern)).toEqual(expected);

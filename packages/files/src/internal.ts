@@ -2,8 +2,8 @@
 export { fileFailure } from "./file-error.ts";
 export { jsonRows } from "./json/json-read.ts";
 export { type BatchesInput, type BatchesOptions, batchesInput, wholeInput } from "./read-whole.ts";
-export { type ListedFile, listFiles } from "./source/list-files.ts";
-export type { Partition } from "./source/partitions.ts";
+export { isHidden, type ListedFile, listFiles } from "./source/list-files.ts";
+export { type Partition, partitionOf } from "./source/partitions.ts";
 export { readListed } from "./source/read-files.ts";
 export { delimiterOf, formatOf, STANDARD, STDIN_NAME } from "./source/read-input.ts";
 export { createReplacement } from "./write-file.ts";

@@ -21,6 +21,13 @@ test.each([
   [["in"], { "in/latest": "in/own" }, OWN],
   [["in"], { "in/x": "out/sub", "in/y": "out/sub" }, [...OWN, "in/x/e.csv"]],
   [["in"], { "in/x": "out/sub", "in/y": "out" }, [...OWN, "in/x/e.csv", "in/y/d.csv"]],
+  [["in"], { "in/x": "out/sub", "in/y=1": "out/sub" }, [...OWN, "in/y=1/e.csv"]],
+  [["in"], { "in/x": "out", "in/y=1": "out/sub" }, [...OWN, "in/x/d.csv", "in/y=1/e.csv"]],
+  [
+    ["out/sub"],
+    { "out/sub/x": "in/own/deep", "in/own/deep/k=1": "out/sub" },
+    ["out/sub/e.csv", "out/sub/x/c.csv"],
+  ],
   [["in"], { "in/own/up": "in" }, OWN],
   [["in"], { "in/up": "." }, OWN],
   [["in"], { "in/own/x": "out/sub", "out/sub/y": "in/own" }, [...OWN, "in/own/x/e.csv"]],

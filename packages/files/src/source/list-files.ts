@@ -58,11 +58,14 @@ export async function listFiles(
   }
   // The path without a link wins, since the names of its folders may hold the values of a partition.
   const taken = new Set(found.filter(({ isLinked }) => !isLinked).map(({ location }) => location));
-  const files: ListedFile[] = [];
-  for (const { file, isLinked, location } of found) {
-    if (!isLinked || !taken.has(location)) files.push(file);
+  // For the same reason, the link with the most values wins over other links.
+  const links = found.filter(({ isLinked }) => isLinked);
+  const repeated = new Set<ListedFile>();
+  for (const { file, location } of links.sort((a, b) => b.file.partition.size - a.file.partition.size)) {
+    if (taken.has(location)) repeated.add(file);
     taken.add(location);
   }
+  const files = found.map(({ file }) => file).filter((file) => !repeated.has(file));
   const parts = files.filter(({ path, size }) => size !== 0 && !MARKER.test(path));
   return parts.length > 0 ? parts : files;
 }
@@ -82,11 +85,15 @@ interface Origin {
 
 async function filesIn(root: string): Promise<readonly (Entry & Origin)[]> {
   const found: (Entry & Origin)[] = [];
-  // Links lead into each folder only once, which ends their cycles.
-  const linked = new Set<string>();
+  // Links lead into a folder again only with more values of a partition, which bounds the walk.
+  const linked = new Map<string, number>();
+  // A cycle must not add the values of its folders to files that were found before it.
+  const open = new Set<string>();
   const visit = async (folder: string, parent: string, isLinked: boolean): Promise<void> => {
-    if (isLinked && linked.has(parent)) return;
-    if (isLinked) linked.add(parent);
+    const { size } = partitionOf(`${folder}.`, new Map());
+    if (open.has(parent) || (isLinked && size <= (linked.get(parent) ?? -1))) return;
+    if (isLinked) linked.set(parent, size);
+    open.add(parent);
     for (const child of (await readdir(parent)).sort()) {
       const [name, location] = [folder + child, join(parent, child)];
       const stats = await stat(join(root, name));
@@ -101,6 +108,7 @@ async function filesIn(root: string): Promise<readonly (Entry & Origin)[]> {
         if (!isAround) await visit(`${name}/`, target, isLinked || target !== location);
       }
     }
+    open.delete(parent);
   };
   // `join` removes `link/..`, as it does from the paths that are listed.
   await visit("", await realpath(join(root)), false);
@@ -140,7 +148,9 @@ export function dataFiles<T extends Entry>(
 /**
  * Writers start the names of their auxiliary files with a dot or an underscore. Excel's lock files begin with
  * ~$.
+ *
+ * @internal
  */
-function isHidden(name: string): boolean {
+export function isHidden(name: string): boolean {
   return name.split("/").some((part) => /^(?:\.|~\$|_[^=]*$)/.test(part));
 }

@@ -1,9 +1,10 @@
 /** Expands the patterns among the arguments of an import. A shell passes a quoted pattern on unchanged. */
 import type { Dirent } from "node:fs";
 import { readdir, realpath, stat } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { callbackify } from "node:util";
 import { FileError } from "@khonsu/files";
+import { isHidden, partitionOf } from "@khonsu/files/internal";
 import { type FileSystemAdapter, glob, isDynamicPattern } from "tinyglobby";
 
 interface Match {
@@ -87,11 +88,19 @@ function withoutRepeats(matches: readonly Match[], root: string): readonly strin
   const parents = new Set(matches.map(({ path }) => parentOf(path)));
   const expanded = new Set(matches.filter(({ path }) => parents.has(path)).map(({ location }) => location));
   const paths = new Map<string, string>();
+  // The names of folders may hold the values of a partition, so the path without a link wins, and then the
+  // link with the most values.
+  const rankOf = (path: string, location: string): number =>
+    resolve(root, path) === location ? Number.POSITIVE_INFINITY : partitionOf(`${path}.`).size;
   for (const { location, path } of matches.filter((match) => !expanded.has(match.location))) {
-    // The path without a link wins, since the names of its folders may hold the values of a partition.
-    if (!paths.has(location) || resolve(root, path) === location) paths.set(location, path);
+    const known = paths.get(location);
+    if (known === undefined || rankOf(path, location) > rankOf(known, location)) paths.set(location, path);
   }
-  const isCovered = (location: string): boolean => lineageOf(dirname(location)).some((at) => paths.has(at));
+  // A folder does not stand for what has a hidden name within it.
+  const isCovered = (location: string): boolean =>
+    lineageOf(dirname(location)).some(
+      (at) => paths.has(at) && !isHidden(relative(at, location).replaceAll(sep, "/")),
+    );
   return [...paths].filter(([location]) => !isCovered(location)).map(([, path]) => path);
 }
 
