@@ -144,13 +144,15 @@ test("a change with a callback precedes the commit, and a rollback does not over
 test("a definition that fails ends no statement that was started meanwhile", async () => {
   const session = database.openSession();
   using tx = client.begin();
+  await session.execute("create table twice as select 1 as id from range(2)", [], { tx });
   let later: Promise<unknown> | undefined;
-  const savepoint = tx.savepoint.bind(tx);
-  tx.savepoint = (name) => {
-    savepoint(name);
+  const defineTable = tx.defineTable.bind(tx);
+  tx.defineTable = (...given: Parameters<typeof defineTable>) => {
     later ??= session.execute("create table later as select 1 as id", [], { tx });
+    return defineTable(...given);
   };
-  await expect(session.execute("create table orders (id int)", [], { tx })).rejects.toThrow("already");
+  const failing = session.execute("alter table twice add primary key (id)", [], { tx });
+  await expect(failing).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
   expect(await later).toEqual({ changed: 1 });
 });
 
