@@ -26,6 +26,11 @@ const CALLS_BEFORE_TURBOFAN = 30_000;
  * of 13 million, a load spends more CPU time on optimizing the Parquet decoder than that saves.
  */
 const WASM_TIERING_BUDGET = 100_000_000;
+/**
+ * By default V8 doubles the young generation, so a restarted node collects often for seconds, while it has to
+ * catch up. The final size is the same.
+ */
+const YOUNG_GROWTH_FACTOR = 8;
 
 /**
  * Call it once the modules are loaded, because V8 ignores code that was cached under other flags, and before
@@ -38,6 +43,7 @@ export function setV8Flags(): void {
   setFlagsFromString("--no-allocation-site-pretenuring");
   setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_TURBOFAN}`);
   setFlagsFromString(`--wasm-tiering-budget=${WASM_TIERING_BUDGET}`);
+  setFlagsFromString(`--semi-space-growth-factor=${YOUNG_GROWTH_FACTOR}`);
   const limitBytes = memoryLimit();
   const adjust = () => {
     const { total_heap_size: heap, external_memory: buffers } = getHeapStatistics();
