@@ -227,6 +227,14 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "tx-55-first-write-missed",
+    trial: IN_PLACE,
+    description: "The first commit after a snapshot within a version conflicts with nothing.",
+    file: shard("values/table-version.ts"),
+    search: "writesOfLast(position - from)",
+    replace: "writesOfLast(position - from - 1)",
+  },
+  {
     name: "tx-55-in-place-while-prepared",
     trial: IN_PLACE,
     description: "A version changes in place although a late decision may precede its commits.",

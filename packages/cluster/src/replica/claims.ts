@@ -170,13 +170,15 @@ export class Claims {
   /** At least the claims of which the transaction is a peer or a rival, the oldest first. */
   #concerning({ ranges, reads, rows = NO_ITEMS, writes }: ShardTransaction): readonly Claim[] {
     if (this.#claims.size === 0) return NO_ITEMS;
-    const found = new Set(this.#claims.get(undefined));
+    let found: Set<Claim> | undefined;
     const add = (key: string | undefined) => {
-      for (const claim of this.#claims.get(key) ?? NO_ITEMS) found.add(claim);
+      const claims = this.#claims.get(key);
+      if (claims !== undefined) for (const claim of claims) found = (found ?? new Set<Claim>()).add(claim);
     };
+    add(undefined);
     if (ranges.length > 0) for (const key of this.#claims.keys()) add(key);
     else for (const used of [reads, rows, writes]) for (const { key } of used) add(key);
-    return [...found].sort((a, b) => a.number - b.number);
+    return found === undefined ? NO_ITEMS : [...found].sort((a, b) => a.number - b.number);
   }
 
   /** Most conflicts do not repeat, and a claim with a signature makes each commit to its table cost more. */

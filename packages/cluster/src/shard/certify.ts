@@ -292,7 +292,8 @@ function certifyRows(
   dropped: DroppedRows[],
   context: CertifyContext,
 ): Refusal | undefined {
-  for (const [number, step] of operation.steps.entries()) {
+  for (let number = 0; number < operation.steps.length; number++) {
+    const step = operation.steps[number]!;
     const rows = conflictingRows(context.versions, transaction, key, operation, step, context.featureVersion);
     if (rows.length === 0) continue;
     const { deleted, isReadBack, onConflict } = step;

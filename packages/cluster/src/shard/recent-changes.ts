@@ -31,7 +31,9 @@ export class RecentChanges {
    * order, and usually by few versions.
    */
   add(version: Version<ShardValue>): void {
-    const [versions, timestamps, { timestamp }] = [this.#versions, this.#timestamps, version];
+    const versions = this.#versions;
+    const timestamps = this.#timestamps;
+    const { timestamp } = version;
     let at = versions.length;
     for (; at > this.#first && timestamps[at - 1]! > timestamp; at--) {
       versions[at] = versions[at - 1]!;

@@ -29,7 +29,14 @@ import {
 } from "./transaction.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 import { readTableChunk } from "./values/table-chunks.ts";
-import { earlierCommitsOf, earlierOf, isByRow, previousOf } from "./values/table-version.ts";
+import {
+  earlierCommitsOf,
+  earlierOf,
+  firstTimestampOf,
+  isByRow,
+  previousOf,
+  writesAfter,
+} from "./values/table-version.ts";
 import type { Versions } from "./versions.ts";
 
 export type RowsOperation = Extract<KeyOperation, { kind: "rows" }>;
@@ -60,6 +67,8 @@ export function changedSince(
   const newest = versions.newest(key);
   if (newest === undefined || newest.timestamp <= since) return never;
   if (!isSameKeyName(newest.value?.keyColumn, keyColumn)) return () => true;
+  const isWritten = writesAfter(newest, since);
+  if (isWritten !== undefined) return (row) => row !== null && isWritten(row);
   let at: Version<ShardValue> | undefined = newest;
   for (; at !== undefined && at.timestamp > since; at = earlierOf(at, since))
     if (!isByRow(at)) return () => true;
@@ -109,6 +118,12 @@ export function unchangedSince(
   keyColumn: string,
   rows: readonly KeyValue[],
 ): CommitTimestamp {
+  const skipped = earlierCommitsOf(version) - (LOOKED_AT_MAX - 1);
+  if (skipped >= 0 && isSameKeyName(version.value!.keyColumn, keyColumn)) {
+    const since = firstTimestampOf(version, skipped);
+    const isWritten = writesAfter(version, since);
+    if (isWritten !== undefined && !rows.some(isWritten)) return since;
+  }
   let at = version;
   for (let left = LOOKED_AT_MAX - 1; left > 0 && isByRow(at); ) {
     const count = Math.min(left, earlierCommitsOf(at)) || 1;

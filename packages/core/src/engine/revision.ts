@@ -172,9 +172,16 @@ export class Revision {
 
   /** Tests whether a row was written since an earlier revision. Undefined as for `recordsSince`. */
   writesSince(earlier: Revision): ((key: KeyValue) => boolean) | undefined {
-    if (!this.#follows(earlier)) return undefined;
+    return this.#follows(earlier) ? this.writesOfLast(this.#stamp - earlier.#stamp) : undefined;
+  }
+
+  /** Like `writesSince`, for the revision this many changes earlier. */
+  writesOfLast(changes: number): ((key: KeyValue) => boolean) | undefined {
+    this.apply();
+    const since = this.#stamp - changes;
+    if (since < this.#chain.start) return undefined;
     const { log } = this.table;
-    return (key) => (log.firstAfter(key, earlier.#stamp)?.stamp.timestamp ?? this.#stamp + 1) <= this.#stamp;
+    return (key) => (log.firstAfter(key, since)?.stamp.timestamp ?? this.#stamp + 1) <= this.#stamp;
   }
 
   /** @param resolve checks the changes against the table. If there are none, the result is `this`. */
@@ -204,9 +211,10 @@ export class Revision {
   /** Applies the change that leads to this revision, unless that has happened. */
   apply(): void {
     if (this.#parent === undefined) return;
-    const path: Revision[] = [];
-    for (let each: Revision = this; each.#parent !== undefined; each = each.#parent) path.push(each);
-    for (const each of path.reverse()) {
+    const path: Revision[] = [this];
+    for (let each = this.#parent; each.#parent !== undefined; each = each.#parent) path.push(each);
+    for (let i = path.length - 1; i >= 0; i--) {
+      const each = path[i]!;
       let parent = each.#parent!.#asHead();
       if (parent.#chain.isHeldBack()) parent = Revision.of(parent.#copyTable());
       const change = each.#change;

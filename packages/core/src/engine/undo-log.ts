@@ -283,9 +283,15 @@ export class UndoLog implements ExpiringLog {
     this.lastChange = records.at(-1)?.stamp.timestamp ?? 0;
   }
 
+  /** It searches from the end: most snapshots are recent, and old records are not in the CPU cache. */
   #positionAfter(snapshot: number): number {
     const records = this.#records;
-    let [low, high] = [this.#first, records.length];
+    let low = this.#first;
+    let high = records.length;
+    for (let step = 1; high - step >= low; step *= 2) {
+      if (records[high - step]!.stamp.timestamp <= snapshot) low = high - step + 1;
+      else high -= step;
+    }
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (records[middle]!.stamp.timestamp <= snapshot) low = middle + 1;

@@ -75,7 +75,8 @@ export class RowList {
     writer.clear();
     const flat = flatSchemaOf(schema)!;
     const short = mayShorten ? shortened(flat).short : undefined;
-    for (const byte of short === undefined ? MARK : SHORT_MARK) writer.byte(byte);
+    const mark = short === undefined ? MARK : SHORT_MARK;
+    for (let i = 0; i < mark.length; i++) writer.byte(mark[i]!);
     writer.blob(short ?? flat.message);
     encodeChanges(
       writer,
@@ -172,7 +173,8 @@ function columnsAt(reader: ByteReader): Columns {
   const { bytes, position } = reader;
   reader.position += length;
   const at = known.findIndex(({ header }) => beginsWith(bytes, header));
-  if (at === 0) return known[0]!;
+  // The tables of one transaction take turns, and reordering them would gain nothing.
+  if (at >= 0 && at < KNOWN_COLUMNS_MAX / 4) return known[at]!;
   known.unshift(at < 0 ? columnsOf(bytes.subarray(0, reader.position), position) : known.splice(at, 1)[0]!);
   known.length = Math.min(known.length, KNOWN_COLUMNS_MAX);
   return known[0]!;
@@ -204,7 +206,8 @@ function recordTypesOf(schema: Schema): readonly CellType[] | undefined {
 /** Whether a table that stores the cells would read the same ones. Its indexes rely on that. */
 function fits(cells: CellRow, types: readonly CellType[], { fields }: Schema): boolean {
   for (let i = 0; i < types.length; i++) {
-    const [cell, type] = [cells[i]!, types[i]!];
+    const cell = cells[i]!;
+    const type = types[i]!;
     if (cell === null ? !fields[i]!.nullable : !type.accepts(cell)) return false;
     if (type.storage === "float" ? cell !== null && !isExact(cell, type.type) : Object.is(cell, -0))
       return false;

@@ -504,6 +504,15 @@ export class Rows implements RowTable {
   }
 
   /**
+   * Like `writesSince`, for the version this many changes earlier.
+   *
+   * @internal
+   */
+  writesOfLast(changes: number): ((key: KeyValue) => boolean) | undefined {
+    return this.#revision.writesOfLast(changes);
+  }
+
+  /**
    * The rows that a query selects, in its order.
    *
    * @internal
@@ -965,7 +974,7 @@ function recordOf(table: Table, rows: readonly PendingRow[], sources: readonly R
 /** Whether each row is changed once, at most after its deletion. */
 function areIndependent(rows: readonly PendingRow[]): boolean {
   const areDistinct = (some: readonly PendingRow[]) => firstDuplicate(some.map(({ key }) => key)) < 0;
-  if (areDistinct(rows)) return true;
+  if (rows.length === 1 || areDistinct(rows)) return true;
   const firstPut = rows.findIndex(({ cells }) => cells !== undefined);
   const puts = rows.slice(firstPut);
   return puts.every(({ cells }) => cells) && areDistinct(rows.slice(0, firstPut)) && areDistinct(puts);

@@ -105,12 +105,13 @@ export class ChunkList extends SharedBytes {
   }
 
   #listsSince(older: ChunkList, hash?: number): ChunkList[] | undefined {
-    const lists: ChunkList[] = [];
+    let lists: ChunkList[] | undefined;
     // The parts of one table have the same count.
     for (let at: ChunkList | undefined = this; at !== undefined && at.count >= older.count; at = at.before) {
       if (at === older || (at.count === older.count && (at.#held?.hash ?? -1) === hash))
-        return lists.reverse();
-      lists.push(at);
+        return lists?.reverse() ?? [];
+      if (lists === undefined) lists = [at];
+      else lists.push(at);
     }
     return undefined;
   }

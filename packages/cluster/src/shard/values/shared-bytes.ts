@@ -14,6 +14,7 @@ const HEADER_LENGTH = 4;
 const NO_BYTES = new Uint8Array(0);
 /** The bytes of the difference that is being made. */
 const kept = new Uint8Array(HEADER_LENGTH + REST_MAX);
+const header = new DataView(kept.buffer);
 
 /** It is extended instead of referred to, because one more object would cost as much as it saves. */
 export class SharedBytes {
@@ -37,11 +38,9 @@ export class SharedBytes {
     const template = isRepetitive && previous !== undefined ? previous.#shared : undefined;
     const difference =
       template instanceof Uint8Array ? differenceFrom(template, bytes, mayBeTemplate) : undefined;
-    if (difference !== undefined) [this.#shared, this.#own] = [template!, difference];
-    else
-      [this.#shared, this.#own] = isRepetitive
-        ? [new Uint8Array(bytes), undefined]
-        : [bytes.buffer, bytes.byteOffset];
+    if (difference !== undefined) this.#shared = template!;
+    else this.#shared = isRepetitive ? new Uint8Array(bytes) : bytes.buffer;
+    this.#own = isRepetitive ? difference : bytes.byteOffset;
   }
 
   protected get bytes(): Uint8Array {
@@ -80,17 +79,22 @@ export function differenceFrom(
 ): string | undefined {
   if (bytes.length > LENGTH_MAX || template.length > LENGTH_MAX) return undefined;
   const length = Math.min(bytes.length, template.length);
-  let [start, end] = [0, 0];
+  let start = 0;
+  let end = 0;
   for (let at = 0; length - at > end - start; at++) {
     const from = at;
     while (at < length && bytes[at] === template[at]) at++;
-    if (at - from > end - start) [start, end] = [from, at];
+    if (at - from <= end - start) continue;
+    start = from;
+    end = at;
   }
   const rest = bytes.length - (end - start);
   if ((mayBeTemplate && end - start < Math.max(SHARED_MIN, rest / 2)) || rest > REST_MAX) return undefined;
-  kept.set([start >> 8, start, end >> 8, end]);
-  kept.set(bytes.subarray(0, start), HEADER_LENGTH);
-  kept.set(bytes.subarray(end), HEADER_LENGTH + start);
+  header.setUint16(0, start);
+  header.setUint16(2, end);
+  // For the few bytes of a usual change, making views would cost more than these loops.
+  for (let i = 0; i < start; i++) kept[HEADER_LENGTH + i] = bytes[i]!;
+  for (let i = start; i < rest; i++) kept[HEADER_LENGTH + i] = bytes[end - start + i]!;
   // Joining strings instead would keep their parts.
   return byteString(kept, 0, HEADER_LENGTH + rest);
 }

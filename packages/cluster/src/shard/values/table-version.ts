@@ -6,7 +6,7 @@
  * The functions here take any version, and treat each commit as one.
  */
 import { type CommitTimestamp, Version } from "@khonsu/core/isolation";
-import type { Rows } from "@khonsu/core/values";
+import type { KeyValue, Rows } from "@khonsu/core/values";
 import { ChunkList } from "./chunk-list.ts";
 import type { ShardValue } from "./shard-value.ts";
 import { type PackedBytes, unpacked } from "./shared-bytes.ts";
@@ -66,7 +66,8 @@ class Commits {
 
   /** The position of the last commit up to a timestamp; below `start` if there is none. */
   positionAt(timestamp: number): number {
-    let [low, high] = [this.start, this.length];
+    let low = this.start;
+    let high = this.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.timestampAt(middle) > timestamp) high = middle;
@@ -173,6 +174,19 @@ export function commitAt(version: ShardVersion, timestamp: number): ShardVersion
   if (version.timestamp <= timestamp || !hasEarlierCommits(version)) return version;
   const { commits } = version;
   return viewOf(version, Math.max(commits.start, commits.positionAt(timestamp)));
+}
+
+/**
+ * Tests whether a commit after `since` has changed a row, without making a view. Undefined unless the version
+ * has the commit at `since` too, and the undo log reaches it.
+ */
+export function writesAfter(version: ShardVersion, since: number): ((row: KeyValue) => boolean) | undefined {
+  if (!hasEarlierCommits(version)) return undefined;
+  const { commits, position, value } = version;
+  // A late decision may have added a change to the last commit.
+  if (value !== commits.last) return undefined;
+  const from = commits.positionAt(since);
+  return from < commits.start ? undefined : value.table!.writesOfLast(position - from);
 }
 
 /** The commit before the last one. @param count goes further back, at most by `earlierCommitsOf` */

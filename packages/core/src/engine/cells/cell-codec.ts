@@ -118,12 +118,17 @@ export class ByteWriter {
 export class ByteReader {
   readonly bytes: Uint8Array;
   position: number;
-  readonly #view: DataView;
+  /** Many short records have no cell that needs one. */
+  #knownView: DataView | undefined = undefined;
 
   constructor(bytes: Uint8Array, position = 0) {
     this.bytes = bytes;
     this.position = position;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  get #view(): DataView {
+    this.#knownView ??= new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.length);
+    return this.#knownView;
   }
 
   get isAtEnd(): boolean {
