@@ -52,12 +52,16 @@ const rangeRequest = fc.record({
   bytesMax: fc.maxSafeNat(),
 });
 
-const lockRequest = fc.record({
-  token: fc.maxSafeNat(),
-  since: timestamp,
-  written: fc.array(key, { maxLength: 3 }),
-  read: fc.array(key, { maxLength: 3 }),
-});
+const lockRequest = fc.record(
+  {
+    token: fc.maxSafeNat(),
+    since: timestamp,
+    written: fc.array(key, { maxLength: 3 }),
+    read: fc.array(key, { maxLength: 3 }),
+    prefetch: fc.record({ rows: rowsReads.map((rows) => rows ?? []), epoch }),
+  },
+  { requiredKeys: ["token", "since", "written", "read"] },
+);
 
 const few = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 2 });
 
@@ -239,7 +243,14 @@ export const shardResponse: fc.Arbitrary<ShardResponse> = fc.oneof(
   }),
   fc.constant({ kind: "valid" as const }),
   fc.record({ kind: fc.constant("valid" as const), clock: timestamp }),
-  fc.record({ kind: fc.constant("turn" as const), isGranted: fc.boolean() }),
+  fc.record(
+    {
+      kind: fc.constant("turn" as const),
+      isGranted: fc.boolean(),
+      prefetched: fc.record({ at: timestamp, rows: few(foundRows) }),
+    },
+    { requiredKeys: ["kind", "isGranted"] },
+  ),
   fc.record({
     kind: fc.constant("reach" as const),
     upTo: timestamp,

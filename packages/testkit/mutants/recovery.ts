@@ -9,6 +9,7 @@ const inCluster = (file: string, name?: string) => testTrial("cluster", file, na
 
 const DRIVER = testTrial("paxos", "test/driver.test.ts", "PX-2");
 const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.test.ts", "contend for the same keys");
+const PREFETCH = inCluster("test/simulated/prefetch.test.ts");
 const REPLAYING = inCluster("test/simulated/rescue.test.ts", "TX-46: reads no copy in the source");
 const PARTIAL_COMMITS = inCluster("test/simulated/rescue.test.ts", "every partial commit (seed 2,");
 const REPORT = inCluster("src/session/rescue-report.test.ts");
@@ -26,6 +27,30 @@ const mutants: readonly Mutant[] = [
     description: "Ticks and elections overtake the entries that a follower has deferred.",
     file: paxos("driver/deferred-entries.ts"),
     search: "if (!isReplication) this.release();",
+    replace: "",
+  },
+  {
+    name: "tx-57-older-than-session",
+    trial: PREFETCH,
+    description: "The rows of a lock are used although the session has seen a later commit.",
+    file: cluster("session/cluster-state.ts"),
+    search: " && prefetched.at >= this.#time().timestamp",
+    replace: "",
+  },
+  {
+    name: "tx-57-no-snapshot",
+    trial: PREFETCH,
+    description: "The rows of a lock do not fix the snapshot.",
+    file: cluster("session/cluster-state.ts"),
+    search: "this.snapshot = prefetched.at;",
+    replace: "",
+  },
+  {
+    name: "tx-57-every-attempt",
+    trial: PREFETCH,
+    description: "An attempt prefetches rows although that has just failed.",
+    file: cluster("session/prefetch.ts"),
+    search: " || former.hasPrefetchedRows",
     replace: "",
   },
   {

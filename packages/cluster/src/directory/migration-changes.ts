@@ -4,7 +4,7 @@
  * two shards, and the key map here follows them (docs/internals/spec/key-migration.md).
  */
 
-import { LOCK_SHARD } from "../locks/advisory-lock-client.ts";
+import { LOCK_SHARD } from "../locks/advisory-locks.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { type KeyMigration, type ShiftRecord, type Span, toShift } from "../ports/key-layout.ts";
 import { type Change, Refused } from "./change.ts";

@@ -6,9 +6,15 @@
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { LockResponse } from "../ports/messages.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import type { Footprint } from "./advisory-lock-table.ts";
-import { ADVISORY_LOCK_KEYS_MAX, type AdvisoryLockRequest, DEFAULT_LOCK_LIMITS } from "./advisory-locks.ts";
+import {
+  ADVISORY_LOCK_KEYS_MAX,
+  type AdvisoryLockRequest,
+  DEFAULT_LOCK_LIMITS,
+  LOCK_SHARD,
+} from "./advisory-locks.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
 const RENEW_MS = 200;
@@ -21,9 +27,6 @@ const QUEUE_MAX_MS = 30_000;
  * queue, or from a node that grants no locks.
  */
 const QUEUED_MS = 0.9 * DEFAULT_LOCK_LIMITS.waitMs;
-
-/** The leader of this shard grants the advisory locks for the keys of all shards. */
-export const LOCK_SHARD = 0;
 
 export class AdvisoryLockClient {
   readonly #host: SessionHost;
@@ -40,11 +43,14 @@ export class AdvisoryLockClient {
     this.#since = host.clock.next();
   }
 
-  /** Resolves with whether the transaction got the lock. Never rejects. */
-  async take(footprint: Footprint): Promise<boolean> {
+  /** Resolves with the last response, if there is one. Never rejects. */
+  async take(
+    footprint: Footprint,
+    prefetch?: AdvisoryLockRequest["prefetch"],
+  ): Promise<LockResponse | undefined> {
     const written = footprint.written.slice(0, ADVISORY_LOCK_KEYS_MAX);
     const read = footprint.read.slice(0, ADVISORY_LOCK_KEYS_MAX - written.length);
-    if (written.length + read.length === 0) return false;
+    if (written.length + read.length === 0) return undefined;
     const { advisoryLocks, runtime } = this.#host;
     if (this.#request !== undefined) advisoryLocks.remove(this.#request);
     this.#cancelRenewal?.();
@@ -55,10 +61,11 @@ export class AdvisoryLockClient {
     // A repeated request keeps its position in the queue, which is ordered by `since`.
     for (;;) {
       const sentAt = runtime.now();
-      const isGranted = await this.#acquire(request);
+      const response = await this.#acquire(request, prefetch);
+      const isGranted = response?.isGranted;
       if (isGranted) this.#scheduleRenewal(request, runtime.now() + HOLD_MAX_MS);
       const wasQueued = isGranted === false && runtime.now() - sentAt >= QUEUED_MS;
-      if (!wasQueued || runtime.now() >= deadline) return isGranted === true;
+      if (!wasQueued || runtime.now() >= deadline) return response;
     }
   }
 
@@ -82,26 +89,31 @@ export class AdvisoryLockClient {
     const { runtime } = this.#host;
     if (this.#request !== request || runtime.now() >= until) return;
     this.#cancelRenewal = runtime.schedule(RENEW_MS, () => {
-      void this.#acquire(request).then((isGranted) => isGranted && this.#scheduleRenewal(request, until));
+      void this.#acquire(request).then(
+        (response) => response?.isGranted && this.#scheduleRenewal(request, until),
+      );
     });
   }
 
   /** @returns undefined if there is no response, or if the lock is no longer wanted */
-  async #acquire(request: AdvisoryLockRequest): Promise<boolean | undefined> {
-    const isGranted = await this.#send(request);
+  async #acquire(
+    request: AdvisoryLockRequest,
+    prefetch?: AdvisoryLockRequest["prefetch"],
+  ): Promise<LockResponse | undefined> {
+    const response = await this.#send(prefetch === undefined ? request : { ...request, prefetch });
     // The release may have overtaken this request.
-    if (isGranted && this.#request === undefined) this.#release();
-    return this.#request === request ? isGranted : undefined;
+    if (response?.isGranted && this.#request === undefined) this.#release();
+    return this.#request === request ? response : undefined;
   }
 
   #release(): void {
     void this.#send({ token: this.#token, since: this.#since, written: [], read: [] });
   }
 
-  async #send(request: AdvisoryLockRequest): Promise<boolean | undefined> {
+  async #send(request: AdvisoryLockRequest): Promise<LockResponse | undefined> {
     try {
       const response = await this.#host.shards.ask(LOCK_SHARD, { kind: "turn", request });
-      return response.kind === "turn" ? response.isGranted : undefined;
+      return response.kind === "turn" ? response : undefined;
     } catch {
       // If the cluster cannot be reached, the attempt itself fails with the reason.
       return undefined;

@@ -9,6 +9,7 @@ import type { ReadRequest, ReadResult } from "../shard/read.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { Moved, ShardMigrationState } from "../shard/shard-migration.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
+import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { Commitment, PointRead, ShardTransaction } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 
@@ -230,7 +231,12 @@ export type ShardResponse =
   | { readonly kind: "identities"; readonly identities: readonly PointRead[] }
   /** `clock` is set only after `awaitChange` and `claim`: the reads are current at that time too. */
   | { readonly kind: "valid"; readonly clock?: CommitTimestamp | undefined }
-  | { readonly kind: "turn"; readonly isGranted: boolean }
+  | {
+      readonly kind: "turn";
+      readonly isGranted: boolean;
+      /** TX-57: the rows of the request's `prefetch`, unless their read would have had to wait. */
+      readonly prefetched?: { readonly at: CommitTimestamp; readonly rows: readonly FoundRows[] } | undefined;
+    }
   /** The requester's key map is older than the shard's last migration. The request had no effect. */
   | Moved
   | {
@@ -268,6 +274,9 @@ export type ShardResponse =
  * protocol. Older nodes pass a message on, but would refuse a new field.
  */
 export const REPLAYING = "this replica is still replaying its log";
+
+/** @internal */
+export type LockResponse = Extract<ShardResponse, { kind: "turn" }>;
 
 /** The responses that `ShardAccess` returns. It throws an error for the others. */
 export type ServedResponse = Exclude<ShardResponse, { kind: "unavailable" | "clock-skew" }>;

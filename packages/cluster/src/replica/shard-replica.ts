@@ -11,7 +11,7 @@ import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { type AdvisoryLockRequest, AdvisoryLocks } from "../locks/advisory-locks.ts";
 import { TakenDigest } from "../migration/received-digest.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import type { CommitRequest, ShardRequest, ShardResponse } from "../ports/messages.ts";
+import type { CommitRequest, LockResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { changesAfter, hasLargeValue } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
 import {
@@ -579,7 +579,19 @@ export class ShardReplica {
     let isGranted = false;
     if (request.written.length + request.read.length === 0) this.advisoryLocks.end(request.token);
     else isGranted = consensus.status().isLeader && (await this.advisoryLocks.take(request));
-    return { kind: "turn", isGranted };
+    const prefetched = isGranted ? this.#prefetch(request) : undefined;
+    return { kind: "turn", isGranted, ...(prefetched && { prefetched }) };
+  }
+
+  /** TX-57: it never waits, because the holder can renew its lease only once it has the response. */
+  #prefetch({ prefetch }: AdvisoryLockRequest): LockResponse["prefetched"] {
+    if (prefetch === undefined) return undefined;
+    const { keyIndexes, loadSampler, machine } = this.#options.log;
+    if (keyIndexes?.forReads(prefetch.rows, machine.versions, machine.clock) !== undefined) return undefined;
+    const request = { keys: [], ranges: [], rows: prefetch.rows };
+    loadSampler.note(request);
+    const result = readAt(machine, machine.clock, request, undefined, prefetch.epoch);
+    return result.kind === "read" ? { at: result.at, rows: result.rows! } : undefined;
   }
 
   async #claim(message: Extract<ShardRequest, { kind: "claim" | "awaitClaim" }>): Promise<ShardResponse> {

@@ -10,11 +10,13 @@ import { ClusterError } from "../errors.ts";
 import { AdvisoryLockClient } from "../locks/advisory-lock-client.ts";
 import { ClaimClient } from "../locks/claim-client.ts";
 import { footprintOf } from "../locks/lock-names.ts";
-import { WATCH_TIMEOUT_MS } from "../ports/messages.ts";
+import { type LockResponse, WATCH_TIMEOUT_MS } from "../ports/messages.ts";
+import type { RowsRead } from "../shard/transaction.ts";
 import { backoff, jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { commitReadOnly } from "./commit.ts";
+import { prefetchWithLock, rowsToPrefetch } from "./prefetch.ts";
 import type { ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 
 /** The options of the embedded store without `deferrable`, which `consistency` replaces. */
@@ -85,30 +87,38 @@ export class ClusterAttempts
     return this.#last;
   }
 
-  /** Prefetches all keys of the last attempt concurrently. */
+  /** Prefetches the keys and rows of the last attempt concurrently. */
   async #beginWithLock(
     options: ClusterTransactOptions,
     abort: AbortScope | undefined,
   ): Promise<ClusterState> {
     const former = this.#last!;
-    const orAbort = (waiting: Promise<void>) => (abort === undefined ? waiting : abort.race(waiting));
+    const orAbort = <T>(waiting: Promise<T>) => (abort === undefined ? waiting : abort.race(waiting));
+    const rows = rowsToPrefetch(former);
+    let response: LockResponse | undefined;
     try {
-      await orAbort(this.#awaitLock(former));
-      if (this.#claim?.isWanted === true) await orAbort(this.#claim.take(former));
+      response = await orAbort(this.#awaitLock(former, rows));
+      if (this.#claim?.isWanted === true) {
+        await orAbort(this.#claim.take(former));
+        // A claim protects only the reads that follow it.
+        response = undefined;
+      }
     } catch (error) {
       this.end();
       throw error;
     }
     const state = this.#begin(options);
     this.#bodyBegunAt = this.runtime.now();
+    state.prefetchRows(rows, response?.prefetched);
     state.readAhead(former.reads.keys());
     return state;
   }
 
-  async #awaitLock(former: ClusterState): Promise<void> {
+  async #awaitLock(former: ClusterState, rows: readonly RowsRead[]): Promise<LockResponse | undefined> {
     this.#lock ??= new AdvisoryLockClient(this.host);
-    if (!(await this.#lock.take(footprintOf(former))))
-      await pause(this.runtime, this.#backoff(this.#restarts));
+    const response = await this.#lock.take(footprintOf(former), prefetchWithLock(former, rows));
+    if (response?.isGranted !== true) await pause(this.runtime, this.#backoff(this.#restarts));
+    return response;
   }
 
   handleOf(state: ClusterState): ClusterTransaction {

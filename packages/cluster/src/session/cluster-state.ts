@@ -13,8 +13,9 @@ import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@kh
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
+import { LOCK_SHARD } from "../locks/advisory-locks.ts";
 import type { OwnClaim } from "../locks/claim-request.ts";
-import type { ReadTime, ServedResponse } from "../ports/messages.ts";
+import type { LockResponse, ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
@@ -128,6 +129,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly #options: ClusterStateOptions;
   /** Keys that were prefetched before the body read them. */
   #ahead: Map<string, Promise<SeenKey>> | undefined = undefined;
+  #prefetchedRows: readonly { readonly read: RowsRead; readonly found: Promise<FoundRows> }[] | undefined =
+    undefined;
   /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
   /** The stale snapshot of an "available" transaction, which its first read takes. */
@@ -234,6 +237,39 @@ export class ClusterState extends ScopedState<ClusterHost> {
       ahead.set(key, sent);
     }
     this.#ahead = ahead;
+  }
+
+  /**
+   * Like `readAhead`, before any other read.
+   *
+   * @param reads of one row each
+   * @param prefetched their results, if they came with the lock
+   */
+  prefetchRows(reads: readonly RowsRead[], prefetched: LockResponse["prefetched"]): void {
+    if (reads.length === 0) return;
+    // TX-57: the session may have seen a later commit while it waited for the lock.
+    const isUsable = prefetched !== undefined && prefetched.at >= this.#time().timestamp;
+    if (isUsable) {
+      this.#noteRead();
+      this.reads.requests++;
+      this.snapshot = prefetched.at;
+      this.#observeRead(LOCK_SHARD, {
+        ...prefetched,
+        kind: "read",
+        isNewest: false,
+        entries: [],
+        ranges: [],
+      });
+    }
+    this.#prefetchedRows = reads.map((read, i) => {
+      const found = isUsable ? Promise.resolve(prefetched.rows[i]!) : this.fetchRows(read);
+      found.catch(() => {});
+      return { read, found };
+    });
+  }
+
+  get hasPrefetchedRows(): boolean {
+    return this.#prefetchedRows !== undefined;
   }
 
   #fetchKey(key: string): Promise<SeenKey> {
@@ -497,18 +533,23 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const local =
       snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
     if (local === undefined) {
-      const version = reportedVersion(shards, shard);
-      const takesRecords = version >= RECORDS_VERSION || undefined;
-      const takesShortSchema = version >= SHORT_SCHEMA_VERSION || undefined;
-      return this.fetchRows({ ...read, takesRecords, takesShortSchema }).then((found) =>
-        withCells(found, this.host),
-      );
+      const prefetched = this.#prefetchedRows?.find((each) => isSameRow(each.read, read));
+      const fetched = prefetched?.found ?? this.fetchRows(this.withFormat(read, shard));
+      return fetched.then((found) => withCells(found, this.host));
     }
     this.#noteRead();
     this.reads.requests++;
     this.isFresh = false;
     seen.note(shard, snapshot!);
     return local;
+  }
+
+  /** The read with the shortest format of rows that its shard knows. */
+  withFormat(read: RowsRead, shard = this.host.shards.placement.shardOf(read.key)): RowsRead {
+    const version = reportedVersion(this.host.shards, shard);
+    const takesRecords = version >= RECORDS_VERSION || undefined;
+    const takesShortSchema = version >= SHORT_SCHEMA_VERSION || undefined;
+    return { ...read, takesRecords, takesShortSchema };
   }
 
   async fetchRows(read: RowsRead): Promise<FoundRows> {
@@ -631,10 +672,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
       this.#firstReadTimes ??= new Map();
       if (!this.#firstReadTimes.has(shard)) this.#firstReadTimes.set(shard, response.at);
     }
+    this.#observeRead(shard, response);
+    return response;
+  }
+
+  #observeRead(shard: number, response: ReadResponse): void {
     this.observe(response.at);
     this.host.seen.noteResponse(shard, response);
     this.host.clock.merge(response.at);
-    return response;
   }
 
   #time(): ReadTime {
@@ -648,6 +693,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
 export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
   return { shard, version, value: value?.borrow() };
+}
+
+function isSameRow(a: RowsRead, b: RowsRead): boolean {
+  return a.key === b.key && a.keyColumn === b.keyColumn && a.rows[0] === b.rows[0];
 }
 
 function withCells(

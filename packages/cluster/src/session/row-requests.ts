@@ -6,7 +6,7 @@ import type { ReadResponse } from "./first-reads.ts";
 import type { Part } from "./parts.ts";
 
 /** Rows may be large, and their response is one message. */
-const READS_MAX = 16;
+export const READS_MAX = 16;
 
 interface Collected {
   readonly part: Part;

@@ -168,6 +168,9 @@ export const MARKED_NAMES_VERSION = SHORT_SCHEMA_VERSION;
 /** A node that knows this version also reads format 4 of its acceptor log. */
 export const VALUE_FILES_VERSION = SHORT_SCHEMA_VERSION;
 
+/** A node that knows this version returns rows with an advisory lock. */
+export const LOCK_READS_VERSION = SHORT_SCHEMA_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = SHORT_SCHEMA_VERSION;
 

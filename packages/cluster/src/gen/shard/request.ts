@@ -458,6 +458,7 @@ export type LockRequest = {
   readonly since: wire.CommitTimestamp;
   readonly written: readonly string[];
   readonly read: readonly string[];
+  readonly prefetch?: Prefetch | undefined;
 };
 export const LockRequest: wire.Codec<LockRequest> = {
   write(writer, value) {
@@ -465,12 +466,14 @@ export const LockRequest: wire.Codec<LockRequest> = {
     if (value.since !== 0) writer.presentUint(2, value.since);
     for (const item of value.written) wire.writeText(writer, 3, item);
     for (const item of value.read) wire.writeText(writer, 4, item);
+    if (value.prefetch !== undefined) wire.writeNested(writer, 5, Prefetch, value.prefetch);
   },
   read(reader) {
     let $token: LockRequest["token"] = 0;
     let $since: LockRequest["since"] = 0 as wire.CommitTimestamp;
     let $written: LockRequest["written"] = wire.NO_ITEMS;
     let $read: LockRequest["read"] = wire.NO_ITEMS;
+    let $prefetch: LockRequest["prefetch"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -478,10 +481,37 @@ export const LockRequest: wire.Codec<LockRequest> = {
         case 2: seen = wire.once(reader, seen, 2, "LockRequest.since"); $since = reader.uint() as wire.CommitTimestamp; break;
         case 3: $written = wire.append($written, wire.checkKey(reader.string())); break;
         case 4: $read = wire.append($read, wire.checkKey(reader.string())); break;
+        case 5: seen = wire.once(reader, seen, 16, "LockRequest.prefetch"); $prefetch = reader.nested(Prefetch.read); break;
         default: throw reader.unsupported(`LockRequest has field ${field}`);
       }
     }
     const value: wire.Mutable<LockRequest> = { token: $token, since: $since, written: $written, read: $read };
+    if ($prefetch !== undefined) value.prefetch = $prefetch;
+    return value;
+  },
+};
+
+export type Prefetch = {
+  readonly rows: readonly RowsRead[];
+  readonly epoch?: number | undefined;
+};
+export const Prefetch: wire.Codec<Prefetch> = {
+  write(writer, value) {
+    for (const item of value.rows) wire.writeNested(writer, 1, RowsRead, item);
+    if (value.epoch) writer.presentUint(2, value.epoch);
+  },
+  read(reader) {
+    let $rows: Prefetch["rows"] = wire.NO_ITEMS;
+    let $epoch: Prefetch["epoch"] | undefined;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: $rows = wire.append($rows, reader.nested(RowsRead.read)); break;
+        case 2: seen = wire.once(reader, seen, 2, "Prefetch.epoch"); $epoch = (reader.uint32()) || undefined; break;
+        default: throw reader.unsupported(`Prefetch has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<Prefetch> = { rows: $rows, epoch: $epoch };
     return value;
   },
 };
@@ -894,21 +924,51 @@ export const SharedWith: wire.Codec<SharedWith> = {
 export type LockResponse = {
   readonly kind: "turn";
   readonly isGranted: boolean;
+  readonly prefetched?: Prefetched | undefined;
 };
 export const LockResponse: wire.Codec<LockResponse> = {
   write(writer, value) {
     if (value.isGranted) writer.presentUint(1, value.isGranted ? 1 : 0);
+    if (value.prefetched !== undefined) wire.writeNested(writer, 2, Prefetched, value.prefetched);
   },
   read(reader) {
     let $isGranted: LockResponse["isGranted"] = false;
+    let $prefetched: LockResponse["prefetched"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: seen = wire.once(reader, seen, 1, "LockResponse.isGranted"); $isGranted = reader.bool(); break;
+        case 2: seen = wire.once(reader, seen, 2, "LockResponse.prefetched"); $prefetched = reader.nested(Prefetched.read); break;
         default: throw reader.unsupported(`LockResponse has field ${field}`);
       }
     }
     const value: wire.Mutable<LockResponse> = { kind: "turn", isGranted: $isGranted };
+    if ($prefetched !== undefined) value.prefetched = $prefetched;
+    return value;
+  },
+};
+
+export type Prefetched = {
+  readonly at: wire.CommitTimestamp;
+  readonly rows: readonly FoundRows[];
+};
+export const Prefetched: wire.Codec<Prefetched> = {
+  write(writer, value) {
+    if (value.at !== 0) writer.presentUint(1, value.at);
+    for (const item of value.rows) wire.writeNested(writer, 2, FoundRows, item);
+  },
+  read(reader) {
+    let $at: Prefetched["at"] = 0 as wire.CommitTimestamp;
+    let $rows: Prefetched["rows"] = wire.NO_ITEMS;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "Prefetched.at"); $at = reader.uint() as wire.CommitTimestamp; break;
+        case 2: $rows = wire.append($rows, reader.nested(FoundRows.read)); break;
+        default: throw reader.unsupported(`Prefetched has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<Prefetched> = { at: $at, rows: $rows };
     return value;
   },
 };

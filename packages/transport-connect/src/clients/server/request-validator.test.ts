@@ -76,6 +76,10 @@ describe("a request to a shard", () => {
     reads: [{ key: keyOf[1]!, version: at(0) }],
     ranges: [range(keyOf[1]!)],
   };
+  const lockWithRows = (key: string, rows: number[]): ShardRequest => ({
+    kind: "turn",
+    request: { ...turn([key], []), prefetch: { rows: [{ key, keyColumn: "id", rows }] } },
+  });
 
   test.each<readonly [string, ShardRequest]>([
     ["to read", read([keyOf[1]!], [range(keyOf[1]!)])],
@@ -84,6 +88,7 @@ describe("a request to a shard", () => {
     ["for a change", { kind: "awaitChange", validation }],
     ["for changes", { kind: "changes", after: undefined, range: range(keyOf[1]!) }],
     ["for an advisory lock on keys of any shard", { kind: "turn", request: turn([keyOf[1]!], [keyOf[2]!]) }],
+    ["for an advisory lock with rows", lockWithRows(keyOf[1]!, [1])],
     ["for its safe timestamp", { kind: "reach", since: at(1), cut: Array(4).fill(at(1)) }],
     ["for the outcome of a transaction", { kind: "commit", request: { kind: "inquire", id } }],
   ])("%s is accepted", (_, message) => {
@@ -98,6 +103,8 @@ describe("a request to a shard", () => {
     ["for too many ranges", 1, read([], [range(keyOf[1]!), range(keyOf[1]!)])],
     ["for a page of too many keys", 1, read([], [range(keyOf[1]!)], 11)],
     ["for a page of too many bytes", 1, read([], [range(keyOf[1]!)], 1, 2 ** 40)],
+    ["for an advisory lock with rows of another shard", 1, lockWithRows(keyOf[2]!, [1])],
+    ["for an advisory lock with too many rows", 1, lockWithRows(keyOf[1]!, [1, 2, 3])],
     [
       "for an advisory lock on too many keys",
       1,

@@ -76,10 +76,14 @@ export class RequestValidator {
         atMost("shards", message.cut.length, SHARDS_MAX);
         atMost("transactions", message.rescue?.ids.length ?? 0, this.#limits.transactionKeysMax);
         return;
-      case "turn":
-        // An advisory lock request names keys of any shard and reads none of them.
-        atMost("keys", message.request.written.length + message.request.read.length, ADVISORY_LOCK_KEYS_MAX);
+      case "turn": {
+        // An advisory lock names keys of any shard.
+        const { prefetch, read, written } = message.request;
+        atMost("keys", written.length + read.length, ADVISORY_LOCK_KEYS_MAX);
+        if (prefetch !== undefined)
+          this.#checkRead(shard, { keys: [], ranges: [], rows: prefetch.rows }, prefetch.epoch);
         return;
+      }
       case "claim": {
         // A claim on a key of another shard holds back nobody.
         const { keys, ranges, rows } = message.request;
@@ -203,6 +207,7 @@ export class RequestValidator {
 }
 
 function epochIn(message: ShardRequest): number | undefined {
+  if (message.kind === "turn") return message.request.prefetch?.epoch;
   if ("validation" in message) return message.validation.epoch;
   return "epoch" in message ? message.epoch : undefined;
 }
