@@ -3,6 +3,7 @@ import { rowType, type TransactionContext } from "@khonsu/core";
 import { BatchTable } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import { Engine } from "../../../../packages/sql/src/engine/engine.ts";
 import { oneNode, sharedStore } from "../model/subjects.ts";
 import { withSql } from "./stores.ts";
 
@@ -242,12 +243,12 @@ describe.for(CASES)("a change in $subject.name under $isolation (SQ-11)", ({ sub
     expect(await run("select n from t order by id")).toEqual([{ n: 2 }, { n: 5 }, { n: 0 }]);
   });
 
-  test.for(Object.keys(writes))("runs once beside a rollback of other tables and rows: %s", async (kind) => {
+  test("runs once beside a rollback of another table", async () => {
     using tx = store.begin({ isolation });
     const undo = () => {
       tx.savepoint("s");
       tx.delete("u");
-      writes[kind]!(tx, 9, 9);
+      tx.table("u", Row).upsert({ id: 1, n: 9 });
       tx.rollbackTo("s");
     };
     expect(await overlapped(tx, INCREMENT, undo)).toBe(1);
@@ -268,6 +269,40 @@ describe.for(CASES)("a change in $subject.name under $isolation (SQ-11)", ({ sub
       writes[kind]!(tx, 1, 5);
     });
     expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 2 });
+  });
+
+  describe.for(["row", "batch"])("forgets a %s that it has read before its rollback", (kind) => {
+    test.for([
+      ["t", "update t set n = (select max(n) + 1 from t) where id = 1"],
+      ["from/a", `update t set n = (select max(n) + 1 from "from/a")`],
+      ["from/b", `update t set n = (select max(n) + 1 from "from/*")`],
+      [
+        "from/b",
+        "update t set n = (select count(*) + 1 from information_schema.tables where table_schema = 'from')",
+      ],
+      ["from/a", `create or replace table t as select max(n) + 1 as n from "from/a"`],
+      // The first run of these writes nothing: it finds no row, or it fails.
+      ["from/a", `update t set n = 2 where n = (select max(n) from "from/a")`],
+      ["from/a", `update t set n = (select n + 1 from "from/a")`],
+    ] as const)("of %s: %s", async ([key, text]) => {
+      await run(`create or replace table "from/a" (id int primary key, n int)`);
+      await run(`insert into "from/a" values (1, 1)`);
+      using tx = store.begin({ isolation });
+      const statement = await subject.session.prepare(text, { tx });
+      const { call } = Engine.prototype;
+      using spy = vi.spyOn(Engine.prototype, "call").mockImplementation(function (this: Engine, ...args) {
+        if (args[0] === "run") tx.rollbackTo("s");
+        return call.apply(this, args);
+      });
+      const changing = statement.change(undefined, { tx });
+      tx.savepoint("s");
+      const row = { id: 9, n: 9 };
+      await (kind === "row" ? tx.table(key, Row).upsert(row) : tx.upsert(key, Row.toBatch([row])));
+      await changing;
+      spy.mockRestore();
+      await tx.commit();
+      expect(await run("select n from t")).toEqual([{ n: 2 }]);
+    });
   });
 
   test("is ended by a rollback to an earlier savepoint", async () => {

@@ -30,8 +30,10 @@ export type RowResolution = "fail" | "ignore" | "replace" | "append";
 export interface Savepoints {
   readonly savepoints: number;
   onRollback(undo: () => void): void;
-  /** Reports a write within an entry, or its rollback, to the transaction's write set. */
+  /** Reports a write within an entry to the transaction's write set. */
   noteRow?(buffer: RowBuffer, row: PendingRow): void;
+  /** Reports the rollback of such a write. */
+  noteUndone?(key: string): void;
 }
 
 export const NO_SAVEPOINTS: Savepoints = { savepoints: 0, onRollback: () => {} };
@@ -214,7 +216,7 @@ export class RowBuffer {
       else (this.rows as PendingRow[])[row.position] = earlier;
       this.inserts += Number(earlier?.origin === "insert") - Number(row.origin === "insert");
       this.changed(row.key, row.position, earlier);
-      savepoints.noteRow?.(this, row);
+      savepoints.noteUndone?.(this.table.name);
     });
   }
 

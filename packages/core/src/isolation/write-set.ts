@@ -120,6 +120,7 @@ export class WriteEntry<V, P> implements WriteResult<V> {
 export interface WriteListener {
   noteEntry(entry: { readonly key: string }, former: object | undefined): void;
   noteRow(buffer: object, row: object): void;
+  noteUndone(key: string): void;
 }
 
 const SEARCHED_MAX = 8;
@@ -212,6 +213,10 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
     if (this.watches !== undefined) for (const watch of this.watches) watch.noteRow(buffer, row);
   }
 
+  noteUndone(key: string): void {
+    if (this.watches !== undefined) for (const watch of this.watches) watch.noteUndone(key);
+  }
+
   private noteEntry(entry: E, former: E | undefined): void {
     for (const watch of this.watches!) watch.noteEntry(entry, former);
   }
@@ -227,7 +232,7 @@ export class WriteSet<E extends { readonly key: string; isReadBack: boolean }> {
     const old = this.entries[index];
     this.onRollback(() => {
       const entries = this.entries as E[];
-      if (this.watches !== undefined) this.noteEntry(entries.at(index)!, old);
+      if (this.watches !== undefined) this.noteUndone(entries.at(index)!.key);
       if (old === undefined) {
         const { key } = entries.pop()!;
         this.indexByKey?.delete(key);

@@ -48,6 +48,7 @@ export class WriteWatch implements WriteListener {
   readonly #scope: number;
   readonly #writes: Watched;
   readonly #changes = new Map<string, Changes>();
+  readonly #undone = new Set<string>();
   #isWriting = false;
 
   constructor(state: ScopedState, scope: number, writes: Watched) {
@@ -73,6 +74,12 @@ export class WriteWatch implements WriteListener {
     });
   }
 
+  /** Whether a rollback has undone a write of one of the selected keys. */
+  hasUndone(isSelected: (key: string) => boolean): boolean {
+    for (const key of this.#undone) if (isSelected(key)) return true;
+    return false;
+  }
+
   close(): void {
     const others = this.#writes.watches!.filter((each) => each !== this);
     this.#writes.watches = others.length === 0 ? undefined : others;
@@ -93,6 +100,10 @@ export class WriteWatch implements WriteListener {
     if (!this.#isWriting) this.#changesOf(table.name).rows.push({ keyColumn, key });
   }
 
+  noteUndone(key: string): void {
+    if (!this.#isWriting) this.#undone.add(key);
+  }
+
   #changesOf(key: string): Changes {
     const changes = this.#changes.get(key) ?? { isWhole: false, rows: [], batches: [] };
     this.#changes.set(key, changes);
@@ -100,6 +111,7 @@ export class WriteWatch implements WriteListener {
   }
 
   #isChanged({ key, rows }: Overwritten): boolean {
+    if (this.#undone.has(key)) return true;
     const changes = this.#changes.get(key);
     if (changes === undefined) return false;
     if (changes.isWhole || rows === undefined) return true;

@@ -2,9 +2,10 @@
  * Keeps a change from undoing what the program does in the same transaction while it runs (SQ-11). Calls such
  * as those of `tx.table` do not wait for statements, so a change checks for them at the moment of its write.
  */
-import { KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
+import { isKhonsuError, KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
 import { type Overwritten, writeWatchOf } from "@khonsu/core/tables";
 import { aborted } from "../engine/engine.ts";
+import type { TableRef } from "../tables/names.ts";
 import type { WorkSnapshot } from "../tables/snapshot.ts";
 
 /** A program that writes the same rows until the statement has ended would keep it running forever. */
@@ -54,31 +55,47 @@ export async function atomically(tx: AnyTransaction, steps: readonly (() => unkn
   }
 }
 
-/** The transaction has written the same rows between the statement's read and its write. */
+/** Since the run began, the transaction has written the same rows or undone a write of a key that it read. */
 class Overlapped extends Error {}
 
-/** Runs a change, and runs it again if the program has written the same rows meanwhile. */
+/** Runs a change, and runs it again if the program has overlapped it. */
 export async function guarded<R>(
   { tx, written, store, isImplicit }: WorkSnapshot,
   rolledBack: RolledBack | undefined,
   body: (snapshot: ChangeSnapshot) => Promise<R>,
 ): Promise<R> {
   for (let runs = 0; runs < RUNS_MAX; runs++) {
+    if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
     // With `store`, only SQL writes in the transaction.
     const watch = store === undefined ? writeWatchOf(tx) : undefined;
+    const reads: TableRef[] | undefined = watch && [];
+    const isRead = (key: string) =>
+      reads!.some((ref) => (ref.prefix === undefined ? key === ref.key : key.startsWith(ref.prefix)));
+    let hasWritten = false;
     const write: ChangeSnapshot["write"] = (overwritten, apply) => {
       const checked = async (isChanged: boolean) => {
         if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
-        if (isChanged) throw new Overlapped();
+        if (isChanged || watch?.hasUndone(isRead)) throw new Overlapped();
+        hasWritten = true;
         await apply();
       };
       return watch?.write(overwritten, checked) ?? checked(false);
     };
+    // Undone writes may also be why a run has failed or has found no rows, so it gets the checks of a write.
+    const isOutdated = async (): Promise<boolean> => {
+      try {
+        await write([], () => {});
+        return false;
+      } catch (error) {
+        return error instanceof Overlapped;
+      }
+    };
     try {
-      if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
-      return await body({ tx, written, store, isImplicit, write });
+      const result = await body({ tx, written, store, isImplicit, reads, write });
+      if (watch === undefined || hasWritten || !(await isOutdated())) return result;
     } catch (error) {
-      if (!(error instanceof Overlapped)) throw error;
+      if (error instanceof Overlapped) continue;
+      if (hasWritten || isKhonsuError(error, "KHONSU_ABORTED") || !(await isOutdated())) throw error;
     } finally {
       watch?.close();
     }

@@ -11,7 +11,8 @@ type Summary = Pick<TableSummary, "key" | "schema" | "rows">;
 type Body<R> = (tx: TransactionContext) => Promise<R>;
 
 /** The keys of all tables. They can include some that the transaction has dropped, or does not see yet. */
-export async function tableKeys({ tx, written, store }: Snapshot): Promise<readonly string[]> {
+export async function tableKeys({ tx, written, store, reads }: Snapshot): Promise<readonly string[]> {
+  reads?.push({ prefix: "" });
   const stored = await (store === undefined ? summariesOf(tx) : unvalidated(store, summariesOf));
   return [...new Set([...stored.map(({ key }) => key), ...written])];
 }
@@ -25,7 +26,8 @@ export async function summariesOf(tx: TransactionContext): Promise<readonly Summ
 }
 
 /** Runs a read of the catalog, which has to show the earlier changes of an explicit transaction. */
-export function withCatalog<R>({ tx, store, isImplicit }: Snapshot, body: Body<R>): Promise<R> {
+export function withCatalog<R>({ tx, store, isImplicit, reads }: Snapshot, body: Body<R>): Promise<R> {
+  reads?.push({ prefix: "" });
   return store !== undefined && isImplicit ? unvalidated(store, body) : body(tx);
 }
 

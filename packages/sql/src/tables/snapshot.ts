@@ -1,6 +1,7 @@
 /** What a statement reads from. */
 import type { TransactionContext } from "@khonsu/core";
 import type { SqlStore } from "../store.ts";
+import type { TableRef } from "./names.ts";
 
 /** A transaction, with the keys that it has written so far. */
 export interface Snapshot {
@@ -10,6 +11,8 @@ export interface Snapshot {
   readonly store?: SqlStore | undefined;
   /** Whether the transaction has only this statement. */
   readonly isImplicit?: boolean | undefined;
+  /** Collects what a change reads, if the program can roll back writes while it runs (SQ-11). */
+  readonly reads?: TableRef[] | undefined;
 }
 
 export interface WorkSnapshot extends Snapshot {

@@ -60,11 +60,12 @@ export class TableCache {
    * @returns undefined if the caller has to read the rows and call `lease`
    */
   async follow(
-    { tx }: Snapshot,
+    { tx, reads }: Snapshot,
     key: string,
     columns: readonly Column[],
     wanted: readonly number[],
   ): Promise<Lease | undefined> {
+    reads?.push({ key });
     const table = batchTableOf(tx, key);
     const entry = table && (await this.#entryFor(table, key, columns));
     if (entry === undefined) return undefined;

@@ -26,6 +26,7 @@ export interface TableShape {
 
 /** Undefined if the table is absent. It does not count as a read of the rows of a single key. */
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
+  snapshot.reads?.push(ref);
   const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
   const head = await table?.head();
   if (head !== undefined) return cachedShapeOf(head);

@@ -42,6 +42,7 @@ export function identityOf(key: string, version: number): string {
 }
 
 export async function readValue(snapshot: Snapshot, ref: TableRef): Promise<TableValue | undefined> {
+  snapshot.reads?.push(ref);
   if (ref.isList) {
     const rows = await withCatalog(snapshot, (tx) => readCatalog(tx, ref.view));
     return { schema: rows.schema, batches: [rows], identity: undefined };
