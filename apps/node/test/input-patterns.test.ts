@@ -76,6 +76,8 @@ test.each([
   ["in/*", { "in/x": "out/sub", "in/y=1": "out/sub" }, ["in/a.csv", "in/own/", "in/y=1/"]],
   ["in/*/*.csv", { "in/x": "out/sub", "in/y=1": "out/sub" }, ["in/own/b.csv", "in/y=1/e.csv"]],
   ["to/*", { "to/current": "to/old/_v2" }, ["to/current/", "to/old/"]],
+  ["to/**/{old,*.csv}", {}, ["to/old/"]],
+  ["*/**/{old,f.csv}", { "in/x": "to/old" }, ["to/old/"]],
   ["in/*", { "in/self": "in", "in/broken": "none" }, ["in/a.csv", "in/own/"]],
 ])("%s with the links %j lists each file once", async (pattern, links, expected) => {
   expect(await matchesWith(links, pattern)).toEqual(expected);

@@ -96,12 +96,18 @@ function withoutRepeats(matches: readonly Match[], root: string): readonly strin
     const known = paths.get(location);
     if (known === undefined || rankOf(path, location) > rankOf(known, location)) paths.set(location, path);
   }
-  // A folder does not stand for what has a hidden name within it.
-  const isCovered = (location: string): boolean =>
+  // A folder skips its hidden names, such as unfinished parts. Only a visible link to them makes them data.
+  const isCovered = (location: string, path: string): boolean =>
     lineageOf(dirname(location)).some(
-      (at) => paths.has(at) && !isHidden(relative(at, location).replaceAll(sep, "/")),
+      (at) => paths.has(at) && (!isHiddenFrom(at, location) || isHiddenFrom(paths.get(at)!, path)),
     );
-  return [...paths].filter(([location]) => !isCovered(location)).map(([, path]) => path);
+  return [...paths].filter(([location, path]) => !isCovered(location, path)).map(([, path]) => path);
+}
+
+/** Whether the path has a hidden name after the part that it shares with the folder. */
+function isHiddenFrom(folder: string, path: string): boolean {
+  const names = relative(folder, path).split(sep);
+  return names.some((name) => name !== ".." && isHidden(name));
 }
 
 /** The folder and those that contain it. */
