@@ -213,7 +213,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     checkKey(key);
     const known = this.isolation === "read-committed" ? undefined : this.reads.get(key);
     if (known !== undefined) return known;
-    const seen = await (this.#ahead?.get(key) ?? this.#fetchKey(key));
+    const prefetched = this.#ahead?.get(key);
+    if (prefetched !== undefined) this.#noteRead();
+    const seen = await (prefetched ?? this.#fetchKey(key));
     this.followKeys();
     const earlier = isLookup && this.isolation === "read-committed" ? this.#lastReadOf(key) : "unread";
     if (
@@ -534,6 +536,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
     if (local === undefined) {
       const prefetched = this.#prefetchedRows?.find((each) => isSameRow(each.read, read));
+      if (prefetched !== undefined) this.#noteRead();
       const fetched = prefetched?.found ?? this.fetchRows(this.withFormat(read, shard));
       return fetched.then((found) => withCells(found, this.host));
     }

@@ -5,11 +5,12 @@ import {
   type ClusterTransactOptions,
   type ShardRequest,
 } from "@khonsu/cluster";
-import { KeyMap } from "@khonsu/cluster/internal";
+import { KeyMap, pause } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { RENEWED_FROM_MS } from "../../src/session/lease-renewal.ts";
 
 const Counter = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
 const keyMap = new KeyMap({ shardCount: 2 });
@@ -22,6 +23,7 @@ interface Client {
   session: ClusterSession;
   rival: ClusterSession;
   requests: string[];
+  sleep(milliseconds: number): Promise<void>;
   hooks: { onGrant(): Promise<unknown> };
   overwrite(key: string, id: number, count: number): Promise<unknown>;
   afterConflict(rows: Row[], retry: Body, options?: ClusterTransactOptions): Promise<unknown>;
@@ -40,7 +42,8 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
     const requests: string[] = [];
     const ask = async (shard: number, request: ShardRequest) => {
       const response = await router.ask(shard, request);
-      if (request.kind === "read") requests.push(`read of ${request.request.rows!.length}`);
+      if (request.kind === "read")
+        requests.push(request.isFresh ? "lease" : `read of ${request.request.rows!.length}`);
       if (request.kind === "turn" && response.kind === "turn" && response.isGranted) {
         requests.push(request.request.prefetch === undefined ? "lock" : "lock with rows");
         await hooks.onGrant();
@@ -49,6 +52,7 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
     };
     const shards = { placement: router.placement, ask };
     const session = new ClusterSession({ shards, coordinator, clock, runtime: cluster.runtime });
+    const sleep = (milliseconds: number) => pause(cluster.runtime, milliseconds);
     const rival = cluster.node(2).session();
     const overwrite: Client["overwrite"] = (key, id, count) =>
       rival.transact((tx) => set(tx, key, id, count), { maxRetries: 0 });
@@ -72,7 +76,7 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
     return cluster.runtime.settle(
       created.then(() => {
         session.observe(rival.observed);
-        return run({ afterConflict, hooks, overwrite, requests, rival, session });
+        return run({ afterConflict, hooks, overwrite, requests, rival, session, sleep });
       }),
     );
   });
@@ -143,6 +147,16 @@ test("read committed reads the newest rows instead", () =>
     hooks.onGrant = () => overwrite(EVEN, 2, 200);
     const rows = rowsOf(EVEN, 1, 2);
     expect(await afterConflict(rows, reading(rows), { isolation: "read-committed" })).toEqual([100, 200]);
+  }));
+
+test("a slow body keeps its snapshot by reading prefetched rows", () =>
+  withClient(async ({ afterConflict, requests, sleep }) => {
+    await afterConflict(rowsOf(EVEN, 1, 2), async (tx) => {
+      await sleep(RENEWED_FROM_MS);
+      await reading([[EVEN, 2]])(tx);
+      await sleep(RENEWED_FROM_MS);
+    });
+    expect(requests).toContain("lease");
   }));
 
 test("many rows are not prefetched", () =>
