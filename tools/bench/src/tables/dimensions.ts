@@ -43,8 +43,10 @@ async function transfers(db: Khonsu, rows: number, writers: number): Promise<Sce
 }
 
 /** The consumer searches for the first row, which is slow if deleted rows are left in its way. */
-async function queue(db: Khonsu, history: number, scale: number): Promise<Scenario> {
+async function queue(db: Khonsu, history: number, scale: number, hasIdleWriter = false): Promise<Scenario> {
   const { model, check } = await load(db, ROWS * scale);
+  const idle = hasIdleWriter ? db.begin() : undefined;
+  idle?.table(TABLE, LAYOUT.type).get(0);
   const rotate = () => {
     const row = model.newRow() as RowOf<OrderType>;
     return db.transact((tx) => {
@@ -57,7 +59,7 @@ async function queue(db: Khonsu, history: number, scale: number): Promise<Scenar
   };
   const run = repeating(1, () => model.removeOldest(), rotate, expectRow);
   await run(history);
-  return { run, check };
+  return { run, check: () => check().finally(() => idle?.rollback()) };
 }
 
 /** A reader's age is counted in commits, since nothing happens to it between them. */
@@ -183,6 +185,12 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
   history: { size: 100_000, unit: "rows inserted and deleted", open: queue },
   "age of a reader, for a writer": { size: 100_000, unit: "commits", open: oldReader("writer") },
   "age of a reader, for itself": { size: 50_000, unit: "commits", open: oldReader("reader") },
+  // RW-18: its memory does grow, since the idle transaction may yet use any key or range.
+  "age of a writer, for a queue": {
+    size: 30_000,
+    unit: "commits",
+    open: (db, commits, scale) => queue(db, commits, scale, true),
+  },
   "concurrent writers": {
     size: 16,
     unit: "writers",
