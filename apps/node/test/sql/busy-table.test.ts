@@ -147,9 +147,9 @@ test("a definition that fails ends no statement that was started meanwhile", asy
   await session.execute("create table twice as select 1 as id from range(2)", [], { tx });
   let later: Promise<unknown> | undefined;
   const defineTable = tx.defineTable.bind(tx);
-  tx.defineTable = (...given: Parameters<typeof defineTable>) => {
+  tx.defineTable = (key, type) => {
     later ??= session.execute("create table later as select 1 as id", [], { tx });
-    return defineTable(...given);
+    return defineTable(key, type);
   };
   const failing = session.execute("alter table twice add primary key (id)", [], { tx });
   await expect(failing).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
