@@ -8,6 +8,7 @@
 import { RowList } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { WholeTable } from "../../gen/shard/chunk.ts";
+import { append, NO_ITEMS } from "../../wire/codec.ts";
 import type { RowsChange } from "../rows-change.ts";
 import { partsBySize } from "../tables/table-parts.ts";
 import { type PackedBytes, SharedBytes } from "./shared-bytes.ts";
@@ -104,14 +105,13 @@ export class ChunkList extends SharedBytes {
     return this.#listsSince(older, hash)?.reduce((sum, list) => sum + list.length, 0);
   }
 
-  #listsSince(older: ChunkList, hash?: number): ChunkList[] | undefined {
-    let lists: ChunkList[] | undefined;
+  #listsSince(older: ChunkList, hash?: number): readonly ChunkList[] | undefined {
+    let lists: readonly ChunkList[] = NO_ITEMS;
     // The parts of one table have the same count.
     for (let at: ChunkList | undefined = this; at !== undefined && at.count >= older.count; at = at.before) {
       if (at === older || (at.count === older.count && (at.#held?.hash ?? -1) === hash))
-        return lists?.reverse() ?? [];
-      if (lists === undefined) lists = [at];
-      else lists.push(at);
+        return lists.length > 1 ? lists.toReversed() : lists;
+      lists = append(lists, at);
     }
     return undefined;
   }
