@@ -235,6 +235,14 @@ const mutants: readonly Mutant[] = [
     replace: "writesOfLast(position - from - 1)",
   },
   {
+    name: "tx-55-unchanged-despite-writes",
+    trial: IN_PLACE,
+    description: "A read reports rows as unchanged by the last commits of a version that have written them.",
+    file: shard("row-conflicts.ts"),
+    search: " && !rows.some(isWritten)) return since;",
+    replace: ") return since;",
+  },
+  {
     name: "tx-55-in-place-while-prepared",
     trial: IN_PLACE,
     description: "A version changes in place although a late decision may precede its commits.",
