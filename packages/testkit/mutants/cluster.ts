@@ -108,12 +108,12 @@ const CLIENTS: readonly Mutant[] = [
     also: [
       {
         file: cluster("session/cluster-state.ts"),
-        search: "    this.observe(response.at);\n",
+        search: "    this.observe(at);\n",
         replace: "",
       },
       {
         file: cluster("session/cluster-state.ts"),
-        search: "    this.host.clock.merge(response.at);\n",
+        search: "    this.host.clock.merge(at);\n",
         replace: "",
       },
     ],

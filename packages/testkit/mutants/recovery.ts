@@ -34,7 +34,7 @@ const mutants: readonly Mutant[] = [
     trial: PREFETCH,
     description: "The rows of a lock are used although the session has seen a later commit.",
     file: cluster("session/cluster-state.ts"),
-    search: " && prefetched.at >= this.#time().timestamp",
+    search: "if (at < this.#time().timestamp) return false;",
     replace: "",
   },
   {
@@ -42,7 +42,7 @@ const mutants: readonly Mutant[] = [
     trial: PREFETCH,
     description: "The rows of a lock do not fix the snapshot.",
     file: cluster("session/cluster-state.ts"),
-    search: "this.snapshot = prefetched.at;",
+    search: "this.snapshot = at;",
     replace: "",
   },
   {
@@ -50,7 +50,7 @@ const mutants: readonly Mutant[] = [
     trial: PREFETCH,
     description: "An attempt prefetches rows although that has just failed.",
     file: cluster("session/prefetch.ts"),
-    search: " || former.hasPrefetchedRows",
+    search: " || former.prefetch?.hasRows",
     replace: "",
   },
   {

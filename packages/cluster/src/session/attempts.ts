@@ -16,7 +16,7 @@ import { backoff, jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { commitReadOnly } from "./commit.ts";
-import { prefetchWithLock, rowsToPrefetch } from "./prefetch.ts";
+import { Prefetch, prefetchWithLock, rowsToPrefetch } from "./prefetch.ts";
 import type { ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 
 /** The options of the embedded store without `deferrable`, which `consistency` replaces. */
@@ -97,10 +97,11 @@ export class ClusterAttempts
     const rows = rowsToPrefetch(former);
     let response: LockResponse | undefined;
     try {
-      response = await orAbort(this.#awaitLock(former, rows));
+      // A claim protects only the reads that follow it.
+      response = await orAbort(this.#awaitLock(former, this.#claim?.isWanted === true ? [] : rows));
       if (this.#claim?.isWanted === true) {
         await orAbort(this.#claim.take(former));
-        // A claim protects only the reads that follow it.
+        // The wait for the lock may have made the claim necessary.
         response = undefined;
       }
     } catch (error) {
@@ -109,8 +110,7 @@ export class ClusterAttempts
     }
     const state = this.#begin(options);
     this.#bodyBegunAt = this.runtime.now();
-    state.prefetchRows(rows, response?.prefetched);
-    state.readAhead(former.reads.keys());
+    state.prefetch = new Prefetch(state, former.reads.keys(), rows, response?.prefetched);
     return state;
   }
 

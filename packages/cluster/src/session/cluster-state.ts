@@ -13,9 +13,8 @@ import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@kh
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
-import { LOCK_SHARD } from "../locks/advisory-locks.ts";
 import type { OwnClaim } from "../locks/claim-request.ts";
-import type { LockResponse, ReadTime, ServedResponse } from "../ports/messages.ts";
+import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { KeyTable } from "../ports/placement.ts";
 import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
@@ -61,9 +60,6 @@ export class KeysMoved extends Error {
   override readonly name = "KeysMoved";
 }
 
-/** The maximum number of keys that are prefetched before the body reads them. */
-const READ_AHEAD_MAX = 64;
-
 /** The services that a transaction needs from its session. */
 export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
   readonly coordinator: CommitCoordinator;
@@ -93,6 +89,14 @@ export interface ClusterStateOptions {
   readonly isManaged: boolean;
   /** Whether shards certify the reads at the commit even if nothing is written. */
   readonly certifiesReads: boolean;
+}
+
+/** What was fetched before the body ran (`prefetch.ts`). */
+export interface PrefetchedReads {
+  readonly hasRows: boolean;
+  key(key: string): Promise<SeenKey> | undefined;
+  /** @param read of at most one row */
+  row(read: RowsRead): Promise<FoundRows> | undefined;
 }
 
 interface SetWriteOptions {
@@ -126,11 +130,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
+  /** Set for an attempt after a conflict. */
+  prefetch: PrefetchedReads | undefined = undefined;
   readonly #options: ClusterStateOptions;
-  /** Keys that were prefetched before the body read them. */
-  #ahead: Map<string, Promise<SeenKey>> | undefined = undefined;
-  #prefetchedRows: readonly { readonly read: RowsRead; readonly found: Promise<FoundRows> }[] | undefined =
-    undefined;
   /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
   /** The stale snapshot of an "available" transaction, which its first read takes. */
@@ -213,9 +215,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     checkKey(key);
     const known = this.isolation === "read-committed" ? undefined : this.reads.get(key);
     if (known !== undefined) return known;
-    const prefetched = this.#ahead?.get(key);
+    const prefetched = this.prefetch?.key(key);
     if (prefetched !== undefined) this.#noteRead();
-    const seen = await (prefetched ?? this.#fetchKey(key));
+    const seen = await (prefetched ?? this.fetchKey(key));
     this.followKeys();
     const earlier = isLookup && this.isolation === "read-committed" ? this.#lastReadOf(key) : "unread";
     if (
@@ -228,53 +230,20 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return seen;
   }
 
-  /** Prefetches keys that the body is likely to read. They count as read once the body reads them. */
-  readAhead(keys: Iterable<string>): void {
-    if (this.isolation === "read-committed") return;
-    const ahead = new Map<string, Promise<SeenKey>>();
-    for (const key of keys) {
-      if (ahead.size === READ_AHEAD_MAX) break;
-      const sent = this.#fetchKey(key);
-      sent.catch(() => {});
-      ahead.set(key, sent);
-    }
-    this.#ahead = ahead;
-  }
-
-  /**
-   * Like `readAhead`, before any other read.
-   *
-   * @param reads of one row each
-   * @param prefetched their results, if they came with the lock
-   */
-  prefetchRows(reads: readonly RowsRead[], prefetched: LockResponse["prefetched"]): void {
-    if (reads.length === 0) return;
+  /** Takes the snapshot from rows that a shard has sent before the first read, unless they are too old. */
+  adoptSnapshot(shard: number, at: CommitTimestamp): boolean {
     // TX-57: the session may have seen a later commit while it waited for the lock.
-    const isUsable = prefetched !== undefined && prefetched.at >= this.#time().timestamp;
-    if (isUsable) {
-      this.#noteRead();
-      this.reads.requests++;
-      this.snapshot = prefetched.at;
-      this.#observeRead(LOCK_SHARD, {
-        ...prefetched,
-        kind: "read",
-        isNewest: false,
-        entries: [],
-        ranges: [],
-      });
-    }
-    this.#prefetchedRows = reads.map((read, i) => {
-      const found = isUsable ? Promise.resolve(prefetched.rows[i]!) : this.fetchRows(read);
-      found.catch(() => {});
-      return { read, found };
-    });
+    if (at < this.#time().timestamp) return false;
+    this.#noteRead();
+    this.reads.requests++;
+    this.snapshot = at;
+    this.host.seen.note(shard, at);
+    this.#observeRead(at);
+    return true;
   }
 
-  get hasPrefetchedRows(): boolean {
-    return this.#prefetchedRows !== undefined;
-  }
-
-  #fetchKey(key: string): Promise<SeenKey> {
+  /** Unlike `committed`, it does not add the key to the read set. */
+  fetchKey(key: string): Promise<SeenKey> {
     return this.#atOwner(key, async (part) => {
       const { entries } = await this.fetch(part, { keys: [key], ranges: [] });
       return toSeen(part.shard, entries[0]!);
@@ -535,9 +504,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const local =
       snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
     if (local === undefined) {
-      const prefetched = this.#prefetchedRows?.find((each) => isSameRow(each.read, read));
+      const prefetched = this.prefetch?.row(read);
       if (prefetched !== undefined) this.#noteRead();
-      const fetched = prefetched?.found ?? this.fetchRows(this.withFormat(read, shard));
+      const fetched = prefetched ?? this.fetchRows(this.withFormat(read, shard));
       return fetched.then((found) => withCells(found, this.host));
     }
     this.#noteRead();
@@ -675,14 +644,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
       this.#firstReadTimes ??= new Map();
       if (!this.#firstReadTimes.has(shard)) this.#firstReadTimes.set(shard, response.at);
     }
-    this.#observeRead(shard, response);
+    this.host.seen.noteResponse(shard, response);
+    this.#observeRead(response.at);
     return response;
   }
 
-  #observeRead(shard: number, response: ReadResponse): void {
-    this.observe(response.at);
-    this.host.seen.noteResponse(shard, response);
-    this.host.clock.merge(response.at);
+  #observeRead(at: CommitTimestamp): void {
+    this.observe(at);
+    this.host.clock.merge(at);
   }
 
   #time(): ReadTime {
@@ -696,10 +665,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
 export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
   return { shard, version, value: value?.borrow() };
-}
-
-function isSameRow(a: RowsRead, b: RowsRead): boolean {
-  return a.key === b.key && a.keyColumn === b.keyColumn && a.rows[0] === b.rows[0];
 }
 
 function withCells(

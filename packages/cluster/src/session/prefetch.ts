@@ -1,17 +1,69 @@
 /**
- * The rows that an attempt fetches before its body runs: those that the previous attempt has read. Each round
- * trip of a lock's holder delays all transactions that wait for the lock.
+ * The keys and rows that an attempt fetches before its body runs: those that the previous attempt has read.
+ * Each round trip of a lock's holder delays all transactions that wait for the lock.
  */
+import { isSameKeyName } from "@khonsu/core/tables";
 import { type AdvisoryLockRequest, LOCK_SHARD } from "../locks/advisory-locks.ts";
+import type { LockResponse } from "../ports/messages.ts";
+import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { LOCK_READS_VERSION, type RowsRead } from "../shard/transaction.ts";
-import type { ClusterState } from "./cluster-state.ts";
+import type { ClusterState, PrefetchedReads } from "./cluster-state.ts";
 import { reportedVersion } from "./feature-versions.ts";
+import type { SeenKey } from "./read-log.ts";
 import { READS_MAX } from "./row-requests.ts";
+
+const KEYS_MAX = 64;
+
+/** A result counts as read, and a failure is reported, only once the body asks for it. */
+export class Prefetch implements PrefetchedReads {
+  readonly #keys = new Map<string, Promise<SeenKey>>();
+  readonly #rows: readonly RowsRead[];
+  readonly #found: readonly Promise<FoundRows>[];
+
+  /**
+   * @param state has not read anything yet
+   * @param withLock the results for `rows`, if they came with the lock
+   */
+  constructor(
+    state: ClusterState,
+    keys: Iterable<string>,
+    rows: readonly RowsRead[],
+    withLock: LockResponse["prefetched"],
+  ) {
+    const isUsable = withLock !== undefined && state.adoptSnapshot(LOCK_SHARD, withLock.at);
+    this.#rows = rows;
+    this.#found = rows.map((read, i) =>
+      isUsable ? Promise.resolve(withLock.rows[i]!) : state.fetchRows(read),
+    );
+    for (const key of keys) {
+      if (state.isolation === "read-committed" || this.#keys.size === KEYS_MAX) break;
+      this.#keys.set(key, state.fetchKey(key));
+    }
+    for (const result of [...this.#found, ...this.#keys.values()]) result.catch(() => {});
+  }
+
+  get hasRows(): boolean {
+    return this.#rows.length > 0;
+  }
+
+  key(key: string): Promise<SeenKey> | undefined {
+    return this.#keys.get(key);
+  }
+
+  row(read: RowsRead): Promise<FoundRows> | undefined {
+    return this.#found.find((_, i) => isSameRow(this.#rows[i]!, read));
+  }
+}
+
+function isSameRow(a: RowsRead, b: RowsRead): boolean {
+  // Unlike `===`, `includes` finds the key NaN.
+  return a.key === b.key && isSameKeyName(a.keyColumn, b.keyColumn) && b.rows.includes(a.rows[0]!);
+}
 
 /** One read for each row. */
 export function rowsToPrefetch(former: ClusterState): readonly RowsRead[] {
   // A prefetch takes the snapshot early. That may have caused the conflict, if the body reads late.
-  if (former.isolation === "read-committed" || former.hasPrefetchedRows) return [];
+  if (former.isolation === "read-committed" || former.prefetch?.hasRows) return [];
   const tables = former.reads.rows.of((key) => former.supportsTables(key)) ?? [];
   if (tables.reduce((count, { rows }) => count + rows.length, 0) > READS_MAX) return [];
   return tables.flatMap(({ key, keyColumn, rows }) =>

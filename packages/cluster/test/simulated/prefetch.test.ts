@@ -7,7 +7,8 @@ import {
 } from "@khonsu/cluster";
 import { KeyMap, pause } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
-import { Int32 } from "apache-arrow";
+import { batchTableOf } from "@khonsu/core/tables";
+import { Float64, Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { RENEWED_FROM_MS } from "../../src/session/lease-renewal.ts";
@@ -27,6 +28,7 @@ interface Client {
   hooks: { onGrant(): Promise<unknown> };
   overwrite(key: string, id: number, count: number): Promise<unknown>;
   afterConflict(rows: Row[], retry: Body, options?: ClusterTransactOptions): Promise<unknown>;
+  afterReading(first: Body, retry: Body): Promise<unknown>;
 }
 
 const get = async (tx: ClusterTransaction, key: string, id: number) =>
@@ -43,7 +45,8 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
     const ask = async (shard: number, request: ShardRequest) => {
       const response = await router.ask(shard, request);
       if (request.kind === "read")
-        requests.push(request.isFresh ? "lease" : `read of ${request.request.rows!.length}`);
+        requests.push(request.isFresh ? "lease" : `read of ${request.request.rows?.length ?? "a key"}`);
+      if (request.kind === "claim" && request.request.rows.length > 0) requests.push("claim");
       if (request.kind === "turn" && response.kind === "turn" && response.isGranted) {
         requests.push(request.request.prefetch === undefined ? "lock" : "lock with rows");
         await hooks.onGrant();
@@ -56,17 +59,19 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
     const rival = cluster.node(2).session();
     const overwrite: Client["overwrite"] = (key, id, count) =>
       rival.transact((tx) => set(tx, key, id, count), { maxRetries: 0 });
-    /** The first attempt reads the rows one by one, and loses the first. Later ones run `retry`. */
-    const afterConflict: Client["afterConflict"] = (rows, retry, transactOptions = {}) => {
+    /** The first attempt runs `first`, and then loses a row. Later ones run `retry`. */
+    const afterReading = (first: Body, retry: Body, lost: Row = [EVEN, 1], transactOptions = {}) => {
       let attempts = 0;
       return session.transact(async (tx) => {
         if (attempts++ > 0) return retry(tx);
-        for (const row of rows) await get(tx, ...row);
-        await overwrite(...rows[0]!, 100);
-        set(tx, ...rows[0]!, -1);
+        await first(tx);
+        await overwrite(...lost, 100);
+        set(tx, ...lost, -1);
         requests.length = 0;
       }, transactOptions);
     };
+    const afterConflict: Client["afterConflict"] = (rows, retry, transactOptions) =>
+      afterReading(reading(rows), retry, rows[0], transactOptions);
     const created = rival.transact(async (tx) => {
       for (const [i, key] of [EVEN, OTHER_EVEN, ODD].entries()) {
         await tx.defineTable(key, Counter);
@@ -76,7 +81,7 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
     return cluster.runtime.settle(
       created.then(() => {
         session.observe(rival.observed);
-        return run({ afterConflict, hooks, overwrite, requests, rival, session, sleep });
+        return run({ afterConflict, afterReading, hooks, overwrite, requests, rival, session, sleep });
       }),
     );
   });
@@ -157,6 +162,56 @@ test("a slow body keeps its snapshot by reading prefetched rows", () =>
       await sleep(RENEWED_FROM_MS);
     });
     expect(requests).toContain("lease");
+  }));
+
+test("a slow body keeps its snapshot by reading a prefetched key", () =>
+  withClient(async ({ afterReading, requests, sleep }) => {
+    const read: Body = (tx) => tx.read(EVEN);
+    await afterReading(read, async (tx) => {
+      await sleep(RENEWED_FROM_MS);
+      await read(tx);
+      await sleep(RENEWED_FROM_MS);
+    });
+    expect(requests.filter((each) => each !== "lock").slice(0, 2)).toEqual(["read of a key", "lease"]);
+  }));
+
+test("a row whose key is NaN is fetched once", () =>
+  withClient(async ({ afterReading, requests, session }) => {
+    const Point = rowType({ x: new Float64() }, { key: "x" });
+    const point = { x: Number.NaN };
+    await session.transact((tx) => tx.delete(OTHER_EVEN));
+    await session.transact((tx) => tx.table(OTHER_EVEN, Point).upsert(point));
+    const read: Body = async (tx) => tx.table(OTHER_EVEN, Point).get(point.x);
+    expect(await afterReading(read, read)).toEqual(point);
+    expect(requests).toEqual(["lock with rows"]);
+  }));
+
+test("a prefetched row also serves a read by an inferred key of the same column", () =>
+  withClient(async ({ afterConflict, requests }) => {
+    const found = await afterConflict(rowsOf(EVEN, 1, 2), async (tx) => {
+      const table = batchTableOf(tx, EVEN)!;
+      const head = { ...(await table.head())!, keyColumn: table.inferredKey("id") };
+      requests.length = 0;
+      const index = { name: "", on: ["id"], unique: true };
+      return Counter.rows(await table.matching(head, index, Counter.toBatch([{ id: 2, count: 0 }])));
+    });
+    expect(found).toEqual([{ id: 2, count: 2 }]);
+    expect(requests).toEqual([]);
+  }));
+
+test("an attempt that needs a claim fetches its rows only after the claim", () =>
+  withClient(async ({ afterConflict, overwrite, requests, sleep }) => {
+    const rows = rowsOf(EVEN, 1, 2);
+    let retries = 0;
+    await afterConflict(rows, async (tx) => {
+      await reading(rows)(tx);
+      // Every other retry prefetches. The second is slow, so that the third is starving.
+      if (++retries === 3) return;
+      if (retries === 2) await sleep(1000);
+      await overwrite(EVEN, 1, retries);
+      requests.length = 0;
+    });
+    expect(requests).toEqual(["lock", "claim", "read of 2"]);
   }));
 
 test("many rows are not prefetched", () =>
