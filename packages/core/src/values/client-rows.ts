@@ -117,7 +117,14 @@ function projectionOf(schema: Schema, positions: readonly number[]): Schema {
 const EMPTY_TABLES_MAX = 16;
 /** A program may use one row type for any number of keys. */
 const TABLE_NAMES_MAX = 1024;
-const emptyTables = new WeakMap<Schema, Map<string, readonly Table[]>>();
+/** Further names are kept only briefly. Collecting a table that has grown old costs more than making it. */
+const RECENT_NAMES_MAX = 32;
+type TablesByName = Map<string, readonly Table[]>;
+const emptyTablesOf = memoize(
+  (_: Schema): Record<"first" | "recent", TablesByName> => ({ first: new Map(), recent: new Map() }),
+);
+/** Shared, because making it takes time for each column. */
+const noRowsOf = memoize((schema: Schema) => new RowStore({ schema, metadata: new Map() }));
 
 /**
  * A table without rows, which nobody changes. It is kept, because row types are bound to it.
@@ -133,15 +140,16 @@ export function emptyTable(
   definition: TableDefinition | undefined,
   keyColumn: string,
 ): Table {
-  const known = emptyTables.get(schema)?.get(name) ?? [];
+  const kept = emptyTablesOf(schema);
+  const known = kept.first.get(name) ?? kept.recent.get(name) ?? [];
   let table = known.find((each) => each.definition === definition && each.keyColumn === keyColumn);
   if (table === undefined) {
     if (definition !== undefined && !isSameKeyName(keyNameOf(definition.key), keyColumn))
       return emptyTable(name, schema, undefined, keyColumn);
-    table = new Table(name, new RowStore({ schema, metadata: new Map() }), keyColumn, definition);
-    const byName = emptyTables.get(schema) ?? new Map<string, readonly Table[]>();
-    if (byName.size === TABLE_NAMES_MAX) byName.clear();
-    emptyTables.set(schema, byName.set(name, [table, ...known].slice(0, EMPTY_TABLES_MAX)));
+    table = new Table(name, noRowsOf(schema), keyColumn, definition);
+    if (kept.recent.size === RECENT_NAMES_MAX) kept.recent = new Map();
+    const byName = kept.first.size < TABLE_NAMES_MAX || kept.first.has(name) ? kept.first : kept.recent;
+    byName.set(name, [table, ...known].slice(0, EMPTY_TABLES_MAX));
   }
   return table;
 }
