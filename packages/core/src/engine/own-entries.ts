@@ -96,7 +96,8 @@ export class OwnEntries implements BufferIndex {
   /** Under read committed, other commits may have changed the rows below the buffer. */
   #followCommits({ table, snapshot, buffer }: TableReader): void {
     if (snapshot <= this.#snapshot) return;
-    for (const { key } of table.log.recordsAfter(this.#snapshot)) {
+    const isSummarized = table.log.summaryAfter(this.#snapshot) !== undefined;
+    for (const { key } of isSummarized ? buffer!.rows : table.log.recordsAfter(this.#snapshot)) {
       const own = key === null ? undefined : buffer!.find(key);
       if (own !== undefined) this.invalidate(own.position);
     }

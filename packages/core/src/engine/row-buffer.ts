@@ -351,9 +351,9 @@ export class TableWrite implements ChangeRecord, RowWrites {
       return changes.some(({ rowId, cells }) => {
         if (cells === undefined || !layout.isAffectedBy(cells)) return false;
         const lookup = layout.lookupOf(cells, rowId < 0 ? cells : index.cellsAt(rowId));
-        return (
-          lookup !== undefined && !table.log.scan(number, lookup, "before", snapshot, false, () => false)
-        );
+        if (lookup === undefined) return false;
+        if (!table.log.scan(number, lookup, "before", snapshot, false, () => false)) return true;
+        return table.log.suspectsConflict(snapshot);
       });
     });
   }

@@ -110,12 +110,30 @@ export class TableReads implements RowReads {
       this.overwrittenKeys.add(this.keyAt(i));
       if (!this.report(record, visit)) return false;
     }
-    return (!this.hasAllRows && !this.hasCount && this.ranges.length === 0) || this.eachInRanges(visit);
+    return this.hasOnlyKeys || this.eachInRanges(visit);
+  }
+
+  visitSummary(visit: OverwriterVisitor): boolean {
+    const { table, asOf } = this;
+    const summary = table.log.summaryAfter(asOf);
+    if (summary === undefined) return true;
+    const isSuspected = this.hasOnlyKeys
+      ? this.keys.some((key) => table.suspectsWrite(key, asOf))
+      : table.log.suspectsConflict(asOf);
+    // The earliest timestamp is the most dangerous one.
+    const first = asOf + 1;
+    return (
+      !isSuspected || visit("phantom", table.name, first, summary.lastWithOutConflict > asOf ? first : 0)
+    );
   }
 
   park(wake: () => void): () => void {
     this.table.waiters ??= new TableWaiters(this.table);
     return this.table.waiters.add(this, wake);
+  }
+
+  private get hasOnlyKeys(): boolean {
+    return !this.hasAllRows && !this.hasCount && this.ranges.length === 0;
   }
 
   private eachInRanges(visit: OverwriterVisitor): boolean {

@@ -163,6 +163,13 @@ export class Table {
     return record.before === undefined ? -1 : record.rowId;
   }
 
+  /** Whether a row that a snapshot lacks may have come and gone since, in summarized records (RW-19). */
+  suspectsWrite(key: KeyValue, snapshot: number): boolean {
+    const { log } = this;
+    if (log.summaryAfter(snapshot) === undefined) return false;
+    return this.rowIdAt(key, snapshot) < 0 && log.suspectsConflict(snapshot, key);
+  }
+
   /** The row with this key that a snapshot sees: its id if it has not changed since, or else its cells. */
   rowAt(key: KeyValue, snapshot: number): number | Cell[] | undefined {
     const rowId = this.primary.find(key);

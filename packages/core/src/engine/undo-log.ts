@@ -9,11 +9,13 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { IndexRange } from "../table/index-range.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import { type Cell, type Cells, withMissingCells } from "./cells/cell.ts";
+import type { Cell, Cells } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
 import type { RowStore } from "./rows/row-store.ts";
+import { prunedRecords } from "./undo-pruning.ts";
+import { UndoSummary } from "./undo-summary.ts";
 
 /** Decides how long the records of a log are kept. */
 export interface LogOwner extends Pick<RowTracker, "expireLater"> {
@@ -111,6 +113,8 @@ type Side = "before" | "after" | "either";
 /** Up to this many records are searched one by one. Beyond it they are indexed. */
 const SCANNED_RECORDS_MAX = 96;
 const PRUNED_RECORDS_MIN = 2048;
+/** About 10 MB. */
+const EXACT_RECORDS_MIN = 32_768;
 /** Several times the rows that concurrent transactions usually change. */
 const ROW_GROUPS = 256;
 
@@ -128,6 +132,8 @@ export class UndoLog implements ExpiringLog {
   /** At least the timestamp of the newest record, for the rows whose ids have the same lowest bits. */
   #lastChanges: Float64Array | undefined = undefined;
   #prunedAt = PRUNED_RECORDS_MIN;
+  #exactRecords = EXACT_RECORDS_MIN;
+  #summary: UndoSummary | undefined = undefined;
   /** Two for each index. */
   #entries: (RecordEntries | undefined)[] | undefined = undefined;
 
@@ -152,7 +158,45 @@ export class UndoLog implements ExpiringLog {
   /** Called after the records of a commit were added. */
   committed(tracker: LogOwner): void {
     tracker.expireLater(this);
-    if (this.size >= this.#prunedAt) this.#prune(tracker.openSnapshots());
+    if (this.size >= this.#prunedAt) this.prune(tracker.openSnapshots(), this.#exactRecords);
+  }
+
+  /** @param exactRecords how many of the newest records are not summarized; at least one */
+  prune(open: OpenSnapshots | undefined, exactRecords: number): void {
+    if (open === undefined) return;
+    const records = this.#records.slice(this.#first);
+    const exactFrom = records.at(-exactRecords)?.stamp.timestamp ?? 0;
+    const summarize = (record: UndoRecord) => {
+      this.#summary ??= new UndoSummary();
+      this.#summary.add(record);
+    };
+    this.#summary = this.summaryAfter(open.oldestCertified);
+    this.#records = [];
+    this.#newestByKey = new RecordsByKey();
+    for (const record of prunedRecords(records, { ...open, indexes: this.#indexes, exactFrom, summarize })) {
+      record.isNewest = true;
+      this.add(record);
+    }
+    this.#keep(this.#records);
+  }
+
+  /** Undefined unless records after the snapshot were summarized. */
+  summaryAfter(snapshot: number): UndoSummary | undefined {
+    return this.#summary !== undefined && this.#summary.lastChange > snapshot ? this.#summary : undefined;
+  }
+
+  /**
+   * Whether a summarized change after the snapshot may conflict. If so, the log keeps more exact records from
+   * now on, so that the summary cannot starve a slow transaction. One that was forgotten never asks.
+   *
+   * @param absentKey limits the question to this row, which the snapshot does not have
+   */
+  suspectsConflict(snapshot: number, absentKey?: KeyValue): boolean {
+    const summary = this.summaryAfter(snapshot);
+    if (summary === undefined || (absentKey !== undefined && !summary.mayHaveDeleted(absentKey)))
+      return false;
+    this.#exactRecords = Math.max(this.#exactRecords, 2 * (this.size + summary.size));
+    return true;
   }
 
   /** False if an existing row certainly has no record after the snapshot. That saves reading its key. */
@@ -238,6 +282,7 @@ export class UndoLog implements ExpiringLog {
       if (record.isNewest && record.key !== null) this.#newestByKey.delete(record);
     }
     this.#first = first;
+    if (first === records.length) this.#summary = undefined;
     // The expired records of a long log take much memory, so they are dropped sooner.
     if ((first > PRUNED_RECORDS_MIN ? 16 : 2) * first >= records.length) this.#keep(records.slice(first));
   }
@@ -318,57 +363,6 @@ export class UndoLog implements ExpiringLog {
     const cells = number % 2 === 0 ? record.before : record.after;
     if (cells === undefined) return;
     this.#entries![number]!.list.add(this.#indexes[number >> 1]!.entryOf(cells, record.before), record);
-  }
-
-  /**
-   * Merges the records that no snapshot separates. A transaction that will be certified must still find each
-   * range that a row has passed through, and each key that was inserted and deleted again. Under read
-   * committed it must also find the last change of each row.
-   */
-  #prune(open: OpenSnapshots | undefined): void {
-    if (open === undefined) return;
-    const { timestamps, oldestCertified, hasReadCommitted } = open;
-    const kept: UndoRecord[] = [];
-    /** The first record after each snapshot has the state of the table that it sees. */
-    const firsts = new Set<UndoRecord>();
-    let [next, snapshot] = [0, 0];
-    this.#newestByKey = new RecordsByKey();
-    for (const record of this.#records.slice(this.#first)) {
-      const { key, stamp } = record;
-      const passed = next;
-      while (next < timestamps.length && timestamps[next]! < stamp.timestamp) snapshot = timestamps[next++]!;
-      if (next > passed) firsts.add(record);
-      if (next === 0) continue;
-      const older = key === null ? undefined : this.#newestByKey.get(key);
-      const isMergeable =
-        older !== undefined && older.stamp.timestamp > snapshot && older.rowId === record.rowId;
-      const keepsStamp = hasReadCommitted && record.isNewest;
-      if (isMergeable && !keepsStamp && (stamp.timestamp <= oldestCertified || !this.#movesEntries(record))) {
-        older.before = older.before && withMissingCells(older.before, record.before!);
-        older.after = record.after && withMissingCells(record.after, older.after!);
-        continue;
-      }
-      kept.push(record);
-      if (key !== null) this.#newestByKey.set(record);
-    }
-    const isNeeded = (record: UndoRecord) =>
-      (record.before ?? record.after) !== undefined ||
-      firsts.has(record) ||
-      record.stamp.timestamp > oldestCertified;
-    this.#records = [];
-    this.#newestByKey = new RecordsByKey();
-    for (const record of kept.filter(isNeeded)) {
-      record.isNewest = true;
-      this.add(record);
-    }
-    this.#keep(this.#records);
-  }
-
-  #movesEntries({ before, after }: UndoRecord): boolean {
-    if (before === undefined || after === undefined) return before !== after;
-    const isChanged = (position: number) =>
-      after[position] !== undefined && after[position] !== before[position];
-    return this.#indexes.some(({ positions }) => positions.some(isChanged));
   }
 }
 

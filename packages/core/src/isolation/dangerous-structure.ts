@@ -29,11 +29,15 @@ export type ReadConflict = CommitConflict["detail"];
 /**
  * Calls `visit` for each commit that has overwritten a read of `transaction`, until `visit` returns false.
  * Returns whether it has visited all.
+ *
+ * @param withSummaries whether to suspect summarized changes too (RW-19). Without them, reads of a snapshot
+ *   count as current if they would give the same rows now, so the transaction can be ordered at its commit.
  */
 function eachOutConflict<V>(
   transaction: ActiveTransaction<V>,
   ranges: RangeTracker,
   visit: OverwriterVisitor,
+  withSummaries = transaction.isReadCommitted,
 ): boolean {
   const reads = transaction.reads;
   const versions = reads?.versions ?? NONE;
@@ -44,7 +48,7 @@ function eachOutConflict<V>(
     if (!visit(kind, version.key, version.overwrittenAt, version.overwriterOut)) return false;
   }
   for (let rows = transaction.rowReads; rows !== undefined; rows = rows.next)
-    if (!rows.eachOverwriter(visit)) return false;
+    if (!rows.eachOverwriter(visit) || (withSummaries && !rows.visitSummary(visit))) return false;
   return reads?.ranges === undefined || eachPhantom(reads.ranges, ranges, visit);
 }
 
@@ -123,7 +127,7 @@ export function dangerAsWriter<V>(
   let earliestOut = 0;
   let danger: ReadConflict | undefined;
   let nearest: ReadConflict | undefined;
-  eachOutConflict(transaction, ranges, (kind, key, overwrittenAt, overwriterOut, row) => {
+  const visit: OverwriterVisitor = (kind, key, overwrittenAt, overwriterOut, row) => {
     if (overwriterOut !== 0) {
       danger = conflictOn(kind, key, row);
       return false;
@@ -133,7 +137,8 @@ export function dangerAsWriter<V>(
       nearest = conflictOn(kind, key, row);
     }
     return true;
-  });
+  };
+  eachOutConflict(transaction, ranges, visit, true);
   if (danger !== undefined) return { earliestOut, danger };
   if (earliestOut === 0) return NO_OUT_CONFLICT;
   return { earliestOut, danger: isPivot(writes, ranges, rows, earliestOut) ? nearest : undefined };

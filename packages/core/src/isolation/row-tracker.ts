@@ -29,6 +29,8 @@ export interface RowReads {
   stamp: number;
   /** Returns false as soon as `visit` does. */
   eachOverwriter(visit: OverwriterVisitor): boolean;
+  /** Like `eachOverwriter`, for the summarized commits that may have overwritten the reads (RW-19). */
+  visitSummary(visit: OverwriterVisitor): boolean;
   /** Calls `wake` within each commit that changes the rows, until the returned function is called. */
   park(wake: () => void): () => void;
 }

@@ -13,7 +13,7 @@ import { isKhonsuError } from "../errors.ts";
 import type { RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { ANY_COMMIT, ensuredAt } from "../isolation/write-set.ts";
-import type { TransactionState } from "./transaction-state.ts";
+import { isWrittenAfter, type TransactionState } from "./transaction-state.ts";
 
 /** Under read committed, moves the baselines of a row past the versions that have not changed it. */
 export function pastReplacements(
@@ -43,10 +43,12 @@ export function conflictingRows(state: TransactionState, buffer: RowBuffer): Pen
   // Cells do not show a write of equal ones, so they decide only for the sake of `ignore`.
   const isByRow =
     isTableBy(newest.value, keyColumn) && rows.some(({ onConflict }) => onConflict === "ignore");
-  return rows.filter(({ key, baselines }) => {
+  return rows.filter((pending) => {
+    const { key, baselines } = pending;
     const { row = state.snapshot, table = state.snapshot } = baselines ?? {};
     const since = Math.min(row, table);
     if (ensuredAt(state.active, newest.chain) > since || (writtenAt > table && !isByRow)) return true;
+    if (isTableBy(newest.value, keyColumn) && isWrittenAfter(newest.value, pending, since)) return true;
     return key !== null && writtenAt > since && hasChanged(state, newest, keyColumn, key, since);
   });
 }
@@ -61,7 +63,7 @@ function hasChanged(
   const seen = versionSeenAt(state, newest, since);
   const isWritten = ({ value, rowCommits }: Version<Value>) =>
     isTableBy(value, keyColumn)
-      ? value.log.newestAfter(key, since) !== undefined
+      ? value.log.newestAfter(key, since) !== undefined || value.suspectsWrite(key, since)
       : (rowCommits?.writtenAt ?? 0) > since;
   if (isWritten(newest) || (seen !== undefined && isWritten(seen))) return true;
   // A read by another key column may have returned the row of a version in between.

@@ -496,11 +496,7 @@ export class BufferedRows extends RowBuffer {
       const baseline = baselines?.row ?? snapshot;
       const since = Math.min(baseline, baselines?.table ?? snapshot);
       const isReplaced = replacedAt > since;
-      if (
-        !isReplaced &&
-        (key === null || !(base instanceof Table) || base.log.newestAfter(key, baseline) === undefined)
-      )
-        continue;
+      if (!isReplaced && !(base instanceof Table && isWrittenAfter(base, row, baseline))) continue;
       // A commit of only `ensure` lies between two timestamps, so a read at the first one may follow it.
       const mayFollowEnsure = baselines !== undefined && isReplaced && Math.floor(replacedAt) === since;
       if (mayFollowEnsure && row.onConflict === "ignore") throw writeConflict(this.table.name);
@@ -544,6 +540,19 @@ export class BufferedRows extends RowBuffer {
     draft.change(this);
     return draft.value instanceof Table ? draft.value.verify() : draft.value;
   }
+}
+
+/**
+ * Whether another transaction has written the row after the baseline, or may have (RW-3, RW-19).
+ *
+ * @throws CommitConflict if `ignore` would drop the row for a write that is only suspected
+ */
+export function isWrittenAfter(table: Table, { key, onConflict }: PendingRow, baseline: number): boolean {
+  if (key === null) return false;
+  if (table.log.newestAfter(key, baseline) !== undefined) return true;
+  if (!table.suspectsWrite(key, baseline)) return false;
+  if (onConflict === "ignore") throw writeConflict(table.name, key);
+  return true;
 }
 
 /**

@@ -185,7 +185,6 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
   history: { size: 100_000, unit: "rows inserted and deleted", open: queue },
   "age of a reader, for a writer": { size: 100_000, unit: "commits", open: oldReader("writer") },
   "age of a reader, for itself": { size: 50_000, unit: "commits", open: oldReader("reader") },
-  // RW-18: its memory does grow, since the idle transaction may yet use any key or range.
   "age of a writer, for a queue": {
     size: 30_000,
     unit: "commits",
