@@ -40,60 +40,66 @@ function isBefore(entry: readonly SortValue[], { values, isAfter }: Bound): bool
   return order < 0 || (order === 0 && isAfter);
 }
 
-test("a tree, its copies and an entry list give the ranges of a sorted array", () => {
-  forSeeds(howMany(12, 150), (random) => {
-    const columns = [random.pick(COLUMNS), random.pick(COLUMNS)];
-    const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
-    const entries: SortValue[][] = [];
-    const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
-    const rows = {
-      parts: columns.length + 1,
-      valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
-      compare: (rowId: number, values: readonly SortValue[], from = 0) =>
-        comparePrefixes(entries[rowId]!.slice(from), values.slice(from)),
-    };
-    const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
-    const bound = (): Bound => ({
-      values: randomValues().slice(0, random.below(3)),
-      isAfter: random.chance(),
-    });
-    const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
-      for (let i = 0; i < 8; i++) {
-        const range: IndexRange = { index: "", low: bound(), high: bound() };
-        const expected = rowIds.filter(
-          (id) => !isBefore(entries[id]!, range.low) && isBefore(entries[id]!, range.high),
-        );
-        const [isReverse, limit, found] = [random.chance(), random.pick([1, 40, 1e6]), [] as number[]];
-        index.scan(range, isReverse, (rowId) => found.push(rowId) < limit);
-        expect(found.join()).toBe((isReverse ? expected.toReversed() : expected).slice(0, limit).join());
-        expect(index.count(range)).toBe(expected.length);
-      }
-    };
-    const present = Array.from({ length: random.pick([0, 28, 29, 800]) }, newRow);
-    const building = BTree.build(rows, Int32Array.from(sorted(present)));
-    let step = building.next();
-    while (step.done !== true) step = building.next();
-    let tree = step.value;
-    const list = new EntryList<number>();
-    for (const rowId of present) list.add(entries[rowId]!, rowId);
-    for (let round = 0; round < 5; round++) {
-      const [original, before] = [tree, sorted(present)];
-      tree = tree.copy(rows);
-      for (let left = 1500; left > 0; left--) {
-        if (isAdding(random, round)) {
-          const rowId = newRow();
-          present.push(rowId);
-          for (const index of [tree, list]) index.add(entries[rowId]!, rowId);
-        } else if (present.length > 0) {
-          const rowId = present.splice(random.below(present.length), 1)[0]!;
-          for (const index of [tree, list]) index.remove(entries[rowId]!, rowId);
+test.each([true, false])(
+  "trees (leaf prefixes: %s) and entry lists match a sorted array",
+  (hasLeafPrefixes) => {
+    forSeeds(howMany(12, 150), (random) => {
+      const columns = [random.pick(COLUMNS), random.pick(COLUMNS)];
+      const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
+      const entries: SortValue[][] = [];
+      const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
+      const rows = {
+        parts: columns.length + 1,
+        valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
+        compare: (rowId: number, values: readonly SortValue[], from = 0) =>
+          comparePrefixes(entries[rowId]!.slice(from), values.slice(from)),
+      };
+      const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
+      const bound = (): Bound => ({
+        values: randomValues().slice(0, random.below(3)),
+        isAfter: random.chance(),
+      });
+      const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
+        for (let i = 0; i < 8; i++) {
+          const range: IndexRange = { index: "", low: bound(), high: bound() };
+          const expected = rowIds.filter(
+            (id) => !isBefore(entries[id]!, range.low) && isBefore(entries[id]!, range.high),
+          );
+          const [isReverse, limit, found] = [random.chance(), random.pick([1, 40, 1e6]), [] as number[]];
+          index.scan(range, isReverse, (rowId) => found.push(rowId) < limit);
+          expect(found.join()).toBe((isReverse ? expected.toReversed() : expected).slice(0, limit).join());
+          expect(index.count(range)).toBe(expected.length);
         }
+      };
+      const present = Array.from({ length: random.pick([0, 28, 29, 800]) }, newRow);
+      const building = BTree.build(rows, Int32Array.from(sorted(present)), hasLeafPrefixes);
+      let step = building.next();
+      while (step.done !== true) step = building.next();
+      let tree = step.value;
+      const list = new EntryList<number>();
+      for (const rowId of present) list.add(entries[rowId]!, rowId);
+      for (let round = 0; round < 5; round++) {
+        const [original, before] = [tree, sorted(present)];
+        tree = tree.copy(rows);
+        for (let left = 1500; left > 0; left--) {
+          if (isAdding(random, round)) {
+            const rowId = newRow();
+            present.push(rowId);
+            // An update moves the entry before it changes the row.
+            const entry = entries.pop()!;
+            for (const index of [tree, list]) index.add(entry, rowId);
+            entries.push(entry);
+          } else if (present.length > 0) {
+            const rowId = present.splice(random.below(present.length), 1)[0]!;
+            for (const index of [tree, list]) index.remove(entries[rowId]!, rowId);
+          }
+        }
+        check(original, before);
+        for (const index of [tree, list]) check(index, sorted(present));
       }
-      check(original, before);
-      for (const index of [tree, list]) check(index, sorted(present));
-    }
-  });
-});
+    });
+  },
+);
 
 test("a hash index and its copies find what a map finds", () => {
   forSeeds(howMany(20, 300), (random) => {

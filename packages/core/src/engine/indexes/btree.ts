@@ -1,13 +1,14 @@
 /**
- * A B+ tree of row ids that changes in place. Its nodes are slices of a few typed arrays. An entry holds two
- * numbers that sort like the beginning of its values, so a search reads a row only if both are equal.
+ * A B+ tree of row ids that changes in place. A slot holds two numbers that sort like the beginning of its
+ * entry, so a search reads a row only if both are equal. Leaves may do without these prefixes. The tree then
+ * takes a quarter of the memory, and a search reads about five rows.
  *
  * A node is freed when it is empty, and never merged. Each node knows how many entries it has below it.
  */
 import type { Bound, IndexRange } from "../../table/index-range.ts";
 import type { SortValue } from "../../table/sort-value.ts";
-import { prefetched } from "../rows/prefetch.ts";
-import { copyOf, type IndexArray } from "./array-copies.ts";
+import type { IndexArray } from "./array-copies.ts";
+import { NODE_BITS, TreeNodes } from "./tree-nodes.ts";
 
 /** The rows of an index. */
 export interface SortedRows {
@@ -18,24 +19,19 @@ export interface SortedRows {
   compare(rowId: number, values: readonly SortValue[], from?: number): number;
 }
 
-const FANOUT_BITS = 5;
+/** V8 folds a constant into the code only if it is not imported. */
+const FANOUT_BITS = NODE_BITS;
 const FANOUT = 1 << FANOUT_BITS;
 /** How many entries a node gets from a build, or keeps when rows arrive in order. */
 const FILLED = FANOUT - 4;
-/** A smaller tree stays in the CPU cache. */
+/** A smaller tree stays in the CPU cache. The lower levels of a large one rarely do. */
 const PREFETCHED_NODES_MIN = 256;
 const ROWS_PER_STEP = 8192;
 
 export class BTree {
   #rows: SortedRows;
-  /** Two for each slot. In an inner node they are between those of the child and of the one before it. */
-  #prefixes: Float64Array;
-  /** Row ids in a leaf, and children in an inner node. */
-  #targets: Int32Array;
-  /** For each node: its number of slots, and then the number of entries below it. */
-  #sizes: Int32Array;
-  #nodes = 1;
-  #freeNodes: number[] = [];
+  readonly #leaves: TreeNodes;
+  readonly #inner: TreeNodes;
   #root = 0;
   #height = 0;
   /** The result of a search: a slot at each level, starting with the leaf. */
@@ -49,64 +45,58 @@ export class BTree {
   #isAfter = false;
   #rowId = -1;
 
-  constructor(rows: SortedRows, nodes = 1) {
+  private constructor(rows: SortedRows, leaves: TreeNodes, inner: TreeNodes) {
     this.#rows = rows;
-    this.#prefixes = new Float64Array(2 * FANOUT * nodes);
-    this.#targets = new Int32Array(FANOUT * nodes);
-    this.#sizes = new Int32Array(2 * nodes);
+    this.#leaves = leaves;
+    this.#inner = inner;
   }
 
   /** @param rowIds in index order */
-  static *build(rows: SortedRows, rowIds: Int32Array): Generator<void, BTree, void> {
-    // Each level may end with a node that is not full. One node too few would make the arrays grow by half.
-    const levels = Math.ceil(Math.log(rowIds.length + 1) / Math.log(FILLED));
-    const tree = new BTree(rows, Math.ceil(rowIds.length / (FILLED - 1)) + Math.max(1, levels));
-    let [first, count] = [0, rowIds.length];
-    for (let from = 0; from < count; from += ROWS_PER_STEP) {
-      tree.#fillLeaves(rowIds, from, Math.min(count, from + ROWS_PER_STEP));
-      if (from + ROWS_PER_STEP <= count) yield;
+  static *build(
+    rows: SortedRows,
+    rowIds: Int32Array,
+    hasLeafPrefixes: boolean,
+  ): Generator<void, BTree, void> {
+    const leaves = new TreeNodes(Math.max(1, Math.ceil(rowIds.length / FILLED)), hasLeafPrefixes);
+    const tree = new BTree(rows, leaves, new TreeNodes(Math.floor(rowIds.length / FILLED ** 2), true));
+    leaves.allocate();
+    for (let from = 0; from < rowIds.length; from += ROWS_PER_STEP) {
+      tree.#fillLeaves(rowIds, from, Math.min(rowIds.length, from + ROWS_PER_STEP));
+      if (from + ROWS_PER_STEP <= rowIds.length) yield;
     }
-    for (count = Math.ceil(count / FILLED); count > 1; count = Math.ceil(count / FILLED)) {
-      for (let child = first; child < first + count; child++) {
-        const [slot, node] = [child << FANOUT_BITS, first + count + Math.floor((child - first) / FILLED)];
-        tree.#push(
-          node,
-          tree.#prefixes[2 * slot]!,
-          tree.#prefixes[2 * slot + 1]!,
-          child,
-          tree.#entriesIn(child),
-        );
+    for (let count = leaves.count; count > 1; count = Math.ceil(count / FILLED)) {
+      const firstParent = tree.#inner.count;
+      for (let i = 0; i < count; i++) {
+        tree.#pushChild(firstParent + Math.floor(i / FILLED), tree.#root + i);
+        if ((i + 1) % ROWS_PER_STEP === 0) yield;
       }
-      first += count;
-      tree.#root = first;
+      tree.#root = firstParent;
       tree.#path[++tree.#height] = 0;
     }
     return tree;
   }
 
   #fillLeaves(rowIds: Int32Array, from: number, to: number): void {
-    const rows = this.#rows;
     for (let i = from; i < to; i++) {
-      const rowId = rowIds[i]!;
-      // In index order each value is a cache miss, so only those of the prefixes are read.
-      const first = rows.valueAt(rowId, 0);
-      this.#aim(rows.parts > 1 && isWholePrefix(first) ? [first, rows.valueAt(rowId, 1)] : [first], true, -1);
-      this.#push(Math.floor(i / FILLED), this.#probe.first, this.#probe.second, rowId, 1);
+      if (this.#leaves.hasPrefixes) this.#aimAtRow(rowIds[i]!);
+      this.#leaves.push(Math.floor(i / FILLED), this.#probe.first, this.#probe.second, rowIds[i]!, 1);
     }
   }
 
+  /** @param child a node of the highest level so far */
+  #pushChild(parent: number, child: number): void {
+    const children = this.#nodesAt(this.#height);
+    this.#aimAtSlot(children, child << FANOUT_BITS);
+    this.#inner.push(parent, this.#probe.first, this.#probe.second, child, children.entriesIn(child));
+  }
+
   get arrays(): readonly IndexArray[] {
-    return [this.#prefixes, this.#targets, this.#sizes];
+    return [...this.#leaves.arrays, ...this.#inner.arrays];
   }
 
   /** The same tree over other rows with the same entries. */
   copy(rows: SortedRows): BTree {
-    const copy = new BTree(rows, 0);
-    copy.#prefixes = copyOf(this.#prefixes);
-    copy.#targets = copyOf(this.#targets);
-    copy.#sizes = copyOf(this.#sizes);
-    copy.#nodes = this.#nodes;
-    copy.#freeNodes = this.#freeNodes.slice();
+    const copy = new BTree(rows, this.#leaves.copy(), this.#inner.copy());
     copy.#root = this.#root;
     copy.#height = this.#height;
     copy.#path.push(...this.#path.slice(1));
@@ -121,31 +111,33 @@ export class BTree {
 
   /** Whether so many entries were removed that a new tree would be much smaller. */
   get isSparse(): boolean {
-    return this.#nodes > 64 && this.#nodes > this.#entriesIn(this.#root) / 2;
+    const { count } = this.#leaves;
+    return count > 64 && count > this.#nodesAt(this.#height).entriesIn(this.#root) / 2;
   }
 
   add(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, -1);
     this.#seek(entry, 1);
-    this.#insert(0, this.#leaf, this.#path[0]!, this.#probe.first, this.#probe.second, rowId);
+    this.#insert(0, this.#leaf, this.#path[0]!, rowId);
   }
 
   remove(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, rowId);
     this.#seek(entry, -1);
     let slot = this.#path[0]! - 1;
-    if (slot >> FANOUT_BITS !== this.#leaf || this.#targets[slot] !== rowId)
+    if (slot >> FANOUT_BITS !== this.#leaf || this.#leaves.targets[slot] !== rowId)
       throw new Error("Invariant TB-11: a tree has the entry of every row");
     for (let level = 0; ; slot = this.#path[++level]!) {
       const node = slot >> FANOUT_BITS;
-      const size = --this.#sizes[2 * node]!;
-      this.#move(slot + 1, (node << FANOUT_BITS) + size + 1, slot);
+      const nodes = this.#nodesAt(level);
+      const size = --nodes.sizes[2 * node]!;
+      nodes.move(slot + 1, (node << FANOUT_BITS) + size + 1, slot);
       if (size > 0 || level === this.#height) break;
-      this.#freeNodes.push(node);
+      nodes.free(node);
     }
-    while (this.#height > 0 && this.#sizes[2 * this.#root] === 1) {
-      this.#freeNodes.push(this.#root);
-      this.#root = this.#targets[this.#root << FANOUT_BITS]!;
+    while (this.#height > 0 && this.#inner.sizes[2 * this.#root] === 1) {
+      this.#inner.free(this.#root);
+      this.#root = this.#inner.targets[this.#root << FANOUT_BITS]!;
       this.#height--;
     }
   }
@@ -162,11 +154,35 @@ export class BTree {
     this.#seek(start.values, 0);
     this.#aim(end.values, end.isAfter, -1);
     const step = isReverse ? -1 : 1;
-    for (let slot = this.#path[0]! + (isReverse ? -1 : 0); ; slot += step) {
-      if (!this.#isSlotOf(this.#leaf, slot)) slot = this.#nextLeaf(step);
-      if (slot < 0 || this.#isBefore(slot, 0, end.values) === isReverse || !visit(this.#targets[slot]!))
-        return;
+    const leaves = this.#leaves;
+    let slot = this.#path[0]! + (isReverse ? -1 : 0);
+    if (!leaves.hasSlot(this.#leaf, slot)) slot = this.#nextLeaf(step);
+    for (; slot >= 0; slot = this.#nextLeaf(step)) {
+      const last = isReverse ? this.#leaf << FANOUT_BITS : leaves.endOf(this.#leaf) - 1;
+      const endsHere = this.#isBefore(last, 0, end.values) === isReverse;
+      for (; slot !== last + step; slot += step)
+        if ((endsHere && this.#isBefore(slot, 0, end.values) === isReverse) || !visit(leaves.targets[slot]!))
+          return;
     }
+  }
+
+  #nodesAt(level: number): TreeNodes {
+    return level === 0 ? this.#leaves : this.#inner;
+  }
+
+  /** Gives the probe the prefixes of a slot. */
+  #aimAtSlot({ hasPrefixes, prefixes, targets }: TreeNodes, slot: number): void {
+    if (hasPrefixes) {
+      this.#probe.first = prefixes[2 * slot]!;
+      this.#probe.second = prefixes[2 * slot + 1]!;
+    } else this.#aimAtRow(targets[slot]!);
+  }
+
+  /** In index order each value is a cache miss, so only those of the prefixes are read. */
+  #aimAtRow(rowId: number): void {
+    const rows = this.#rows;
+    const first = rows.valueAt(rowId, 0);
+    this.#aim(rows.parts > 1 && isWholePrefix(first) ? [first, rows.valueAt(rowId, 1)] : [first], true, -1);
   }
 
   #aim(values: readonly SortValue[], isAfter: boolean, rowId: number): void {
@@ -183,14 +199,15 @@ export class BTree {
 
   /** Whether the first entry at or below a slot is before the probe. */
   #isBefore(slot: number, level: number, values: readonly SortValue[]): boolean {
-    const prefixes = this.#prefixes;
+    const { hasPrefixes, prefixes, targets } = this.#nodesAt(level);
     const { first, second } = this.#probe;
-    if (prefixes[2 * slot] !== first) return prefixes[2 * slot]! < first;
-    if (prefixes[2 * slot + 1] !== second) return prefixes[2 * slot + 1]! < second;
-    let target = this.#targets[slot]!;
-    for (let below = level; below > 0; below--) target = this.#targets[target << FANOUT_BITS]!;
+    if (hasPrefixes && prefixes[2 * slot] !== first) return prefixes[2 * slot]! < first;
+    if (hasPrefixes && prefixes[2 * slot + 1] !== second) return prefixes[2 * slot + 1]! < second;
+    let target = targets[slot]!;
+    for (let below = level - 1; below >= 0; below--)
+      target = this.#nodesAt(below).targets[target << FANOUT_BITS]!;
     // Only in a leaf are the prefixes those of the entry.
-    const known = level === 0 && values.length > 1 && isWholePrefix(values[0]!) ? 1 : 0;
+    const known = hasPrefixes && level === 0 && values.length > 1 && isWholePrefix(values[0]!) ? 1 : 0;
     const order = target === this.#rowId ? 0 : this.#rows.compare(target, values, known);
     return order < 0 || (order === 0 && this.#isAfter);
   }
@@ -201,13 +218,17 @@ export class BTree {
    * @param change is added to the number of entries of each node on the way
    */
   #seek(values: readonly SortValue[], change: number): void {
-    const prefixes = this.#prefixes;
-    const sizes = this.#sizes;
     const { first, second } = this.#probe;
-    const prefetchedLevels = this.#nodes < PREFETCHED_NODES_MIN ? 0 : this.#height - 1;
+    const prefetchedLevels = this.#leaves.count < PREFETCHED_NODES_MIN ? 0 : this.#height - 1;
     let node = this.#root;
     for (let level = this.#height; ; level--) {
-      if (level < prefetchedLevels) this.#prefetch(node);
+      const nodes = level === 0 ? this.#leaves : this.#inner;
+      const { prefixes, sizes } = nodes;
+      if (nodes.hasPrefixes === false) {
+        this.#seekByRows(node, values, change);
+        return;
+      }
+      if (level < prefetchedLevels) nodes.prefetch(node);
       let at = (node << (FANOUT_BITS + 1)) | (level > 0 ? 2 : 0);
       const end = ((node << FANOUT_BITS) | sizes[node << 1]!) << 1;
       sizes[(node << 1) | 1]! += change;
@@ -228,17 +249,34 @@ export class BTree {
         return;
       }
       this.#path[level] = low - 1;
-      node = this.#targets[low - 1]!;
+      node = nodes.targets[low - 1]!;
     }
+  }
+
+  /** The end of `#seek`, in a leaf without prefixes. */
+  #seekByRows(leaf: number, values: readonly SortValue[], change: number): void {
+    const from = leaf << FANOUT_BITS;
+    const to = this.#leaves.endOf(leaf);
+    this.#leaves.sizes[2 * leaf + 1]! += change;
+    this.#leaf = leaf;
+    if (this.#rowId >= 0) this.#path[0] = this.#seekAmongEqual(from, to, 0, values);
+    // Many keys count up.
+    else if (from === to || this.#isBefore(to - 1, 0, values)) this.#path[0] = to;
+    else this.#path[0] = this.#bisect(from, to - 1, 0, values);
   }
 
   /** Like `#seek` within a node, from a slot that has the prefixes of the probe. */
   #seekAmongEqual(from: number, to: number, level: number, values: readonly SortValue[]): number {
     if (level === 0 && this.#rowId >= 0)
-      for (let slot = from; slot < to; slot++) if (this.#targets[slot] === this.#rowId) return slot + 1;
+      for (let slot = from; slot < to; slot++)
+        if (this.#leaves.targets[slot] === this.#rowId) return slot + 1;
     if (!this.#isBefore(from, level, values)) return from;
     if (from + 1 === to || !this.#isBefore(from + 1, level, values)) return from + 1;
-    let low = from + 2;
+    return this.#bisect(from + 2, to, level, values);
+  }
+
+  #bisect(from: number, to: number, level: number, values: readonly SortValue[]): number {
+    let low = from;
     for (let high = to; low < high; ) {
       const middle = (low + high) >>> 1;
       if (this.#isBefore(middle, level, values)) low = middle + 1;
@@ -247,119 +285,66 @@ export class BTree {
     return low;
   }
 
-  /** Requests all cache lines of a node at once. The lower levels of a large tree are rarely in the cache. */
-  #prefetch(node: number): void {
-    const prefixes = this.#prefixes;
-    const targets = this.#targets;
-    const slot = node << FANOUT_BITS;
-    let sum = targets[slot]! + targets[slot + FANOUT / 2]! + prefixes[2 * slot]!;
-    for (let at = 8; at < 2 * FANOUT; at += 8) sum += prefixes[2 * slot + at]!;
-    prefetched[0] = sum;
-  }
-
   #rank({ values, isAfter }: Bound): number {
     this.#aim(values, isAfter, -1);
     this.#seek(values, 0);
     let rank = this.#path[0]! & (FANOUT - 1);
     for (let level = 1; level <= this.#height; level++) {
       const end = this.#path[level]!;
-      for (let slot = end & -FANOUT; slot < end; slot++) rank += this.#entriesIn(this.#targets[slot]!);
+      for (let slot = end & -FANOUT; slot < end; slot++) rank += this.#entriesBelow(slot, level);
     }
     return rank;
   }
 
-  #entriesIn(node: number): number {
-    return this.#sizes[2 * node + 1]!;
-  }
-
-  #isSlotOf(node: number, slot: number): boolean {
-    return slot >> FANOUT_BITS === node && (slot & (FANOUT - 1)) < this.#sizes[2 * node]!;
+  #entriesBelow(slot: number, level: number): number {
+    return level === 0 ? 1 : this.#nodesAt(level - 1).entriesIn(this.#inner.targets[slot]!);
   }
 
   /** Moves the path to the neighbouring leaf, and returns its nearest slot; -1 at the end. */
   #nextLeaf(step: number): number {
     const path = this.#path;
     let level = 1;
-    while (level <= this.#height && !this.#isSlotOf(path[level]! >> FANOUT_BITS, path[level]! + step))
+    while (level <= this.#height && !this.#inner.hasSlot(path[level]! >> FANOUT_BITS, path[level]! + step))
       level++;
     if (level > this.#height) return -1;
     for (path[level]! += step; level > 0; level--) {
-      this.#leaf = this.#targets[path[level]!]!;
-      path[level - 1] = (this.#leaf << FANOUT_BITS) + (step > 0 ? 0 : this.#sizes[2 * this.#leaf]! - 1);
+      this.#leaf = this.#inner.targets[path[level]!]!;
+      path[level - 1] = step > 0 ? this.#leaf << FANOUT_BITS : this.#nodesAt(level - 1).endOf(this.#leaf) - 1;
     }
     return path[0]!;
   }
 
-  #insert(level: number, node: number, slot: number, first: number, second: number, target: number): void {
-    const size = ++this.#sizes[2 * node]!;
-    this.#move(slot, (node << FANOUT_BITS) + size - 1, slot + 1);
-    this.#prefixes[2 * slot] = first;
-    this.#prefixes[2 * slot + 1] = second;
-    this.#targets[slot] = target;
-    if (size === FANOUT) this.#split(level, node, (slot & (FANOUT - 1)) === FANOUT - 1 ? FILLED : FANOUT / 2);
+  /** The new slot gets the prefixes of the probe. */
+  #insert(level: number, node: number, slot: number, target: number): void {
+    const nodes = this.#nodesAt(level);
+    const size = ++nodes.sizes[2 * node]!;
+    nodes.move(slot, (node << FANOUT_BITS) + size - 1, slot + 1);
+    nodes.set(slot, this.#probe.first, this.#probe.second, target);
+    if (size === FANOUT) this.#split(level, node, slot & (FANOUT - 1));
   }
 
-  #split(level: number, node: number, kept: number): void {
-    const right = this.#allocate();
+  /** @param inserted the position of the new slot in the node */
+  #split(level: number, node: number, inserted: number): void {
+    const nodes = this.#nodesAt(level);
+    const kept = inserted === FANOUT - 1 ? FILLED : FANOUT / 2;
+    const right = nodes.allocate();
     const start = right << FANOUT_BITS;
-    this.#move((node << FANOUT_BITS) + kept, (node + 1) << FANOUT_BITS, start);
+    nodes.move((node << FANOUT_BITS) + kept, (node + 1) << FANOUT_BITS, start);
     let moved = 0;
-    for (let i = 0; i < FANOUT - kept; i++)
-      moved += level === 0 ? 1 : this.#entriesIn(this.#targets[start + i]!);
+    for (let i = 0; i < FANOUT - kept; i++) moved += this.#entriesBelow(start + i, level);
     if (level === this.#height) {
-      this.#root = this.#allocate();
-      this.#push(this.#root, 0, 0, node, this.#entriesIn(node));
+      this.#root = this.#inner.allocate();
+      this.#inner.push(this.#root, 0, 0, node, nodes.entriesIn(node));
       this.#path[++this.#height] = this.#root << FANOUT_BITS;
     }
-    this.#sizes[2 * node] = kept;
-    this.#sizes[2 * node + 1]! -= moved;
-    this.#sizes[2 * right] = FANOUT - kept;
-    this.#sizes[2 * right + 1] = moved;
+    nodes.sizes[2 * node] = kept;
+    nodes.sizes[2 * node + 1]! -= moved;
+    nodes.sizes[2 * right] = FANOUT - kept;
+    nodes.sizes[2 * right + 1] = moved;
+    // The row of the new entry may still have its old cells, but the probe has its prefixes.
+    if (inserted !== kept) this.#aimAtSlot(nodes, start);
     const parent = this.#path[level + 1]!;
-    const [first, second] = [this.#prefixes[2 * start]!, this.#prefixes[2 * start + 1]!];
-    this.#insert(level + 1, parent >> FANOUT_BITS, parent + 1, first, second, right);
-  }
-
-  /** Adds a slot at the end of a node, which it creates if it is the next one. */
-  #push(node: number, first: number, second: number, target: number, entries: number): void {
-    if (node === this.#nodes) this.#allocate();
-    const slot = (node << FANOUT_BITS) + this.#sizes[2 * node]!++;
-    this.#prefixes[2 * slot] = first;
-    this.#prefixes[2 * slot + 1] = second;
-    this.#targets[slot] = target;
-    this.#sizes[2 * node + 1]! += entries;
-  }
-
-  /** A loop is faster than `copyWithin` for so few slots. */
-  #move(from: number, to: number, destination: number): void {
-    const prefixes = this.#prefixes;
-    const targets = this.#targets;
-    const step = destination > from ? -1 : 1;
-    const start = destination > from ? to - from - 1 : 0;
-    let source = from + start;
-    let target = destination + start;
-    for (let left = to - from; left > 0; left = (left - 1) | 0) {
-      const first = prefixes[source << 1]!;
-      const second = prefixes[(source << 1) | 1]!;
-      prefixes[(target << 1) | 1] = second;
-      prefixes[target << 1] = first;
-      targets[target] = targets[source]!;
-      source = (source + step) | 0;
-      target = (target + step) | 0;
-    }
-  }
-
-  #allocate(): number {
-    const node = this.#freeNodes.pop() ?? this.#nodes++;
-    if (2 * node === this.#sizes.length) {
-      const larger = new BTree(this.#rows, Math.ceil(1.5 * node) + 1);
-      larger.#prefixes.set(this.#prefixes);
-      larger.#targets.set(this.#targets);
-      larger.#sizes.set(this.#sizes);
-      [this.#prefixes, this.#targets, this.#sizes] = [larger.#prefixes, larger.#targets, larger.#sizes];
-    }
-    this.#sizes[2 * node] = this.#sizes[2 * node + 1] = 0;
-    return node;
+    this.#insert(level + 1, parent >> FANOUT_BITS, parent + 1, right);
   }
 }
 

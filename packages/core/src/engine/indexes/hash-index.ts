@@ -8,18 +8,17 @@ export interface KeyedRows {
   hasKey(rowId: number, key: KeyValue): boolean;
 }
 
-const BITS_MIN = 3;
-const LOAD_MAX = 0.7;
+const CAPACITY_MIN = 8;
+const LOAD_MAX = 0.75;
+/** The capacity is not rounded to a power of two, which would waste up to half of it. */
+const LOAD_AT_BUILD = 0.68;
 
 export class HashIndex {
   #slots: Int32Array;
-  #unusedBits: number;
   #size = 0;
 
   constructor(rows: number) {
-    const bits = Math.max(BITS_MIN, Math.ceil(Math.log2((rows + 1) / LOAD_MAX)));
-    this.#slots = new Int32Array(2 * 2 ** bits);
-    this.#unusedBits = 32 - bits;
+    this.#slots = new Int32Array(2 * Math.max(CAPACITY_MIN, Math.ceil(rows / LOAD_AT_BUILD)));
   }
 
   get arrays(): readonly IndexArray[] {
@@ -29,7 +28,6 @@ export class HashIndex {
   copy(): HashIndex {
     const copy = new HashIndex(0);
     copy.#slots = copyOf(this.#slots);
-    copy.#unusedBits = this.#unusedBits;
     copy.#size = this.#size;
     return copy;
   }
@@ -38,56 +36,62 @@ export class HashIndex {
   find(key: KeyValue, rows: KeyedRows): number {
     const slots = this.#slots;
     const hash = hashOf(key);
-    for (let at = this.#first(hash); slots[at + 1] !== 0; at = (at + 2) & (slots.length - 1)) {
+    for (let at = this.#first(hash); slots[at + 1] !== 0; at = next(at, slots)) {
       if (slots[at] === hash && rows.hasKey(slots[at + 1]! - 1, key)) return slots[at + 1]! - 1;
     }
     return -1;
   }
 
   add(key: KeyValue, rowId: number): void {
-    if (2 * ++this.#size > LOAD_MAX * this.#slots.length) this.#resize(this.#unusedBits - 1);
+    if (2 * ++this.#size > LOAD_MAX * this.#slots.length) this.#resize(this.#slots.length);
     this.#put(hashOf(key), rowId + 1);
   }
 
   /** @param hash `hashOf` the row's key */
   remove(hash: number, rowId: number): void {
     const slots = this.#slots;
-    const mask = slots.length - 1;
     let free = this.#first(hash);
-    for (; slots[free + 1] !== rowId + 1; free = (free + 2) & mask) {
+    for (; slots[free + 1] !== rowId + 1; free = next(free, slots)) {
       if (slots[free + 1] === 0) throw new Error("Invariant TB-11: a hash index has every row with a key");
     }
     // Later entries of the run move back, unless that would put them before their first slot.
-    for (let at = (free + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
-      if (((at - this.#first(slots[at]!)) & mask) < ((at - free) & mask)) continue;
+    for (let at = next(free, slots); slots[at + 1] !== 0; at = next(at, slots)) {
+      if (distance(this.#first(slots[at]!), at, slots) < distance(free, at, slots)) continue;
       slots[free] = slots[at]!;
       slots[free + 1] = slots[at + 1]!;
       free = at;
     }
     slots[free + 1] = 0;
-    if (32 * --this.#size < slots.length && this.#unusedBits < 32 - 2 * BITS_MIN)
-      this.#resize(this.#unusedBits + 2);
+    if (32 * --this.#size < slots.length && slots.length > 16 * CAPACITY_MIN)
+      this.#resize(slots.length >>> 3);
   }
 
   /** Fibonacci hashing. */
   #first(hash: number): number {
-    return (Math.imul(hash, 0x9e3779b1) >>> this.#unusedBits) << 1;
+    return ((Math.imul(hash, 0x9e3779b1) >>> 0) * (this.#slots.length / 2 ** 32)) & -2;
   }
 
   #put(hash: number, target: number): void {
     const slots = this.#slots;
     let at = this.#first(hash);
-    while (slots[at + 1] !== 0) at = (at + 2) & (slots.length - 1);
+    while (slots[at + 1] !== 0) at = next(at, slots);
     slots[at] = hash;
     slots[at + 1] = target;
   }
 
-  #resize(unusedBits: number): void {
+  #resize(capacity: number): void {
     const old = this.#slots;
-    this.#slots = new Int32Array(2 * 2 ** (32 - unusedBits));
-    this.#unusedBits = unusedBits;
+    this.#slots = new Int32Array(2 * capacity);
     for (let at = 0; at < old.length; at += 2) if (old[at + 1] !== 0) this.#put(old[at]!, old[at + 1]!);
   }
+}
+
+function next(at: number, { length }: Int32Array): number {
+  return at + 2 === length ? 0 : at + 2;
+}
+
+function distance(from: number, to: number, { length }: Int32Array): number {
+  return to < from ? to - from + length : to - from;
 }
 
 const float = new Float64Array(1);

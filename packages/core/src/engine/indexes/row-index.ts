@@ -363,7 +363,8 @@ export class RowIndex implements KeyedRows, SortedRows {
   *#buildTree(): Steps<BTree> {
     const valueAt = (rowId: number, part: number) => this.valueAt(rowId, part);
     const order = yield* sortedRowIds(yield* this.#rows.listingRowIds(), this.parts, valueAt);
-    return yield* BTree.build(this, order);
+    // The lookups of a unique index go to its hash table, so its tree saves the memory for that.
+    return yield* BTree.build(this, order, !this.layout.definition.unique);
   }
 }
 
