@@ -5,7 +5,7 @@
 import { type Cells, sizeOfCell } from "./cells/cell.ts";
 import { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import { decodeCells, encodeCells } from "./change-record.ts";
-import { UndoRecord } from "./undo-log.ts";
+import { UndoRecord } from "./undo-record.ts";
 
 /** A number with a fraction is an object of its own. */
 const CELL_BYTES = 16;

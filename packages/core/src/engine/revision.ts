@@ -23,7 +23,8 @@ import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import type { TableReader } from "./table-reader.ts";
-import type { LogOwner, UndoRecord } from "./undo-log.ts";
+import type { LogOwner } from "./undo-log.ts";
+import type { UndoRecord } from "./undo-record.ts";
 
 const NO_RECORDS: readonly UndoRecord[] = [];
 

@@ -26,7 +26,8 @@ import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { type Derivation, type HistorySegment, TableHistory } from "./table-history.ts";
 import { tableLayoutOf } from "./table-layout.ts";
-import { CommitStamp, type LogOwner, UndoLog, UndoRecord } from "./undo-log.ts";
+import { type LogOwner, UndoLog } from "./undo-log.ts";
+import { CommitStamp, UndoRecord } from "./undo-record.ts";
 import type { TableWaiters } from "./waiters.ts";
 
 export class Table {

@@ -8,13 +8,13 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { IndexRange } from "../table/index-range.ts";
-import type { OrderedValues } from "../table/ordered-values.ts";
-import type { Cell, Cells } from "./cells/cell.ts";
+import type { Cell } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { prunedRecords } from "./undo-pruning.ts";
+import type { CommitStamp, UndoRecord } from "./undo-record.ts";
 import { UndoSummary } from "./undo-summary.ts";
 
 /** Decides how long the records of a log are kept. */
@@ -23,81 +23,6 @@ export interface LogOwner extends Pick<RowTracker, "expireLater"> {
   openSnapshots(): OpenSnapshots | undefined;
   /** Returns a smaller record that the log keeps in place of a new one. */
   compact?(record: UndoRecord): UndoRecord;
-}
-
-/** A commit, and the state of the table before it. */
-export class CommitStamp {
-  declare timestamp: number;
-  /** See `CommitMark.earliestOut`. */
-  declare readonly earliestOut: number;
-  declare timestampBefore: number;
-  declare nextRowIdBefore: number;
-  declare numRowsBefore: number;
-  declare readonly orderedBefore: OrderedValues | undefined;
-
-  constructor(
-    timestamp: number,
-    earliestOut: number,
-    timestampBefore: number,
-    rows: {
-      readonly nextRowId: number;
-      readonly numRows: number;
-      readonly ordered: OrderedValues | undefined;
-    },
-  ) {
-    this.timestamp = timestamp;
-    this.earliestOut = earliestOut;
-    this.timestampBefore = timestampBefore;
-    this.nextRowIdBefore = rows.nextRowId;
-    this.numRowsBefore = rows.numRows;
-    this.orderedBefore = rows.ordered;
-  }
-}
-
-/** One change of one row. Deleting an absent row has a record without a row id, because it can conflict. */
-export class UndoRecord {
-  declare readonly key: KeyValue | null;
-  declare rowId: number;
-  /** The old cells that have changed, and those of all index entries. Undefined if the row was absent. */
-  declare before: Cells | undefined;
-  /** The new cells that differ from `before`. Undefined if the row is absent now. */
-  declare after: Cells | undefined;
-  declare readonly stamp: CommitStamp;
-  /** The previous record with the same key. */
-  declare older: UndoRecord | undefined;
-  declare isNewest: boolean;
-  declare hash: number;
-  declare nextInBucket: UndoRecord | undefined;
-
-  constructor(
-    key: KeyValue | null,
-    rowId: number,
-    before: Cells | undefined,
-    after: Cells | undefined,
-    stamp: CommitStamp,
-  ) {
-    this.key = key;
-    this.rowId = rowId;
-    this.before = before;
-    this.after = after;
-    this.stamp = stamp;
-    this.older = undefined;
-    this.isNewest = true;
-    this.hash = 0;
-    this.nextInBucket = undefined;
-  }
-
-  /** Whether an older record after the snapshot is known to have all columns of `before`. */
-  isCovered(_snapshot: number): boolean {
-    return false;
-  }
-
-  /** Whether `before` is the row that the snapshot sees. */
-  isFirstAfter(snapshot: number): boolean {
-    return (
-      this.stamp.timestamp > snapshot && (this.older === undefined || this.older.stamp.timestamp <= snapshot)
-    );
-  }
 }
 
 /** The entries that the records have in one index, before or after their changes. */

@@ -9,7 +9,7 @@ import type { OpenSnapshots } from "../isolation/row-tracker.ts";
 import { withMissingCells } from "./cells/cell.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
-import type { UndoRecord } from "./undo-log.ts";
+import type { UndoRecord } from "./undo-record.ts";
 
 interface Pruning extends OpenSnapshots {
   readonly indexes: readonly IndexLayout[];

@@ -4,7 +4,7 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { hashOf } from "./indexes/hash-index.ts";
-import type { UndoRecord } from "./undo-log.ts";
+import type { UndoRecord } from "./undo-record.ts";
 
 /** With four bits for each of a million keys, these 2 MiB are wrong about one other key in 500. */
 const FILTER_BITS = 2 ** 24;
