@@ -1,4 +1,8 @@
-/** The differences from the previous engine that are intended. A program ends at the first one. */
+/**
+ * The differences from the previous engine that are intended. A program ends at the first one. No reason
+ * excuses a commit in which `history.ts` finds a missed conflict.
+ */
+import { attemptsOf, contestedTables, missedConflict, overlap } from "./history.ts";
 import type { Shape } from "./operations.ts";
 import type { Difference, Run } from "./program.ts";
 
@@ -14,6 +18,12 @@ interface Facts extends Difference, Shape {
   uses(pattern: RegExp): boolean;
   /** Whether that transaction writes a row whose write by a concurrent one was ignored. */
   readonly followsIgnoredWrite: boolean;
+  /** The tables in which it and a concurrent commit may have written the same row. */
+  readonly contestedTables: readonly string[];
+  /** The tables in which this engine has dropped a write of it. */
+  readonly ignoredTables: readonly string[];
+  /** Whether a serializable transaction has counted all rows, and tried to commit. */
+  readonly hasSerializableCount: boolean;
 }
 
 type Reasons = Readonly<Record<string, (facts: Facts) => boolean>>;
@@ -77,8 +87,8 @@ const IN_A_CONCURRENT_COMMIT: Reasons = {
   "a write that was ignored conflicts with no later one": ({ step, previous, followsIgnoredWrite, uses }) =>
     (previous === WRITE_CONFLICT || (step.startsWith("committed") && uses(/append.* write /s))) &&
     followsIgnoredWrite,
-  "a count of all rows does not conflict with updates": ({ previous, has }) =>
-    previous === SERIALIZATION_FAILURE && has(/ count \w* {}/),
+  "a count of all rows does not conflict with updates": (facts) =>
+    facts.previous === SERIALIZATION_FAILURE && facts.hasSerializableCount && isDecidedByRows(facts),
   "under read committed, has reads no rows, and a whole read not the own ones": ({
     previous,
     current,
@@ -90,7 +100,8 @@ const IN_A_CONCURRENT_COMMIT: Reasons = {
 
 /** For programs with operations that the previous engine treats as reads or writes of the whole table. */
 const WITH_WHOLE_TABLES: Reasons = {
-  "rows conflict where the whole table did": ({ previous }) => CONFLICTS.includes(previous),
+  "rows conflict where the whole table did": (facts) =>
+    CONFLICTS.includes(facts.previous) && isDecidedByRows(facts),
   "rows that do not fit are a conflict if the reads are outdated": ({ previous, current }) =>
     previous === SCHEMA_MISMATCH && current === SERIALIZATION_FAILURE,
   "the default key column gives way to a key that was declared meanwhile (TX-44)": ({
@@ -98,7 +109,8 @@ const WITH_WHOLE_TABLES: Reasons = {
     isDeclared,
     uses,
   }) => previous === SCHEMA_MISMATCH && isDeclared && uses(/ upsert \[/),
-  "ignore decides for each row where it decided for the whole table": ({ uses }) => uses(/ignore/),
+  "ignore decides for each row where it decided for the whole table": (facts) =>
+    (facts.previous.startsWith('["') || facts.ignoredTables.length > 0) && isDecidedByRows(facts),
   "a deletion cannot append": ({ current, uses }) =>
     current === WRITE_CONFLICT && uses(/append/) && uses(/ delete/),
   "a later policy does not resolve the conflict of a row that was written with fail": ({ current, uses }) =>
@@ -112,20 +124,26 @@ const WITH_WHOLE_TABLES: Reasons = {
 const ROW_WRITE = / (upsert|update|delete\w*) /;
 
 /** Undefined if the difference is a fault. */
-export function reasonOf({ shape, steps, difference, hasDuplicates }: Run): string | undefined {
-  const end = steps.findLastIndex((each) => /^T\d commit/.test(each));
-  const { begin, own } = transactionAt(steps, end);
-  const ignored = steps.flatMap((step, i) =>
-    begin < i && i < end && /^T\d commit/.test(step)
-      ? writesIn(transactionAt(steps, i).own).filter(({ table }) => step.includes(`"${table}"`))
-      : [],
+export function reasonOf(run: Run): string | undefined {
+  const { shape, steps, difference, hasDuplicates } = run;
+  const attempts = attemptsOf(run);
+  const { begin = 0, steps: own = [], writes = [], ignoredTables = [] } = attempts.at(-1) ?? {};
+  const concurrent = attempts.slice(0, -1).filter(({ hasCommitted, end }) => hasCommitted && end > begin);
+  const ignored = concurrent.flatMap((other) =>
+    other.writes.filter(({ table }) => other.ignoredTables.includes(table)),
   );
   const facts: Facts = {
     ...shape,
     ...difference!,
     has: (pattern) => steps.some((each) => pattern.test(each)),
-    uses: (pattern) => pattern.test(own.join("\n")),
-    followsIgnoredWrite: writesIn(own).some((write) => ignored.some((other) => overlap(write, other))),
+    uses: (pattern) => pattern.test(own.map(({ text }) => text).join("\n")),
+    followsIgnoredWrite: writes.some((write) => ignored.some((other) => overlap(write, other))),
+    contestedTables: concurrent.flatMap((other) => contestedTables(attempts.at(-1)!, other)),
+    ignoredTables,
+    hasSerializableCount: attempts.some(
+      ({ isolation, steps }) =>
+        isolation === "serializable" && steps.some(({ text }) => / count \w* {}/.test(text)),
+    ),
   };
   const isConcurrentCommit = !shape.isSerial && facts.step.includes("commit");
   const reasons = {
@@ -135,36 +153,14 @@ export function reasonOf({ shape, steps, difference, hasDuplicates }: Run): stri
   };
   // An error without a code is shown with its stack.
   if (hasDuplicates || facts.current.includes("\n    at ")) return undefined;
+  if (missedConflict(attempts) !== undefined) return undefined;
   return Object.keys(reasons).find((reason) => reasons[reason]!(facts));
 }
 
-/** The steps of the transaction that commits in the step `end`, and the number of its first step. */
-function transactionAt(steps: readonly string[], end: number): { begin: number; own: string[] } {
-  const name = steps[end]?.slice(0, 2) ?? "";
-  const begin = steps.findLastIndex((each, i) => i < end && each.startsWith(`${name} begin`));
-  return { begin, own: steps.slice(begin, end + 1).filter((each) => each.startsWith(name)) };
-}
-
-interface Write {
-  readonly table: string;
-  /** Undefined if it may write any row. */
-  readonly id: string | undefined;
-}
-
-function writesIn(steps: readonly string[]): Write[] {
-  return steps
-    .filter((step) =>
-      / (insert|upsert|update|delete\w*|write|drop|define|alter|ensure|append \[\S*) /.test(step),
-    )
-    .map((step) => ({
-      table: step.split(" ")[1]!,
-      // Each kind of key has the id as its only number, and a row has it first.
-      id: step.match(/ (?:full|narrow) \w* (?:insert|upsert|update|delete) \D*(\d+)/)?.[1],
-    }));
-}
-
-function overlap(a: Write, b: Write): boolean {
-  return a.table === b.table && (a.id === undefined || b.id === undefined || a.id === b.id);
+/** Whether this engine has refused or dropped writes only where a concurrent commit may have the same row. */
+function isDecidedByRows({ current, contestedTables, ignoredTables, uses }: Facts): boolean {
+  if (current === WRITE_CONFLICT) return contestedTables.length > 0;
+  return ignoredTables.every((table) => contestedTables.includes(table) && uses(/ignore/));
 }
 
 function isError(outcome: string): boolean {

@@ -21,10 +21,19 @@ export interface Difference {
   readonly current: string;
 }
 
+export interface RowChange {
+  readonly table: string;
+  readonly id: string;
+  /** Whether the row was inserted or deleted. */
+  readonly changesCount: boolean;
+}
+
 export interface Run {
   readonly shape: Shape;
   readonly steps: readonly string[];
   readonly difference: Difference | undefined;
+  /** The rows whose cells each commit has changed in this engine, by its index in `steps`. */
+  readonly changes: ReadonlyMap<number, readonly RowChange[]>;
   /** Whether the committed rows of this engine violate a unique index when the program ends. */
   readonly hasDuplicates: boolean;
 }
@@ -49,6 +58,8 @@ export async function runProgram(
   const steps: string[] = [];
   /** Batches that were returned, which must never change (RW-17). */
   const kept = new Map<RecordBatch, string>();
+  const changes = new Map<number, RowChange[]>();
+  const contents = new Map<string, RowsById>();
   let difference: Difference | undefined;
 
   const compare = async (step: string, run: (side: number) => unknown) => {
@@ -71,6 +82,7 @@ export async function runProgram(
       await sessions[side]!.tx.commit();
       return sessions[side]!.tx.ignoredKeys;
     });
+    changes.set(steps.length - 1, await changesSince(contents, stores[1]!));
     for (const table of TABLES)
       await compare(`committed ${table}`, (side) => readCommitted(stores[side]!, table));
     steps.length -= difference === undefined ? TABLES.length : 0;
@@ -123,7 +135,26 @@ export async function runProgram(
     if (showBatch(batch) !== previous)
       difference ??= { step: "old batch", previous, current: showBatch(batch) };
   }
-  return { shape, steps, difference, hasDuplicates };
+  return { shape, steps, difference, changes, hasDuplicates };
+}
+
+/** Rows as text. A plain value may have several with one id. */
+type RowsById = Record<string, string>;
+
+/** Also brings `contents` up to date. */
+async function changesSince(contents: Map<string, RowsById>, db: Khonsu): Promise<RowChange[]> {
+  const changes: RowChange[] = [];
+  for (const table of TABLES) {
+    const before = contents.get(table) ?? {};
+    const after: RowsById = {};
+    // Without its nulls, a row stays the same when another one adds columns to the table.
+    for (const row of (await readCommitted(db, table)) ?? [])
+      after[row.id] = (after[row.id] ?? "") + show([...row].filter(([, cell]) => cell !== null));
+    for (const id of Object.keys({ ...before, ...after }))
+      if (before[id] !== after[id]) changes.push({ table, id, changesCount: !before[id] || !after[id] });
+    contents.set(table, after);
+  }
+  return changes;
 }
 
 function violatesUniqueIndex(db: Khonsu): Promise<boolean> {
