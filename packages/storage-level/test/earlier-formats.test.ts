@@ -10,7 +10,7 @@ import { Khonsu, optional, rowType } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LevelStorage } from "../src/index.ts";
-import { unpacked } from "./earlier-stores.ts";
+import { unpacked, WRITTEN } from "./earlier-stores.ts";
 import { contentsOf, expectedContents, FURTHER_CHANGES } from "./sample-history.ts";
 import { storeFormatAt } from "./stored-format.ts";
 
@@ -21,13 +21,6 @@ beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "khonsu-earlier-"));
 });
 afterEach(async () => rm(root, { recursive: true, force: true }));
-
-/** The rows that the earlier release has written. */
-const WRITTEN = Array.from({ length: 313 }, (_, id) =>
-  id === 7
-    ? { id, price: 1, name: "changed" }
-    : { id, price: id / 4, name: id % 3 === 0 ? null : `item ${id}` },
-);
 
 test.each([
   [1, false],

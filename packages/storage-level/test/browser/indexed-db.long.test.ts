@@ -8,9 +8,12 @@ import { howMany } from "@khonsu/properties/how-many";
 import { storageSuite } from "@khonsu/testkit/storage-suite";
 import type { Page } from "puppeteer-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { formatFor, formatIn, writeFormat } from "../../src/format.ts";
 import { LevelStorage } from "../../src/index.ts";
+import { FORMAT_KEY } from "../../src/key-codec.ts";
 import { openDatabase } from "../../src/node/open-database.ts";
-import { unpacked } from "../earlier-stores.ts";
+import { WriteBatch } from "../../src/write-batch.ts";
+import { unpacked, WRITTEN } from "../earlier-stores.ts";
 import { memoryDatabase } from "../media.ts";
 import { expectedContents, FURTHER_CHANGES } from "../sample-history.ts";
 
@@ -39,6 +42,26 @@ async function tabWith(location: string, count: number): Promise<Page> {
   onTestFinished(() => (page.isClosed() ? undefined : page.close()));
   expect(await page.evaluate((location) => program.open({ location }), location)).toBe("ok");
   await page.evaluate((count) => program.fill(count), count);
+  return page;
+}
+
+/** Copies a stored directory to IndexedDB. */
+async function tabWithStored(location: string): Promise<Page> {
+  const root = await mkdtemp(join(tmpdir(), "khonsu-browser-"));
+  onTestFinished(() => rm(root, { recursive: true, force: true }));
+  const database = await openDatabase(await unpacked(location, root));
+  // Opening has replayed the journal. A browser has none, and says so in its format record.
+  const { version } = formatIn((await database.getMany([FORMAT_KEY]))[0])!;
+  const batch = new WriteBatch();
+  writeFormat(formatFor(version, false), batch);
+  await database.batch(batch.operations, { sync: false });
+  const records: [string, string][] = [];
+  for await (const [key, value] of database.iterator({}))
+    records.push([Buffer.from(key).toString("base64"), Buffer.from(value).toString("base64")]);
+  await database.close();
+  const page = await newTab();
+  onTestFinished(() => page.close());
+  await page.evaluate((...args) => program.putRecords(...args), location, records);
   return page;
 }
 
@@ -87,19 +110,32 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     expect(names).toEqual(["item 0", "ü\0", "item 2"]);
   });
 
+  // Version 2 is version 1 with a journal, so no browser has written it.
+  test.each([1, 3])("a store of version %i opens whole, and accepts row changes", async (version) => {
+    const location = `version ${version}`;
+    const page = await tabWithStored(location);
+    const open = () => page.evaluate((location) => program.open({ location }), location);
+    const rows = (key: string) => page.evaluate((key) => program.rows(key), key);
+    const format = async () => {
+      const [first] = await page.evaluate((location) => program.records(location), location);
+      return formatIn(Uint8Array.from(first![1]));
+    };
+    expect(await open()).toBe("ok");
+    expect(await format()).toEqual({ format: "khonsu-store", version });
+    expect(await rows("items")).toEqual(WRITTEN);
+    expect(await page.evaluate(() => program.rename(3, "new"))).toBe("ok");
+    await page.reload();
+    expect(await open()).toBe("ok");
+    expect(await format()).toMatchObject({ version: 5 });
+    expect(await rows("items")).toEqual(WRITTEN.with(3, { ...WRITTEN[3]!, name: "new" }));
+    expect(await rows("words")).toMatchObject(["x", "y", null, "x"].map((word) => ({ word })));
+    expect(await page.evaluate(() => program.keys())).not.toContain("gone");
+  });
+
   test.each(["rows of version 4", "rows of version 5"])(
     "stored %s open whole, and change",
     async (location) => {
-      const root = await mkdtemp(join(tmpdir(), "khonsu-browser-"));
-      onTestFinished(() => rm(root, { recursive: true, force: true }));
-      const database = await openDatabase(await unpacked(location, root));
-      const records: [string, string][] = [];
-      for await (const [key, value] of database.iterator({}))
-        records.push([Buffer.from(key).toString("base64"), Buffer.from(value).toString("base64")]);
-      await database.close();
-      const page = await newTab();
-      onTestFinished(() => page.close());
-      await page.evaluate((...args) => program.putRecords(...args), location, records);
+      const page = await tabWithStored(location);
       const open = () => page.evaluate((location) => program.open({ location }), location);
       expect(await open()).toBe("ok");
       expect(await page.evaluate(() => program.contents())).toEqual(await expectedContents());

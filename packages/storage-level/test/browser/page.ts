@@ -90,6 +90,10 @@ export function names(): Promise<string[]> {
   return db.transact((tx) => Array.from(tx.table("items", Item).rows(), ({ name }) => name));
 }
 
+export function rows(key: string): Promise<unknown[]> {
+  return db.transact((tx) => Array.from(tx.read(key)!, (row) => row.toJSON()));
+}
+
 /** Writes bytes that cannot be compressed. */
 export function writeNoise(key: string, bytes: number): Promise<string> {
   const noise = Float64Array.from({ length: bytes / 8 }, Math.random);
