@@ -11,6 +11,10 @@ const Job = rowType(
   { id: new Int32(), rank: new Int32() },
   { key: "id", indexes: { byRank: { on: ["rank"], unique: true } } },
 );
+const Sorted = rowType(
+  { id: new Int32(), rank: new Int32() },
+  { key: "id", indexes: { sorted: { on: ["rank", "id"] } } },
+);
 const jobs = (tx: Transaction) => tx.table("jobs", Job);
 const put = (tx: Transaction, id: number, rank = id) => jobs(tx).upsert({ id, rank });
 const holderOf = (tx: Transaction, rank: number) => jobs(tx).by("byRank").get(rank)?.id;
@@ -164,6 +168,48 @@ test("under read committed, a count notices the summarized deletion of a row bel
   expect(count()).toBe(200);
   await remove(db, 100);
   expect(count()).toBe(200);
+});
+
+test("an index lacks a row whose deletion was summarized during its build", async () => {
+  using _ = summarizeAtOnce();
+  const db = await open();
+  const rows = Array.from({ length: 20_000 }, (_, i) => ({ id: 100 + i, rank: 100 + i }));
+  await db.transact((tx) => tx.append("jobs", Job.toBatch(rows)));
+  const tx = db.begin();
+  tx.defineTable("jobs", Sorted);
+  await pad(db);
+  await db.transact((other) => put(other, 5));
+  await Promise.all([tx.commit(), db.transact((other) => jobs(other).delete(5)), pad(db)]);
+  expect(
+    await db.transact((tx) =>
+      tx
+        .table("jobs", Sorted)
+        .by("sorted")
+        .count({ to: [50] }),
+    ),
+  ).toBe(2);
+});
+
+test("ignore drops no row for a suspected write to a table that was redefined since", async () => {
+  using _ = summarizeAtOnce();
+  const db = await open();
+  const tx = db.begin({ isolation: "read-committed", onConflict: "ignore" });
+  for (const id of [5, 6]) {
+    jobs(tx).get(5);
+    await db.transact((other) => put(other, id));
+    await remove(db, id);
+  }
+  await db.transact((other) => other.defineTable("jobs", Sorted));
+  jobs(tx).get(0);
+  put(tx, 5);
+  expect(await outcomeOf(tx)).toBe("KHONSU_WRITE_CONFLICT");
+});
+
+test("an idle reader under read committed keeps no rows that have come and gone", async () => {
+  const db = await open();
+  using _idle = db.begin({ isolation: "read-committed", readOnly: true });
+  await turnOver(db, 10);
+  expect(db.stats().trackedRows).toBeLessThan(3000);
 });
 
 /** The rank of each id. */

@@ -466,7 +466,7 @@ const mutants: readonly Mutant[] = [
     trial: inCore("test/undo-summary.test.ts", "a slow transaction"),
     description: "The summary aborts each attempt of a slow transaction.",
     file: source("engine/undo-log.ts"),
-    search: "2 * (this.size + summary.size)",
+    search: "2 * (this.lastChange - snapshot)",
     replace: "0",
   },
   {
@@ -476,6 +476,14 @@ const mutants: readonly Mutant[] = [
     file: source("engine/row-buffer.ts"),
     search: "return table.log.suspectsConflict(snapshot);",
     replace: "return false;",
+  },
+  {
+    name: "rw-19-outdated-bytes-logged",
+    trial: testTrial("threads", "test/old-transactions.test.ts"),
+    description: "A thread logs the update of a row whose deletion was summarized.",
+    file: source("engine/row-buffer.ts"),
+    search: "if (table.log.summaryAfter(snapshot) !== undefined) return false;",
+    replace: "",
   },
   {
     name: "rw-18-reads-keep-replaced-tables",

@@ -44,6 +44,8 @@ export interface Baselines {
   readonly row: number;
   /** Of the whole table. */
   readonly table: number;
+  /** Whether the row conflicts with an earlier version of the table only by a summary (RW-19). */
+  readonly isSuspected?: boolean | undefined;
 }
 
 export class PendingRow implements RowChange {
@@ -335,6 +337,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
     if (table !== earlier.table || changes !== earlier.changes) return false;
     if (keyColumn !== earlier.keyColumn || keyColumn !== table.keyColumn) return false;
     if (this.ordered !== undefined || earlier.ordered !== undefined) return false;
+    if (table.log.summaryAfter(snapshot) !== undefined) return false;
     for (let i = 0; i < changes.length; i++) {
       const key = changes[i]!.key as KeyValue | null;
       if (key !== null && table.log.newestAfter(key, snapshot) !== undefined) return false;

@@ -4,6 +4,9 @@
  *
  * The log is cut at the oldest snapshot. Whenever it has doubled, records of one row that no snapshot
  * separates are merged (Böttcher et al., VLDB 2019), so an idle reader costs one old copy per row (RW-18).
+ *
+ * The records give the net difference from each open snapshot. Code that needs a state in between must also
+ * ask `summaryAfter`, since rows that have come and gone may have no record (RW-19).
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
@@ -57,7 +60,8 @@ export class UndoLog implements ExpiringLog {
   /** At least the timestamp of the newest record, for the rows whose ids have the same lowest bits. */
   #lastChanges: Float64Array | undefined = undefined;
   #prunedAt = PRUNED_RECORDS_MIN;
-  #exactRecords = EXACT_RECORDS_MIN;
+  /** The records of this many recent commits are not summarized either. */
+  #exactCommits = 0;
   #summary: UndoSummary | undefined = undefined;
   /** Two for each index. */
   #entries: (RecordEntries | undefined)[] | undefined = undefined;
@@ -83,14 +87,17 @@ export class UndoLog implements ExpiringLog {
   /** Called after the records of a commit were added. */
   committed(tracker: LogOwner): void {
     tracker.expireLater(this);
-    if (this.size >= this.#prunedAt) this.prune(tracker.openSnapshots(), this.#exactRecords);
+    if (this.size >= this.#prunedAt) this.prune(tracker.openSnapshots(), EXACT_RECORDS_MIN);
   }
 
   /** @param exactRecords how many of the newest records are not summarized; at least one */
   prune(open: OpenSnapshots | undefined, exactRecords: number): void {
     if (open === undefined) return;
     const records = this.#records.slice(this.#first);
-    const exactFrom = records.at(-exactRecords)?.stamp.timestamp ?? 0;
+    const exactFrom = Math.min(
+      records.at(-exactRecords)?.stamp.timestamp ?? 0,
+      this.lastChange - this.#exactCommits,
+    );
     const summarize = (record: UndoRecord) => {
       this.#summary ??= new UndoSummary();
       this.#summary.add(record);
@@ -111,8 +118,8 @@ export class UndoLog implements ExpiringLog {
   }
 
   /**
-   * Whether a summarized change after the snapshot may conflict. If so, the log keeps more exact records from
-   * now on, so that the summary cannot starve a slow transaction. One that was forgotten never asks.
+   * Whether a summarized change after the snapshot may conflict. If so, the log stays exact for twice that
+   * age from now on, so that the summary cannot starve a slow transaction. An abandoned one never asks.
    *
    * @param absentKey limits the question to this row, which the snapshot does not have
    */
@@ -120,7 +127,7 @@ export class UndoLog implements ExpiringLog {
     const summary = this.summaryAfter(snapshot);
     if (summary === undefined || (absentKey !== undefined && !summary.mayHaveDeleted(absentKey)))
       return false;
-    this.#exactRecords = Math.max(this.#exactRecords, 2 * (this.size + summary.size));
+    this.#exactCommits = Math.max(this.#exactCommits, 2 * (this.lastChange - snapshot));
     return true;
   }
 

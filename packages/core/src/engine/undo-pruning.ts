@@ -45,7 +45,7 @@ function prunedAfter(snapshot: number, records: readonly UndoRecord[], pruning: 
     if (needsSummary && !(maySummarize(older) && maySummarize(record))) return false;
     // A baseline may lie between snapshots, so the last change of a row keeps its timestamp, or its key.
     const isKeySummarized = needsSummary && (older.before ?? record.after) === undefined;
-    if (hasReadCommitted && record.isNewest && !isKeySummarized) return false;
+    if (isCertified && hasReadCommitted && record.isNewest && !isKeySummarized) return false;
     if (needsSummary) for (const each of [older, record]) summarize(each);
     older.before = older.before && withMissingCells(older.before, record.before!);
     older.after = record.after && withMissingCells(record.after, older.after!);

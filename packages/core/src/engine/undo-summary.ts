@@ -11,8 +11,6 @@ const FILTER_BITS = 2 ** 24;
 const BITS_PER_KEY = 4;
 
 export class UndoSummary {
-  /** At least the number of its records. */
-  size = 0;
   lastChange = 0;
   /** The last of its commits whose own reads had been overwritten; 0 if there is none. */
   lastWithOutConflict = 0;
@@ -20,7 +18,6 @@ export class UndoSummary {
   readonly #deletedKeys = new Int32Array(FILTER_BITS / 32);
 
   add({ key, after, stamp: { timestamp, earliestOut } }: UndoRecord): void {
-    this.size++;
     this.lastChange = Math.max(this.lastChange, timestamp);
     if (earliestOut !== 0) this.lastWithOutConflict = Math.max(this.lastWithOutConflict, timestamp);
     if (key === null || after !== undefined) return;

@@ -369,8 +369,8 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const earlier = key === null ? undefined : buffer.find(key);
     const read = noteRowWrite(state, this.table.name, keyColumn, key, earlier !== undefined);
     const own = version === undefined ? read : pastReplacements(state, version, keyColumn, pending, read);
-    const { row, table } = earlier?.baselines ?? own;
-    return { row: Math.min(row, own.row), table: Math.min(table, own.table) };
+    const { row, table, isSuspected = own.isSuspected } = earlier?.baselines ?? own;
+    return { row: Math.min(row, own.row), table: Math.min(table, own.table), isSuspected };
   }
 }
 

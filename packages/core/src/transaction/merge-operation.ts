@@ -328,6 +328,9 @@ function keyColumnOver(step: AddedRows, value: Value | undefined): string | unde
 
 function adoptIndexes(table: Table, { base, copy, snapshot }: PrebuiltIndexes): void {
   const changed = new Set(base.log.recordsAfter(snapshot).flatMap(({ rowId }) => (rowId < 0 ? [] : [rowId])));
+  // RW-19: the log may lack a row that has come before the copy and gone after it.
+  if (base.log.summaryAfter(snapshot) !== undefined)
+    for (const rowId of copy.rows.rowIds()) if (!base.rows.has(rowId)) changed.add(rowId);
   for (const [i, index] of table.indexes.entries())
     if (!index.isBuilt) index.copyFrom(copy.indexes[i]!, changed);
 }

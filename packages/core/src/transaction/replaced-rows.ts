@@ -10,10 +10,11 @@ import { isTableBy, Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import { NEWEST, tableBy, type Value } from "../engine/value.ts";
 import { isKhonsuError } from "../errors.ts";
+import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { ANY_COMMIT, ensuredAt } from "../isolation/write-set.ts";
-import { isWrittenAfter, type TransactionState } from "./transaction-state.ts";
+import type { TransactionState } from "./transaction-state.ts";
 
 /** Under read committed, moves the baselines of a row past the versions that have not changed it. */
 export function pastReplacements(
@@ -31,7 +32,8 @@ export function pastReplacements(
   if (timestamp > table && versionSeenAt(state, newest, table)?.value instanceof Table) return baselines;
   // Any read of a plain value protects all its rows, but no policy applies to one that was not returned.
   const isChecked = key !== null && (row !== ANY_COMMIT || onConflict === "fail");
-  if (isChecked && hasChanged(state, newest, keyColumn, key, since)) return baselines;
+  const change = isChecked && hasChanged(state, newest, keyColumn, key, since);
+  if (change !== false) return change === "suspected" ? { row, table, isSuspected: true } : baselines;
   return { row: Math.max(row, timestamp), table: Math.max(table, timestamp) };
 }
 
@@ -43,13 +45,13 @@ export function conflictingRows(state: TransactionState, buffer: RowBuffer): Pen
   // Cells do not show a write of equal ones, so they decide only for the sake of `ignore`.
   const isByRow =
     isTableBy(newest.value, keyColumn) && rows.some(({ onConflict }) => onConflict === "ignore");
-  return rows.filter((pending) => {
-    const { key, baselines } = pending;
+  return rows.filter(({ key, baselines, onConflict }) => {
     const { row = state.snapshot, table = state.snapshot } = baselines ?? {};
     const since = Math.min(row, table);
     if (ensuredAt(state.active, newest.chain) > since || (writtenAt > table && !isByRow)) return true;
-    if (isTableBy(newest.value, keyColumn) && isWrittenAfter(newest.value, pending, since)) return true;
-    return key !== null && writtenAt > since && hasChanged(state, newest, keyColumn, key, since);
+    const change = key !== null && writtenAt > since && hasChanged(state, newest, keyColumn, key, since);
+    if (change === "suspected" && onConflict === "ignore") throw writeConflict(newest.key, key!);
+    return change !== false;
   });
 }
 
@@ -59,18 +61,20 @@ function hasChanged(
   keyColumn: string,
   key: KeyValue,
   since: number,
-): boolean {
+): boolean | "suspected" {
   const seen = versionSeenAt(state, newest, since);
   const isWritten = ({ value, rowCommits }: Version<Value>) =>
     isTableBy(value, keyColumn)
-      ? value.log.newestAfter(key, since) !== undefined || value.suspectsWrite(key, since)
+      ? value.log.newestAfter(key, since) !== undefined
       : (rowCommits?.writtenAt ?? 0) > since;
   if (isWritten(newest) || (seen !== undefined && isWritten(seen))) return true;
   // A read by another key column may have returned the row of a version in between.
   const isUncertain = state.rowReadTimes?.get(newest.key)?.hasSeveralKeyColumns === true;
   const isBetween = ({ timestamp }: Version<Value>) => timestamp > since && timestamp < newest.timestamp;
   if (isUncertain && versionsRead(state, newest.key).some(isBetween)) return true;
-  return !hasSameRow(seen?.value, newest, keyColumn, key);
+  if (!hasSameRow(seen?.value, newest, keyColumn, key)) return true;
+  const isSuspected = (value?: Value) => isTableBy(value, keyColumn) && value.suspectsWrite(key, since);
+  return isSuspected(newest.value) || isSuspected(seen?.value) ? "suspected" : false;
 }
 
 /** The version of a read at this timestamp. Undefined for a scan that has found no such key. */

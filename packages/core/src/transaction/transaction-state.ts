@@ -499,7 +499,8 @@ export class BufferedRows extends RowBuffer {
       if (!isReplaced && !(base instanceof Table && isWrittenAfter(base, row, baseline))) continue;
       // A commit of only `ensure` lies between two timestamps, so a read at the first one may follow it.
       const mayFollowEnsure = baselines !== undefined && isReplaced && Math.floor(replacedAt) === since;
-      if (mayFollowEnsure && row.onConflict === "ignore") throw writeConflict(this.table.name);
+      if ((mayFollowEnsure || baselines?.isSuspected) && row.onConflict === "ignore")
+        throw writeConflict(this.table.name);
       if (!resolveRow(this, row, isSerializable && (isReadBack || row.isReadBack)))
         throw writeConflict(this.table.name, isReplaced ? undefined : key!);
       hasReplaced ||= !row.isIgnored;
@@ -547,7 +548,7 @@ export class BufferedRows extends RowBuffer {
  *
  * @throws CommitConflict if `ignore` would drop the row for a write that is only suspected
  */
-export function isWrittenAfter(table: Table, { key, onConflict }: PendingRow, baseline: number): boolean {
+function isWrittenAfter(table: Table, { key, onConflict }: PendingRow, baseline: number): boolean {
   if (key === null) return false;
   if (table.log.newestAfter(key, baseline) !== undefined) return true;
   if (!table.suspectsWrite(key, baseline)) return false;
