@@ -96,3 +96,18 @@ test("a large upsert looks for duplicates once, when it is called", async () => 
   });
   expect(add.mock.calls.length).toBe(rows.numRows);
 });
+
+test.each([true, false])(
+  "deleting an absent row gives a value no key; one transaction: %s",
+  async (isOne) => {
+    await using db = await withLogins();
+    const appendDuplicate = (tx: TransactionContext) => tx.append("t", logins({ a: 8 }));
+    await db.transact((tx) => {
+      tx.table("t", Login).delete("absent");
+      tx.append("t", logins({ b: 1 }));
+      if (isOne) appendDuplicate(tx);
+    });
+    if (!isOne) await db.transact(appendDuplicate);
+    expect(await read(db)).toEqual(["a7", "a8", "b1", "z9"]);
+  },
+);

@@ -528,7 +528,7 @@ const mutants: readonly Mutant[] = [
 ];
 
 export const engineMutants: MutantSuite = {
-  packages: ["core", "testkit"],
+  packages: ["core", "testkit", "threads"],
   trial: vitestTrial(10, { root: "core", args: "--exclude '**/*.long.test.ts'" }),
   mutants,
 };

@@ -87,6 +87,7 @@ function tryRows(
     return false;
   try {
     const open = OpenTable.of(state, key, keyColumn, batch.schema);
+    if (isAppend && !open.hasKey) return false;
     const { table, buffer, snapshot } = open;
     if (isAppend && isBulk(batch.numRows + (buffer?.rows.length ?? 0), table.numRows)) return false;
     const rows = bufferOf(table, batch, isAppend ? undefined : keyColumn);

@@ -118,6 +118,13 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return this.below !== undefined || this.buffer !== undefined;
   }
 
+  /** Whether the value has this key, or gets it by the changes. Deleting absent rows gives it none. */
+  get hasKey(): boolean {
+    const hasEffect = ({ key, cells }: PendingRow) =>
+      cells !== undefined || (key !== null && this.table.rowIdAt(key, this.snapshot) >= 0);
+    return isTableBy(this.below, this.keyColumn) || this.buffer?.rows.findLast(hasEffect) !== undefined;
+  }
+
   get writesWholeRows(): boolean {
     return this.state.active.isReadCommitted;
   }

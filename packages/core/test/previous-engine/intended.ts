@@ -18,6 +18,8 @@ interface Facts extends Difference, Shape {
   uses(pattern: RegExp): boolean;
   /** Whether that transaction writes a row whose write by a concurrent one was ignored. */
   readonly followsIgnoredWrite: boolean;
+  /** Whether it has a deletion, and has changed no row. */
+  readonly deletesNothing: boolean;
   /** The tables in which it and a concurrent commit may have written the same row. */
   readonly contestedTables: readonly string[];
   /** The tables in which this engine has dropped a write of it. */
@@ -31,8 +33,6 @@ type Reasons = Readonly<Record<string, (facts: Facts) => boolean>>;
 const IN_ANY_STEP: Reasons = {
   "a key that is deleted and written again keeps its position (RW-8)": ({ previous, current, step, has }) =>
     inAnyOrder(previous) === inAnyOrder(current) && !step.includes(" page ") && has(/ delete/),
-  "deleting an absent row of a plain value gives it a key": ({ current, hasWholeWrites, has }) =>
-    current === "KHONSU_KEY_COLUMN_DUPLICATE" && hasWholeWrites && has(/ delete/),
   "a table that is created again keeps the columns of all row types that wrote to it": ({
     previous,
     current,
@@ -41,7 +41,7 @@ const IN_ANY_STEP: Reasons = {
   "a unique index is checked against the final rows": ({ previous, current, hasWholeWrites, uses }) =>
     previous === "KHONSU_CONSTRAINT_VIOLATED" &&
     current === "[]" &&
-    uses(hasWholeWrites ? ROW_WRITE : / upsert \[.* (upsert|update|delete\w*) /s),
+    uses(hasWholeWrites ? ROW_WRITE : / upsert .* (upsert|update|delete\w*) /s),
   "under read committed, ignore drops a row that an update has looked up below the own one": ({
     step,
     has,
@@ -84,6 +84,27 @@ const IN_A_CONCURRENT_COMMIT: Reasons = {
     uses(
       /serializable.* (upsert|update|delete\w*) .* (update|deleteRange|(get|insert|page) .* (upsert|delete)) /s,
     ),
+  "a range reads back a deletion, which ignore must then keep (IS-5)": ({ previous, current, uses }) =>
+    previous.startsWith('["') &&
+    current === WRITE_CONFLICT &&
+    uses(/serializable.* delete\w* .* (page|count) /s),
+  "no policy resolves the conflict of an inserted row (TB-6)": (facts) =>
+    facts.current === WRITE_CONFLICT &&
+    facts.uses(/ insert .* (update|upsert|delete\w*) /s) &&
+    isDecidedByRows(facts),
+  "a violation is a conflict if a refused write has read outdated rows (TB-6)": ({
+    previous,
+    current,
+    uses,
+  }) =>
+    previous === "KHONSU_CONSTRAINT_VIOLATED" &&
+    current === SERIALIZATION_FAILURE &&
+    uses(/-> KHONSU_CONSTRAINT/),
+  "a transaction that deletes only absent rows is certified as a reader": ({
+    previous,
+    current,
+    deletesNothing,
+  }) => previous === SERIALIZATION_FAILURE && current === "[]" && deletesNothing,
   "a write that was ignored conflicts with no later one": ({ step, previous, followsIgnoredWrite, uses }) =>
     (previous === WRITE_CONFLICT || (step.startsWith("committed") && uses(/append.* write /s))) &&
     followsIgnoredWrite,
@@ -139,6 +160,7 @@ export function reasonOf(run: Run): string | undefined {
     uses: (pattern) => pattern.test(own.map(({ text }) => text).join("\n")),
     followsIgnoredWrite: writes.some((write) => ignored.some((other) => overlap(write, other))),
     contestedTables: concurrent.flatMap((other) => contestedTables(attempts.at(-1)!, other)),
+    deletesNothing: attempts.at(-1)?.changes.length === 0 && writes.some(({ text }) => / delete /.test(text)),
     ignoredTables,
     hasSerializableCount: attempts.some(
       ({ isolation, steps }) =>
