@@ -197,3 +197,14 @@ test("an old snapshot does not count a newer row whose row type left the indexed
       .count({ prefix: [null] }),
   ).toBe(1);
 });
+
+test("an idle writer keeps fewer records if the rows are large", async () => {
+  const db = await storeOf([]);
+  using _idle = db.begin();
+  const note = "x".repeat(2 ** 20);
+  for (let id = 0; id < 100; id++) {
+    await db.transact((tx) => items(tx).insert({ id, rank: 0, note }));
+    await db.transact((tx) => items(tx).delete(id));
+  }
+  expect(db.stats().trackedRows).toBeLessThan(80);
+});

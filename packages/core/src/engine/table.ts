@@ -290,7 +290,7 @@ export class Table {
       this.timestamp = timestamp;
       this.history.committed(segment, record, timestamp);
     }
-    if (tracker !== undefined) this.log.committed(tracker);
+    if (tracker !== undefined) this.log.committed(tracker, record.size);
     return segment;
   }
 

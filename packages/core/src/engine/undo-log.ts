@@ -11,7 +11,7 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { IndexRange } from "../table/index-range.ts";
-import type { Cell } from "./cells/cell.ts";
+import { type Cell, sizeOfCell } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
@@ -41,8 +41,9 @@ type Side = "before" | "after" | "either";
 /** Up to this many records are searched one by one. Beyond it they are indexed. */
 const SCANNED_RECORDS_MAX = 96;
 const PRUNED_RECORDS_MIN = 2048;
-/** About 10 MB. */
 const EXACT_RECORDS_MIN = 32_768;
+/** In both limits, each KiB of new cells counts as one more record. */
+const KIB_BITS = 10;
 /** Several times the rows that concurrent transactions usually change. */
 const ROW_GROUPS = 256;
 
@@ -84,8 +85,9 @@ export class UndoLog implements ExpiringLog {
     if (record.older !== undefined) record.older.isNewest = false;
   }
 
-  /** Called after the records of a commit were added. */
-  committed(tracker: LogOwner): void {
+  /** Called after the records of a commit were added. @param bytes the size of its new cells */
+  committed(tracker: LogOwner, bytes: number): void {
+    this.#prunedAt -= bytes >>> KIB_BITS;
     tracker.expireLater(this);
     if (this.size >= this.#prunedAt) this.prune(tracker.openSnapshots(), EXACT_RECORDS_MIN);
   }
@@ -94,10 +96,7 @@ export class UndoLog implements ExpiringLog {
   prune(open: OpenSnapshots | undefined, exactRecords: number): void {
     if (open === undefined) return;
     const records = this.#records.slice(this.#first);
-    const exactFrom = Math.min(
-      records.at(-exactRecords)?.stamp.timestamp ?? 0,
-      this.lastChange - this.#exactCommits,
-    );
+    const exactFrom = Math.min(startOfNewest(records, exactRecords), this.lastChange - this.#exactCommits);
     const summarize = (record: UndoRecord) => {
       this.#summary ??= new UndoSummary();
       this.#summary.add(record);
@@ -296,6 +295,16 @@ export class UndoLog implements ExpiringLog {
     if (cells === undefined) return;
     this.#entries![number]!.list.add(this.#indexes[number >> 1]!.entryOf(cells, record.before), record);
   }
+}
+
+/** The commit with which so many of the newest records begin; 0 if there are fewer. */
+function startOfNewest(records: readonly UndoRecord[], count: number): number {
+  for (let i = records.length - 1, left = count; i >= 0; i--) {
+    const { after, stamp } = records[i]!;
+    left -= 1 + (sizeOfCell(after as Cell | undefined) >>> KIB_BITS);
+    if (left <= 0) return stamp.timestamp;
+  }
+  return 0;
 }
 
 /** The first column of an index decides for most rows. @param only the one text that the range allows */
