@@ -193,6 +193,7 @@ export class UndoLog implements ExpiringLog {
       const record = records[i]!;
       if (record.stamp.timestamp <= snapshot) break;
       const { before, after } = record;
+      if (before === undefined && side === "before") continue;
       const cell = after?.[position];
       const mayBeIn =
         before === undefined
