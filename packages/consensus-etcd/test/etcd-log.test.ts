@@ -7,8 +7,9 @@ import type { Consensus, StartMode } from "@khonsu/cluster";
 import type { ReplicaIdentity } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import { Prng } from "@khonsu/testkit/simulator";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { EtcdClient, EtcdError, EtcdLogs, type EtcdLogsOptions, type Txn } from "../src/index.ts";
+import { EtcdLog } from "../src/log/etcd-log.ts";
 import { EtcdProcesses, hasEtcd } from "./etcd/etcd-processes.ts";
 import { type EtcdFaults, FaultyEtcd } from "./etcd/faulty-etcd.ts";
 import { command, largeCommand, Recorder } from "./etcd/recorder.ts";
@@ -31,7 +32,10 @@ function isReadOfEntries({ success }: Txn): boolean {
 interface Node {
   readonly etcd: FaultyEtcd;
   readonly logs: EtcdLogs;
-  /** Opens the replica of a group, by default the first group. */
+  /**
+   * Opens the replica of a group, by default the first group. Waits for the refreshes that follow in the
+   * background, which would otherwise pass a held watch, or take a fault that is meant for another request.
+   */
   open(start?: StartMode, group?: number): Promise<{ log: Consensus; application: Recorder }>;
 }
 
@@ -45,6 +49,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     etcd = await (await EtcdProcesses.start(1)).ready();
   });
   afterAll(() => etcd.stop());
+  beforeEach(() => void vi.spyOn(EtcdLog.prototype, "refresh").mockClear());
   afterEach(async () => {
     for (const { etcd, logs } of nodes.splice(0)) {
       etcd.faults = NO_FAULTS;
@@ -62,7 +67,11 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     const open: Node["open"] = async (start = { kind: "found", voters }, group = 0) => {
       const application = new Recorder();
       const self = { node: number, incarnation };
-      return { log: await logs.open(group, application, { self, start, cluster: name }), application };
+      const log = await logs.open(group, application, { self, start, cluster: name });
+      await client.watching;
+      const { contexts, results } = vi.mocked(log.refresh).mock;
+      await Promise.all(results.filter((_, call) => contexts[call] === log).map(({ value }) => value));
+      return { log, application };
     };
     const node = { etcd: client, logs, open };
     nodes.push(node);
@@ -115,6 +124,8 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
     const { logs, open } = nodeOf(1);
     const { log, application } = await open({ kind: "found", voters: voters.slice(0, 1) });
     const checkpoint = () => logs.get(0)!.report().checkpoint;
+    // A follower has twice the threshold.
+    await expect.poll(() => log.status().isLeader).toBe(true);
     await log.propose(command("cheap"));
     expect(checkpoint()).toBe(0);
     Object.assign(application, { rebuiltBytes: () => 2 ** 26 });
@@ -472,10 +483,7 @@ describe.runIf(hasEtcd)("logs in etcd", () => {
       mayApply.resolve();
       await refreshed;
       expect(status).toMatchObject({ applied: 0, isReplaying: true, canLead: false });
-      // The refresh that follows the start of the watch may still have a read to finish.
-      await expect
-        .poll(() => b.log.status())
-        .toMatchObject({ applied: 1, isReplaying: false, canLead: true });
+      expect(b.log.status()).toMatchObject({ applied: 1, isReplaying: false, canLead: true });
     },
   );
 

@@ -37,6 +37,9 @@ const LATE_MS = 100;
 export class FaultyEtcd implements Etcd {
   readonly #etcd: Etcd;
   readonly #random: Prng;
+  readonly #watching = Promise.withResolvers<void>();
+  /** Resolves once the caller has handled the start of its first watch. */
+  readonly watching = this.#watching.promise;
   /** The faults can be changed while the etcd is in use. */
   faults: EtcdFaults;
   /** While this is set, watches deliver no events. */
@@ -82,6 +85,7 @@ export class FaultyEtcd implements Etcd {
       await this.holdWatches;
       if (changes.length > 0 && this.#random.chance(this.faults.cutWatches)) return;
       yield changes;
+      if (changes.length === 0) this.#watching.resolve();
     }
   }
 
