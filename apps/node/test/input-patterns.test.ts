@@ -51,10 +51,14 @@ test.each([
 });
 
 /** The matches of a pattern in a tree with the given links. All paths are relative to the tree. */
-async function matchesWith(links: Readonly<Record<string, string>>, pattern: string): Promise<string[]> {
+async function matchesWith(
+  links: Readonly<Record<string, string>>,
+  pattern: string,
+  files = [...OWN_FILES, "out/d.csv", "out/sub/e.csv", "to/old/_v2/f.csv"],
+): Promise<string[]> {
   using directory = new TemporaryDirectory("khonsu-patterns-");
   const root = realpathSync(directory.path);
-  for (const name of [...OWN_FILES, "out/d.csv", "out/sub/e.csv", "to/old/_v2/f.csv"]) {
+  for (const name of files) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), "");
   }
@@ -76,6 +80,7 @@ test.each([
   ["in/*", { "in/x": "out/sub", "in/y=1": "out/sub" }, ["in/a.csv", "in/own/", "in/y=1/"]],
   ["in/*/*.csv", { "in/x": "out/sub", "in/y=1": "out/sub" }, ["in/own/b.csv", "in/y=1/e.csv"]],
   ["to/*", { "to/current": "to/old/_v2" }, ["to/current/", "to/old/"]],
+  ["to/**", { "to/current": "to/old/_v2" }, ["to/current/f.csv"]],
   ["to/**/{old,*.csv}", {}, ["to/old/"]],
   ["*/**/{old,f.csv}", { "in/x": "to/old" }, ["to/old/"]],
   ["in/*", { "in/self": "in", "in/broken": "none" }, ["in/a.csv", "in/own/"]],
@@ -93,4 +98,37 @@ test.skipIf(process.platform === "win32").each([
   ["in/!(link*)", { "in/link": "out" }, ["in/a.csv", "in/own/"]],
 ])("%s with the links %j matches what a shell does", async (pattern, links, expected) => {
   expect(await matchesWith(links, pattern)).toEqual(expected);
+});
+
+test.each([
+  [
+    "t/**",
+    ["t/_k=1/a.csv", "t/a.csv"],
+    ["t/_temporary/0/a.csv", "t/k=2/_old/a.csv", "t/_b.csv", "t/~$a.xlsx"],
+  ],
+  ["t/**/", ["t/a.csv"], ["t/_old/a.csv"]],
+  ["t/**/*.csv", ["t/_b.csv", "t/_old/a.csv"], ["t/_temporary/0/a.csv"]],
+  ["**/air_temp*", ["t/air_temp.csv"], ["t/_temporary/air_temp.csv"]],
+  ["t/*", ["t/a.csv"], ["t/_temporary/0/a.csv"]],
+  ["{t,_v2}/**", ["_v2/a.csv", "t/a.csv"], ["_v2/_temporary/a.csv", "t/_v2/a.csv"]],
+  ["**/_v2/**", ["t/_v2/a.csv"], ["t/_v2/_old/a.csv"]],
+  ["t/_temporary/**", ["t/_temporary/0/a.csv"], []],
+  ["*/_temp*/*.csv", ["t/_temporary/a.csv"], []],
+  ["t/**", ["t/_delta_log/0.json", "t/a.parquet"], []],
+  ["**/!(b.csv)", ["t/u/a.csv"], ["t/b.csv", "t/u/b.csv"]],
+])("%s matches %j and skips %j", async (pattern, matched, skipped) => {
+  expect(await matchesWith({}, pattern, [...matched, ...skipped])).toEqual(matched);
+});
+
+test("a pattern that finds only unfinished parts is refused", async () => {
+  await expect(matchesWith({}, "t/**", ["t/_temporary/a.csv"])).rejects.toThrow("only hidden files");
+});
+
+test.each([
+  ["**/{old,_v2}", ["old/a.csv", "old/_v2/b.csv"], ["old/", "old/_v2/"]],
+  ["**/{old,_v2}", ["old/a.csv", "old/x/_v2/b.csv"], ["old/", "old/x/_v2/"]],
+  ["**/{old,_v2}", ["old/_SUCCESS", "old/_v2/b.csv"], ["old/_v2/"]],
+  ["**/{old,v2}", ["old/a.csv", "old/v2/b.csv"], ["old/"]],
+])("%s covers the nested folders of %j", async (pattern, files, expected) => {
+  expect(await matchesWith({}, pattern, files)).toEqual(expected);
 });

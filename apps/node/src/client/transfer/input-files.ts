@@ -19,7 +19,7 @@ interface Match {
  * folders.
  *
  * @param platform Default: this one
- * @throws FileError `KHONSU_FILE_FAILED` if a pattern matches nothing
+ * @throws FileError `KHONSU_FILE_FAILED` if a pattern matches nothing, or only files that it skips
  */
 export async function expandPatterns(
   paths: readonly string[],
@@ -43,13 +43,18 @@ async function matchesOf(pattern: string): Promise<readonly string[]> {
   const rest = pattern.slice(start.length).replace(/^!(?!\()/, "\\!");
   // Parentheses without an operator or alternatives are a group only if no name has them.
   const literal = rest.replace(/(?<![?*+@!\\])\(([^()|]*)\)/g, "\\($1\\)");
-  let matches = await matchesIn(folder, literal);
-  if (matches.length === 0 && literal !== rest) matches = await matchesIn(folder, rest);
-  if (matches.length === 0)
-    throw new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: no file matches this pattern`);
-  return withoutRepeats(matches, root)
-    .map((path) => join(folder, path))
-    .sort();
+  const failed = (why: string): FileError =>
+    new FileError("KHONSU_FILE_FAILED", `Cannot read ${pattern}: ${why}`);
+  for (const reading of new Set([literal, rest])) {
+    const matches = await matchesIn(folder, reading);
+    if (matches.length === 0) continue;
+    const data = await withoutHidden(await withoutExpanded(matches), folder, reading);
+    if (data.length === 0) throw failed("only hidden files match this pattern: name them or their folder");
+    return withoutRepeats(data, root)
+      .map((path) => join(folder, path))
+      .sort();
+  }
+  throw failed("no file matches this pattern");
 }
 
 async function matchesIn(folder: string, pattern: string): Promise<readonly Match[]> {
@@ -82,24 +87,62 @@ async function entriesOf(folder: string, options: { withFileTypes: true }): Prom
   return [...entries, ...links];
 }
 
+/**
+ * `**` matches both a folder and its contents. These replace the folder if the pattern selects files in it,
+ * or if it has nothing else.
+ */
+async function withoutExpanded(matches: readonly Match[]): Promise<readonly Match[]> {
+  const paths = new Set(matches.map(({ path }) => path));
+  const parents = new Set([...paths].map(parentOf));
+  const withFiles = new Set([...paths].filter((path) => !path.endsWith("/")).flatMap(foldersOf));
+  const expanded = new Set<string>();
+  for (const { location, path } of matches.filter((match) => parents.has(match.path))) {
+    const addsNothing = (name: string): boolean => isHidden(name) || paths.has(`${path}${name}/`);
+    if (withFiles.has(path) || (await readdir(location)).every(addsNothing)) expanded.add(location);
+  }
+  return matches.filter(({ location }) => !expanded.has(location));
+}
+
+/**
+ * A final `**` skips hidden names, as its folder would. Other wildcards skip only the unfinished parts of
+ * Spark and Hadoop, unless the pattern names their folder.
+ */
+async function withoutHidden(
+  matches: readonly Match[],
+  folder: string,
+  pattern: string,
+): Promise<readonly Match[]> {
+  const isNamed = /(?:^|[/{,(|])_t|temporary/.test(pattern);
+  const finished = matches.filter(({ path }) => isNamed || !path.split("/").includes("_temporary"));
+  const start = pattern.replace(/(?:^|\/)\*\*\/?$/, "");
+  if (start === pattern) return finished;
+  const tops = new Set(start === "" ? [""] : (await matchesIn(folder, start)).map(({ path }) => path));
+  const isVisible = (path: string): boolean =>
+    [path, ...foldersOf(path)].some((top) => tops.has(top) && !isHidden(path.slice(top.length)));
+  // Without its log, a table of Delta Lake would pass for plain Parquet, deleted rows included.
+  return finished.filter(
+    ({ path }) => !isHidden(path) || isVisible(path) || path.split("/").includes("_delta_log"),
+  );
+}
+
 /** Leaves one way to each file, so that no rows are imported twice. */
 function withoutRepeats(matches: readonly Match[], root: string): readonly string[] {
-  // `**` matches both a folder and its files.
-  const parents = new Set(matches.map(({ path }) => parentOf(path)));
-  const expanded = new Set(matches.filter(({ path }) => parents.has(path)).map(({ location }) => location));
   const paths = new Map<string, string>();
   // The names of folders may hold the values of a partition, so the path without a link wins, and then the
   // link with the most values.
   const rankOf = (path: string, location: string): number =>
     resolve(root, path) === location ? Number.POSITIVE_INFINITY : partitionOf(`${path}.`).size;
-  for (const { location, path } of matches.filter((match) => !expanded.has(match.location))) {
+  for (const { location, path } of matches) {
     const known = paths.get(location);
     if (known === undefined || rankOf(path, location) > rankOf(known, location)) paths.set(location, path);
   }
-  // A folder skips its hidden names, such as unfinished parts. Only a visible link to them makes them data.
+  // A folder skips its hidden names, such as unfinished parts. They are data only if the pattern matches
+  // the name itself, or a visible link to it.
   const isCovered = (location: string, path: string): boolean =>
     lineageOf(dirname(location)).some(
-      (at) => paths.has(at) && (!isHiddenFrom(at, location) || isHiddenFrom(paths.get(at)!, path)),
+      (at) =>
+        paths.has(at) &&
+        (!isHiddenFrom(at, location) || (isHiddenFrom(paths.get(at)!, path) && !isHidden(basename(path)))),
     );
   return [...paths].filter(([location, path]) => !isCovered(location, path)).map(([, path]) => path);
 }
@@ -122,6 +165,12 @@ async function isFolder(path: string): Promise<boolean> {
 /** The name of a folder ends with a slash. Empty if the path has no folder. */
 function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf("/", path.length - 2) + 1);
+}
+
+/** The folders that contain a match, ending with the empty path. */
+function foldersOf(path: string): readonly string[] {
+  const parent = parentOf(path);
+  return parent === path ? [] : [parent, ...foldersOf(parent)];
 }
 
 /** The longest start of the pattern that names a folder, whatever characters it has. Empty if none does. */
