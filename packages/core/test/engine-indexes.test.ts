@@ -5,11 +5,13 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import type { KeyValue } from "../src/arrow/key-value.ts";
+import { abbreviate } from "../src/engine/indexes/abbreviated-key.ts";
 import { BTree } from "../src/engine/indexes/btree.ts";
 import { EntryList } from "../src/engine/indexes/entry-list.ts";
 import { HashIndex, hashOf } from "../src/engine/indexes/hash-index.ts";
 import type { Bound, IndexRange } from "../src/table/index-range.ts";
 import { comparePrefixes, type SortValue } from "../src/table/sort-value.ts";
+import { finish } from "../src/table/steps.ts";
 
 function forSeeds(numRuns: number, check: (random: Random) => void): void {
   fc.assert(
@@ -40,66 +42,110 @@ function isBefore(entry: readonly SortValue[], { values, isAfter }: Bound): bool
   return order < 0 || (order === 0 && isAfter);
 }
 
-test.each([true, false])(
-  "trees (leaf prefixes: %s) and entry lists match a sorted array",
-  (hasLeafPrefixes) => {
-    forSeeds(howMany(12, 150), (random) => {
-      const columns = [random.pick(COLUMNS), random.pick(COLUMNS)];
-      const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
-      const entries: SortValue[][] = [];
-      const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
-      const rows = {
-        parts: columns.length + 1,
-        valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
-        compare: (rowId: number, values: readonly SortValue[], from = 0) =>
-          comparePrefixes(entries[rowId]!.slice(from), values.slice(from)),
-      };
-      const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
-      const bound = (): Bound => ({
-        values: randomValues().slice(0, random.below(3)),
-        isAfter: random.chance(),
-      });
-      const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
-        for (let i = 0; i < 8; i++) {
-          const range: IndexRange = { index: "", low: bound(), high: bound() };
-          const expected = rowIds.filter(
-            (id) => !isBefore(entries[id]!, range.low) && isBefore(entries[id]!, range.high),
-          );
-          const [isReverse, limit, found] = [random.chance(), random.pick([1, 40, 1e6]), [] as number[]];
-          index.scan(range, isReverse, (rowId) => found.push(rowId) < limit);
-          expect(found.join()).toBe((isReverse ? expected.toReversed() : expected).slice(0, limit).join());
-          expect(index.count(range)).toBe(expected.length);
-        }
-      };
-      const present = Array.from({ length: random.pick([0, 28, 29, 800]) }, newRow);
-      const building = BTree.build(rows, Int32Array.from(sorted(present)), hasLeafPrefixes);
-      let step = building.next();
-      while (step.done !== true) step = building.next();
-      let tree = step.value;
-      const list = new EntryList<number>();
-      for (const rowId of present) list.add(entries[rowId]!, rowId);
-      for (let round = 0; round < 5; round++) {
-        const [original, before] = [tree, sorted(present)];
-        tree = tree.copy(rows);
-        for (let left = 1500; left > 0; left--) {
-          if (isAdding(random, round)) {
-            const rowId = newRow();
-            present.push(rowId);
-            // An update moves the entry before it changes the row.
-            const entry = entries.pop()!;
-            for (const index of [tree, list]) index.add(entry, rowId);
-            entries.push(entry);
-          } else if (present.length > 0) {
-            const rowId = present.splice(random.below(present.length), 1)[0]!;
-            for (const index of [tree, list]) index.remove(entries[rowId]!, rowId);
-          }
-        }
-        check(original, before);
-        for (const index of [tree, list]) check(index, sorted(present));
-      }
+test.each([true, false])("trees (abbreviated keys: %s) and entry lists match a sorted array", (hasKeys) => {
+  forSeeds(howMany(12, 150), (random) => {
+    const columns = [random.pick(COLUMNS), random.pick(COLUMNS)];
+    const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
+    const entries: SortValue[][] = [];
+    const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
+    const rows = {
+      parts: columns.length + 1,
+      valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
+      compare: (rowId: number, values: readonly SortValue[]) => comparePrefixes(entries[rowId]!, values),
+    };
+    const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
+    const bound = (): Bound => ({
+      values: randomValues().slice(0, random.below(3)),
+      isAfter: random.chance(),
     });
-  },
-);
+    const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
+      for (let i = 0; i < 8; i++) {
+        const range: IndexRange = { index: "", low: bound(), high: bound() };
+        const expected = rowIds.filter(
+          (id) => !isBefore(entries[id]!, range.low) && isBefore(entries[id]!, range.high),
+        );
+        const [isReverse, limit, found] = [random.chance(), random.pick([1, 40, 1e6]), [] as number[]];
+        index.scan(range, isReverse, (rowId) => found.push(rowId) < limit);
+        expect(found.join()).toBe((isReverse ? expected.toReversed() : expected).slice(0, limit).join());
+        expect(index.count(range)).toBe(expected.length);
+      }
+    };
+    const present = Array.from({ length: random.pick([0, 28, 29, 800]) }, newRow);
+    const building = BTree.build(rows, Int32Array.from(sorted(present)), hasKeys);
+    let step = building.next();
+    while (step.done !== true) step = building.next();
+    let tree = step.value;
+    const list = new EntryList<number>();
+    for (const rowId of present) list.add(entries[rowId]!, rowId);
+    for (let round = 0; round < 5; round++) {
+      const [original, before] = [tree, sorted(present)];
+      tree = tree.copy(rows);
+      for (let left = 1500; left > 0; left--) {
+        if (isAdding(random, round)) {
+          const rowId = newRow();
+          present.push(rowId);
+          // An update moves the entry before it changes the row.
+          const entry = entries.pop()!;
+          for (const index of [tree, list]) index.add(entry, rowId);
+          entries.push(entry);
+        } else if (present.length > 0) {
+          const rowId = present.splice(random.below(present.length), 1)[0]!;
+          for (const index of [tree, list]) index.remove(entries[rowId]!, rowId);
+        }
+      }
+      check(original, before);
+      for (const index of [tree, list]) check(index, sorted(present));
+    }
+  });
+});
+
+test("abbreviated keys never decrease along the prefixes, whatever their base", () => {
+  const magnitudes = [
+    0,
+    5e-324,
+    1e-45,
+    0.1,
+    1,
+    255,
+    257,
+    2 ** 24,
+    2 ** 53,
+    3.4e38,
+    Number.MAX_VALUE,
+    Infinity,
+  ];
+  forSeeds(howMany(300, 20_000), (random) => {
+    const centers = [0, 1].map(() => random.pick(magnitudes) * random.pick([1, -1]));
+    const near = () =>
+      random.pick(centers) * (1 + random.pick([0, 0, 2 ** -52, -(2 ** -30), 2 ** -8])) +
+      random.pick([0, 0, 1, -2]);
+    const base = Float64Array.of(near(), near());
+    const entries = Array.from({ length: 60 }, () => [near(), near()] as const).sort(comparePrefixes);
+    const keys = entries.map(([first, second]) => abbreviate({ first, second }, base, 0));
+    expect(keys).toEqual(keys.toSorted((a, b) => a - b));
+  });
+});
+
+test.each<[string, (rowId: number) => SortValue]>([
+  ["ascending times", (rowId) => 1.7e12 + 3 * rowId],
+  ["descending times", (rowId) => 1.7e12 - 3 * rowId],
+  ["scattered fractions", (rowId) => Math.imul(rowId, 0x9e3779b1) / 100],
+  ["customers", (rowId) => (rowId * 7919) % 2000],
+  ["states", (rowId) => ["open", "paid", null][rowId % 3] ?? null],
+])("a tree of %s compares few rows, and takes under 22 bytes for each", (_, firstOf) => {
+  const count = 20_000;
+  const entryOf = (rowId: number) => [firstOf(rowId), rowId];
+  let comparisons = 0;
+  const compare = (rowId: number, values: readonly SortValue[]) => {
+    comparisons++;
+    return comparePrefixes(entryOf(rowId), values);
+  };
+  const valueAt = (rowId: number, part: number) => entryOf(rowId)[part]!;
+  const tree = finish(BTree.build({ parts: 2, valueAt, compare }, new Int32Array(), true));
+  for (let rowId = 0; rowId < count; rowId++) tree.add(entryOf(rowId), rowId);
+  expect(comparisons / count).toBeLessThan(0.5);
+  expect(tree.arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) / count).toBeLessThan(22);
+});
 
 test("a hash index and its copies find what a map finds", () => {
   forSeeds(howMany(20, 300), (random) => {

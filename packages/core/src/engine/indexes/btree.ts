@@ -1,12 +1,13 @@
 /**
- * A B+ tree of row ids that changes in place. A slot holds two numbers that sort like the beginning of its
- * entry, so a search reads a row only if both are equal. Leaves may do without these prefixes. The tree then
- * takes a quarter of the memory, and a search reads about five rows.
+ * A B+ tree of row ids that changes in place. Inner nodes hold prefixes and leaves abbreviated keys, so a
+ * search reads a row only if these are equal. Leaves may do without the keys. The tree then takes half the
+ * memory, and a search reads about five rows.
  *
  * A node is freed when it is empty, and never merged. Each node knows how many entries it has below it.
  */
 import type { Bound, IndexRange } from "../../table/index-range.ts";
 import type { SortValue } from "../../table/sort-value.ts";
+import { isWholePrefix, type Prefixes, setPrefixes } from "./abbreviated-key.ts";
 import type { IndexArray } from "./array-copies.ts";
 import { NODE_BITS, TreeNodes } from "./tree-nodes.ts";
 
@@ -15,8 +16,8 @@ export interface SortedRows {
   /** The number of values in an entry. */
   readonly parts: number;
   valueAt(rowId: number, part: number): SortValue;
-  /** Compares the entry of a row with the values, as far as these go. @param from the first part */
-  compare(rowId: number, values: readonly SortValue[], from?: number): number;
+  /** Compares the entry of a row with the values, as far as these go. */
+  compare(rowId: number, values: readonly SortValue[]): number;
 }
 
 /** V8 folds a constant into the code only if it is not imported. */
@@ -41,9 +42,11 @@ export class BTree {
    * What is searched for: its prefixes and side, and its row if it is an entry. Its values are arguments,
    * because storing a new array in an old object is slow.
    */
-  readonly #probe = { first: 0.5, second: 0.5 };
+  readonly #probe: Prefixes = { first: 0.5, second: 0.5 };
   #isAfter = false;
   #rowId = -1;
+  /** The abbreviated key of the probe in `#leaf`. */
+  #key = 0;
 
   private constructor(rows: SortedRows, leaves: TreeNodes, inner: TreeNodes) {
     this.#rows = rows;
@@ -52,13 +55,10 @@ export class BTree {
   }
 
   /** @param rowIds in index order */
-  static *build(
-    rows: SortedRows,
-    rowIds: Int32Array,
-    hasLeafPrefixes: boolean,
-  ): Generator<void, BTree, void> {
-    const leaves = new TreeNodes(Math.max(1, Math.ceil(rowIds.length / FILLED)), hasLeafPrefixes);
-    const tree = new BTree(rows, leaves, new TreeNodes(Math.floor(rowIds.length / FILLED ** 2), true));
+  static *build(rows: SortedRows, rowIds: Int32Array, hasKeys: boolean): Generator<void, BTree, void> {
+    const leafCount = Math.max(1, Math.ceil(rowIds.length / FILLED));
+    const leaves = new TreeNodes(leafCount, hasKeys ? "leaves" : "plain leaves");
+    const tree = new BTree(rows, leaves, new TreeNodes(nodesAbove(leafCount), "inner"));
     leaves.allocate();
     for (let from = 0; from < rowIds.length; from += ROWS_PER_STEP) {
       tree.#fillLeaves(rowIds, from, Math.min(rowIds.length, from + ROWS_PER_STEP));
@@ -78,8 +78,8 @@ export class BTree {
 
   #fillLeaves(rowIds: Int32Array, from: number, to: number): void {
     for (let i = from; i < to; i++) {
-      if (this.#leaves.hasPrefixes) this.#aimAtRow(rowIds[i]!);
-      this.#leaves.push(Math.floor(i / FILLED), this.#probe.first, this.#probe.second, rowIds[i]!, 1);
+      if (this.#leaves.hasKeys) this.#aimAtRow(rowIds[i]!);
+      this.#leaves.push(Math.floor(i / FILLED), this.#probe, rowIds[i]!, 1);
     }
   }
 
@@ -87,7 +87,7 @@ export class BTree {
   #pushChild(parent: number, child: number): void {
     const children = this.#nodesAt(this.#height);
     this.#aimAtSlot(children, child << FANOUT_BITS);
-    this.#inner.push(parent, this.#probe.first, this.#probe.second, child, children.entriesIn(child));
+    this.#inner.push(parent, this.#probe, child, children.entriesIn(child));
   }
 
   get arrays(): readonly IndexArray[] {
@@ -117,16 +117,14 @@ export class BTree {
 
   add(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, -1);
-    this.#seek(entry, 1);
-    this.#insert(0, this.#leaf, this.#path[0]!, rowId);
+    const slot = this.#seek(entry, 1);
+    this.#insert(0, this.#leaf, slot, rowId);
   }
 
   remove(entry: readonly SortValue[], rowId: number): void {
     this.#aim(entry, true, rowId);
-    this.#seek(entry, -1);
-    let slot = this.#path[0]! - 1;
-    if (slot >> FANOUT_BITS !== this.#leaf || this.#leaves.targets[slot] !== rowId)
-      throw new Error("Invariant TB-11: a tree has the entry of every row");
+    let slot = this.#leaves.slotOf(this.#descend(entry, -1), rowId);
+    if (slot < 0) throw new Error("Invariant TB-11: a tree has the entry of every row");
     for (let level = 0; ; slot = this.#path[++level]!) {
       const node = slot >> FANOUT_BITS;
       const nodes = this.#nodesAt(level);
@@ -151,14 +149,14 @@ export class BTree {
   scan({ low, high }: IndexRange, isReverse: boolean, visit: (rowId: number) => boolean): void {
     const [start, end] = isReverse ? [high, low] : [low, high];
     this.#aim(start.values, start.isAfter, -1);
-    this.#seek(start.values, 0);
+    let slot = this.#seek(start.values, 0) + (isReverse ? -1 : 0);
     this.#aim(end.values, end.isAfter, -1);
     const step = isReverse ? -1 : 1;
     const leaves = this.#leaves;
-    let slot = this.#path[0]! + (isReverse ? -1 : 0);
     if (!leaves.hasSlot(this.#leaf, slot)) slot = this.#nextLeaf(step);
     for (; slot >= 0; slot = this.#nextLeaf(step)) {
       const last = isReverse ? this.#leaf << FANOUT_BITS : leaves.endOf(this.#leaf) - 1;
+      if (leaves.hasKeys) this.#key = leaves.keyIn(this.#leaf, this.#probe);
       const endsHere = this.#isBefore(last, 0, end.values) === isReverse;
       for (; slot !== last + step; slot += step)
         if ((endsHere && this.#isBefore(slot, 0, end.values) === isReverse) || !visit(leaves.targets[slot]!))
@@ -171,8 +169,8 @@ export class BTree {
   }
 
   /** Gives the probe the prefixes of a slot. */
-  #aimAtSlot({ hasPrefixes, prefixes, targets }: TreeNodes, slot: number): void {
-    if (hasPrefixes) {
+  #aimAtSlot({ isInner, prefixes, targets }: TreeNodes, slot: number): void {
+    if (isInner) {
       this.#probe.first = prefixes[2 * slot]!;
       this.#probe.second = prefixes[2 * slot + 1]!;
     } else this.#aimAtRow(targets[slot]!);
@@ -186,50 +184,46 @@ export class BTree {
   }
 
   #aim(values: readonly SortValue[], isAfter: boolean, rowId: number): void {
-    const probe = this.#probe;
-    const beyond = isAfter ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
-    const first = values[0];
-    probe.first = first === undefined ? beyond : prefixOf(first, 0);
-    if (first !== undefined && !isWholePrefix(first))
-      probe.second = typeof first === "string" ? prefixOf(first, 1) : 0;
-    else probe.second = values.length > 1 ? prefixOf(values[1]!, 0) : beyond;
+    setPrefixes(this.#probe, values, isAfter);
     this.#isAfter = isAfter;
     this.#rowId = rowId;
   }
 
-  /** Whether the first entry at or below a slot is before the probe. */
+  /** Whether the first entry at or below a slot is before the probe. For a leaf, `#key` must be set. */
   #isBefore(slot: number, level: number, values: readonly SortValue[]): boolean {
-    const { hasPrefixes, prefixes, targets } = this.#nodesAt(level);
-    const { first, second } = this.#probe;
-    if (hasPrefixes && prefixes[2 * slot] !== first) return prefixes[2 * slot]! < first;
-    if (hasPrefixes && prefixes[2 * slot + 1] !== second) return prefixes[2 * slot + 1]! < second;
-    let target = targets[slot]!;
+    if (level === 0) {
+      const { hasKeys, keys } = this.#leaves;
+      if (hasKeys && keys[slot] !== this.#key) return keys[slot]! < this.#key;
+    } else {
+      const { prefixes } = this.#inner;
+      const { first, second } = this.#probe;
+      if (prefixes[2 * slot] !== first) return prefixes[2 * slot]! < first;
+      if (prefixes[2 * slot + 1] !== second) return prefixes[2 * slot + 1]! < second;
+    }
+    return this.#isRowBefore(slot, level, values);
+  }
+
+  #isRowBefore(slot: number, level: number, values: readonly SortValue[]): boolean {
+    let target = this.#nodesAt(level).targets[slot]!;
     for (let below = level - 1; below >= 0; below--)
       target = this.#nodesAt(below).targets[target << FANOUT_BITS]!;
-    // Only in a leaf are the prefixes those of the entry.
-    const known = hasPrefixes && level === 0 && values.length > 1 && isWholePrefix(values[0]!) ? 1 : 0;
-    const order = target === this.#rowId ? 0 : this.#rows.compare(target, values, known);
+    const order = target === this.#rowId ? 0 : this.#rows.compare(target, values);
     return order < 0 || (order === 0 && this.#isAfter);
   }
 
   /**
-   * Finds the first entry that is not before the probe, or the end of the leaf before it.
+   * Finds the leaf of the probe.
    *
    * @param change is added to the number of entries of each node on the way
    */
-  #seek(values: readonly SortValue[], change: number): void {
+  #descend(values: readonly SortValue[], change: number): number {
     const { first, second } = this.#probe;
+    const { prefixes, sizes, targets } = this.#inner;
     const prefetchedLevels = this.#leaves.count < PREFETCHED_NODES_MIN ? 0 : this.#height - 1;
     let node = this.#root;
-    for (let level = this.#height; ; level--) {
-      const nodes = level === 0 ? this.#leaves : this.#inner;
-      const { prefixes, sizes } = nodes;
-      if (nodes.hasPrefixes === false) {
-        this.#seekByRows(node, values, change);
-        return;
-      }
-      if (level < prefetchedLevels) nodes.prefetch(node);
-      let at = (node << (FANOUT_BITS + 1)) | (level > 0 ? 2 : 0);
+    for (let level = this.#height; level > 0; level--) {
+      if (level < prefetchedLevels) this.#inner.prefetch(node);
+      let at = (node << (FANOUT_BITS + 1)) | 2;
       const end = ((node << FANOUT_BITS) | sizes[node << 1]!) << 1;
       sizes[(node << 1) | 1]! += change;
       // A linear search mispredicts fewer branches than a binary one. It first skips four slots at a time.
@@ -242,34 +236,38 @@ export class BTree {
         if (prefix >= first && (prefix > first || prefixes[at | 1]! >= second)) break;
       }
       const isEqual = at < end && prefixes[at | 1] === second && prefixes[at] === first;
-      const low = isEqual ? this.#seekAmongEqual(at >> 1, end >> 1, level, values) : at >> 1;
-      if (level === 0) {
-        this.#path[0] = low;
-        this.#leaf = node;
-        return;
-      }
-      this.#path[level] = low - 1;
-      node = nodes.targets[low - 1]!;
+      const slot = (isEqual ? this.#seekAmongEqual(at >> 1, end >> 1, level, values) : at >> 1) - 1;
+      this.#path[level] = slot;
+      node = targets[slot]!;
     }
+    if (prefetchedLevels > 0) this.#leaves.prefetch(node);
+    this.#leaves.sizes[(node << 1) | 1]! += change;
+    this.#leaf = node;
+    return node;
   }
 
-  /** The end of `#seek`, in a leaf without prefixes. */
-  #seekByRows(leaf: number, values: readonly SortValue[], change: number): void {
-    const from = leaf << FANOUT_BITS;
-    const to = this.#leaves.endOf(leaf);
-    this.#leaves.sizes[2 * leaf + 1]! += change;
-    this.#leaf = leaf;
-    if (this.#rowId >= 0) this.#path[0] = this.#seekAmongEqual(from, to, 0, values);
+  /** Like `#descend`. Returns the first slot that is not before the probe, or the end of the leaf. */
+  #seek(values: readonly SortValue[], change: number): number {
+    const leaves = this.#leaves;
+    const leaf = this.#descend(values, change);
+    let from = leaf << FANOUT_BITS;
+    let to = leaves.endOf(leaf);
+    if (leaves.hasKeys) {
+      const { keys } = leaves;
+      const key = leaves.keyIn(leaf, this.#probe);
+      const end = to;
+      while (from + 3 < end && keys[from + 3]! < key) from += 4;
+      while (from < end && keys[from]! < key) from++;
+      for (to = from; to < end && keys[to] === key; ) to++;
+      this.#key = key;
+    }
     // Many keys count up.
-    else if (from === to || this.#isBefore(to - 1, 0, values)) this.#path[0] = to;
-    else this.#path[0] = this.#bisect(from, to - 1, 0, values);
+    if (from === to || this.#isRowBefore(to - 1, 0, values)) return to;
+    return this.#bisect(from, to - 1, 0, values);
   }
 
-  /** Like `#seek` within a node, from a slot that has the prefixes of the probe. */
+  /** Searches an inner node, from a slot that has the prefixes of the probe. */
   #seekAmongEqual(from: number, to: number, level: number, values: readonly SortValue[]): number {
-    if (level === 0 && this.#rowId >= 0)
-      for (let slot = from; slot < to; slot++)
-        if (this.#leaves.targets[slot] === this.#rowId) return slot + 1;
     if (!this.#isBefore(from, level, values)) return from;
     if (from + 1 === to || !this.#isBefore(from + 1, level, values)) return from + 1;
     return this.#bisect(from + 2, to, level, values);
@@ -287,8 +285,7 @@ export class BTree {
 
   #rank({ values, isAfter }: Bound): number {
     this.#aim(values, isAfter, -1);
-    this.#seek(values, 0);
-    let rank = this.#path[0]! & (FANOUT - 1);
+    let rank = this.#seek(values, 0) & (FANOUT - 1);
     for (let level = 1; level <= this.#height; level++) {
       const end = this.#path[level]!;
       for (let slot = end & -FANOUT; slot < end; slot++) rank += this.#entriesBelow(slot, level);
@@ -319,7 +316,7 @@ export class BTree {
     const nodes = this.#nodesAt(level);
     const size = ++nodes.sizes[2 * node]!;
     nodes.move(slot, (node << FANOUT_BITS) + size - 1, slot + 1);
-    nodes.set(slot, this.#probe.first, this.#probe.second, target);
+    nodes.set(slot, this.#probe, target);
     if (size === FANOUT) this.#split(level, node, slot & (FANOUT - 1));
   }
 
@@ -329,48 +326,46 @@ export class BTree {
     const kept = inserted === FANOUT - 1 ? FILLED : FANOUT / 2;
     const right = nodes.allocate();
     const start = right << FANOUT_BITS;
+    if (nodes.hasKeys) nodes.copyBase(node, right);
     nodes.move((node << FANOUT_BITS) + kept, (node + 1) << FANOUT_BITS, start);
     let moved = 0;
     for (let i = 0; i < FANOUT - kept; i++) moved += this.#entriesBelow(start + i, level);
     if (level === this.#height) {
       this.#root = this.#inner.allocate();
-      this.#inner.push(this.#root, 0, 0, node, nodes.entriesIn(node));
+      this.#inner.push(this.#root, this.#probe, node, nodes.entriesIn(node));
       this.#path[++this.#height] = this.#root << FANOUT_BITS;
     }
     nodes.sizes[2 * node] = kept;
     nodes.sizes[2 * node + 1]! -= moved;
     nodes.sizes[2 * right] = FANOUT - kept;
     nodes.sizes[2 * right + 1] = moved;
+    if (nodes.hasKeys) {
+      if (nodes.hasManyEqualKeys(node)) this.#abbreviateAgain(node, inserted);
+      // Rows that arrive in order leave the old base ever further behind.
+      if (kept === FILLED || nodes.hasManyEqualKeys(right)) this.#abbreviateAgain(right, inserted - kept);
+    }
     // The row of the new entry may still have its old cells, but the probe has its prefixes.
     if (inserted !== kept) this.#aimAtSlot(nodes, start);
     const parent = this.#path[level + 1]!;
     this.#insert(level + 1, parent >> FANOUT_BITS, parent + 1, right);
   }
-}
 
-/** This many digits of base 257 fit into a number. The digit 0 means that the text has ended. */
-const PREFIX_BYTES = 6;
-
-/** A number that never decreases if the value increases. @param piece which bytes of a text */
-function prefixOf(value: SortValue, piece: number): number {
-  return typeof value === "number" && value < Number.MAX_VALUE ? value : prefixOfOther(value, piece);
-}
-
-function prefixOfOther(value: SortValue, piece: number): number {
-  if (typeof value === "string") {
-    let prefix = 0;
-    for (let at = piece * PREFIX_BYTES; at < (piece + 1) * PREFIX_BYTES; at++)
-      prefix = prefix * 257 + (at < value.length ? value.charCodeAt(at) + 1 : 0);
-    return prefix;
+  /** Makes the first entry the base of a leaf. @param inserted the position that has the probe's entry */
+  #abbreviateAgain(leaf: number, inserted: number): void {
+    const leaves = this.#leaves;
+    const start = leaf << FANOUT_BITS;
+    const { first, second } = this.#probe;
+    for (let slot = start; slot < leaves.endOf(leaf); slot++) {
+      if (slot !== start + inserted) this.#aimAtSlot(leaves, slot);
+      if (slot === start) leaves.setBase(leaf, this.#probe);
+      leaves.keys[slot] = leaves.keyIn(leaf, this.#probe);
+      this.#probe.first = first;
+      this.#probe.second = second;
+    }
   }
-  if (value === null) return Number.POSITIVE_INFINITY;
-  const number = Number(value);
-  return Number.isNaN(number) ? Number.MAX_VALUE : Math.min(number, Number.MAX_VALUE);
 }
 
-/** Whether no other value has the same prefix, so that the second prefix can be that of the next column. */
-function isWholePrefix(value: SortValue): boolean {
-  if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-  if (typeof value === "string") return value.length < PREFIX_BYTES;
-  return value === null || Math.abs(Number(value)) <= Number.MAX_SAFE_INTEGER;
+function nodesAbove(children: number): number {
+  const parents = Math.ceil(children / FILLED);
+  return children === 1 ? 0 : parents + nodesAbove(parents);
 }

@@ -277,8 +277,8 @@ export class RowIndex implements KeyedRows, SortedRows {
     return entry;
   }
 
-  compare(rowId: number, values: readonly SortValue[], from = 0): number {
-    for (let part = from; part < values.length; part++) {
+  compare(rowId: number, values: readonly SortValue[]): number {
+    for (let part = 0; part < values.length; part++) {
       const value = values[part]!;
       const order = this.#compareBytes(rowId, part, value) ?? compareValues(this.valueAt(rowId, part), value);
       if (order !== 0) return order;

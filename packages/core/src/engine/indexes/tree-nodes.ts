@@ -1,17 +1,28 @@
 /** The leaves of a B+ tree, or its inner nodes. A node is a number, and owns a slice of each typed array. */
 import { prefetched } from "../rows/prefetch.ts";
+import { abbreviate, type Prefixes } from "./abbreviated-key.ts";
 import { copyOf, type IndexArray } from "./array-copies.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
 const BITS = 5;
 const FANOUT = 1 << BITS;
 export const NODE_BITS = BITS;
-const GROWTH = 1.25;
+const GROWTH = 1.125;
+
+/** Plain leaves have only row ids. */
+type Kind = "inner" | "leaves" | "plain leaves";
 
 export class TreeNodes {
-  readonly hasPrefixes: boolean;
-  /** Two for each slot. In an inner node they are between those of the child and of the one before it. */
+  readonly #kind: Kind;
+  readonly isInner: boolean;
+  readonly hasKeys: boolean;
+  /**
+   * Two for each slot of an inner node, between those of the child and of the one before it. Two for each
+   * leaf: the base of its abbreviated keys.
+   */
   prefixes: Float64Array;
+  /** The abbreviated key of each slot in a leaf. */
+  keys: Int32Array;
   /** Row ids in a leaf, and children in an inner node. */
   targets: Int32Array;
   /** For each node: its number of slots, and then the number of entries below it. */
@@ -20,20 +31,24 @@ export class TreeNodes {
   count = 0;
   #free: number[] = [];
 
-  constructor(capacity: number, hasPrefixes: boolean) {
-    this.hasPrefixes = hasPrefixes;
-    this.prefixes = new Float64Array(hasPrefixes ? 2 * FANOUT * capacity : 0);
+  constructor(capacity: number, kind: Kind) {
+    this.#kind = kind;
+    this.isInner = kind === "inner";
+    this.hasKeys = kind === "leaves";
+    this.prefixes = new Float64Array(2 * capacity * (this.isInner ? FANOUT : Number(this.hasKeys)));
+    this.keys = new Int32Array(this.hasKeys ? FANOUT * capacity : 0);
     this.targets = new Int32Array(FANOUT * capacity);
     this.sizes = new Int32Array(2 * capacity);
   }
 
   get arrays(): readonly IndexArray[] {
-    return [this.prefixes, this.targets, this.sizes];
+    return [this.prefixes, this.keys, this.targets, this.sizes];
   }
 
   copy(): TreeNodes {
-    const copy = new TreeNodes(0, this.hasPrefixes);
+    const copy = new TreeNodes(0, this.#kind);
     copy.prefixes = copyOf(this.prefixes);
+    copy.keys = copyOf(this.keys);
     copy.targets = copyOf(this.targets);
     copy.sizes = copyOf(this.sizes);
     copy.count = this.count;
@@ -57,11 +72,17 @@ export class TreeNodes {
   allocate(): number {
     const node = this.#free.pop() ?? this.count++;
     if (2 * node === this.sizes.length) {
-      const larger = new TreeNodes(Math.ceil(GROWTH * node) + 1, this.hasPrefixes);
+      const larger = new TreeNodes(Math.ceil(GROWTH * node) + 1, this.#kind);
       larger.prefixes.set(this.prefixes);
+      larger.keys.set(this.keys);
       larger.targets.set(this.targets);
       larger.sizes.set(this.sizes);
-      [this.prefixes, this.targets, this.sizes] = [larger.prefixes, larger.targets, larger.sizes];
+      [this.prefixes, this.keys, this.targets, this.sizes] = [
+        larger.prefixes,
+        larger.keys,
+        larger.targets,
+        larger.sizes,
+      ];
     }
     this.sizes[2 * node] = this.sizes[2 * node + 1] = 0;
     return node;
@@ -72,45 +93,77 @@ export class TreeNodes {
   }
 
   /** Adds a slot at the end of a node, which it creates if it is the next one. */
-  push(node: number, first: number, second: number, target: number, entries: number): void {
+  push(node: number, entry: Prefixes, target: number, entries: number): void {
     if (node === this.count) this.allocate();
-    this.set((node << BITS) + this.sizes[2 * node]!++, first, second, target);
+    this.set((node << BITS) + this.sizes[2 * node]!++, entry, target);
     this.sizes[2 * node + 1]! += entries;
   }
 
-  set(slot: number, first: number, second: number, target: number): void {
+  /** @param slot one that the size of its node includes */
+  set(slot: number, entry: Prefixes, target: number): void {
     this.targets[slot] = target;
-    if (!this.hasPrefixes) return;
-    this.prefixes[2 * slot] = first;
-    this.prefixes[2 * slot + 1] = second;
+    if (this.hasKeys) {
+      const leaf = slot >> BITS;
+      if (this.sizes[2 * leaf] === 1) this.setBase(leaf, entry);
+      this.keys[slot] = this.keyIn(leaf, entry);
+    } else if (this.isInner) {
+      this.prefixes[2 * slot] = entry.first;
+      this.prefixes[2 * slot + 1] = entry.second;
+    }
   }
 
-  /** A loop is faster than `copyWithin` for so few slots. */
+  /** -1 if the leaf lacks the row. */
+  slotOf(leaf: number, rowId: number): number {
+    const { targets } = this;
+    for (let slot = leaf << BITS, end = this.endOf(leaf); slot < end; slot++)
+      if (targets[slot] === rowId) return slot;
+    return -1;
+  }
+
+  keyIn(leaf: number, entry: Prefixes): number {
+    return abbreviate(entry, this.prefixes, 2 * leaf);
+  }
+
+  setBase(leaf: number, { first, second }: Prefixes): void {
+    this.prefixes[2 * leaf] = first;
+    this.prefixes[2 * leaf + 1] = second;
+  }
+
+  copyBase(from: number, to: number): void {
+    this.prefixes.copyWithin(2 * to, 2 * from, 2 * from + 2);
+  }
+
+  /** Whether a nearer base is worth reading all rows of a leaf. */
+  hasManyEqualKeys(leaf: number): boolean {
+    let equal = 0;
+    for (let slot = this.endOf(leaf) - 1; slot > leaf << BITS; slot--)
+      if (this.keys[slot] === this.keys[slot - 1]) equal++;
+    return 4 * equal > this.sizes[2 * leaf]!;
+  }
+
+  /** A loop is faster than `copyWithin` for the few slots of a leaf. */
   move(from: number, to: number, destination: number): void {
-    const { prefixes, targets, hasPrefixes } = this;
+    const { keys, targets, hasKeys } = this;
+    if (this.isInner) this.prefixes.copyWithin(2 * destination, 2 * from, 2 * to);
     const step = destination > from ? -1 : 1;
     const start = destination > from ? to - from - 1 : 0;
     let source = from + start;
     let target = destination + start;
     for (let left = to - from; left > 0; left = (left - 1) | 0) {
-      if (hasPrefixes === true) {
-        const first = prefixes[source << 1]!;
-        const second = prefixes[(source << 1) | 1]!;
-        prefixes[(target << 1) | 1] = second;
-        prefixes[target << 1] = first;
-      }
+      if (hasKeys === true) keys[target] = keys[source]!;
       targets[target] = targets[source]!;
       source = (source + step) | 0;
       target = (target + step) | 0;
     }
   }
 
-  /** Requests all cache lines of a node with prefixes at once. */
+  /** Requests all cache lines of a node at once. */
   prefetch(node: number): void {
-    const { prefixes, targets } = this;
+    const { prefixes, keys, targets } = this;
     const slot = node << BITS;
-    let sum = targets[slot]! + targets[slot + FANOUT / 2]! + prefixes[2 * slot]!;
-    for (let at = 8; at < 2 * FANOUT; at += 8) sum += prefixes[2 * slot + at]!;
+    let sum = targets[slot]! + targets[slot + FANOUT / 2]!;
+    if (this.hasKeys) sum += (keys[slot]! | keys[slot + FANOUT / 2]!) + prefixes[2 * node]!;
+    else if (this.isInner) for (let at = 0; at < 2 * FANOUT; at += 8) sum += prefixes[2 * slot + at]!;
     prefetched[0] = sum;
   }
 }
