@@ -1,6 +1,6 @@
 /**
  * Numbers that sort like index entries, so that most comparisons read no row. A smaller number means a
- * smaller entry, but equal numbers decide nothing (TB-11).
+ * smaller entry, but equal numbers decide nothing (TB-10).
  *
  * An entry has two prefixes, for the beginning of its values. Its abbreviated key is their distance from the
  * prefixes of a nearby entry, rounded to 32 bits.
