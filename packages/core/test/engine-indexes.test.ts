@@ -103,7 +103,7 @@ test("abbreviated keys never decrease along the prefixes, whatever their base", 
   const magnitudes = [
     0,
     5e-324,
-    1e-45,
+    1e-45, 2 ** -63,
     0.1,
     1,
     255,
@@ -131,6 +131,8 @@ test.each<[string, (rowId: number) => SortValue]>([
   ["descending times", (rowId) => 1.7e12 - 3 * rowId],
   ["scattered fractions", (rowId) => Math.imul(rowId, 0x9e3779b1) / 100],
   ["customers", (rowId) => (rowId * 7919) % 2000],
+  ["order numbers", (rowId) => `ORD-10${100_000 + ((rowId * 7919) % 900_000)}`],
+  ["short codes", (rowId) => (1296 + ((rowId * 7919) % 2000)).toString(36)],
   ["states", (rowId) => ["open", "paid", null][rowId % 3] ?? null],
 ])("a tree of %s compares few rows, and takes under 22 bytes for each", (_, firstOf) => {
   const count = 20_000;

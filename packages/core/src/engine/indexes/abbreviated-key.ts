@@ -12,7 +12,7 @@ export interface Prefixes {
   second: number;
 }
 
-/** This many digits of base 257 fit into a number. The digit 0 means that the text has ended. */
+/** This many bytes fit into a number, followed by three bits for their count. */
 const PREFIX_BYTES = 6;
 
 /** @param isAfter whether missing values sort last, as in a `Bound` */
@@ -34,8 +34,8 @@ function prefixOfOther(value: SortValue, piece: number): number {
   if (typeof value === "string") {
     let prefix = 0;
     for (let at = piece * PREFIX_BYTES; at < (piece + 1) * PREFIX_BYTES; at++)
-      prefix = prefix * 257 + (at < value.length ? value.charCodeAt(at) + 1 : 0);
-    return prefix;
+      prefix = prefix * 256 + (at < value.length ? value.charCodeAt(at) : 0);
+    return 8 * prefix + Math.min(PREFIX_BYTES, value.length - piece * PREFIX_BYTES);
   }
   if (value === null) return Number.POSITIVE_INFINITY;
   const number = Number(value);
@@ -52,10 +52,13 @@ export function isWholePrefix(value: SortValue): boolean {
 const floats = new Float32Array(2);
 const words = new Int32Array(floats.buffer);
 const LOW_HALF = 0xffff;
+/** The keys nearer to zero would be those of distances below 2^-63. */
+const SAME_FIRST_MAX = 2 ** 29;
 
 /**
- * Each half of the key is the upper half of a 32-bit float, so any distance fits, with eight significant bits.
- * Of all first prefixes that round alike, only the one that loses nothing is ordered by the second.
+ * The distances are 32-bit floats, so any of them fits. If the first is zero, the key has 30 bits of the
+ * second. Otherwise it has the upper half of each. Of all first prefixes that round alike, only the one that
+ * loses nothing is ordered by the second.
  *
  * @param bases has the prefixes of the nearby entry at `at`
  */
@@ -63,13 +66,16 @@ export function abbreviate({ first, second }: Prefixes, bases: Float64Array, at:
   const base = bases[at]!;
   const secondBase = bases[at + 1]!;
   // The difference of equal infinities would be NaN.
-  floats[0] = first === base ? 0 : first - base;
   floats[1] = second === secondBase ? 0 : second - secondBase;
-  const high = sortableBits(words[0]!) & ~LOW_HALF;
+  const secondBits = sortableBits(words[1]!);
+  if (first === base) return secondBits >> 2;
+  floats[0] = first - base;
+  let key = sortableBits(words[0]!) & ~LOW_HALF;
   words[0]! &= ~LOW_HALF;
   const exact = base + floats[0];
-  if (first === exact) return high | ((sortableBits(words[1]!) >> 16) + 0x8000);
-  return first < exact ? high : high | LOW_HALF;
+  if (first === exact) key |= (secondBits >> 16) + 0x8000;
+  else if (first > exact) key |= LOW_HALF;
+  return first > base ? Math.max(key, SAME_FIRST_MAX) : Math.min(key, -SAME_FIRST_MAX);
 }
 
 /** The bits of negative floats sort in reverse. */

@@ -133,11 +133,11 @@ export class TreeNodes {
     this.prefixes.copyWithin(2 * to, 2 * from, 2 * from + 2);
   }
 
-  /** Whether a nearer base is worth reading all rows of a leaf. */
+  /** Whether a nearer base is worth reading all rows of a leaf. Entries with the key 0 are at their base. */
   hasManyEqualKeys(leaf: number): boolean {
     let equal = 0;
     for (let slot = this.endOf(leaf) - 1; slot > leaf << BITS; slot--)
-      if (this.keys[slot] === this.keys[slot - 1]) equal++;
+      if (this.keys[slot] === this.keys[slot - 1] && this.keys[slot] !== 0) equal++;
     return 4 * equal > this.sizes[2 * leaf]!;
   }
 
