@@ -111,3 +111,18 @@ test.each([true, false])(
     expect(await read(db)).toEqual(["a7", "a8", "b1", "z9"]);
   },
 );
+
+test("deleting a row and appending its key does not conflict with other rows", async () => {
+  await using db = await withLogins();
+  await db.transact(byEmail("b", 1));
+  const other = db.begin();
+  byEmail("z", 2)(other);
+  const replace = (times: number) => (tx: TransactionContext) => {
+    tx.table("t", Login).delete("a");
+    for (let i = 0; i < times; i++) tx.append("t", logins({ a: 3 }));
+  };
+  await db.transact(replace(1));
+  await other.commit();
+  await expect(db.transact(replace(2))).rejects.toEqual(failure("KHONSU_KEY_COLUMN_DUPLICATE"));
+  expect(await read(db)).toEqual(["a3", "b1", "z2"]);
+});

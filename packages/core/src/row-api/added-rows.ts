@@ -92,8 +92,12 @@ function tryRows(
     if (isAppend && isBulk(batch.numRows + (buffer?.rows.length ?? 0), table.numRows)) return false;
     const rows = bufferOf(table, batch, isAppend ? undefined : keyColumn);
     const isOwn = startOf(state.entry(key)) !== undefined;
-    if (isAppend && rows.rows.some((row) => row.key !== null && buffer?.find(row.key) !== undefined))
-      return false;
+    for (const row of isAppend ? rows.rows : []) {
+      const earlier = row.key === null ? undefined : buffer?.find(row.key);
+      if (earlier?.cells !== undefined) return false;
+      // The transaction has deleted this key, so the commit must not refuse it as a duplicate.
+      if (earlier !== undefined) row.origin = "other";
+    }
     if (isAppend && (isOwn || isInferredKey(table.keyColumn)) && addsDuplicate(table, batch, snapshot))
       return false;
     // A duplicate in the transaction's own value is reported at once.
