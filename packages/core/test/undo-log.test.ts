@@ -208,3 +208,19 @@ test("an idle writer keeps fewer records if the rows are large", async () => {
   }
   expect(db.stats().trackedRows).toBeLessThan(80);
 });
+
+test("an idle writer keeps fewer records if the rows are wide, however few cells change", async () => {
+  const columns = Object.fromEntries(
+    Array.from({ length: 2000 }, (_, i) => [`c${i}`, optional(new Int32())]),
+  );
+  const Wide = rowType(
+    { ...columns, id: new Int32(), rank: new Int32() },
+    { key: "id", indexes: { byRank: { on: ["rank"] } } },
+  );
+  await using db = await Khonsu.open();
+  await db.transact((tx) => tx.table("wide", Wide).insert({ id: 0, rank: 0 }));
+  using _idle = db.begin();
+  for (let rank = 1; rank < 5000; rank++)
+    await db.transact((tx) => tx.table("wide", Wide).update(0, { rank }));
+  expect(db.stats().trackedRows).toBeLessThan(2500);
+});

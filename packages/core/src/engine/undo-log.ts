@@ -11,7 +11,7 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { IndexRange } from "../table/index-range.ts";
-import { type Cell, sizeOfCell } from "./cells/cell.ts";
+import { type Cell, estimatedHeapBytes } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
@@ -42,7 +42,7 @@ type Side = "before" | "after" | "either";
 const SCANNED_RECORDS_MAX = 96;
 const PRUNED_RECORDS_MIN = 2048;
 const EXACT_RECORDS_MIN = 32_768;
-/** In both limits, each KiB of new cells counts as one more record. */
+/** In both limits, each KiB of cells counts as one more record. */
 const KIB_BITS = 10;
 /** Several times the rows that concurrent transactions usually change. */
 const ROW_GROUPS = 256;
@@ -301,8 +301,8 @@ export class UndoLog implements ExpiringLog {
 /** The commit with which so many of the newest records begin; 0 if there are fewer. */
 function startOfNewest(records: readonly UndoRecord[], count: number): number {
   for (let i = records.length - 1, left = count; i >= 0; i--) {
-    const { after, stamp } = records[i]!;
-    left -= 1 + (sizeOfCell(after as Cell | undefined) >>> KIB_BITS);
+    const { before, after, stamp } = records[i]!;
+    left -= 1 + ((estimatedHeapBytes(before) + estimatedHeapBytes(after)) >>> KIB_BITS);
     if (left <= 0) return stamp.timestamp;
   }
   return 0;

@@ -135,6 +135,25 @@ function sizeOfItems(cell: Uint8Array | readonly Cell[]): number {
   return size;
 }
 
+const [POINTER_BYTES, HEADER_BYTES, ARRAY_BYTES] = [8, 16, 48];
+const SAMPLED_ITEMS = 32;
+
+/**
+ * The memory that cells take in V8. A long list within them is judged by a sample.
+ *
+ * @param step counts only every so many
+ */
+export function estimatedHeapBytes(cells: Cells | undefined, step = 1): number {
+  if (cells === undefined) return 0;
+  let bytes = 0;
+  for (let i = 0; i < cells.length; i += step) {
+    const cell = cells[i];
+    if (Array.isArray(cell)) bytes += estimatedHeapBytes(cell, Math.ceil(cell.length / SAMPLED_ITEMS));
+    else if (cell !== undefined && cell !== null) bytes += HEADER_BYTES + sizeOfCell(cell);
+  }
+  return ARRAY_BYTES + POINTER_BYTES * cells.length + step * bytes;
+}
+
 /** Whether two cells of one column have the same bits. */
 export function isSameCell(a: Cell, b: Cell): boolean {
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return Object.is(a, b);
