@@ -71,3 +71,12 @@ test("under read committed, a defineTable that changes nothing leaves an append 
   await tx.commit();
   expect(await rowsOf(db)).toHaveLength(2);
 });
+
+test("under read committed, the deletion of a row does not keep a dropped table described", async () => {
+  await using db = await Khonsu.open();
+  await db.transact((tx) => table(tx).insert({ id: 1, n: 0 }));
+  using tx = db.begin({ isolation: "read-committed" });
+  table(tx).delete(1);
+  await db.transact((other) => other.delete("t"));
+  expect([tx.has("t"), tx.describeTable("t")]).toEqual([false, undefined]);
+});

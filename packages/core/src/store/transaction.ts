@@ -325,7 +325,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     if (head?.keyColumn === undefined)
       return head && describeTable(head, readContents(state, this.#scope, key, true)!.numRows);
     const open = OpenTable.of(state, key, head.keyColumn, head.schema);
-    return describeTable(head, open.count(0, { index: "", low: FIRST, high: LAST }));
+    const rowCount = open.count(0, { index: "", low: FIRST, high: LAST });
+    // Buffered deletions have columns, but create no table.
+    const isAbsent = rowCount === 0 && definingValue(state, key) === undefined && !this.has(key);
+    return isAbsent ? undefined : describeTable(head, rowCount);
   }
 
   /** @internal */
