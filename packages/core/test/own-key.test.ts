@@ -112,17 +112,12 @@ test.each([true, false])(
   },
 );
 
-test("deleting a row and appending its key does not conflict with other rows", async () => {
+test("an append adds its rows at the end, also if the transaction has deleted their keys", async () => {
   await using db = await withLogins();
   await db.transact(byEmail("b", 1));
-  const other = db.begin();
-  byEmail("z", 2)(other);
-  const replace = (times: number) => (tx: TransactionContext) => {
-    tx.table("t", Login).delete("a");
-    for (let i = 0; i < times; i++) tx.append("t", logins({ a: 3 }));
-  };
-  await db.transact(replace(1));
-  await other.commit();
-  await expect(db.transact(replace(2))).rejects.toEqual(failure("KHONSU_KEY_COLUMN_DUPLICATE"));
-  expect(await read(db)).toEqual(["a3", "b1", "z2"]);
+  await db.transact((tx) => {
+    for (const email of ["a", "z"]) tx.table("t", Login).delete(email);
+    tx.append("t", logins({ z: 2, a: 3 }));
+  });
+  expect(await db.transact((tx) => Array.from(tx.read("t")!, ({ email }) => email))).toEqual(["b", "z", "a"]);
 });

@@ -92,12 +92,9 @@ function tryRows(
     if (isAppend && isBulk(batch.numRows + (buffer?.rows.length ?? 0), table.numRows)) return false;
     const rows = bufferOf(table, batch, isAppend ? undefined : keyColumn);
     const isOwn = startOf(state.entry(key)) !== undefined;
-    for (const row of isAppend ? rows.rows : []) {
-      const earlier = row.key === null ? undefined : buffer?.find(row.key);
-      if (earlier?.cells !== undefined) return false;
-      // The transaction has deleted this key, so the commit must not refuse it as a duplicate.
-      if (earlier !== undefined) row.origin = "other";
-    }
+    // A change by key would keep the position of a deleted row, but an append adds at the end.
+    if (isAppend && rows.rows.some((row) => row.key !== null && buffer?.find(row.key) !== undefined))
+      return false;
     if (isAppend && (isOwn || isInferredKey(table.keyColumn)) && addsDuplicate(table, batch, snapshot))
       return false;
     // A duplicate in the transaction's own value is reported at once.
