@@ -13,6 +13,7 @@ import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { byteString, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
+import { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import { ChainWeight } from "./chain-weight.ts";
 import { type ChangeRecord, newCells } from "./change-record.ts";
 import { type OldCells, SAVED_BYTES_MAX } from "./rows/columns.ts";
@@ -128,6 +129,9 @@ const BYTES = 2;
 const DELETED = 3;
 /** An update has left all cells as they were. */
 const UNCHANGED = 4;
+/** Like `OTHER`, for the bytes of a large nested cell. Its arrays would take several times the memory. */
+const ENCODED = 5;
+const ENCODED_SIZE_MIN = 256;
 
 /** V8 keeps an array that starts with fractions unboxed. Most last commits fit into the room at its end. */
 const BLANK_SLOTS: readonly number[] = Array.from({ length: SLOTS_MAX + 32 }, () => 0.5);
@@ -138,6 +142,7 @@ const PACKED_SLOTS_MIN = 8192;
 const spareSlots: number[][] = [];
 
 const scratch = new Uint8Array(SAVED_BYTES_MAX);
+const writer = new ByteWriter();
 
 /**
  * Consecutive commits of a table, with the old cells of their rows. A store keeps its last 1,024 commits, and
@@ -191,7 +196,15 @@ export class HistorySegment implements OldCells {
   /** The cells of a row must follow each other. */
   addCell(rowId: number, position: number, old: Cell): void {
     if (typeof old === "number") this.#add(rowId, (position << KIND_BITS) | NUMBER, old);
+    else if (isLargeNested(old)) this.#addEncoded(rowId, position, old);
     else this.#add(rowId, (position << KIND_BITS) | OTHER, this.#keep(old, sizeOfCell(old)));
+  }
+
+  #addEncoded(rowId: number, position: number, old: Cell): void {
+    writer.cell(old);
+    const bytes = writer.bytes.slice(0, writer.length);
+    writer.clear();
+    this.#add(rowId, (position << KIND_BITS) | ENCODED, this.#keep(bytes, bytes.length));
   }
 
   /** Like `addCell`, for text or bytes. Making a string of them would cost a tenth of a small transaction. */
@@ -211,7 +224,11 @@ export class HistorySegment implements OldCells {
 
   /** @param cells undefined if the caller adds each of them next */
   addDeleted(rowId: number, cells: CellRow | undefined): void {
-    this.#add(rowId, DELETED, cells === undefined ? -1 : this.#keep(cells, sizeOfCell(cells) - cells.length));
+    const isWhole = cells !== undefined && !cells.some(isLargeNested);
+    this.#add(rowId, DELETED, isWhole ? this.#keep(cells, sizeOfCell(cells) - cells.length) : -1);
+    if (isWhole || cells === undefined) return;
+    for (let position = 0; position < cells.length; position++)
+      this.addCell(rowId, position, cells[position]!);
   }
 
   /** Ends a commit that has the cells since the one before, and the table's present state. */
@@ -258,6 +275,8 @@ export class HistorySegment implements OldCells {
         }
         if (kind === NUMBER) cells[position] = value;
         else if (kind === OTHER) cells[position] = this.#others![value];
+        else if (kind === ENCODED)
+          cells[position] = new ByteReader(this.#others![value] as Uint8Array).cell() as Cell;
         else if (kind === BYTES) {
           cells[position] = this.#bytesAt(at, value | 0);
           at += (value + 3) >> 2;
@@ -330,6 +349,10 @@ export class HistorySegment implements OldCells {
   #endOf(number: number): number {
     return number < 0 ? FIRST_ENTRY : this.#slots[COMMIT_SLOTS * number + 1]! | 0;
   }
+}
+
+function isLargeNested(cell: Cell): boolean {
+  return Array.isArray(cell) && sizeOfCell(cell) >= ENCODED_SIZE_MIN;
 }
 
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
