@@ -224,3 +224,11 @@ test("an idle writer keeps fewer records if the rows are wide, however few cells
     await db.transact((tx) => tx.table("wide", Wide).update(0, { rank }));
   expect(db.stats().trackedRows).toBeLessThan(2500);
 });
+
+test("an idle writer keeps fewer records if only their old cells are large", async () => {
+  const db = await storeOf([{ id: 0, rank: 0, note: "x".repeat(2 ** 18) }]);
+  await db.transact((tx) => tx.defineTable("items", { key: "id", indexes: { byNote: { on: ["note"] } } }));
+  using _idle = db.begin();
+  for (let rank = 1; rank < 400; rank++) await db.transact((tx) => items(tx).update(0, { rank }));
+  expect(db.stats().trackedRows).toBeLessThan(200);
+});

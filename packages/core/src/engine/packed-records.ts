@@ -2,15 +2,11 @@
  * Moves the cells of large undo records out of the heap. A shard keeps its records for a minute and never
  * refuses a deletion, so they could otherwise exceed the heap's limit, and do so again at each replay.
  */
-import { type Cells, sizeOfCell } from "./cells/cell.ts";
+import { type Cells, estimatedHeapBytes } from "./cells/cell.ts";
 import { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import { decodeCells, encodeCells } from "./change-record.ts";
 import { UndoRecord } from "./undo-record.ts";
 
-/** A number with a fraction is an object of its own. */
-const CELL_BYTES = 16;
-/** An array has one for each column, also for those without a cell. */
-const SLOT_BYTES = 8;
 const PACKED_BYTES_MIN = 512;
 /** Concurrent transactions scan the newest records again and again, so these stay as they are. */
 const UNPACKED_RECORDS = 128;
@@ -88,7 +84,7 @@ export class RecordPacker {
   /** Returns the record that the log keeps in place of a new one. */
   add(record: UndoRecord): UndoRecord {
     const { key, rowId, before, after, stamp } = record;
-    if (heapBytesOf(before) + heapBytesOf(after) < PACKED_BYTES_MIN) return record;
+    if (estimatedHeapBytes(before) + estimatedHeapBytes(after) < PACKED_BYTES_MIN) return record;
     const large = new LargeRecord(key, rowId, before, after, stamp);
     if (this.#unpacked.push(large) > UNPACKED_RECORDS) this.#packRecord(this.#unpacked.shift()!);
     return large;
@@ -134,14 +130,4 @@ export class RecordPacker {
     if (!this.#positions.has(text)) this.#positions.set(text, text);
     return this.#positions.get(text)!;
   }
-}
-
-function heapBytesOf(cells: Cells = []): number {
-  let bytes = SLOT_BYTES * cells.length;
-  for (let i = 0; i < cells.length; i++) {
-    const cell = cells[i];
-    if (cell !== undefined)
-      bytes += CELL_BYTES + (Array.isArray(cell) ? heapBytesOf(cell) : sizeOfCell(cell));
-  }
-  return bytes;
 }

@@ -44,6 +44,8 @@ const PRUNED_RECORDS_MIN = 2048;
 const EXACT_RECORDS_MIN = 32_768;
 /** In both limits, each KiB of cells counts as one more record. */
 const KIB_BITS = 10;
+/** A long log weighs one in so many new records. It is prime, since workloads repeat in short cycles. */
+const WEIGHED_EVERY = 31;
 /** Several times the rows that concurrent transactions usually change. */
 const ROW_GROUPS = 256;
 
@@ -76,7 +78,9 @@ export class UndoLog implements ExpiringLog {
   }
 
   add(record: UndoRecord): void {
-    this.#records.push(record);
+    const count = this.#records.push(record);
+    if (count > SCANNED_RECORDS_MAX && count % WEIGHED_EVERY === 0)
+      this.#prunedAt -= WEIGHED_EVERY * kibibytesOf(record);
     this.lastChange = record.stamp.timestamp;
     this.#lastChanges ??= new Float64Array(ROW_GROUPS);
     this.#lastChanges[record.rowId & (ROW_GROUPS - 1)] = this.lastChange;
@@ -298,12 +302,15 @@ export class UndoLog implements ExpiringLog {
   }
 }
 
+function kibibytesOf({ before, after }: UndoRecord): number {
+  return (estimatedHeapBytes(before) + estimatedHeapBytes(after)) >>> KIB_BITS;
+}
+
 /** The commit with which so many of the newest records begin; 0 if there are fewer. */
 function startOfNewest(records: readonly UndoRecord[], count: number): number {
   for (let i = records.length - 1, left = count; i >= 0; i--) {
-    const { before, after, stamp } = records[i]!;
-    left -= 1 + ((estimatedHeapBytes(before) + estimatedHeapBytes(after)) >>> KIB_BITS);
-    if (left <= 0) return stamp.timestamp;
+    left -= 1 + kibibytesOf(records[i]!);
+    if (left <= 0) return records[i]!.stamp.timestamp;
   }
   return 0;
 }

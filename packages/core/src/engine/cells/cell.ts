@@ -135,6 +135,7 @@ function sizeOfItems(cell: Uint8Array | readonly Cell[]): number {
   return size;
 }
 
+/** Each position has a pointer, and a number with a fraction is an object with a header. */
 const [POINTER_BYTES, HEADER_BYTES, ARRAY_BYTES] = [8, 16, 48];
 const SAMPLED_ITEMS = 32;
 
@@ -148,10 +149,11 @@ export function estimatedHeapBytes(cells: Cells | undefined, step = 1): number {
   let bytes = 0;
   for (let i = 0; i < cells.length; i += step) {
     const cell = cells[i];
-    if (Array.isArray(cell)) bytes += estimatedHeapBytes(cell, Math.ceil(cell.length / SAMPLED_ITEMS));
-    else if (cell !== undefined && cell !== null) bytes += HEADER_BYTES + sizeOfCell(cell);
+    if (Array.isArray(cell))
+      bytes += ARRAY_BYTES + estimatedHeapBytes(cell, Math.ceil(cell.length / SAMPLED_ITEMS));
+    else if (cell !== undefined) bytes += HEADER_BYTES + sizeOfCell(cell);
   }
-  return ARRAY_BYTES + POINTER_BYTES * cells.length + step * bytes;
+  return POINTER_BYTES * cells.length + step * bytes;
 }
 
 /** Whether two cells of one column have the same bits. */

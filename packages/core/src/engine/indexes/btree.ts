@@ -35,7 +35,7 @@ export class BTree {
   readonly #inner: TreeNodes;
   #root = 0;
   #height = 0;
-  /** The result of a search: a slot at each level, starting with the leaf. */
+  /** The result of a search: a slot at each level above the leaf. Level 0 serves `#nextLeaf`. */
   readonly #path: number[] = [0];
   #leaf = 0;
   /**
