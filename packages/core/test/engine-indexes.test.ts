@@ -71,10 +71,7 @@ test.each([true, false])("trees (abbreviated keys: %s) and entry lists match a s
       }
     };
     const present = Array.from({ length: random.pick([0, 28, 29, 800]) }, newRow);
-    const building = BTree.build(rows, Int32Array.from(sorted(present)), hasKeys);
-    let step = building.next();
-    while (step.done !== true) step = building.next();
-    let tree = step.value;
+    let tree = finish(BTree.build(rows, Int32Array.from(sorted(present)), hasKeys));
     const list = new EntryList<number>();
     for (const rowId of present) list.add(entries[rowId]!, rowId);
     for (let round = 0; round < 5; round++) {
