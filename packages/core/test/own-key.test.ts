@@ -111,13 +111,3 @@ test.each([true, false])(
     expect(await read(db)).toEqual(["a7", "a8", "b1", "z9"]);
   },
 );
-
-test("an append adds its rows at the end, also if the transaction has deleted their keys", async () => {
-  await using db = await withLogins();
-  await db.transact(byEmail("b", 1));
-  await db.transact((tx) => {
-    for (const email of ["a", "z"]) tx.table("t", Login).delete(email);
-    tx.append("t", logins({ z: 2, a: 3 }));
-  });
-  expect(await db.transact((tx) => Array.from(tx.read("t")!, ({ email }) => email))).toEqual(["b", "z", "a"]);
-});

@@ -550,6 +550,14 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "rw-8-appended-row-keeps-id",
+    trial: testTrial("threads", "test/appended-again.test.ts"),
+    description: "A key that is deleted and appended again keeps its position if it is then updated.",
+    file: source("engine/row-buffer.ts"),
+    search: "row.isMoved = moves || earlier.isMoved;",
+    replace: "row.isMoved = moves;",
+  },
+  {
     name: "tb-6-freed-value-ignored",
     trial: inCore("test/unique-schedules.test.ts"),
     description: "A transaction with outdated reads takes a unique value that a concurrent commit has freed.",

@@ -176,6 +176,10 @@ export function generateProgram(
       () => ({ table, kind: random.pick(["read", "savepoint", "rollback"] as const) }),
     ])();
   };
+  const deleteAndAppend = (table: TableName): Step[] => {
+    const { rows } = batch(table, "upsert");
+    return [...rows.map(({ id }): Step => ({ table, kind: "delete", id })), { table, kind: "append", rows }];
+  };
   const statement = (table: TableName): string => {
     const { id, n } = row();
     const [name, other] = [`"${table}"`, `"${random.pick(TABLES)}"`];
@@ -224,7 +228,10 @@ export function generateProgram(
     if (choice < 11) return { kind: "load", step: batch(table, random.pick(["write", "append", "upsert"])) };
     return {
       kind: "transaction",
-      steps: some(7, () => step(random.chance(5) ? random.pick(TABLES) : table)),
+      steps: [
+        ...(choice < 14 ? deleteAndAppend(table) : []),
+        ...some(7, () => step(random.chance(5) ? random.pick(TABLES) : table)),
+      ],
       isolation: random.pick(["serializable", "repeatable-read", "read-committed"]),
       isAborted: random.chance(12),
     };

@@ -302,13 +302,13 @@ class Run {
         if (rows === undefined) this.#watched.set(key, new Map());
         const table = this.#watched.get(key)!;
         const put = rows === undefined ? change.batch : rows.put;
+        if (put !== undefined && put.numRows > 0)
+          for (const row of this.#values.check(put)) table.set(row.id, row);
         for (const deleted of rows?.deletedKeys ?? []) {
           const isDeleted = (id: number) =>
             isDeepStrictEqual(this.#values.keyOf(key as TableName, id), [deleted].flat());
           table.delete([...table.keys()].find(isDeleted)!);
         }
-        if (put !== undefined && put.numRows > 0)
-          for (const row of this.#values.check(put)) table.set(row.id, row);
       }
     }
   }

@@ -63,10 +63,14 @@ export class PendingRow implements RowChange {
   declare isReadBack: boolean;
   /** Whether the transaction has deleted the row before, so that it keeps no cell of the committed one. */
   declare isNew: boolean;
+  /** Whether it was appended after that deletion, so that it does not keep the row's id either (RW-8). */
+  declare isMoved: boolean;
   /** Whether the resolution of a conflict has dropped the change. */
   declare isIgnored: boolean;
   declare baselines: Baselines | undefined;
   declare position: number;
+  /** The revision of the buffer at the first write of the key, or at its last move. */
+  declare sequence: number;
 
   constructor(key: KeyValue | null, cells: Cells | undefined, seenRowId: number, onConflict: RowResolution) {
     this.key = key;
@@ -77,9 +81,11 @@ export class PendingRow implements RowChange {
     this.origin = "other";
     this.isReadBack = false;
     this.isNew = false;
+    this.isMoved = false;
     this.isIgnored = false;
     this.baselines = undefined;
     this.position = 0;
+    this.sequence = 0;
   }
 }
 
@@ -112,6 +118,7 @@ export class RowBuffer {
   declare hasRangeReads: boolean;
   /** Whether the resolution of a conflict has dropped one of the rows. */
   declare hasIgnored: boolean;
+  declare mayHaveMoved: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */
   declare entries: (BufferIndex | undefined)[] | undefined;
   declare private byKey: LargeMap<KeyValue, PendingRow> | undefined;
@@ -129,6 +136,7 @@ export class RowBuffer {
     this.mayIgnore = first !== undefined && first.onConflict === "ignore";
     this.hasRangeReads = false;
     this.hasIgnored = false;
+    this.mayHaveMoved = false;
     this.entries = undefined;
     this.byKey = undefined;
     if (first !== undefined && first.origin === "insert") this.countInsert(first);
@@ -136,6 +144,12 @@ export class RowBuffer {
 
   get schema(): Schema {
     return this.table.schema;
+  }
+
+  /** The rows that are not ignored, in the order in which new ones get their ids. */
+  get finalRows(): readonly PendingRow[] {
+    const rows = this.hasIgnored ? this.rows.filter(isKept) : this.rows;
+    return this.mayHaveMoved ? rows.toSorted(bySequence) : rows;
   }
 
   /** Whether the cells and keys are those of this table. */
@@ -161,6 +175,7 @@ export class RowBuffer {
     const { rows } = this;
     const { cells } = row;
     const earlier = row.key === null || rows.length === 0 ? undefined : this.find(row.key);
+    row.sequence = this.revision;
     if (earlier === undefined) {
       row.position = rows.length;
       this.rows = appended(rows, row);
@@ -169,6 +184,7 @@ export class RowBuffer {
       (rows as PendingRow[])[row.position] = row;
       if (earlier.origin === "insert") this.inserts--;
     }
+    if (row.isMoved) this.mayHaveMoved = true;
     if (row.origin === "insert") this.countInsert(row);
     if (row.onConflict === "ignore") this.noteIgnoring(row, earlier);
     this.changed(row.key, row.position, row);
@@ -262,7 +278,10 @@ function follow(row: PendingRow, earlier: PendingRow): void {
   if (row.seenRowId < 0) row.seenRowId = earlier.seenRowId;
   row.isReadBack = earlier.isReadBack;
   row.isNew = earlier.isNew || earlier.cells === undefined;
-  if (earlier.origin !== "other") row.origin = earlier.origin;
+  const moves = row.origin === "append" && earlier.cells === undefined;
+  row.isMoved = moves || earlier.isMoved;
+  if (!moves) row.sequence = earlier.sequence;
+  if (moves || earlier.origin !== "other") row.origin = earlier.origin;
 }
 
 /** Beyond this many comparisons of rows with ranges, a write counts as affecting them. */
@@ -403,8 +422,7 @@ export function writeInPlace(outcome: WriteResult<Value>, table: Table, buffer: 
  * `KHONSU_UNSUPPORTED_TYPE`; CommitConflict if the transaction relied on a row that has come or gone
  */
 export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
-  let { rows } = buffer;
-  if (buffer.hasIgnored) rows = rows.filter(isKept);
+  let rows = buffer.finalRows;
   const isSameTable = table === buffer.table;
   if (!isSameTable && !hasColumnsOf(buffer, table.rows)) rows = convertRows(rows, buffer.table, table);
   const keyColumn =
@@ -428,7 +446,8 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   if (hasUniqueCells)
     for (const number of table.uniqueIndexes) checkUnique(table, table.indexes[number]!, rows);
   const ordered = table.rows.ordered === undefined ? undefined : newOrderOf(table.rows, rows, buffer);
-  const record = new TableWrite(table, rows, keyColumn, ordered, size, hasEffect);
+  const changes = buffer.mayHaveMoved ? rows.flatMap(changesOf) : rows;
+  const record = new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
   if (!fitsSizeBound(table, record)) checkMeasured(table, record);
   return record;
 }
@@ -441,14 +460,29 @@ function isKept({ isIgnored }: PendingRow): boolean {
   return !isIgnored;
 }
 
+function bySequence(a: PendingRow, b: PendingRow): number {
+  return a.sequence - b.sequence;
+}
+
+/** A row gets a new id by a deletion and an insert. */
+function changesOf({ key, rowId, cells, isMoved }: PendingRow): RowChange[] {
+  if (!isMoved || rowId < 0 || cells === undefined) return [{ rowId, cells, key }];
+  return [
+    { rowId, cells: undefined, key },
+    { rowId: -1, cells, key },
+  ];
+}
+
 /** The rows that a snapshot sees with the changes of its transaction, whether or not these could commit. */
 export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: number): RowStore {
   const rows = table.rowsAt(snapshot).copyToRead();
-  const ordered = rows.ordered && newOrderOf(rows, buffer.rows, buffer);
-  for (const { key, cells, origin } of buffer.rows) {
+  const { finalRows } = buffer;
+  const ordered = rows.ordered && newOrderOf(rows, finalRows, buffer);
+  for (const { key, cells, origin, isMoved } of finalRows) {
     const rowId = key === null ? -1 : table.rowIdAt(key, snapshot);
     if (rowId >= 0 && origin === "append") throw table.violation(table.primary, rows.row(rowId));
-    if (rowId >= 0 || cells !== undefined) rows.restore(rowId < 0 ? rows.nextRowId : rowId, cells);
+    if (rowId >= 0 && isMoved) rows.delete(rowId);
+    rows.restore(rowId < 0 || isMoved ? rows.nextRowId : rowId, cells);
   }
   rows.ordered = ordered?.values ?? rows.ordered;
   return rows;

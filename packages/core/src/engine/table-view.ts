@@ -2,10 +2,10 @@
  * A table as of one commit, for a watch or a storage. It copies nothing until it is read, and may be read at
  * any later time (RW-16): it corrects newer rows by the old cells of the commits in between.
  */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { Data, RecordBatch, Schema } from "apache-arrow";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import { encodeDefinition } from "../table/definition.ts";
-import { positionsOf } from "../table/key-column.ts";
+import { keysReader, positionsOf } from "../table/key-column.ts";
 import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
 import { type CellRow, withMissingCells } from "./cells/cell.ts";
 import { LaterChanges } from "./later-changes.ts";
@@ -132,15 +132,26 @@ export class TableView implements RowTable {
     return this.rowsAt(rowIds);
   }
 
-  /** The keys of the rows that the commit has deleted, as plain values. */
-  deletedKeys(): unknown[] {
+  /**
+   * The keys that the commit has deleted and not added again, as plain values.
+   *
+   * @param put the result of `putRows`
+   */
+  deletedKeys(put: RecordBatch): unknown[] {
     const { table, oldRows } = this.#commit;
     const deleted = oldRows.flatMap(({ isDeleted, cells }) => (isDeleted ? [cells] : []));
-    const parts = positionsOf(table.keyColumns).map((position) => {
-      const column = table.rows.types[position]!.build(deleted.map((cells) => cells[position]!));
-      return deleted.map((_, row) => codecsOf(table.schema)[position]!.read(column, row));
+    if (deleted.length === 0) return [];
+    const positions = positionsOf(table.keyColumns);
+    const columns: Data[] = [];
+    for (const at of positions) columns[at] = table.rows.types[at]!.build(deleted.map((cells) => cells[at]!));
+    const keyAt = keysReader(columns, table.keyColumns);
+    const putKeyAt = keysReader(put.data.children, table.keyColumns);
+    const rowsByKey = new Map(deleted.map((_, row) => [keyAt(row), row]));
+    for (let row = 0; row < put.numRows; row++) rowsByKey.delete(putKeyAt(row));
+    return Array.from(rowsByKey.values(), (row) => {
+      const parts = positions.map((at) => codecsOf(table.schema)[at]!.read(columns[at]!, row));
+      return parts.length === 1 ? parts[0] : parts;
     });
-    return deleted.map((_, row) => (parts.length === 1 ? parts[0]![row] : parts.map((part) => part[row])));
   }
 
   #laterChanges(): LaterChanges {

@@ -1,13 +1,15 @@
 /** `append` and `upsert` in an embedded store. Few rows become row changes, and many stay a batch. */
 import type { RecordBatch } from "apache-arrow";
-import { addsDuplicate, checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
+import { checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import { bufferOf } from "../engine/draft.ts";
+import { countRows } from "../engine/range-scan.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { isTableBy, Table } from "../engine/table.ts";
 import { definitionOf, type PlainValue } from "../engine/value.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { keyMismatch } from "../table/definition.ts";
+import { FIRST, LAST } from "../table/index-range.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
 import { definingValue } from "../transaction/reads.ts";
@@ -88,15 +90,11 @@ function tryRows(
   try {
     const open = OpenTable.of(state, key, keyColumn, batch.schema);
     if (isAppend && !open.hasKey) return false;
-    const { table, buffer, snapshot } = open;
+    const { table, buffer } = open;
     if (isAppend && isBulk(batch.numRows + (buffer?.rows.length ?? 0), table.numRows)) return false;
     const rows = bufferOf(table, batch, isAppend ? undefined : keyColumn);
     const isOwn = startOf(state.entry(key)) !== undefined;
-    // A change by key would keep the position of a deleted row, but an append adds at the end.
-    if (isAppend && rows.rows.some((row) => row.key !== null && buffer?.find(row.key) !== undefined))
-      return false;
-    if (isAppend && (isOwn || isInferredKey(table.keyColumn)) && addsDuplicate(table, batch, snapshot))
-      return false;
+    if (isAppend && !canAppend(open, rows, isOwn || isInferredKey(table.keyColumn))) return false;
     // A duplicate in the transaction's own value is reported at once.
     if (isOwn) table.checkKeys();
     open.writeAll(rows, policy);
@@ -105,6 +103,18 @@ function tryRows(
     if (isKhonsuError(error)) return false;
     throw error;
   }
+}
+
+/** @param checksTable false if the commit refuses a key that the table has */
+function canAppend(open: OpenTable, { rows }: RowBuffer, checksTable: boolean): boolean {
+  const { ordered, numRows } = open.table.rows;
+  // The ordered dictionaries of an emptied table start again (AV-24), which no change record expresses.
+  if (ordered !== undefined && numRows > 0 && countRows(open, 0, { index: "", low: FIRST, high: LAST }) === 0)
+    return false;
+  return rows.every(
+    ({ key }) =>
+      key === null || (checksTable ? !open.mayHave(key) : open.buffer?.find(key)?.cells === undefined),
+  );
 }
 
 function addStep(

@@ -54,7 +54,7 @@ export interface Change {
 export interface ChangedRows {
   /** The rows that were added or replaced, as of this commit. */
   readonly put: RecordBatch;
-  /** The keys of the rows that were deleted. */
+  /** The keys of the rows that were deleted. `put` has none of them. */
   readonly deletedKeys: readonly unknown[];
 }
 
@@ -120,7 +120,9 @@ class KeyChange implements Change {
     if (this.#rows !== undefined || !(this.#value instanceof TableCommit)) return this.#rows;
     // The event does not keep the view, which holds what it has decoded.
     const view = new TableView(this.#value);
-    if (!view.isNew) this.#rows = { put: view.putRows(), deletedKeys: view.deletedKeys() };
+    if (view.isNew) return undefined;
+    const put = view.putRows();
+    this.#rows = { put, deletedKeys: view.deletedKeys(put) };
     return this.#rows;
   }
 }

@@ -18,7 +18,7 @@ import type { Reader, Writer } from "./bytes.ts";
 
 const Flag = { keyColumn: 1, ordered: 2 } as const;
 /** All that `resolveChanges` reads of a row besides its key and cells. */
-const Pending = { hasCells: 1, isAppended: 2, isNew: 4 } as const;
+const Pending = { hasCells: 1, isAppended: 2, isNew: 4, isMoved: 8 } as const;
 
 export function writeRecord(writer: Writer, { table, keyColumn, ordered, changes }: TableWrite): void {
   const hasNewKeyName = keyColumn !== table.keyColumn;
@@ -38,16 +38,15 @@ export function readRecord(reader: Reader, table: Table): TableWrite {
 }
 
 /** Rows by key, for a table that the commit itself creates or copies, so that they have no ids yet. */
-export function writeBuffer(writer: Writer, { keyColumn, schema, sources, rows }: RowBuffer): void {
-  const kept = rows.filter(({ isIgnored }) => !isIgnored);
+export function writeBuffer(writer: Writer, { keyColumn, schema, sources, finalRows }: RowBuffer): void {
   writer.text(keyColumn);
   writeBatch(writer, emptyBatchOf(schema));
   writeBatches(writer, sources);
-  writer.varint(kept.length);
-  for (const { key, cells, origin, isNew } of kept) {
+  writer.varint(finalRows.length);
+  for (const { key, cells, origin, isNew, isMoved } of finalRows) {
     const hasCells = cells === undefined ? 0 : Pending.hasCells;
     const isAppended = cells !== undefined && origin === "append" ? Pending.isAppended : 0;
-    writer.byte(hasCells | isAppended | (isNew ? Pending.isNew : 0));
+    writer.byte(hasCells | isAppended | (isNew ? Pending.isNew : 0) | (isMoved ? Pending.isMoved : 0));
     writer.cell(key);
     if (cells !== undefined) encodeCells(writer, cells);
   }
@@ -66,6 +65,7 @@ export function readBuffer(reader: Reader, name: string): RowBuffer {
     const row = new PendingRow(key, cells, -1, "fail");
     if ((flags & Pending.isAppended) !== 0) row.origin = "append";
     row.isNew = (flags & Pending.isNew) !== 0;
+    row.isMoved = (flags & Pending.isMoved) !== 0;
     buffer.write(row, NO_SAVEPOINTS);
   }
   return buffer;
