@@ -1,8 +1,8 @@
 /**
  * Reads, writes and copies runs of bits. Arrow packs validity and booleans in this way, least significant bit
- * first. Source and target may begin at any bit. If both are byte-aligned, whole bytes are copied.
+ * first. Source and target may begin at any bit.
  */
-import type { Data } from "apache-arrow";
+import { type Data, util } from "apache-arrow";
 
 /** Copies `count` bits. The target bits must be zero. */
 export function copyBits(
@@ -12,16 +12,23 @@ export function copyBits(
   targetBit: number,
   count: number,
 ): void {
-  let done = 0;
-  if ((sourceBit & 7) === 0 && (targetBit & 7) === 0) {
-    const bytes = Math.floor(count / 8);
-    const from = Math.floor(sourceBit / 8);
-    target.set(source.subarray(from, from + bytes), Math.floor(targetBit / 8));
-    done = bytes * 8;
-  }
-  for (; done < count; done++) {
-    if (isBitSet(source, sourceBit + done)) setBit(target, targetBit + done);
-  }
+  const head = Math.min(count, -targetBit & 7);
+  const bytes = Math.floor((count - head) / 8);
+  const from = Math.floor((sourceBit + head) / 8);
+  const to = Math.ceil(targetBit / 8);
+  const shift = (sourceBit + head) & 7;
+  if (shift === 0 && bytes > 0) target.set(source.subarray(from, from + bytes), to);
+  else
+    for (let i = 0; i < bytes; i++)
+      target[to + i] = (source[from + i]! | (source[from + i + 1]! << 8)) >> shift;
+  for (let i = 0; i < head; i++) if (isBitSet(source, sourceBit + i)) setBit(target, targetBit + i);
+  for (let i = head + 8 * bytes; i < count; i++)
+    if (isBitSet(source, sourceBit + i)) setBit(target, targetBit + i);
+}
+
+/** The number of zeros among the first `count` bits. */
+export function countZeros(bitmap: Uint8Array, count: number): number {
+  return count - util.popcnt_bit_range(bitmap, 0, count);
 }
 
 /** Sets `count` bits to one. */

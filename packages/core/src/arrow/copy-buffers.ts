@@ -7,7 +7,7 @@ import { KhonsuError } from "../errors.ts";
 import { isBitSet } from "./bitmap.ts";
 import { asBytes } from "./build-data.ts";
 import { hasLargeOffsets, VIEW_BYTES } from "./layout.ts";
-import { pushRange, type RowRange, type SourceRows } from "./ranges.ts";
+import { countRows, pushRange, type RowRange, type SourceRows } from "./ranges.ts";
 
 /** The largest 32-bit offset. */
 export const OFFSET_MAX = 2 ** 31 - 1;
@@ -15,13 +15,23 @@ export const OFFSET_MAX = 2 ** 31 - 1;
 /** Below this many bytes a loop is faster than making a view for `TypedArray.set`. */
 const LOOP_BYTES_MAX = 32;
 
-/** Copies rows of `width` bytes each from the buffer that `bufferOf` returns for each source. */
+/** Clearing a large buffer takes as long as filling it. Node can skip that, and a browser cannot. */
+const UNCLEARED_BYTES_MIN = 2 ** 16;
+
+function newUnclearedBytes(length: number): Uint8Array {
+  const { Buffer } = globalThis as { Buffer?: { allocUnsafeSlow?(length: number): unknown } };
+  const bytes = length < UNCLEARED_BYTES_MIN ? undefined : Buffer?.allocUnsafeSlow?.(length);
+  // In a sandbox, the buffer may belong to another realm.
+  return bytes instanceof Uint8Array ? asBytes(bytes) : new Uint8Array(length);
+}
+
+/** A new buffer with rows of `width` bytes each, from the buffer that `bufferOf` returns for each source. */
 export function copyBytes(
   { sources, ranges }: Pick<SourceRows, "sources" | "ranges">,
   bufferOf: (source: Data) => ArrayBufferView | undefined,
   width: number,
-  target: Uint8Array,
-): void {
+): Uint8Array {
+  const target = newUnclearedBytes(countRows(ranges) * width);
   const views = sources.map((source) => {
     const buffer = bufferOf(source);
     return buffer && asBytes(buffer);
@@ -31,10 +41,13 @@ export function copyBytes(
     const from = start * width;
     const bytes = length * width;
     const view = views[source]!;
-    if (bytes > LOOP_BYTES_MAX) target.set(view.subarray(from, from + bytes), at);
+    // The loop writes each byte even if the source is too short, so no old memory shows.
+    if (bytes > LOOP_BYTES_MAX && from >= 0 && from + bytes <= view.length)
+      target.set(view.subarray(from, from + bytes), at);
     else for (let i = 0; i < bytes; i++) target[at + i] = view[from + i]!;
     at += bytes;
   }
+  return target;
 }
 
 /**
@@ -83,7 +96,8 @@ function rebasedOffsets({ sources, ranges, length }: SourceRows): Int32Array {
   for (const { source, start, length: count } of ranges) {
     const offsets = sources[source]!.valueOffsets as Int32Array;
     const delta = target[at]! - offsets[start]!;
-    for (let i = 1; i <= count; i++) target[at + i] = offsets[start + i]! + delta;
+    if (delta === 0 && count > LOOP_BYTES_MAX) target.set(offsets.subarray(start, start + count + 1), at);
+    else for (let i = 1; i <= count; i++) target[at + i] = offsets[start + i]! + delta;
     at += count;
   }
   return target;
@@ -111,8 +125,7 @@ export function copyViews(
   bitmap: Uint8Array | undefined,
 ): { views: Uint8Array; bytes: Uint8Array } {
   const { sources, ranges, length } = rows;
-  const views = new Uint8Array(length * VIEW_BYTES);
-  copyBytes(rows, (source) => source.values, VIEW_BYTES, views);
+  const views = copyBytes(rows, (source) => source.values, VIEW_BYTES);
   const header = new DataView(views.buffer);
   const bytes = new Uint8Array(clearNullsAndMeasure(type, views, header, length, bitmap));
   let used = 0;

@@ -12,8 +12,8 @@
  */
 import { Data, DataType, type Dictionary, Field, type Union, Vector } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
-import { copyBits, fillBits, isBitSet, newBitmap } from "./bitmap.ts";
-import { asBytes, type BufferArray, type Buffers, build, newArray } from "./build-data.ts";
+import { copyBits, countZeros, fillBits, isBitSet, newBitmap } from "./bitmap.ts";
+import { type BufferArray, type Buffers, build, newArray } from "./build-data.ts";
 import { copyBytes, copyOffsets, copyViews } from "./copy-buffers.ts";
 import {
   type DictionaryPlan,
@@ -83,8 +83,7 @@ function gather(
       return column({ values: gatherValues(type, rows, new Data(type, 0, 0).stride) });
     case "bytes": {
       const { offsets, children } = copyOffsets(type, rows);
-      const values = new Uint8Array(countRows(children));
-      copyBytes({ sources, ranges: children }, (source) => source.values, 1, values);
+      const values = copyBytes({ sources, ranges: children }, (source) => source.values, 1);
       return column({ values, offsets });
     }
     case "view": {
@@ -125,8 +124,7 @@ function gatherValidity(rows: SourceRows): { readonly bitmap?: Uint8Array; reado
   const bitmap = gatherBits(rows, (source) =>
     source.nullCount > 0 ? (source.nullBitmap ?? new Uint8Array(0)) : undefined,
   );
-  let nullCount = 0;
-  for (let row = 0; row < rows.length; row++) if (!isBitSet(bitmap, row)) nullCount++;
+  const nullCount = countZeros(bitmap, rows.length);
   return nullCount === 0 ? { nullCount } : { bitmap, nullCount };
 }
 
@@ -145,9 +143,10 @@ function gatherBits(rows: SourceRows, bitsOf: (source: Data) => Uint8Array | und
 }
 
 function gatherValues(type: DataType, rows: SourceRows, stride: number): BufferArray {
-  const values = newArray(type, rows.length * stride);
-  copyBytes(rows, (source) => source.values, stride * values.BYTES_PER_ELEMENT, asBytes(values));
-  return values;
+  const { ArrayType } = type;
+  return new ArrayType(
+    copyBytes(rows, (source) => source.values, stride * ArrayType.BYTES_PER_ELEMENT).buffer,
+  );
 }
 
 function gatherDenseUnion(
@@ -176,9 +175,7 @@ function gatherDenseUnion(
 }
 
 function gatherTypeIds(rows: SourceRows): Int8Array {
-  const typeIds = new Int8Array(rows.length);
-  copyBytes(rows, (source) => source.typeIds, 1, asBytes(typeIds));
-  return typeIds;
+  return new Int8Array(copyBytes(rows, (source) => source.typeIds, 1).buffer);
 }
 
 /** The indices in the new dictionary. That of a null row may be any number, and becomes 0 if they change. */

@@ -62,7 +62,10 @@ export class Chunk {
       size,
       size,
     );
-    if (offsets !== undefined) chunk.#number(offsets);
+    if (offsets === undefined) return chunk;
+    chunk.#slots = new Int16Array(offsets.at(-1)! + 1).fill(-1);
+    for (const offset of offsets) chunk.#slots[offset] = 0;
+    chunk.#renumber();
     return chunk;
   }
 
@@ -127,12 +130,11 @@ export class Chunk {
   /** Like `compact`, but the columns stay writable. */
   #dropDeletedSlots(): void {
     const { columns } = this;
-    const offsets = this.offsets();
-    const slots = offsets.map((offset) => this.slotOf(offset));
+    const slots = this.offsets().map((offset) => this.slotOf(offset));
     this.#size = slots.length;
     this.#capacity = Math.max(CAPACITY_MIN, slots.length);
     for (let i = 0; i < columns.length; i++) columns[i] = columns[i]!.select(slots, this.#capacity);
-    this.#number(offsets);
+    this.#renumber();
   }
 
   /** The offsets of the rows, ascending. */
@@ -165,7 +167,9 @@ export class Chunk {
       return;
     }
     let [start, end] = [0, 0];
-    for (const slot of this.#slots!) {
+    const slots = this.#slots!;
+    for (let offset = 0; offset < slots.length; offset++) {
+      const slot = slots[offset]!;
       if (slot < 0) continue;
       if (slot !== end) {
         pushRange(ranges, source, start, end - start);
@@ -191,11 +195,12 @@ export class Chunk {
    */
   replaceColumns(columns: readonly (Data | undefined)[]): void {
     this.batch = undefined;
-    for (const [i, data] of columns.entries()) {
+    for (let i = 0; i < columns.length; i++) {
+      const data = columns[i];
       if (data !== undefined) this.columns[i] = columnOver(this.columns[i]!.type, data);
     }
     if (this.#isCompact) return;
-    this.#number(this.offsets());
+    this.#renumber();
     this.#size = this.#capacity = this.numRows;
   }
 
@@ -203,7 +208,7 @@ export class Chunk {
   compact(): void {
     if (this.numRows === 0) {
       for (const [i, { type }] of this.columns.entries()) this.columns[i] = emptyColumn(type, CAPACITY_MIN);
-      this.#number([]);
+      this.#renumber();
       [this.#size, this.#capacity] = [0, CAPACITY_MIN];
       return;
     }
@@ -256,12 +261,19 @@ export class Chunk {
     this.#isCompact = false;
   }
 
-  /** Gives the rows at these offsets the first slots. */
-  #number(offsets: readonly number[]): void {
-    const end = (offsets.at(-1) ?? -1) + 1;
+  /** Gives the rows the first slots, in the order of their ids. */
+  #renumber(): void {
+    const slots = this.#slots;
     this.#isCompact = true;
-    this.#slots = end === offsets.length ? undefined : new Int16Array(end).fill(-1);
-    if (this.#slots !== undefined)
-      for (let slot = 0; slot < offsets.length; slot++) this.#slots[offsets[slot]!] = slot;
+    if (slots === undefined) return;
+    let count = 0;
+    let end = 0;
+    for (let offset = 0; offset < slots.length; offset++) {
+      if (slots[offset]! < 0) continue;
+      slots[offset] = count++;
+      end = offset + 1;
+    }
+    if (end === count) this.#slots = undefined;
+    else if (end < slots.length) this.#slots = slots.slice(0, end);
   }
 }

@@ -5,9 +5,9 @@
  * RW-17: a column that is shared, with a caller or with a copy of the table, is never written again.
  */
 import { type Data, DataType, type Dictionary, Type, Vector } from "apache-arrow";
-import { copyBits, newBitmap } from "../../arrow/bitmap.ts";
-import { offsetsOf } from "../../arrow/build-column.ts";
+import { copyBits, countZeros, isNullAt, newBitmap } from "../../arrow/bitmap.ts";
 import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
+import { assertAddressable } from "../../arrow/copy-buffers.ts";
 import { integerKey } from "../../arrow/key-value.ts";
 import { hashOfBytes } from "../../row-codec/text-key.ts";
 import {
@@ -42,6 +42,8 @@ export abstract class Column {
   data: Data | undefined = undefined;
   /** Undefined until a cell is null. */
   protected validity: Uint8Array | undefined = undefined;
+  /** The bit of the first slot. It is 0 unless the bitmap is that of `data`. */
+  private firstBit = 0;
   protected readonly capacity: number;
 
   constructor(type: CellType, capacity: number) {
@@ -116,7 +118,7 @@ export abstract class Column {
     return copy;
   }
 
-  /** The first `size` cells. The result may share buffers with this column. */
+  /** The first `size` cells of a column without `data`. The result may share its buffers. */
   toArrow(size: number): Data {
     return this.type.build(Array.from({ length: size }, (_, slot) => this.get(slot)));
   }
@@ -126,14 +128,16 @@ export abstract class Column {
     this.isShared = true;
     this.data = data;
     if (data.nullCount > 0) {
-      this.validity = newBitmap(data.length);
-      copyBits(data.nullBitmap, data.offset, this.validity, 0, data.length);
+      this.validity = data.nullBitmap;
+      this.firstBit = data.offset | 0;
     }
     return this;
   }
 
   protected isNull(slot: number): boolean {
-    return this.validity !== undefined && (this.validity[slot >>> 3]! & (1 << (slot & 7))) === 0;
+    if (this.validity === undefined) return false;
+    const bit = this.firstBit + slot;
+    return (this.validity[bit >>> 3]! & (1 << (bit & 7))) === 0;
   }
 
   protected setNull(slot: number, isNull: boolean): void {
@@ -149,14 +153,13 @@ export abstract class Column {
   protected withValidityOf(source: Column, size: number): this {
     if (source.validity !== undefined) {
       this.validity = newBitmap(this.capacity);
-      this.validity.set(source.validity.subarray(0, (size + 7) >>> 3));
+      copyBits(source.validity, source.firstBit, this.validity, 0, size);
     }
     return this;
   }
 
   protected arrowValidity(size: number): { nulls: number; bitmap: Uint8Array | undefined } {
-    let nulls = 0;
-    if (this.validity !== undefined) for (let slot = 0; slot < size; slot++) if (this.isNull(slot)) nulls++;
+    const nulls = this.validity === undefined ? 0 : countZeros(this.validity, size);
     return { nulls, bitmap: nulls === 0 ? undefined : this.validity };
   }
 }
@@ -371,6 +374,7 @@ class HeapColumn extends Column {
   override copy(size: number, capacity: number): Column {
     const copy = emptyColumn(this.type, capacity) as HeapColumn;
     if (this.#stride === 2 && this.#large === undefined) return copy.#takeHeapOf(this, size);
+    if (this.#stride === 1 && copy.#takeArrowOf(this, size)) return copy.withValidityOf(this, size);
     let bytes = 0;
     for (let slot = 0; slot < size; slot++) {
       const length = this.#end(slot) - this.#start(slot);
@@ -405,17 +409,25 @@ class HeapColumn extends Column {
   override toArrow(size: number): Data {
     const { type } = this.type;
     if (!hasOffsets(type)) return super.toArrow(size);
-    const lengths: number[] = [];
-    for (let slot = 0; slot < size; slot++) {
-      const start = this.#start(slot);
-      lengths.push(start === LARGE ? this.#large!.get(slot)!.length : this.#end(slot) - start);
+    const spans = this.#spans;
+    const offsets = new Int32Array(size + 1);
+    /** The slots whose bytes do not follow those of the slot before. */
+    const runs: number[] = [];
+    let total = 0;
+    for (let slot = 0, end = LARGE; slot < size; slot++) {
+      const start = spans[2 * slot]!;
+      if (start !== end || start === LARGE) runs.push(slot);
+      end = spans[2 * slot + 1]!;
+      total += start === LARGE ? this.#large!.get(slot)!.length : end - start;
+      offsets[slot + 1] = total;
     }
-    const offsets = offsetsOf(type, lengths) as Int32Array;
-    const values = new Uint8Array(offsets[size]!);
-    for (let slot = 0; slot < size; slot++) {
+    assertAddressable(type, total);
+    const values = new Uint8Array(total);
+    for (let i = 0; i < runs.length; i++) {
+      const slot = runs[i]!;
       const start = this.#start(slot);
       if (start === LARGE) values.set(this.#large!.get(slot)!, offsets[slot]!);
-      else copyBytes(this.#heap, start, this.#end(slot), values, offsets[slot]!);
+      else copyBytes(this.#heap, start, this.#end((runs[i + 1] ?? size) - 1), values, offsets[slot]!);
     }
     const { nulls, bitmap } = this.arrowValidity(size);
     return build(type, size, nulls, { offsets, values, bitmap });
@@ -438,6 +450,27 @@ class HeapColumn extends Column {
     this.#used = source.#used;
     this.#live = source.#live;
     return this.withValidityOf(source, size);
+  }
+
+  /** Copies the bytes of an Arrow column in one piece. Returns false if a cell needs its own buffer. */
+  #takeArrowOf(source: HeapColumn, size: number): boolean {
+    const offsets = source.#spans;
+    const spans = this.#spans;
+    const first = offsets[0]!;
+    let used = 0;
+    for (let slot = 0; slot < size; slot++) {
+      const end = offsets[slot + 1]! - first;
+      if (end - used > HEAP_CELL_BYTES_MAX) {
+        spans.fill(0);
+        return false;
+      }
+      spans[2 * slot] = used;
+      spans[2 * slot + 1] = used = end;
+    }
+    this.#heap = new Uint8Array(used + this.capacity);
+    this.#heap.set(source.#heap.subarray(first, first + used));
+    this.#used = this.#live = used;
+    return true;
   }
 
   #start(slot: number): number {
@@ -587,6 +620,18 @@ class DictionaryColumn extends Column {
     return build(type, size, nulls, { values: indices, bitmap }, { dictionary: new Vector([values]) });
   }
 
+  /** Copies the cells of an Arrow column. It decodes each value of a small dictionary once. */
+  fill(data: Data, size: number): this {
+    const { values, nullCount } = data;
+    const known = new Uint16Array(Math.min(size, data.dictionary?.length ?? 0));
+    for (let slot = 0; slot < size; slot++) {
+      if (nullCount > 0 && isNullAt(data, slot)) continue;
+      const at = Number(values[slot]);
+      this.#indices[slot] = known[at] ||= this.#indexOf(this.type.read(data, slot));
+    }
+    return this;
+  }
+
   #indexOf(cell: Cell): number {
     let index = this.#indexOfValue.get(cell);
     if (index === undefined) {
@@ -618,6 +663,11 @@ class ArrowColumn extends Column {
     return this.type.read(this.data!, slot);
   }
 
+  override copy(size: number, capacity: number): Column {
+    if (this.type.storage !== "dictionary") return super.copy(size, capacity);
+    return new DictionaryColumn(this.type, capacity).fill(this.data!, size);
+  }
+
   set(): void {
     throw new Error("Invariant RW-17: a shared column is copied before it is written");
   }
@@ -641,13 +691,17 @@ export function emptyColumn(type: CellType, capacity: number): Column {
   return new Heap(type, new Int32Array(2 * capacity), 2, NO_BYTES);
 }
 
+function firstItems<A extends BufferArray>(array: A, count: number): A {
+  return array.length === count ? array : (array.subarray(0, count) as A);
+}
+
 /** A shared column over the buffers of `data`, which has rows. */
 export function columnOver(type: CellType, data: Data): Column {
   const { length, values, valueOffsets } = data;
   if (hasOffsets(type.type)) {
-    return new HeapColumn(type, valueOffsets.subarray(0, length + 1), 1, values ?? NO_BYTES).over(data);
+    return new HeapColumn(type, firstItems(valueOffsets, length + 1), 1, values ?? NO_BYTES).over(data);
   }
   if (isNumeric(type) && !DataType.isBool(type.type))
-    return fixedColumn(type, values.subarray(0, length)).over(data);
+    return fixedColumn(type, firstItems(values, length)).over(data);
   return new ArrowColumn(type, data);
 }
