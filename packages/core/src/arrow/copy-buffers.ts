@@ -96,11 +96,24 @@ function rebasedOffsets({ sources, ranges, length }: SourceRows): Int32Array {
   for (const { source, start, length: count } of ranges) {
     const offsets = sources[source]!.valueOffsets as Int32Array;
     const delta = target[at]! - offsets[start]!;
-    if (delta === 0 && count > LOOP_BYTES_MAX) target.set(offsets.subarray(start, start + count + 1), at);
-    else for (let i = 1; i <= count; i++) target[at + i] = offsets[start + i]! + delta;
+    if (count > LOOP_BYTES_MAX) target.set(offsets.subarray(start + 1, start + count + 1), at + 1);
+    else for (let i = 1; i <= count; i++) target[at + i] = offsets[start + i]!;
+    if (delta !== 0) addTo(target, at + 1, at + count + 1, delta);
     at += count;
   }
   return target;
+}
+
+function addTo(numbers: Int32Array, from: number, to: number, delta: number): void {
+  let i = from;
+  // V8 checks the array once in each pass.
+  for (; i + 4 <= to; i += 4) {
+    numbers[i]! += delta;
+    numbers[i + 1]! += delta;
+    numbers[i + 2]! += delta;
+    numbers[i + 3]! += delta;
+  }
+  for (; i < to; i++) numbers[i]! += delta;
 }
 
 function rebasedLargeOffsets({ sources, ranges, length }: SourceRows): BigInt64Array {

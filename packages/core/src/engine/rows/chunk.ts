@@ -8,6 +8,7 @@ import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
 import { type CellType, isNumeric } from "../cells/cell-types.ts";
 import { type Column, columnOver, emptyColumn } from "./columns.ts";
+import { PatchedColumn } from "./patched-column.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
 const BITS = 12;
@@ -33,6 +34,8 @@ export class Chunk {
   #slots: Int16Array | undefined = undefined;
   /** Whether the slots hold only existing rows, in the order of their ids. */
   #isCompact = true;
+  /** Whether its columns have been read as Arrow. Other chunks have no use for a `PatchedColumn`. */
+  #isReadWhole = false;
 
   private constructor(columns: Column[], size: number, capacity: number) {
     this.columns = columns;
@@ -85,13 +88,18 @@ export class Chunk {
   }
 
   set(position: number, slot: number, cell: Cell): void {
-    let column = this.columns[position]!;
-    if (column.isShared) {
-      column = this.#writableCopy(column);
-      this.columns[position] = column;
-      this.batch = undefined;
-    }
-    column.set(slot, cell);
+    const column = this.columns[position]!;
+    if (column.isShared) this.columns[position] = this.#copyWith(column, slot, cell);
+    else column.set(slot, cell);
+  }
+
+  #copyWith(column: Column, slot: number, cell: Cell): Column {
+    this.batch = undefined;
+    const patched = this.#isReadWhole ? PatchedColumn.after(column, slot, cell) : undefined;
+    if (patched !== undefined) return patched;
+    const copy = this.#writableCopy(column);
+    copy.set(slot, cell);
+    return copy;
   }
 
   /** Missing cells become null. */
@@ -101,7 +109,8 @@ export class Chunk {
     if (slot === this.#capacity) {
       const doubled = Math.max(CAPACITY_MIN, 2 * slot);
       this.#capacity = slot < CHUNK_ROWS ? Math.min(CHUNK_ROWS, doubled) : doubled;
-      for (let i = 0; i < columns.length; i++) columns[i] = this.#writableCopy(columns[i]!);
+      for (let i = 0; i < columns.length; i++)
+        if (!columns[i]!.isShared) columns[i] = this.#writableCopy(columns[i]!);
     }
     for (let i = 0; i < columns.length; i++) this.set(i, slot, cells[i] ?? null);
     if (this.#slots !== undefined || offset !== slot) this.#assign(offset, slot);
@@ -183,6 +192,7 @@ export class Chunk {
   /** All slots of a column. The column is shared from now on, and keeps the result until its next write. */
   arrowColumn(position: number): Data {
     const column = this.columns[position]!;
+    this.#isReadWhole = true;
     if (column.data === undefined)
       this.columns[position] = columnOver(column.type, column.toArrow(this.#size));
     return this.columns[position]!.data!;
@@ -235,6 +245,7 @@ export class Chunk {
     copy.numRows = this.numRows;
     copy.#slots = this.#slots?.slice();
     copy.#isCompact = this.#isCompact;
+    copy.#isReadWhole = this.#isReadWhole;
     return copy;
   }
 

@@ -54,6 +54,11 @@ export abstract class Column {
   abstract get(slot: number): Cell;
   abstract set(slot: number, cell: Cell): void;
 
+  /** How many writes are cheaper as a `PatchedColumn` than in a copy. It is 0 without `data`. */
+  get patchesMax(): number {
+    return 0;
+  }
+
   /** The cell of a text column as text. */
   text(slot: number): string | null {
     const cell = this.get(slot);
@@ -280,6 +285,10 @@ class HeapColumn extends Column {
     if (start !== LARGE) return this.decode(this.#heap, start, this.#end(slot));
     const bytes = this.#large!.get(slot)!;
     return this.decode(bytes, 0, bytes.length);
+  }
+
+  override get patchesMax(): number {
+    return this.data === undefined ? 0 : 8;
   }
 
   override hasCellOf(slot: number, other: Column, otherSlot: number): boolean {
@@ -661,6 +670,10 @@ class ArrowColumn extends Column {
 
   get(slot: number): Cell {
     return this.type.read(this.data!, slot);
+  }
+
+  override get patchesMax(): number {
+    return 128;
   }
 
   override copy(size: number, capacity: number): Column {

@@ -1,0 +1,85 @@
+/**
+ * An Arrow column and a few newer cells. Making a column writable, and Arrow again for the next whole read,
+ * converts each of its cells twice. This one only copies buffers around the new cells.
+ *
+ * It is always shared: a write makes another one, until there are enough writes to pay for the conversion.
+ */
+import { type Data, DataType, Field } from "apache-arrow";
+import { gatherColumns } from "../../arrow/gather.ts";
+import { someType } from "../../arrow/layout.ts";
+import { pushRange, type RowRange } from "../../arrow/ranges.ts";
+import { type Cell, estimatedHeapBytes } from "../cells/cell.ts";
+import { Column } from "./columns.ts";
+
+/** For the new cells, and the old ones that stay in the buffers. */
+const BYTES_MAX = 2 ** 18;
+
+export class PatchedColumn extends Column {
+  override isShared = true;
+  readonly #base: Column;
+  /** The newest write first. */
+  readonly #slots: readonly number[];
+  readonly #cells: readonly Cell[];
+  readonly #bytes: number;
+
+  private constructor(base: Column, slots: readonly number[], cells: readonly Cell[], bytes: number) {
+    super(base.type, base.data!.length);
+    this.#base = base;
+    this.#slots = slots;
+    this.#cells = cells;
+    this.#bytes = bytes;
+  }
+
+  /**
+   * A shared column after a write. Undefined if it should become writable instead.
+   *
+   * @param slot an existing one, or the next
+   */
+  static after(column: Column, slot: number, cell: Cell): PatchedColumn | undefined {
+    if (#base in column) return column.#with(slot, cell);
+    // The dictionary of the new cells could contradict an ordered one.
+    if (column.patchesMax === 0 || someType(column.type.type, DataType.isDictionary)) return undefined;
+    return new PatchedColumn(column, [], [], 0).#with(slot, cell);
+  }
+
+  get(slot: number): Cell {
+    const at = this.#slots.indexOf(slot);
+    return at < 0 ? this.#base.get(slot) : this.#cells[at]!;
+  }
+
+  set(): void {
+    throw new Error("Invariant RW-17: a shared column is copied before it is written");
+  }
+
+  override copy(_size: number, capacity: number): Column {
+    const copy = this.#base.copy(this.capacity, capacity);
+    for (let i = this.#slots.length - 1; i >= 0; i--) copy.set(this.#slots[i]!, this.#cells[i]!);
+    return copy;
+  }
+
+  override toArrow(size: number): Data {
+    const slots = [...new Set(this.#slots)].sort((a, b) => a - b);
+    const ranges: RowRange[] = [];
+    let start = 0;
+    for (const [row, slot] of slots.entries()) {
+      pushRange(ranges, 0, start, slot - start);
+      pushRange(ranges, 1, row, 1);
+      start = slot + 1;
+    }
+    pushRange(ranges, 0, start, size - start);
+    const sources = [this.#base.data!, this.type.build(slots.map((slot) => this.get(slot)))];
+    return gatherColumns([new Field("", this.type.type, true)], [sources], ranges, "used").columns[0]!;
+  }
+
+  #with(slot: number, cell: Cell): PatchedColumn | undefined {
+    const old = slot < this.capacity ? this.get(slot) : null;
+    const bytes = this.#bytes + estimatedHeapBytes([old, cell]);
+    if (bytes > BYTES_MAX || this.#slots.length === this.#base.patchesMax) return undefined;
+    return new PatchedColumn(
+      this.#base,
+      this.#slots.toSpliced(0, 0, slot),
+      this.#cells.toSpliced(0, 0, cell),
+      bytes,
+    );
+  }
+}
