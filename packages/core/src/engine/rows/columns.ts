@@ -28,6 +28,10 @@ import { type FloatArray, readNaN, writeNaN } from "../cells/flat-cells.ts";
 const SAVED_MAX = 32;
 export const SAVED_BYTES_MAX = SAVED_MAX;
 
+const PATCHES_MAX = 128;
+/** Text is converted in bulk, which is much cheaper. */
+const HEAP_PATCHES_MAX = 8;
+
 /** Takes the cells that are about to be overwritten or deleted. */
 export interface OldCells {
   addCell(rowId: number, position: number, old: Cell): void;
@@ -288,7 +292,7 @@ class HeapColumn extends Column {
   }
 
   override get patchesMax(): number {
-    return this.data === undefined ? 0 : 8;
+    return this.data === undefined ? 0 : HEAP_PATCHES_MAX;
   }
 
   override hasCellOf(slot: number, other: Column, otherSlot: number): boolean {
@@ -673,7 +677,7 @@ class ArrowColumn extends Column {
   }
 
   override get patchesMax(): number {
-    return 128;
+    return this.type.storage === "dictionary" ? 0 : PATCHES_MAX;
   }
 
   override copy(size: number, capacity: number): Column {

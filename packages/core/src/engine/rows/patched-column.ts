@@ -4,9 +4,8 @@
  *
  * It is always shared: a write makes another one, until there are enough writes to pay for the conversion.
  */
-import { type Data, DataType, Field } from "apache-arrow";
+import { type Data, Field } from "apache-arrow";
 import { gatherColumns } from "../../arrow/gather.ts";
-import { someType } from "../../arrow/layout.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import { type Cell, estimatedHeapBytes } from "../cells/cell.ts";
 import { Column } from "./columns.ts";
@@ -37,9 +36,7 @@ export class PatchedColumn extends Column {
    */
   static after(column: Column, slot: number, cell: Cell): PatchedColumn | undefined {
     if (#base in column) return column.#with(slot, cell);
-    // The dictionary of the new cells could contradict an ordered one.
-    if (column.patchesMax === 0 || someType(column.type.type, DataType.isDictionary)) return undefined;
-    return new PatchedColumn(column, [], [], 0).#with(slot, cell);
+    return column.patchesMax === 0 ? undefined : new PatchedColumn(column, [], [], 0).#with(slot, cell);
   }
 
   get(slot: number): Cell {
@@ -68,7 +65,7 @@ export class PatchedColumn extends Column {
     }
     pushRange(ranges, 0, start, size - start);
     const sources = [this.#base.data!, this.type.build(slots.map((slot) => this.get(slot)))];
-    return gatherColumns([new Field("", this.type.type, true)], [sources], ranges, "used").columns[0]!;
+    return gatherColumns([new Field("", this.type.type, true)], [sources], ranges, "only-used").columns[0]!;
   }
 
   #with(slot: number, cell: Cell): PatchedColumn | undefined {
