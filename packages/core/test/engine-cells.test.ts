@@ -1,7 +1,7 @@
 /** Values of every Arrow type keep their bits as cells, as bytes, and in the chunks of a table. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import { type DataType, Field, type RecordBatch, Schema } from "apache-arrow";
+import { type DataType, Field, type RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -17,6 +17,10 @@ import { CHUNK_ROWS } from "../src/engine/rows/chunk.ts";
 import { ByteReader, ByteWriter, type Cell, RowStore } from "../src/internal.ts";
 
 const SOURCE_ROWS = 24;
+const LONG_TEXTS = vectorFromArray(
+  Array.from({ length: SOURCE_ROWS }, (_, row) => "x".repeat(12_000 + row)),
+  new Utf8(),
+).data[0]!;
 
 function throughBytes(cell: Cell): Cell {
   const writer = new ByteWriter();
@@ -27,15 +31,23 @@ function throughBytes(cell: Cell): Cell {
   return decoded;
 }
 
-/** Changes rows at random, and checks at the end that no batch or copy has changed with them (RW-17). */
-function checkRows(type: DataType, random: Random, size: number): void {
+/**
+ * Changes rows at random, and checks at the end that no batch or copy has changed with them (RW-17).
+ *
+ * @param isWide adds a long text, so that chunks are read in slices
+ */
+function checkRows(type: DataType, random: Random, size: number, isWide = false): void {
   const column = buildSliced(
     type,
     randomModels(type, SOURCE_ROWS, random),
     random,
     randomModels(type, 3, random),
   );
-  const source = batchOfColumns(new Schema([new Field("value", type, true)]), [column]);
+  const columns = isWide ? [column, LONG_TEXTS] : [column];
+  const source = batchOfColumns(
+    new Schema(columns.map(({ type }, i) => new Field(`c${i}`, type, true))),
+    columns,
+  );
   const texts = describeRows(source);
   const rows = RowStore.over(source);
   const cells = texts.map((_, row) => rows.row(row).map(throughBytes));
@@ -50,13 +62,13 @@ function checkRows(type: DataType, random: Random, size: number): void {
     model.set(rowId, texts[row]!);
   };
   const remove = (rowId: number) => model.delete(rowId) && rows.delete(rowId);
-  for (let round = 0; round < 5; round++) {
+  for (let round = 0; round < 8; round++) {
     while (rows.numRows < size / 2) write(rows.nextRowId);
-    if (random.chance()) {
+    if (random.chance(3)) {
       for (const [row, text] of texts.entries()) model.set(rows.nextRowId + row, text);
       rows.append(source);
     }
-    for (let left = random.below(size); left > 0; left--) {
+    for (let left = random.below(random.chance(3) ? size : 6); left > 0; left--) {
       const rowId = random.below(rows.nextRowId + 1);
       if (random.chance(4)) remove(rowId);
       else write(rowId);
@@ -68,7 +80,8 @@ function checkRows(type: DataType, random: Random, size: number): void {
       .map(([, text]) => text)
       .join();
     const copy = random.chance(3) ? rows.copy() : undefined;
-    const batches = copy === undefined ? (random.chance() ? rows.batches() : [rows.toBatch()]) : undefined;
+    const batches =
+      copy === undefined ? (random.chance() ? rows.batchesToScan() : [rows.toBatch()]) : undefined;
     kept.push({ read: () => batches ?? [copy!.toBatch()], expected });
   }
   for (const { read, expected } of kept) expect(read().flatMap(describeRows).join()).toBe(expected);
@@ -84,6 +97,10 @@ function forSeeds(numRuns: number, check: (random: Random) => void): void {
 
 test.each(TYPE_CASES)("rows of $name change in place", ({ make }) => {
   forSeeds(howMany(1, 10), (random) => checkRows(make(), random, 120));
+});
+
+test("wide rows change in place", () => {
+  forSeeds(howMany(10, 200), (random) => checkRows(randomType(random, 1), random, 120, true));
 });
 
 test("rows of random nested types change in place", () => {

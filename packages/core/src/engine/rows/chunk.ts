@@ -25,7 +25,7 @@ export class Chunk {
   readonly columns: Column[];
   numRows: number;
   /** The rows as a whole read has returned them, until the next change. All columns are shared then. */
-  batch: RecordBatch | undefined = undefined;
+  batches: readonly RecordBatch[] | undefined = undefined;
   /** The number of slots, including those of deleted rows. */
   #size: number;
   /** How many slots the columns have that are not shared. */
@@ -94,7 +94,7 @@ export class Chunk {
   }
 
   #copyWith(column: Column, slot: number, cell: Cell): Column {
-    this.batch = undefined;
+    this.batches = undefined;
     const patched = this.#isReadWhole ? PatchedColumn.after(column, slot, cell) : undefined;
     if (patched !== undefined) return patched;
     const copy = this.#writableCopy(column);
@@ -116,7 +116,7 @@ export class Chunk {
     if (this.#slots !== undefined || offset !== slot) this.#assign(offset, slot);
     this.#size++;
     this.numRows++;
-    this.batch = undefined;
+    this.batches = undefined;
   }
 
   delete(offset: number): void {
@@ -129,7 +129,7 @@ export class Chunk {
     }
     this.#assign(offset, -1);
     this.numRows--;
-    this.batch = undefined;
+    this.batches = undefined;
     if (4 * this.numRows >= this.#size) return;
     // A shared column keeps the bytes of its deleted rows, which may be large.
     if (isAnyShared) this.compact();
@@ -163,6 +163,11 @@ export class Chunk {
     let at = start;
     for (let offset = 0; offset < end; offset++) if (this.slotOf(offset) >= 0) target[at++] = first + offset;
     return at;
+  }
+
+  /** The chunk must have a row. */
+  get firstOffset(): number {
+    return this.#slots?.findIndex((slot) => slot >= 0) ?? 0;
   }
 
   get isCompact(): boolean {
@@ -204,7 +209,7 @@ export class Chunk {
    * @param columns undefined for a column that stays, which requires a compact chunk
    */
   replaceColumns(columns: readonly (Data | undefined)[]): void {
-    this.batch = undefined;
+    this.batches = undefined;
     for (let i = 0; i < columns.length; i++) {
       const data = columns[i];
       if (data !== undefined) this.columns[i] = columnOver(this.columns[i]!.type, data);

@@ -29,8 +29,9 @@ const SAVED_MAX = 32;
 export const SAVED_BYTES_MAX = SAVED_MAX;
 
 const PATCHES_MAX = 128;
-/** Text is converted in bulk, which is much cheaper. */
-const HEAP_PATCHES_MAX = 8;
+/** Text is converted in bulk, which is much cheaper unless it is long. */
+const HEAP_PATCHES_MIN = 8;
+const HEAP_BYTES_PER_PATCH = 2 ** 15;
 
 /** Takes the cells that are about to be overwritten or deleted. */
 export interface OldCells {
@@ -292,7 +293,9 @@ class HeapColumn extends Column {
   }
 
   override get patchesMax(): number {
-    return this.data === undefined ? 0 : HEAP_PATCHES_MAX;
+    if (this.data === undefined) return 0;
+    const bytes = this.#start(this.capacity) - this.#start(0);
+    return Math.min(PATCHES_MAX, HEAP_PATCHES_MIN + Math.floor(bytes / HEAP_BYTES_PER_PATCH));
   }
 
   override hasCellOf(slot: number, other: Column, otherSlot: number): boolean {

@@ -17,14 +17,14 @@ export class PatchedColumn extends Column {
   override isShared = true;
   readonly #base: Column;
   /** The newest write first. */
-  readonly #slots: readonly number[];
+  readonly slots: readonly number[];
   readonly #cells: readonly Cell[];
   readonly #bytes: number;
 
   private constructor(base: Column, slots: readonly number[], cells: readonly Cell[], bytes: number) {
     super(base.type, base.data!.length);
     this.#base = base;
-    this.#slots = slots;
+    this.slots = slots;
     this.#cells = cells;
     this.#bytes = bytes;
   }
@@ -40,7 +40,7 @@ export class PatchedColumn extends Column {
   }
 
   get(slot: number): Cell {
-    const at = this.#slots.indexOf(slot);
+    const at = this.slots.indexOf(slot);
     return at < 0 ? this.#base.get(slot) : this.#cells[at]!;
   }
 
@@ -50,12 +50,12 @@ export class PatchedColumn extends Column {
 
   override copy(_size: number, capacity: number): Column {
     const copy = this.#base.copy(this.capacity, capacity);
-    for (let i = this.#slots.length - 1; i >= 0; i--) copy.set(this.#slots[i]!, this.#cells[i]!);
+    for (let i = this.slots.length - 1; i >= 0; i--) copy.set(this.slots[i]!, this.#cells[i]!);
     return copy;
   }
 
   override toArrow(size: number): Data {
-    const slots = [...new Set(this.#slots)].sort((a, b) => a - b);
+    const slots = [...new Set(this.slots)].sort((a, b) => a - b);
     const ranges: RowRange[] = [];
     let start = 0;
     for (const [row, slot] of slots.entries()) {
@@ -68,13 +68,20 @@ export class PatchedColumn extends Column {
     return gatherColumns([new Field("", this.type.type, true)], [sources], ranges, "only-used").columns[0]!;
   }
 
+  /** @param length 1 if the slice has one of `slots` */
+  slice(start: number, length: number): Data {
+    return this.slots.includes(start)
+      ? this.type.build([this.get(start)])
+      : this.#base.data!.slice(start, length);
+  }
+
   #with(slot: number, cell: Cell): PatchedColumn | undefined {
     const old = slot < this.capacity ? this.get(slot) : null;
     const bytes = this.#bytes + estimatedHeapBytes([old, cell]);
-    if (bytes > BYTES_MAX || this.#slots.length === this.#base.patchesMax) return undefined;
+    if (bytes > BYTES_MAX || this.slots.length === this.#base.patchesMax) return undefined;
     return new PatchedColumn(
       this.#base,
-      this.#slots.toSpliced(0, 0, slot),
+      this.slots.toSpliced(0, 0, slot),
       this.#cells.toSpliced(0, 0, cell),
       bytes,
     );

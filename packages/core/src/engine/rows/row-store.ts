@@ -18,6 +18,7 @@ import { finish, type Steps } from "../../table/steps.ts";
 import { type Cell, type CellRow, type Cells, sizeOfCell } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
+import { slicesOf } from "./chunk-slices.ts";
 import { type Column, columnOver } from "./columns.ts";
 import { type Prefetcher, prefetched, prefetcherOf } from "./prefetch.ts";
 
@@ -366,13 +367,19 @@ export class RowStore implements Model {
     return this.#batch;
   }
 
-  /** All rows in at least one batch. Only changed chunks are copied, unless there are dictionaries. */
-  batches(): readonly RecordBatch[] {
+  /**
+   * All rows in at least one batch. Only changed chunks are copied, unless there are dictionaries.
+   *
+   * @param maySlice whether a chunk may give several batches
+   */
+  batches(maySlice = false): readonly RecordBatch[] {
     if (this.#batch !== undefined || this.hasDictionaries || this.numRows === 0) return [this.toBatch()];
-    return this.chunkNumbers().map((number) => {
+    return this.chunkNumbers().flatMap((number) => {
       const chunk = this.chunks[number]!;
-      chunk.batch ??= this.batchOfChunk(chunk);
-      return chunk.batch;
+      if (maySlice) chunk.batches ??= slicesOf(chunk)?.map((columns) => this.#batchOf(columns));
+      else if (chunk.batches?.length !== 1) chunk.batches = undefined;
+      chunk.batches ??= [this.batchOfChunk(chunk)];
+      return chunk.batches;
     });
   }
 
@@ -383,11 +390,11 @@ export class RowStore implements Model {
   batchesToScan(): readonly RecordBatch[] {
     if (this.#batch !== undefined) return [this.#batch];
     const isUnchanged = [...this.#numbers].every((number) => {
-      const { batch, numRows } = this.chunks[number]!;
-      return batch !== undefined || numRows === 0;
+      const { batches, numRows } = this.chunks[number]!;
+      return batches !== undefined || numRows === 0;
     });
     this.#repeatedScans = isUnchanged ? this.#repeatedScans + 1 : 0;
-    return this.#repeatedScans < REPEATED_SCANS_MAX ? this.batches() : [this.toBatch()];
+    return this.#repeatedScans < REPEATED_SCANS_MAX ? this.batches(true) : [this.toBatch()];
   }
 
   /** The rows of a chunk that has some. Dictionaries hold only the values in use. */

@@ -1,0 +1,82 @@
+/** A whole read after a few changes converts and copies little more than those. */
+import { Bool, Field, Int32, LargeUtf8, List, Struct, Utf8 } from "apache-arrow";
+import { expect, test, vi } from "vitest";
+import { copyBits, isBitSet } from "../src/arrow/bitmap.ts";
+import { copyBytes } from "../src/arrow/copy-buffers.ts";
+import { Column } from "../src/engine/rows/columns.ts";
+import { Khonsu, optional, rowType } from "../src/index.ts";
+
+const LONG = "x".repeat(1000);
+const KINDS = {
+  text: [new Utf8(), (n: number) => `${n}`],
+  "long text": [new Utf8(), (n: number) => LONG + n],
+  "large text": [new LargeUtf8(), (n: number) => `${n}`],
+  boolean: [new Bool(), (n: number) => n % 3 === 0],
+  list: [new List(new Field("item", new Int32(), true)), (n: number) => [n, 1]],
+  struct: [new Struct([new Field("a", new Utf8(), true)]), (n: number) => ({ a: `${n}` })],
+} as const;
+type Kind = keyof typeof KINDS;
+
+/** A table of two chunks that has been read whole, and its model. */
+async function fill(db: Khonsu, kind: Kind) {
+  const [type, make] = KINDS[kind];
+  const Item = rowType({ id: new Int32(), value: optional(type) }, { key: "id" });
+  const rows = Array.from({ length: 4200 }, (_, id) => ({
+    id,
+    value: (id % 7 === 6 ? null : make(id)) as never,
+  }));
+  const read = () => db.transact((tx) => tx.readTable("t")!.batches);
+  const put = (id: number, n: number) => {
+    rows[id] = { id, value: make(n) as never };
+    return db.transact((tx) => tx.table("t", Item).upsert(rows[id]!));
+  };
+  const check = async () => expect((await read()).flatMap((batch) => [...Item.rows(batch)])).toEqual(rows);
+  await db.transact((tx) => tx.write("t", Item.toBatch(rows)));
+  await put(0, 1);
+  await read();
+  return { read, put, check };
+}
+
+test.each(Object.keys(KINDS) as Kind[])("a %s column is converted only after many writes", async (kind) => {
+  await using db = await Khonsu.open();
+  const { put, check } = await fill(db, kind);
+  using copy = vi.spyOn(Column.prototype, "copy");
+  for (const [n, id] of [4095, 7, 7, 8, 4200].entries()) await put(id, n);
+  await check();
+  expect(copy).not.toHaveBeenCalled();
+  for (let n = 0; n < 200; n++) await put(4100 + (n >> 2), n);
+  await check();
+});
+
+test("wide rows around a changed one are not copied", async () => {
+  await using db = await Khonsu.open();
+  const { read, put } = await fill(db, "long text");
+  const [before] = await read();
+  await put(100, 0);
+  const shared = (await read()).filter(
+    ({ data }) => data.children[1]!.values === before!.data.children[1]!.values,
+  );
+  expect(shared.map(({ numRows }) => numRows)).toEqual([100, 3995]);
+});
+
+test("bits are copied between any two positions", () => {
+  const source = Uint8Array.of(0xb5, 0x6e, 0xd3, 0x9a, 0xff);
+  const bitsOf = (bitAt: (bit: number) => boolean) =>
+    Array.from({ length: 48 }, (_, bit) => bitAt(bit)).join();
+  for (let from = 0; from < 10; from++)
+    for (let to = 0; to < 10; to++)
+      for (let count = 0; from + count <= 40 && to + count <= 48; count++) {
+        const target = new Uint8Array(6);
+        copyBits(source, from, target, to, count);
+        expect(bitsOf((bit) => isBitSet(target, bit))).toBe(
+          bitsOf((bit) => bit >= to && bit < to + count && isBitSet(source, bit - to + from)),
+        );
+      }
+});
+
+test("a source that is too short leaves no old memory in the copy", () => {
+  using allocate = vi.spyOn(Buffer, "allocUnsafeSlow").mockImplementation((size) => Buffer.alloc(size, 9));
+  const rows = { sources: [undefined as never], ranges: [{ source: 0, start: 0, length: 2 ** 16 }] };
+  expect(new Set(copyBytes(rows, () => new Uint8Array(100).fill(1), 1))).toEqual(new Set([1, 0]));
+  expect(allocate).toHaveBeenCalledOnce();
+});
