@@ -12,6 +12,7 @@ const CAPACITY_MIN = 8;
 const LOAD_MAX = 0.75;
 /** The capacity is not rounded to a power of two, which would waste up to half of it. */
 const LOAD_AT_BUILD = 0.68;
+const LOAD_AFTER_GROWTH = 0.5;
 
 export class HashIndex {
   #slots: Int32Array;
@@ -43,7 +44,8 @@ export class HashIndex {
   }
 
   add(key: KeyValue, rowId: number): void {
-    if (2 * ++this.#size > LOAD_MAX * this.#slots.length) this.#resize(this.#slots.length);
+    if (2 * ++this.#size > LOAD_MAX * this.#slots.length)
+      this.#resize(Math.ceil(this.#size / LOAD_AFTER_GROWTH));
     this.#put(hashOf(key), rowId + 1);
   }
 
