@@ -73,6 +73,11 @@ function checkRows(type: DataType, random: Random, size: number, isWide = false)
       if (random.chance(4)) remove(rowId);
       else write(rowId);
     }
+    if (random.chance(4)) {
+      const rowIds = random.shuffle([-1, ...model.keys()]).slice(0, SOURCE_ROWS);
+      rows.overwrite(source, rowIds);
+      for (const [row, rowId] of rowIds.entries()) if (rowId >= 0) model.set(rowId, texts[row]!);
+    }
     const first = random.below(rows.nextRowId);
     if (random.chance(3)) for (let rowId = first; rowId < first + size / 2; rowId++) remove(rowId);
     const expected = [...model]

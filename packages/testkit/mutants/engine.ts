@@ -582,6 +582,14 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "tb-11-overwritten-index-kept",
+    trial: inCore("test/large-upserts.test.ts"),
+    description: "An index keeps the old entries of the rows that a large upsert has replaced.",
+    file: source("engine/table.ts"),
+    search: ".some(isChanged)",
+    replace: ".every(isChanged)",
+  },
+  {
     name: "tb-6-freed-value-ignored",
     trial: inCore("test/unique-schedules.test.ts"),
     description: "A transaction with outdated reads takes a unique value that a concurrent commit has freed.",

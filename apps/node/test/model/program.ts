@@ -256,11 +256,21 @@ function withManyRows(random: Random, actions: readonly Action[]): Action[] {
   const appends = Array.from({ length: MANY.batches }, () =>
     alone({ table, kind: "append", rows: Array.from({ length: MANY.rows }, row) }),
   );
+  // This one is large enough to replace columns, and also adds rows.
+  id = MANY.firstId + 100;
+  const upsert = alone({
+    table,
+    kind: "upsert",
+    rows: random.shuffle(Array.from({ length: MANY.batches * MANY.rows }, row)),
+  });
   const deletion = alone({
     table,
     kind: "deleteRange",
     range: { index: undefined, from: MANY.firstId, to: id },
   });
   const start = random.below(actions.length >> 1);
-  return actions.toSpliced(start + MANY.actions, 0, deletion).toSpliced(start, 0, ...appends);
+  return actions
+    .toSpliced(start + MANY.actions, 0, deletion)
+    .toSpliced(start + MANY.actions / 2, 0, upsert)
+    .toSpliced(start, 0, ...appends);
 }

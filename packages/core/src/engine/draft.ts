@@ -4,17 +4,21 @@
  * columns of the original until it writes them, and which is dropped if the transaction does not commit.
  */
 import type { RecordBatch } from "apache-arrow";
-import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
+import { gatherColumns } from "../arrow/gather.ts";
+import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { isKhonsuError } from "../errors.ts";
+import { NONE } from "../isolation/growing-list.ts";
 import { columnsOfKey, isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
 import { appendChunk, appendedChunks } from "../table/chunked-value.ts";
 import { conformBatch, conformWhole } from "../table/conform.ts";
 import { keyMismatch, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex, keysReader } from "../table/key-column.ts";
+import { finish } from "../table/steps.ts";
 import { planTableChange, type TableChange, type TablePlan } from "../table/table-change.ts";
 import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
 import { NO_SAVEPOINTS, RowBuffer, resolveChanges } from "./row-buffer.ts";
@@ -124,13 +128,32 @@ export class Draft {
 
   #upsert(table: Table, batch: RecordBatch, keyColumn: string): void {
     const keyAt = keysReader(batch.data.children, keyColumnIndex(batch.schema, keyColumn, this.#name));
-    let areNew = isBulk(batch.numRows, table.numRows) && doRowsFit(table.schema, batch.schema);
-    for (let row = 0; areNew && table.numRows > 0 && row < batch.numRows; row++) {
+    const isByColumn = isBulk(batch.numRows, table.numRows) && doRowsFit(table.schema, batch.schema);
+    const rowIds: number[] = [];
+    for (let row = 0; isByColumn && table.numRows > 0 && row < batch.numRows; row++) {
       const key = keyAt(row);
-      areNew = key === null || table.primary.find(key) < 0;
+      rowIds.push(key === null ? -1 : table.primary.find(key));
     }
-    if (areNew) this.#append(table, batch);
+    if (isByColumn && rowIds.every((rowId) => rowId < 0)) this.#append(table, batch);
+    else if (isByColumn && table.rows.ordered === undefined) this.#overwrite(table, batch, rowIds);
     else this.#apply(table, bufferOf(table, batch, keyColumn, true));
+  }
+
+  /** @param rowIds for each row, the one that it replaces, or -1 */
+  #overwrite(table: Table, batch: RecordBatch, rowIds: readonly number[]): void {
+    const changed: OldRow[] = [];
+    const added: RowRange[] = [];
+    for (let row = 0; row < rowIds.length; row++) {
+      if (rowIds[row]! < 0) pushRange(added, 0, row, 1);
+      else changed.push({ rowId: rowIds[row]!, isDeleted: false, cells: NONE });
+    }
+    table.overwrite(batch, rowIds);
+    noteChanges(table, changed, false);
+    const sources = batch.data.children.map((column) => [column]);
+    const { columns } = gatherColumns(batch.schema.fields, sources, added, "keep");
+    this.#append(table, batchOfColumns(batch.schema, columns));
+    // TB-7: each operation is checked, even if a later one would remove its duplicate.
+    for (const number of table.uniqueIndexes) finish(table.indexes[number]!.build());
   }
 
   #addColumns(table: Table, batch: RecordBatch): void {

@@ -12,7 +12,7 @@ import type { Schema } from "apache-arrow";
 import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import { byteString, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
+import { byteString, bytesOfCell, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
 import { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import { ChainWeight } from "./chain-weight.ts";
 import { type ChangeRecord, newCells } from "./change-record.ts";
@@ -39,6 +39,7 @@ export interface Derivation {
 
 /** A linked list, because the tables of a transaction share their earlier steps. */
 interface DerivationStep {
+  /** Only the deleted ones need their cells. */
   readonly oldRows: readonly OldRow[];
   readonly previous: DerivationStep | undefined;
 }
@@ -129,7 +130,7 @@ const BYTES = 2;
 const DELETED = 3;
 /** An update has left all cells as they were. */
 const UNCHANGED = 4;
-/** Like `OTHER`, for the bytes of a large nested cell. Its arrays would take several times the memory. */
+/** Like `OTHER`, for the bytes of a nested cell. Its arrays would take several times the memory. */
 const ENCODED = 5;
 const ENCODED_SIZE_MIN = 256;
 
@@ -196,15 +197,12 @@ export class HistorySegment implements OldCells {
   /** The cells of a row must follow each other. */
   addCell(rowId: number, position: number, old: Cell): void {
     if (typeof old === "number") this.#add(rowId, (position << KIND_BITS) | NUMBER, old);
-    else if (isLargeNested(old)) this.#addEncoded(rowId, position, old);
+    else if (isLargeNested(old)) this.addEncoded(rowId, position, encode(old));
     else this.#add(rowId, (position << KIND_BITS) | OTHER, this.#keep(old, sizeOfCell(old)));
   }
 
-  #addEncoded(rowId: number, position: number, old: Cell): void {
-    writer.cell(old);
-    const bytes = writer.bytes.slice(0, writer.length);
-    writer.clear();
-    this.#add(rowId, (position << KIND_BITS) | ENCODED, this.#keep(bytes, bytes.length));
+  addEncoded(rowId: number, position: number, encoded: string): void {
+    this.#add(rowId, (position << KIND_BITS) | ENCODED, this.#keep(encoded, encoded.length));
   }
 
   /** Like `addCell`, for text or bytes. Making a string of them would cost a tenth of a small transaction. */
@@ -276,7 +274,7 @@ export class HistorySegment implements OldCells {
         if (kind === NUMBER) cells[position] = value;
         else if (kind === OTHER) cells[position] = this.#others![value];
         else if (kind === ENCODED)
-          cells[position] = new ByteReader(this.#others![value] as Uint8Array).cell() as Cell;
+          cells[position] = new ByteReader(bytesOfCell(this.#others![value] as string)).cell() as Cell;
         else if (kind === BYTES) {
           cells[position] = this.#bytesAt(at, value | 0);
           at += (value + 3) >> 2;
@@ -349,6 +347,13 @@ export class HistorySegment implements OldCells {
   #endOf(number: number): number {
     return number < 0 ? FIRST_ENTRY : this.#slots[COMMIT_SLOTS * number + 1]! | 0;
   }
+}
+
+function encode(cell: Cell): string {
+  writer.cell(cell);
+  const encoded = byteString(writer.bytes, 0, writer.length);
+  writer.clear();
+  return encoded;
 }
 
 function isLargeNested(cell: Cell): boolean {

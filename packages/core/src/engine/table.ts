@@ -245,6 +245,24 @@ export class Table {
   }
 
   /**
+   * Like `append`, for rows that replace those with their keys. It copies buffers and makes no cells.
+   *
+   * @param rowIds as for `RowStore.overwrite`
+   */
+  overwrite(batch: RecordBatch, rowIds: readonly number[]): void {
+    const { rows } = this;
+    const isChanged = (at: number) =>
+      rowIds.some(
+        (rowId, row) =>
+          rowId >= 0 && rows.cell(rowId, at) !== rows.types[at]!.read(batch.data.children[at]!, row),
+      );
+    for (const index of this.indexes.slice(1))
+      if (index.layout.positions.slice(0, index.layout.width).some(isChanged)) index.clear();
+    rows.overwrite(batch, rowIds);
+    this.sizeBound = measureSize(rows);
+  }
+
+  /**
    * Changes the rows. It cannot fail, because `resolveChanges` has checked the record against this state.
    *
    * @param timestamp of the commit; 0 for a private table
@@ -374,7 +392,7 @@ export class Table {
       const column = chunk.columns[i]!;
       // A shared column is copied only if the cell changes, and a large commit keeps only such cells.
       if (before === undefined && !column.isShared) {
-        if (segment.isFull && isUnchanged(column.get(slot), cell)) continue;
+        if (segment.isFull && isComparable(cell) && isUnchanged(column.get(slot), cell)) continue;
         column.replace(slot, cell, segment, rowId, i);
         rows.changed(i);
       } else {
@@ -403,6 +421,11 @@ export class Table {
 
 export function isTableBy(value: object | undefined, keyColumn: string): value is Table {
   return value instanceof Table && value.isKeyedBy(keyColumn);
+}
+
+/** Decoding a nested cell would cost more than keeping it. */
+function isComparable(cell: Cell): boolean {
+  return cell === null || typeof cell !== "object";
 }
 
 /** Zero may change its sign. */

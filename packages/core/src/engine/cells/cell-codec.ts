@@ -204,10 +204,16 @@ export class ByteReader {
       case Tag.bytes:
         return this.blob();
       case Tag.list:
-        return Array.from({ length: this.count() }, () => this.cell() as Cell);
+        return this.#list();
       default:
         throw new RangeError(`a value has the unknown tag ${tag}`);
     }
+  }
+
+  #list(): Cell[] {
+    const cells = new Array<Cell>(this.count());
+    for (let i = 0; i < cells.length; i++) cells[i] = this.cell() as Cell;
+    return cells;
   }
 
   /** Returns the position of the skipped bytes. */
@@ -216,6 +222,13 @@ export class ByteReader {
     if (at + size > this.bytes.length) throw endOfBytes();
     this.position = at + size;
     return at;
+  }
+}
+
+/** For cells that are used at once, since it does not copy their bytes. */
+export class BorrowingReader extends ByteReader {
+  override blob(): Uint8Array {
+    return this.bytes.subarray(this.skip(this.varint()), this.position);
   }
 }
 

@@ -81,6 +81,7 @@ function dictionaryCells(type: Dictionary): CellType {
   const isHashed = values.storage !== "float" && values.storage !== "encoded";
   return {
     ...values,
+    borrow: undefined,
     type,
     storage: isHashed ? "dictionary" : "encoded",
     read: (column, row) => (isNullAt(column, row) ? null : entryAt(column, row, values.read)),
@@ -125,17 +126,22 @@ function listCells(type: DataType, item: CellType): CellType {
       ? readRange(plain, numbersOf([cell]), 0, lengthOf(cell))
       : (cell as Cell[]);
   };
+  const borrow = (column: Data, row: number): Cell => {
+    if (isNullAt(column, row)) return null;
+    const items = column.children[0]!;
+    const from = size === undefined ? Number(column.valueOffsets[row]) : row * size;
+    const to = size === undefined ? Number(column.valueOffsets[row + 1]) : from + size;
+    if (!hasNumbers || from === to || hasNullIn(items, from, to)) return readRange(item, items, from, to);
+    return asBytes(items.values).subarray(from * width, to * width);
+  };
   return {
     type,
     storage: "encoded",
     read: (column, row) => {
-      if (isNullAt(column, row)) return null;
-      const items = column.children[0]!;
-      const from = size === undefined ? Number(column.valueOffsets[row]) : row * size;
-      const to = size === undefined ? Number(column.valueOffsets[row + 1]) : from + size;
-      if (!hasNumbers || from === to || hasNullIn(items, from, to)) return readRange(item, items, from, to);
-      return asBytes(items.values).slice(from * width, to * width);
+      const cell = borrow(column, row);
+      return cell instanceof Uint8Array ? cell.slice() : cell;
     },
+    borrow,
     build: (cells) => {
       const areBytes = hasNumbers && cells.every((cell) => cell === null || cell instanceof Uint8Array);
       const items = areBytes ? numbersOf(cells as Uint8Array[]) : item.build(cells.flatMap(itemsOf));

@@ -35,7 +35,6 @@ const { charCodeAt } = String.prototype;
 
 /** Node converts long binary values twenty times as fast as a loop. Browsers have no such function. */
 const NodeBuffer = (globalThis as { Buffer?: Latin1Buffers }).Buffer;
-const BUFFER_LENGTH_MIN = 1024;
 
 interface Latin1Buffers {
   from(
@@ -54,8 +53,7 @@ export function isAscii(text: string): boolean {
 
 export function byteString(bytes: Uint8Array, from: number, to: number): string {
   if (to - from > LOOP_LENGTH_MAX) {
-    if (to - from >= BUFFER_LENGTH_MIN && NodeBuffer !== undefined)
-      return bufferOver(bytes, from, to).toString("latin1");
+    if (NodeBuffer !== undefined) return bufferOver(bytes, from, to).toString("latin1");
     const text = decoder.decode(bytes.subarray(from, to));
     if (isAscii(text)) return text;
   }
@@ -80,8 +78,7 @@ export function copyByteString(cell: string, target: Uint8Array, at: number): vo
 
 /** Returns false if the platform has no function for this cell. */
 function copyLong(cell: string, target: Uint8Array, at: number): boolean {
-  if (cell.length >= BUFFER_LENGTH_MIN && NodeBuffer !== undefined)
-    bufferOver(target, at, at + cell.length).write(cell, "latin1");
+  if (NodeBuffer !== undefined) bufferOver(target, at, at + cell.length).write(cell, "latin1");
   else if (isAscii(cell)) encoder.encodeInto(cell, target.subarray(at));
   else return false;
   return true;

@@ -229,9 +229,24 @@ export class Chunk {
     }
     const ranges: RowRange[] = [];
     this.addRanges(ranges, 0);
+    this.#gather(ranges, []);
+  }
+
+  /** @param rows for each offset, the row of `columns` that replaces it, or -1 */
+  overwrite(columns: readonly Data[], rows: Int32Array): void {
+    const ranges: RowRange[] = [];
+    for (const offset of this.offsets()) {
+      if (rows[offset]! < 0) pushRange(ranges, 0, this.slotOf(offset), 1);
+      else pushRange(ranges, 1, rows[offset]!, 1);
+    }
+    this.#gather(ranges, columns);
+  }
+
+  /** @param ranges all rows in order. Source 0 is the chunk, and 1 is `others`. */
+  #gather(ranges: readonly RowRange[], others: readonly Data[]): void {
+    const sourcesOf = (i: number) => [this.arrowColumn(i), ...others.slice(i, i + 1)];
     const gather = ({ type }: Column, i: number) =>
-      gatherColumns([new Field("", type.type, true)], [[this.arrowColumn(i)]], ranges, "only-used")
-        .columns[0];
+      gatherColumns([new Field("", type.type, true)], [sourcesOf(i)], ranges, "only-used").columns[0];
     this.replaceColumns(this.columns.map(gather));
   }
 

@@ -20,7 +20,7 @@ import {
   textOfBytes,
   textOfCell,
 } from "../cells/cell.ts";
-import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
+import { BorrowingReader, ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { type CellType, dictionaryOf, isNumeric } from "../cells/cell-types.ts";
 import { type FloatArray, readNaN, writeNaN } from "../cells/flat-cells.ts";
 
@@ -38,6 +38,8 @@ export interface OldCells {
   addCell(rowId: number, position: number, old: Cell): void;
   /** At most `SAVED_BYTES_MAX` bytes. Three more can be read. */
   addBytes(rowId: number, position: number, bytes: DataView, from: number, to: number): void;
+  /** @param encoded a byte string in the encoding of `cell-codec.ts` */
+  addEncoded(rowId: number, position: number, encoded: string): void;
 }
 
 export abstract class Column {
@@ -117,7 +119,7 @@ export abstract class Column {
   /** A column that is not shared, with the first `size` cells. */
   copy(size: number, capacity: number): Column {
     const copy = emptyColumn(this.type, capacity);
-    for (let slot = 0; slot < size; slot++) copy.set(slot, this.get(slot));
+    for (let slot = 0; slot < size; slot++) copy.set(slot, this.borrow(slot));
     return copy;
   }
 
@@ -130,7 +132,9 @@ export abstract class Column {
 
   /** The first `size` cells of a column without `data`. The result may share its buffers. */
   toArrow(size: number): Data {
-    return this.type.build(Array.from({ length: size }, (_, slot) => this.get(slot)));
+    const cells: Cell[] = [];
+    for (let slot = 0; slot < size; slot++) cells.push(this.borrow(slot));
+    return this.type.build(cells);
   }
 
   /** Reads the validity of `data`, whose other buffers the subclass has. */
@@ -142,6 +146,11 @@ export abstract class Column {
       this.firstBit = data.offset | 0;
     }
     return this;
+  }
+
+  /** Like `get`, for a cell that is used at once. It may share the bytes of the column. */
+  protected borrow(slot: number): Cell {
+    return this.get(slot);
   }
 
   protected isNull(slot: number): boolean {
@@ -285,11 +294,7 @@ class HeapColumn extends Column {
   }
 
   get(slot: number): Cell {
-    if (this.isNull(slot)) return null;
-    const start = this.#start(slot);
-    if (start !== LARGE) return this.decode(this.#heap, start, this.#end(slot));
-    const bytes = this.#large!.get(slot)!;
-    return this.decode(bytes, 0, bytes.length);
+    return this.isNull(slot) ? null : this.decode(slot, byteString);
   }
 
   override get patchesMax(): number {
@@ -449,8 +454,11 @@ class HeapColumn extends Column {
     return build(type, size, nulls, { offsets, values, bitmap });
   }
 
-  protected decode(bytes: Uint8Array, from: number, to: number): Cell {
-    return byteString(bytes, from, to);
+  protected decode<T>(slot: number, read: (bytes: Uint8Array, from: number, to: number) => T): T {
+    const start = this.#start(slot);
+    if (start !== LARGE) return read(this.#heap, start, this.#end(slot));
+    const bytes = this.#large!.get(slot)!;
+    return read(bytes, 0, bytes.length);
   }
 
   protected setBytes(slot: number, bytes: Uint8Array, from: number, to: number): void {
@@ -576,8 +584,18 @@ function copyBytes(source: Uint8Array, from: number, to: number, target: Uint8Ar
 
 const scratch = new ByteWriter();
 
+/** The cell of a deleted row has no bytes. */
+const decoderOf = (Reader: typeof ByteReader) => (bytes: Uint8Array, from: number, to: number) =>
+  from === to ? null : (new Reader(bytes, from).cell() as Cell);
+const decodeCopy = decoderOf(ByteReader);
+const decodeBorrowed = decoderOf(BorrowingReader);
+
 /** Nested values, in the encoding of `cell-codec.ts`. */
 class EncodedColumn extends HeapColumn {
+  override get(slot: number): Cell {
+    return this.decode(slot, decodeCopy);
+  }
+
   override set(slot: number, cell: Cell): void {
     scratch.cell(cell);
     this.setBytes(slot, scratch.bytes, 0, scratch.length);
@@ -585,7 +603,7 @@ class EncodedColumn extends HeapColumn {
   }
 
   override save(slot: number, target: OldCells, rowId: number, position: number): void {
-    target.addCell(rowId, position, this.get(slot));
+    target.addEncoded(rowId, position, this.decode(slot, byteString));
   }
 
   override replace(slot: number, cell: Cell, target: OldCells, rowId: number, position: number): void {
@@ -593,9 +611,8 @@ class EncodedColumn extends HeapColumn {
     this.set(slot, cell);
   }
 
-  protected override decode(bytes: Uint8Array, from: number, to: number): Cell {
-    // The cell of a deleted row has no bytes.
-    return from === to ? null : (new ByteReader(bytes, from).cell() as Cell);
+  protected override borrow(slot: number): Cell {
+    return this.decode(slot, decodeBorrowed);
   }
 }
 
@@ -686,6 +703,10 @@ class ArrowColumn extends Column {
   override copy(size: number, capacity: number): Column {
     if (this.type.storage !== "dictionary") return super.copy(size, capacity);
     return new DictionaryColumn(this.type, capacity).fill(this.data!, size);
+  }
+
+  protected override borrow(slot: number): Cell {
+    return (this.type.borrow ?? this.type.read)(this.data!, slot);
   }
 
   set(): void {

@@ -263,6 +263,21 @@ export class RowStore implements Model {
     if (batch.numRows > 0) this.#batch = this.#columns = undefined;
   }
 
+  /** @param rowIds for each row of a batch that fits, the one that it replaces, or -1 */
+  overwrite({ data }: RecordBatch, rowIds: readonly number[]): void {
+    const rowsByChunk: Int32Array[] = [];
+    for (let row = 0; row < rowIds.length; row++) {
+      const rowId = rowIds[row]!;
+      if (rowId < 0) continue;
+      rowsByChunk[rowId >>> BITS] ??= new Int32Array(CHUNK_ROWS).fill(-1);
+      rowsByChunk[rowId >>> BITS]![rowId & OFFSET_MASK] = row;
+    }
+    for (const number of this.#numbers)
+      if (rowsByChunk[number] !== undefined)
+        this.chunks[number]!.overwrite(data.children, rowsByChunk[number]);
+    this.#batch = this.#columns = undefined;
+  }
+
   /** A row of a batch that fits. */
   cellsOf({ data }: RecordBatch, row: number): Cell[] {
     return this.types.map((type, i) => type.read(data.children[i]!, row));
