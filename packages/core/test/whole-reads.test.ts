@@ -1,9 +1,32 @@
 /** A whole read after a few changes converts and copies little more than those. */
-import { Bool, Field, Int32, LargeUtf8, List, Struct, Utf8 } from "apache-arrow";
+import {
+  Bool,
+  Field,
+  Int32,
+  LargeUtf8,
+  List,
+  makeVector,
+  RecordBatch,
+  Struct,
+  Table,
+  tableFromIPC,
+  tableToIPC,
+  Utf8,
+  vectorFromArray,
+} from "apache-arrow";
 import { expect, test, vi } from "vitest";
+import {
+  buildSliced,
+  describeRows,
+  Random,
+  randomModels,
+  TYPE_CASES,
+} from "../../testkit/src/values/index.ts";
 import { copyBits, isBitSet } from "../src/arrow/bitmap.ts";
+import { concatBatches } from "../src/arrow/concat.ts";
 import { copyBytes } from "../src/arrow/copy-buffers.ts";
 import { Column } from "../src/engine/rows/columns.ts";
+import { RowStore } from "../src/engine/rows/row-store.ts";
 import { Khonsu, optional, rowType } from "../src/index.ts";
 
 const LONG = "x".repeat(1000);
@@ -57,6 +80,45 @@ test("wide rows around a changed one are not copied", async () => {
     ({ data }) => data.children[1]!.values === before!.data.children[1]!.values,
   );
   expect(shared.map(({ numRows }) => numRows)).toEqual([100, 3995]);
+});
+
+test("a chunk in many slices is copied once they have cost as much", () => {
+  const Item = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
+  const rows = RowStore.over(Item.toBatch(Array.from({ length: 800 }, (_, id) => ({ id, text: LONG }))));
+  for (let rowId = 0; rowId < 800; rowId += 20) rows.delete(rowId);
+  const counts = [1, 2, 3, 4].map((id) => {
+    rows.update(1, [id]);
+    return rows.batchesToScan().length;
+  });
+  expect(counts).toEqual([40, 40, 1, 1]);
+});
+
+test.each(TYPE_CASES)("apache-arrow writes the chunks of $name like one batch", ({ make }) => {
+  const [type, random] = [make(), new Random(1)];
+  const value = buildSliced(
+    type,
+    randomModels(type, 30, random),
+    random,
+    Array(4200).fill(randomModels(type, 1, random)[0]),
+  );
+  const batch = new RecordBatch({ id: makeVector(new Int32Array(30)).data[0]!, value });
+  const rows = RowStore.over(
+    batch,
+    Array.from({ length: 30 }, (_, row) => 400 * row),
+  );
+  rows.update(0, [0]);
+  const throughIpc = (batches: readonly RecordBatch[]) =>
+    tableFromIPC(tableToIPC(new Table([...batches]))).batches.flatMap(describeRows);
+  expect(throughIpc(rows.batchesToScan())).toEqual(
+    throughIpc([concatBatches([batch.slice(0, 1), batch.slice(1)])]),
+  );
+});
+
+test("a chunk does not take the bitmaps of the whole table into a stream", () => {
+  const flag = vectorFromArray(Array.from({ length: 100_000 }, (_, row) => row % 3 > 0 || null)).data[0]!;
+  const rows = RowStore.over(new RecordBatch({ flag }));
+  rows.update(0, [1]);
+  expect(tableToIPC(new Table([...rows.batchesToScan()])).length).toBeLessThan(40_000);
 });
 
 test("bits are copied between any two positions", () => {

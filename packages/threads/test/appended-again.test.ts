@@ -8,7 +8,10 @@ const Item = rowType(
   { id: new Utf8(), n: new Int32() },
   { key: "id", indexes: { byN: { on: ["n"], unique: true } } },
 );
+const level = new Dictionary(new Utf8(), new Int32(), 5, true);
+const Alert = rowType({ id: new Int32(), level }, { key: "id" });
 
+const levelsOf = (tx: Transaction) => [...tx.read("alerts")!.data.children[1]!.dictionary!];
 const items = (numbers: Record<string, number>) =>
   Item.toBatch(Object.entries(numbers).map(([id, n]) => ({ id, n })));
 const show = (rows: Iterable<{ id: string; n: number }>) => Array.from(rows, ({ id, n }) => id + n).join(" ");
@@ -87,10 +90,19 @@ describe.each(["one store", "two members"])("%s", (kind) => {
     expect([show(Item.rows(put)), deletedKeys]).toEqual(["a9", ["b"]]);
   });
 
+  test.each([0, 9])("an ordered dictionary has its values in order of arrival; id: %i", async (id) => {
+    const { writer, other } = await open();
+    await writer.transact((tx) => tx.table("alerts", Alert).insert({ id: 0, level: "low" }));
+    await writer.transact((tx) => {
+      tx.table("alerts", Alert).insert({ id: 5, level: "medium" });
+      tx.table("alerts", Alert).delete(0);
+      tx.append("alerts", Alert.toBatch([{ id, level: "high" }]));
+    });
+    expect(await other.transact(levelsOf)).toEqual(["low", "medium", "high"]);
+  });
+
   test.each([0, 2])("an emptied table takes the order of the new dictionary; first id: %i", async (id) => {
     const { writer, other } = await open();
-    const level = new Dictionary(new Utf8(), new Int32(), 5, true);
-    const Alert = rowType({ id: new Int32(), level }, { key: "id" });
     const alerts = (first: number, levels: string[]) =>
       new Table({
         id: vectorFromArray([first, first + 1], new Int32()),
@@ -102,7 +114,6 @@ describe.each(["one store", "two members"])("%s", (kind) => {
       for (const each of [0, 1]) tx.table("alerts", Alert).delete(each);
       tx.append("alerts", alerts(id, ["low", "high"]));
     });
-    const batch = await other.transact((tx) => tx.read("alerts")!);
-    expect([...batch.data.children[1]!.dictionary!]).toEqual(["low", "high"]);
+    expect(await other.transact(levelsOf)).toEqual(["low", "high"]);
   });
 });

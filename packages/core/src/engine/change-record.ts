@@ -1,5 +1,5 @@
 /**
- * What a commit changes in the rows of one table: one net change for each row, with the columns that it
+ * What a commit changes in the rows of one table: one net change for each row id, with the columns that it
  * names. The table applies it, and the write-ahead log and the log of the threads hold it as bytes, in the
  * format of docs/internals/spec/change-record.md.
  */

@@ -121,6 +121,8 @@ export class RowBuffer {
   declare mayHaveMoved: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */
   declare entries: (BufferIndex | undefined)[] | undefined;
+  /** The number of rows when the last source was added. */
+  declare private sourcedRows: number;
   declare private byKey: LargeMap<KeyValue, PendingRow> | undefined;
 
   /** @param first a row that no savepoint will take back without the whole buffer */
@@ -138,6 +140,7 @@ export class RowBuffer {
     this.hasIgnored = false;
     this.mayHaveMoved = false;
     this.entries = undefined;
+    this.sourcedRows = 0;
     this.byKey = undefined;
     if (first !== undefined && first.origin === "insert") this.countInsert(first);
   }
@@ -211,8 +214,20 @@ export class RowBuffer {
   }
 
   addSource(batch: RecordBatch, savepoints: Savepoints): void {
+    const { sourcedRows } = this;
     this.sources = appended(this.sources, batch);
-    if (savepoints.savepoints > 0) savepoints.onRollback(() => (this.sources as RecordBatch[]).pop());
+    this.sourcedRows = this.rows.length;
+    if (savepoints.savepoints === 0) return;
+    savepoints.onRollback(() => {
+      (this.sources as RecordBatch[]).pop();
+      this.sourcedRows = sourcedRows;
+    });
+  }
+
+  /** Called before the rows of a source are written, whose values must follow those of earlier rows. */
+  addRowsAsSource(savepoints: Savepoints): void {
+    const batch = batchOfWritten(this.table.rows, this.rows.slice(this.sourcedRows));
+    if (batch !== undefined) this.addSource(batch, savepoints);
   }
 
   /**
@@ -551,13 +566,22 @@ function vacatedRows({ layout }: RowIndex, rows: readonly PendingRow[]): Set<num
 
 /** The ordered dictionaries of a store that has some, after the changes; undefined if they stay (AV-24). */
 function newOrderOf(store: RowStore, rows: readonly PendingRow[], buffer: RowBuffer): NewOrder | undefined {
-  const written = rows.flatMap(({ cells }) => (cells === undefined ? [] : [cells]));
-  if (written.length === 0) return undefined;
-  const columns = store.types.map((type, i) => type.build(written.map((cells) => cells[i] ?? null)));
+  const written = batchOfWritten(store, rows);
+  if (written === undefined) return undefined;
   const sources = hasColumnsOf(buffer, store) ? buffer.sources : [];
-  const batches = [...sources, batchOfColumns(store.schema, columns)];
+  const batches = [...sources, written];
   const values = store.orderedWith(batches)!;
   return values === store.ordered ? undefined : { values, batches };
+}
+
+/** Undefined if all rows are deletions. */
+function batchOfWritten({ schema, types }: RowStore, rows: readonly PendingRow[]): RecordBatch | undefined {
+  const written = rows.flatMap(({ cells }) => (cells === undefined ? [] : [cells]));
+  if (written.length === 0) return undefined;
+  return batchOfColumns(
+    schema,
+    types.map((type, i) => type.build(written.map((cells) => cells[i] ?? null))),
+  );
 }
 
 /** Copies of rows for another table than the one that the transaction saw. Columns match by name (TB-3). */

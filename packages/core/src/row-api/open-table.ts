@@ -260,6 +260,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
 
   /** Writes the rows of another buffer of this table. */
   writeAll({ rows, sources }: RowBuffer, policy: ConflictPolicy): void {
+    if (sources.length > 0) this.buffer?.addRowsAsSource(this.state.writes);
     for (const row of rows) {
       row.onConflict = policy.onConflict as PendingRow["onConflict"];
       this.write(row, policy);

@@ -26,6 +26,9 @@ export class Chunk {
   numRows: number;
   /** The rows as a whole read has returned them, until the next change. All columns are shared then. */
   batches: readonly RecordBatch[] | undefined = undefined;
+  areBatchesPublic = false;
+  /** How many slices whole reads have made since one last copied the chunk. */
+  sliceCount = 0;
   /** The number of slots, including those of deleted rows. */
   #size: number;
   /** How many slots the columns have that are not shared. */
@@ -198,9 +201,12 @@ export class Chunk {
   arrowColumn(position: number): Data {
     const column = this.columns[position]!;
     this.#isReadWhole = true;
-    if (column.data === undefined)
-      this.columns[position] = columnOver(column.type, column.toArrow(this.#size));
-    return this.columns[position]!.data!;
+    if (column.data !== undefined) return column.data;
+    const data = column.toArrow(this.#size);
+    this.columns[position] = columnOver(column.type, data);
+    // Slices would keep the buffers of a patched column.
+    this.batches = undefined;
+    return data;
   }
 
   /**

@@ -13,6 +13,7 @@ import { memoize } from "../../arrow/memoize.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
 import { pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";
 import { sharedSchemaOf } from "../../arrow/schema.ts";
+import { standalone } from "../../arrow/standalone.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
 import { finish, type Steps } from "../../table/steps.ts";
 import { type Cell, type CellRow, type Cells, sizeOfCell } from "../cells/cell.ts";
@@ -385,17 +386,27 @@ export class RowStore implements Model {
   /**
    * All rows in at least one batch. Only changed chunks are copied, unless there are dictionaries.
    *
-   * @param maySlice whether a chunk may give several batches
+   * @param isPublic whether they leave Khonsu. Their columns are then `standalone`, and a chunk may give several.
    */
-  batches(maySlice = false): readonly RecordBatch[] {
+  batches(isPublic = false): readonly RecordBatch[] {
     if (this.#batch !== undefined || this.hasDictionaries || this.numRows === 0) return [this.toBatch()];
-    return this.chunkNumbers().flatMap((number) => {
+    const all: RecordBatch[] = [];
+    for (const number of this.chunkNumbers()) {
       const chunk = this.chunks[number]!;
-      if (maySlice) chunk.batches ??= slicesOf(chunk)?.map((columns) => this.#batchOf(columns));
-      else if (chunk.batches?.length !== 1) chunk.batches = undefined;
-      chunk.batches ??= [this.batchOfChunk(chunk)];
-      return chunk.batches;
-    });
+      if (chunk.batches === undefined || (isPublic ? !chunk.areBatchesPublic : chunk.batches.length > 1)) {
+        chunk.batches = isPublic ? this.#publicBatchesOf(chunk) : [this.batchOfChunk(chunk)];
+        chunk.areBatchesPublic = isPublic;
+      }
+      for (const batch of chunk.batches) all.push(batch);
+    }
+    return all;
+  }
+
+  #publicBatchesOf(chunk: Chunk): RecordBatch[] {
+    const slices = slicesOf(chunk);
+    if (slices === undefined && !chunk.isCompact) chunk.compact();
+    const parts = slices ?? [this.types.map((_, position) => chunk.arrowColumn(position))];
+    return parts.map((columns) => this.#batchOf(columns.map(standalone)));
   }
 
   /**
