@@ -1,5 +1,5 @@
 /** `@khonsu/core/internal`: what only the packages of Khonsu use. It may change in any release. */
-export { isBitSet } from "./arrow/bitmap.ts";
+export { copyBits, isBitSet } from "./arrow/bitmap.ts";
 export {
   bitsOf,
   bytesColumn,

@@ -12,6 +12,7 @@ import {
   tableFromIPC,
   tableToIPC,
   Utf8,
+  Utf8View,
   vectorFromArray,
 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
@@ -112,6 +113,22 @@ test.each(TYPE_CASES)("apache-arrow writes the chunks of $name like one batch", 
   expect(throughIpc(rows.batchesToScan())).toEqual(
     throughIpc([concatBatches([batch.slice(0, 1), batch.slice(1)])]),
   );
+});
+
+test("a chunk of views shares their bytes, and takes only its own into a stream", () => {
+  const Note = rowType({ id: new Int32(), text: optional(new Utf8View()) }, { key: "id" });
+  const notes = Array.from({ length: 4200 }, (_, id) => ({
+    id,
+    text: [null, "short", LONG + id][id % 3] ?? null,
+  }));
+  const batch = Note.toBatch(notes);
+  const rows = RowStore.over(batch);
+  for (let rowId = 0; rowId < 4096; rowId++) rows.delete(rowId);
+  const bytesOf = ({ data }: RecordBatch) => data.children[1]!.variadicBuffers.at(-1)!.buffer;
+  expect(bytesOf(rows.toBatch()) === bytesOf(batch)).toBe(true);
+  const stream = tableToIPC(new Table(rows.toBatch()));
+  expect(stream.length).toBeLessThan(50_000);
+  expect(Note.rows(tableFromIPC(stream).batches[0]!)).toEqual(notes.slice(4096));
 });
 
 test("a chunk does not take the bitmaps of the whole table into a stream", () => {

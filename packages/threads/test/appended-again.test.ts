@@ -97,8 +97,21 @@ describe.each(["one store", "two members"])("%s", (kind) => {
       tx.table("alerts", Alert).insert({ id: 5, level: "medium" });
       tx.table("alerts", Alert).delete(0);
       tx.append("alerts", Alert.toBatch([{ id, level: "high" }]));
+      tx.table("alerts", Alert).update(5, { level: "severe" });
+      tx.append("alerts", Alert.toBatch([{ id: 7, level: "fatal" }]));
     });
-    expect(await other.transact(levelsOf)).toEqual(["low", "medium", "high"]);
+    expect(await other.transact(levelsOf)).toEqual(["low", "medium", "high", "severe", "fatal"]);
+  });
+
+  test("columns that share an ordered dictionary have one order everywhere", async () => {
+    const { writer, other } = await open();
+    const Change = rowType({ id: new Int32(), from: level, to: level }, { key: "id" });
+    await writer.transact((tx) => tx.table("alerts", Change).insert({ id: 0, from: "a", to: "a" }));
+    await writer.transact((tx) => {
+      tx.upsert("alerts", Change.toBatch([{ id: 1, from: "b", to: "c" }]));
+      tx.table("alerts", Change).update(1, { from: "d", to: "e" });
+    });
+    for (const db of [writer, other]) expect(await db.transact(levelsOf)).toEqual([..."abcde"]);
   });
 
   test.each([0, 2])("an emptied table takes the order of the new dictionary; first id: %i", async (id) => {

@@ -1,6 +1,6 @@
 /** Tests names and types that do not pass through Arrow IPC unchanged. None may stop a store (AV-25). */
 import { rowType, type TransactionContext } from "@khonsu/core";
-import { sql } from "@khonsu/sql";
+import { SqlDatabase, sql } from "@khonsu/sql";
 import {
   type DataType,
   Decimal,
@@ -146,6 +146,29 @@ describe.each<[string, () => Promise<Subject>]>([
     expect(await rowsOf("t/empty")).toEqual([]);
     for (const ids of [[1], []]) await transact((tx) => tx.append("t/empty", numbers({ id: ids })));
     expect(await rowsOf("t/empty")).toEqual([{ id: 1 }]);
+  });
+
+  test("AV-24: SQL finds an own row with a new value of an ordered dictionary", async () => {
+    const level = new Dictionary(new Utf8(), new Int8(), 1, true);
+    const Alert = rowType({ id: new Int32(), level }, { key: "id", indexes: { byLevel: { on: ["level"] } } });
+    await transact((tx) => tx.table("t/alerts", Alert).insert({ id: 0, level: "low" }));
+    const change = async () => {
+      await using database = new SqlDatabase(subject.store);
+      const session = database.openSession();
+      const transaction = await session.begin();
+      for (const text of [
+        `insert into "t/alerts" values (1, 'medium')`,
+        `update "t/alerts" set level = 'high' where id = 1`,
+        `update "t/alerts" set level = 'severe' where level = 'high'`,
+      ])
+        await session.execute(text, undefined, { transaction });
+      await transaction.commit();
+    };
+    await subject.settle(change(), true);
+    expect(await rowsOf("t/alerts")).toEqual([
+      { id: 0, level: "low" },
+      { id: 1, level: "severe" },
+    ]);
   });
 
   test("a table of only a schema with nested columns is written and merged", async () => {

@@ -1,12 +1,13 @@
 /**
  * Prepares slices for a caller who may pass them to the IPC writer of apache-arrow. For each slice, that
  * writes the bitmaps of the whole column. It also corrupts slices of views and of some dense unions.
+ * `batchForIpc` avoids that by a whole copy, which is too much for a read.
  */
-import { type Data, DataType, Field } from "apache-arrow";
-import { copyBits, newBitmap } from "./bitmap.ts";
+import { BinaryView, type Data, DataType, Field } from "apache-arrow";
+import { copyBits, isNullAt, newBitmap } from "./bitmap.ts";
 import { build } from "./build-data.ts";
 import { gatherColumns } from "./gather.ts";
-import { layoutOf } from "./layout.ts";
+import { layoutOf, VIEW_BYTES } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 import { wholeRanges } from "./ranges.ts";
 
@@ -18,38 +19,72 @@ export function standalone(column: Data): Data {
   return isAffected(column) ? copyOf(column) : column;
 }
 
-/** It copies only the bitmaps, if that suffices. */
+/** It copies only the bitmaps and views, if that suffices. */
 const copyOf = memoize((column: Data): Data => {
-  const { type, offset, length, nullCount, children } = column;
-  if (needsWholeCopy(column) || (layoutOf(type) === "list" && children.some(isAffected)))
-    return gatherColumns([new Field("", type, true)], [[column]], wholeRanges([column]), "keep").columns[0]!;
+  const { type, offset, length, nullCount, children, valueOffsets: offsets } = column;
+  const layout = layoutOf(type);
+  if (DataType.isUnion(type) || (layout === "list" && children.some(suffersFromSlicing)))
+    return wholeCopyOf(column);
   const trimmed = (bits: Uint8Array) => {
     const copy = newBitmap(length);
     copyBits(bits, offset, copy, 0, length);
     return copy;
   };
-  const values = DataType.isBool(type) ? trimmed(column.values) : column.values;
   const bitmap = nullCount > 0 ? trimmed(column.nullBitmap) : undefined;
-  return build(
-    type,
-    length,
-    nullCount,
-    { values, bitmap, offsets: column.valueOffsets },
-    { children: children.map(standalone) },
-  );
+  if (column.variadicBuffers.length > 0) return withTrimmedBuffers(column, bitmap);
+  const values = layout === "bits" ? trimmed(column.values) : column.values;
+  return build(type, length, nullCount, { values, bitmap, offsets }, { children: children.map(standalone) });
 });
 
-function isAffected(column: Data): boolean {
-  const { type, length, children } = column;
-  if (length === 0 || DataType.isNull(type)) return false;
-  if (needsWholeCopy(column) || children.some(isAffected)) return true;
-  const bytesMax = length / 8 + SPARE_BYTES_MAX;
+function wholeCopyOf(column: Data): Data {
+  const field = new Field("", column.type, true);
+  return gatherColumns([field], [[column]], wholeRanges([column]), "keep").columns[0]!;
+}
+
+/** A column of views with only the parts of its buffers that they point to. It copies scattered values. */
+function withTrimmedBuffers(column: Data, bitmap: Uint8Array | undefined): Data {
+  const { type, length, nullCount, variadicBuffers } = column;
+  const values = new Uint8Array(column.values.subarray(0, length * VIEW_BYTES));
+  const words = new Int32Array(values.buffer);
+  const parts: { buffer: number; start: number; end: number }[] = [];
+  for (let row = 0, at = 0; row < length; row++, at += 4) {
+    if (isNullAt(column, row)) words.fill(0, at, at + 4);
+    const [size, buffer, start] = [words[at]!, words[at + 2]!, words[at + 3]!];
+    if (size <= BinaryView.INLINE_CAPACITY) continue;
+    const last = parts.at(-1);
+    if (last === undefined || buffer > last.buffer) parts.push({ buffer, start, end: start + size });
+    else if (buffer === last.buffer && start >= last.end) last.end = start + size;
+    else return wholeCopyOf(column);
+    words[at + 2] = parts.length - 1;
+    words[at + 3] = start - parts.at(-1)!.start;
+  }
+  const viewed = parts.map(({ buffer, start, end }) => variadicBuffers[buffer]!.subarray(start, end));
+  return build(type, length, nullCount, { values, bitmap }, { viewed });
+}
+
+function suffersFromSlicing({ type, nullCount, children }: Data): boolean {
+  const layout = layoutOf(type);
   return (
-    (DataType.isBool(type) && column.values.length > bytesMax) ||
-    (column.nullCount > 0 && column.nullBitmap.length > bytesMax)
+    layout === "view" ||
+    layout === "bits" ||
+    DataType.isUnion(type) ||
+    nullCount > 0 ||
+    children.some(suffersFromSlicing)
   );
 }
 
-function needsWholeCopy({ type }: Data): boolean {
-  return layoutOf(type) === "view" || DataType.isUnion(type);
+function isAffected(column: Data): boolean {
+  const { type, length, offset, children, values } = column;
+  if (length === 0 || DataType.isNull(type)) return false;
+  // The writer slices the items of a list itself.
+  const hasSlicedItems =
+    layoutOf(type) === "list" && column.valueOffsets[length]! - column.valueOffsets[0]! < children[0]!.length;
+  if (children.some(isAffected) || (hasSlicedItems && children.some(suffersFromSlicing))) return true;
+  if (DataType.isUnion(type)) return offset > 0;
+  if (layoutOf(type) === "view" && values.buffer.byteLength > length * VIEW_BYTES) return true;
+  const bytesMax = length / 8 + SPARE_BYTES_MAX;
+  return (
+    (DataType.isBool(type) && values.length > bytesMax) ||
+    (column.nullCount > 0 && column.nullBitmap.length > bytesMax)
+  );
 }

@@ -3,10 +3,10 @@
  * into a `TableWrite`. Only then does the table change.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
-import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
+import { batchForIpc } from "../ipc/ipc-input.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import { LargeMap } from "../isolation/large-map.ts";
@@ -121,8 +121,8 @@ export class RowBuffer {
   declare mayHaveMoved: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */
   declare entries: (BufferIndex | undefined)[] | undefined;
-  /** The number of rows when the last source was added. */
-  declare private sourcedRows: number;
+  /** The writes since the last source. Undefined before the first. */
+  declare private laterWrites: PendingRow[] | undefined;
   declare private byKey: LargeMap<KeyValue, PendingRow> | undefined;
 
   /** @param first a row that no savepoint will take back without the whole buffer */
@@ -140,7 +140,7 @@ export class RowBuffer {
     this.hasIgnored = false;
     this.mayHaveMoved = false;
     this.entries = undefined;
-    this.sourcedRows = 0;
+    this.laterWrites = undefined;
     this.byKey = undefined;
     if (first !== undefined && first.origin === "insert") this.countInsert(first);
   }
@@ -187,6 +187,7 @@ export class RowBuffer {
       (rows as PendingRow[])[row.position] = row;
       if (earlier.origin === "insert") this.inserts--;
     }
+    this.laterWrites?.push(row);
     if (row.isMoved) this.mayHaveMoved = true;
     if (row.origin === "insert") this.countInsert(row);
     if (row.onConflict === "ignore") this.noteIgnoring(row, earlier);
@@ -214,19 +215,21 @@ export class RowBuffer {
   }
 
   addSource(batch: RecordBatch, savepoints: Savepoints): void {
-    const { sourcedRows } = this;
-    this.sources = appended(this.sources, batch);
-    this.sourcedRows = this.rows.length;
+    const { laterWrites } = this;
+    // Other threads get it in this form, in which columns with one dictionary id share their values.
+    this.sources = appended(this.sources, batchForIpc(batch));
+    this.laterWrites = [];
     if (savepoints.savepoints === 0) return;
     savepoints.onRollback(() => {
       (this.sources as RecordBatch[]).pop();
-      this.sourcedRows = sourcedRows;
+      this.laterWrites = laterWrites;
     });
   }
 
   /** Called before the rows of a source are written, whose values must follow those of earlier rows. */
   addRowsAsSource(savepoints: Savepoints): void {
-    const batch = batchOfWritten(this.table.rows, this.rows.slice(this.sourcedRows));
+    const written = this.laterWrites?.filter((row) => this.rows[row.position] === row) ?? this.rows;
+    const batch = batchOfWritten(this.table.rows, written);
     if (batch !== undefined) this.addSource(batch, savepoints);
   }
 
@@ -575,13 +578,9 @@ function newOrderOf(store: RowStore, rows: readonly PendingRow[], buffer: RowBuf
 }
 
 /** Undefined if all rows are deletions. */
-function batchOfWritten({ schema, types }: RowStore, rows: readonly PendingRow[]): RecordBatch | undefined {
+function batchOfWritten(store: RowStore, rows: readonly PendingRow[]): RecordBatch | undefined {
   const written = rows.flatMap(({ cells }) => (cells === undefined ? [] : [cells]));
-  if (written.length === 0) return undefined;
-  return batchOfColumns(
-    schema,
-    types.map((type, i) => type.build(written.map((cells) => cells[i] ?? null))),
-  );
+  return written.length === 0 ? undefined : store.batchOfCells(written);
 }
 
 /** Copies of rows for another table than the one that the transaction saw. Columns match by name (TB-3). */

@@ -1,5 +1,6 @@
 /** A table as one transaction sees it, and the rows that it finds there. */
 
+import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
@@ -21,6 +22,17 @@ export type Found = number | CellRow;
 
 export function cellsOf({ rows }: Table, found: Found): CellRow {
   return typeof found === "number" ? rows.row(found) : found;
+}
+
+export function batchOfFound({ table }: Pick<TableReader, "table">, found: readonly Found[]): RecordBatch {
+  const { rows } = table;
+  // AV-24: own rows, and those of an old snapshot, may have values that the ordered dictionaries lack.
+  const others = found.filter((row) => typeof row !== "number");
+  const ordered = others.length === 0 ? rows.ordered : rows.ordered?.with([rows.batchOfCells(others)]);
+  return rows.batchOfRows(
+    found.map((row) => cellsOf(table, row)),
+    ordered,
+  );
 }
 
 export function keyOf({ primary }: Table, found: Found): KeyValue | null {

@@ -1,9 +1,7 @@
-/** The tables of an embedded store, for `KeyedTable` and `BatchTable`. */
-import type { RecordBatch } from "apache-arrow";
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { differenceAfter } from "../engine/table-difference.ts";
-import { cellsOf, type Found } from "../engine/table-reader.ts";
+import { batchOfFound } from "../engine/table-reader.ts";
 import { batchesOfContents, batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
 import {
@@ -100,10 +98,6 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
       writeRows(writer, changes, rowPolicy(state.policy, undefined), state.writes);
     },
   };
-}
-
-function batchOfFound({ table }: OpenTable, found: readonly Found[]): RecordBatch {
-  return table.rows.batchOfRows(found.map((row) => cellsOf(table, row)));
 }
 
 function changesSince(

@@ -3,7 +3,7 @@
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { bindTable } from "../engine/cell-binding.ts";
 import type { Cells } from "../engine/cells/cell.ts";
-import { cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
+import { batchOfFound, cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { encodeCursor } from "../table/cursor.ts";
 import type { Page, PageOptions, RangeOptions } from "../transaction/table-api.ts";
@@ -102,6 +102,5 @@ function rowsOf(open: TableAccess, type: SomeRowType, found: readonly Found[]): 
 function checkExactKeys({ table }: TableAccess, type: SomeRowType, found: readonly Found[]): void {
   const binding = bindTable(type, table);
   const doubtful = found.filter((row) => !binding.hasExactKey(table.rows, row));
-  if (doubtful.length > 0)
-    Array.from(type.each([table.rows.batchOfRows(doubtful.map((row) => cellsOf(table, row)))]));
+  if (doubtful.length > 0) Array.from(type.each([batchOfFound({ table }, doubtful)]));
 }

@@ -86,7 +86,7 @@ function wholeMutation(
   if (added !== undefined && keepsIndexTypes(base!, table, added))
     return { kind: "append", key, chunks: [added] };
   countsOfRows.delete(rows);
-  const chunks = rows.batches(true);
+  const chunks = rows.batches();
   return definition === undefined
     ? { kind: "put", key, chunks }
     : { kind: "put", key, chunks, definition: encodeDefinition(definition) };

@@ -101,8 +101,7 @@ export function batchOfProjected({ schema, rows, sources }: ProjectedRows): Reco
   const store = new RowStore({ schema, metadata: new Map() });
   if (store.ordered === undefined) return store.batchOfRows(rows);
   // Ordered dictionaries have the values of the sources first, and then the others by their arrival (AV-24).
-  const columns = store.types.map((type, i) => type.build(rows.map((cells) => cells[i]!)));
-  return store.batchOfRows(rows, store.orderedWith([...sources, batchOfColumns(store.schema, columns)]));
+  return store.batchOfRows(rows, store.orderedWith([...sources, store.batchOfCells(rows)]));
 }
 
 const projectionsOf = memoize((_: Schema) => new Map<string, Schema>());

@@ -39,7 +39,7 @@ export function slicesOf(chunk: Chunk): Data[][] | undefined {
   return ranges.flatMap(({ start, length }) => {
     const starts = [start, ...cuts.filter((cut) => cut > start && cut < start + length)];
     return starts.map((from, i) =>
-      sources.map((source) => source.slice(from, (starts[i + 1] ?? start + length) - from)),
+      sources.map((source) => standalone(source.slice(from, (starts[i + 1] ?? start + length) - from))),
     );
   });
 }

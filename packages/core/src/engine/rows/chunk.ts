@@ -26,7 +26,6 @@ export class Chunk {
   numRows: number;
   /** The rows as a whole read has returned them, until the next change. All columns are shared then. */
   batches: readonly RecordBatch[] | undefined = undefined;
-  areBatchesPublic = false;
   /** How many slices whole reads have made since one last copied the chunk. */
   sliceCount = 0;
   /** The number of slots, including those of deleted rows. */

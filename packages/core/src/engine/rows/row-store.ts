@@ -386,27 +386,19 @@ export class RowStore implements Model {
   /**
    * All rows in at least one batch. Only changed chunks are copied, unless there are dictionaries.
    *
-   * @param isPublic whether they leave Khonsu. Their columns are then `standalone`, and a chunk may give several.
+   * @param maySlice whether a chunk may give several batches
    */
-  batches(isPublic = false): readonly RecordBatch[] {
+  batches(maySlice = false): readonly RecordBatch[] {
     if (this.#batch !== undefined || this.hasDictionaries || this.numRows === 0) return [this.toBatch()];
     const all: RecordBatch[] = [];
     for (const number of this.chunkNumbers()) {
       const chunk = this.chunks[number]!;
-      if (chunk.batches === undefined || (isPublic ? !chunk.areBatchesPublic : chunk.batches.length > 1)) {
-        chunk.batches = isPublic ? this.#publicBatchesOf(chunk) : [this.batchOfChunk(chunk)];
-        chunk.areBatchesPublic = isPublic;
-      }
+      if (maySlice) chunk.batches ??= slicesOf(chunk)?.map((columns) => this.#batchOf(columns));
+      else if (chunk.batches?.length !== 1) chunk.batches = undefined;
+      chunk.batches ??= [this.batchOfChunk(chunk)];
       for (const batch of chunk.batches) all.push(batch);
     }
     return all;
-  }
-
-  #publicBatchesOf(chunk: Chunk): RecordBatch[] {
-    const slices = slicesOf(chunk);
-    if (slices === undefined && !chunk.isCompact) chunk.compact();
-    const parts = slices ?? [this.types.map((_, position) => chunk.arrowColumn(position))];
-    return parts.map((columns) => this.#batchOf(columns.map(standalone)));
   }
 
   /**
@@ -451,7 +443,15 @@ export class RowStore implements Model {
     return this.#batchOf(gatherColumns(this.schema.fields, sources, ranges, "used").columns);
   }
 
-  /** A new batch of rows with the columns of this store. */
+  /** Like `batchOfRows`, for `orderedWith`: the dictionaries have each cell, and missing cells are null. */
+  batchOfCells(rows: readonly Cells[]): RecordBatch {
+    return batchOfColumns(
+      this.schema,
+      this.types.map((type, i) => type.build(rows.map((cells) => cells[i] ?? null))),
+    );
+  }
+
+  /** A new batch of rows with the columns of this store. @param ordered must have their values */
   batchOfRows(rows: readonly CellRow[], ordered = this.#ordered): RecordBatch {
     const columns = this.types.map((type, i) => type.build(rows.map((row) => row[i]!)));
     if (!this.hasDictionaries) return this.#batchOf(columns);
@@ -463,8 +463,9 @@ export class RowStore implements Model {
   }
 
   #gather(chunks: readonly Chunk[], positions: readonly number[], ordered = this.#ordered): Data[] {
+    if (chunks.length === 1 && chunks[0]!.isCompact && !this.hasDictionaries)
+      return positions.map((position) => standalone(chunks[0]!.arrowColumn(position)));
     const sources = positions.map((position) => chunks.map((chunk) => chunk.arrowColumn(position)));
-    if (chunks.length === 1 && chunks[0]!.isCompact && !this.hasDictionaries) return sources.flat();
     const ranges: RowRange[] = [];
     for (const [i, chunk] of chunks.entries()) chunk.addRanges(ranges, i);
     const fields = positions.map((position) => this.schema.fields[position]!);

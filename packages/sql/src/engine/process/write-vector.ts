@@ -1,5 +1,6 @@
 /** Copies Arrow columns into vectors of the engine. */
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
+import { copyBits } from "@khonsu/core/internal";
 import { type Data, type FixedSizeList, type Map_, Type } from "apache-arrow";
 import { fixedValues, uuids } from "./fixed-values.ts";
 import { gatherRows } from "./gather-rows.ts";
@@ -75,7 +76,7 @@ function writeValidity(vector: Vector, data: Data, start: number, length: number
   }
   duckdb.vector_ensure_validity_writable(vector);
   const bytes = new Uint8Array(Math.ceil(length / 64) * 8);
-  if (data.type.typeId !== Type.Null) copyBits(bytes, data.nullBitmap, data.offset + start, length);
+  if (data.type.typeId !== Type.Null) copyBits(data.nullBitmap, data.offset + start, bytes, 0, length);
   duckdb.copy_data_to_vector_validity(vector, 0, bytes.buffer, 0, bytes.length);
 }
 
@@ -92,15 +93,6 @@ function nullMembers(struct: Vector, logical: LogicalType, length: number): void
     duckdb.copy_data_to_vector_validity(member, 0, bits.buffer, 0, size);
     nullMembers(member, duckdb.struct_type_child_type(logical, i), length);
   }
-}
-
-function copyBits(target: Uint8Array, source: Uint8Array, from: number, length: number): void {
-  if (from % 8 === 0) target.set(source.subarray(from >> 3, (from + length + 7) >> 3));
-  else
-    for (let row = 0; row < length; row++) {
-      const at = from + row;
-      if ((source[at >> 3]! >> (at & 7)) & 1) target[row >> 3]! |= 1 << (row & 7);
-    }
 }
 
 /** A column with a dictionary becomes one without. */
