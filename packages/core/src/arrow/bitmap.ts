@@ -16,11 +16,11 @@ export function copyBits(
   const bytes = Math.floor((count - head) / 8);
   const from = Math.floor((sourceBit + head) / 8);
   const to = Math.ceil(targetBit / 8);
-  const shift = (sourceBit + head) & 7;
-  if (shift === 0 && bytes > 0) target.set(source.subarray(from, from + bytes), to);
+  const skipped = (sourceBit + head) & 7;
+  if (skipped === 0 && bytes > 0) target.set(source.subarray(from, from + bytes), to);
   else
     for (let i = 0; i < bytes; i++)
-      target[to + i] = (source[from + i]! | (source[from + i + 1]! << 8)) >> shift;
+      target[to + i] = (source[from + i]! | (source[from + i + 1]! << 8)) >> skipped;
   for (let i = 0; i < head; i++) if (isBitSet(source, sourceBit + i)) setBit(target, targetBit + i);
   for (let i = head + 8 * bytes; i < count; i++)
     if (isBitSet(source, sourceBit + i)) setBit(target, targetBit + i);

@@ -154,9 +154,13 @@ export abstract class Column {
   }
 
   protected isNull(slot: number): boolean {
-    if (this.validity === undefined) return false;
+    return this.validity !== undefined && this.isBitClear(slot);
+  }
+
+  /** Apart from `isNull`, so that V8 inlines less code for a column without nulls. */
+  private isBitClear(slot: number): boolean {
     const bit = this.firstBit + slot;
-    return (this.validity[bit >>> 3]! & (1 << (bit & 7))) === 0;
+    return (this.validity![bit >>> 3]! & (1 << (bit & 7))) === 0;
   }
 
   protected setNull(slot: number, isNull: boolean): void {
@@ -294,7 +298,9 @@ class HeapColumn extends Column {
   }
 
   get(slot: number): Cell {
-    return this.isNull(slot) ? null : this.decode(slot, byteString);
+    if (this.isNull(slot)) return null;
+    const start = this.#start(slot);
+    return start === LARGE ? this.decode(slot, byteString) : byteString(this.#heap, start, this.#end(slot));
   }
 
   override get patchesMax(): number {
@@ -368,9 +374,7 @@ class HeapColumn extends Column {
   override text(slot: number): string | null {
     if (this.isNull(slot)) return null;
     const start = this.#start(slot);
-    if (start !== LARGE) return textOfBytes(this.#heap, start, this.#end(slot));
-    const bytes = this.#large!.get(slot)!;
-    return textOfBytes(bytes, 0, bytes.length);
+    return start === LARGE ? this.decode(slot, textOfBytes) : textOfBytes(this.#heap, start, this.#end(slot));
   }
 
   set(slot: number, cell: Cell): void {
