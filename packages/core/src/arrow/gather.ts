@@ -56,6 +56,16 @@ export function gatherColumns(
   return plans.size > 0 && reducesSome(plans) ? withFinalIndices(gathered, plans, new Map()) : gathered;
 }
 
+/** Like `gatherColumns`, for a column that shares no dictionary with another. */
+export function gatherColumn(
+  type: DataType,
+  sources: readonly Data[],
+  ranges: readonly RowRange[],
+  dictionaries: DictionaryPolicy,
+): Data {
+  return gatherColumns([new Field("", type, true)], [sources], ranges, dictionaries).columns[0]!;
+}
+
 function gather(
   type: DataType,
   sources: readonly Data[],
@@ -258,7 +268,7 @@ function withFinalIndices(
 function reduce(type: Dictionary, used: UsedValues): Reduced {
   const { dictionary, indices, pieces, ranges } = used.entries();
   if (dictionary !== undefined) return { dictionary, indices };
-  const { columns } = gatherColumns([new Field("", type.dictionary, true)], [pieces], ranges, "used");
+  const columns = [gatherColumn(type.dictionary, pieces, ranges, "used")];
   return { dictionary: new Vector(columns), indices };
 }
 

@@ -3,10 +3,10 @@
  * writes the bitmaps of the whole column. It also corrupts slices of views and of some dense unions.
  * `batchForIpc` avoids that by a whole copy, which is too much for a read.
  */
-import { BinaryView, type Data, DataType, Field } from "apache-arrow";
+import { BinaryView, type Data, DataType } from "apache-arrow";
 import { copyBits, isNullAt, newBitmap } from "./bitmap.ts";
 import { build } from "./build-data.ts";
-import { gatherColumns } from "./gather.ts";
+import { gatherColumn } from "./gather.ts";
 import { layoutOf, VIEW_BYTES } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 import { wholeRanges } from "./ranges.ts";
@@ -37,8 +37,7 @@ const copyOf = memoize((column: Data): Data => {
 });
 
 function wholeCopyOf(column: Data): Data {
-  const field = new Field("", column.type, true);
-  return gatherColumns([field], [[column]], wholeRanges([column]), "keep").columns[0]!;
+  return gatherColumn(column.type, [column], wholeRanges([column]), "keep");
 }
 
 /** A column of views with only the parts of its buffers that they point to. It copies scattered values. */

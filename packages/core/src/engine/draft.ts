@@ -4,10 +4,10 @@
  * columns of the original until it writes them, and which is dropped if the transaction does not commit.
  */
 import type { RecordBatch } from "apache-arrow";
-import { batchOfColumns, emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
+import { gatherRows } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
-import { gatherColumns } from "../arrow/gather.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { isKhonsuError } from "../errors.ts";
@@ -149,9 +149,7 @@ export class Draft {
     }
     table.overwrite(batch, rowIds);
     noteChanges(table, changed, false);
-    const sources = batch.data.children.map((column) => [column]);
-    const { columns } = gatherColumns(batch.schema.fields, sources, added, "keep");
-    this.#append(table, batchOfColumns(batch.schema, columns));
+    if (added.length > 0) this.#append(table, gatherRows(batch, [batch], added));
     // TB-7: each operation is checked, even if a later one would remove its duplicate.
     for (const number of table.uniqueIndexes) finish(table.indexes[number]!.build());
   }

@@ -2,8 +2,8 @@
  * The rows of a table whose ids differ only in their lowest bits, the offset. Each row has a slot in the
  * columns. Slots equal offsets until a row is deleted.
  */
-import { type Data, Field, type RecordBatch } from "apache-arrow";
-import { gatherColumns } from "../../arrow/gather.ts";
+import type { Data, RecordBatch } from "apache-arrow";
+import { gatherColumn } from "../../arrow/gather.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
 import { type CellType, isNumeric } from "../cells/cell-types.ts";
@@ -251,7 +251,7 @@ export class Chunk {
   #gather(ranges: readonly RowRange[], others: readonly Data[]): void {
     const sourcesOf = (i: number) => [this.arrowColumn(i), ...others.slice(i, i + 1)];
     const gather = ({ type }: Column, i: number) =>
-      gatherColumns([new Field("", type.type, true)], [sourcesOf(i)], ranges, "only-used").columns[0];
+      gatherColumn(type.type, sourcesOf(i), ranges, "only-used");
     this.replaceColumns(this.columns.map(gather));
   }
 

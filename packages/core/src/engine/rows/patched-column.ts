@@ -4,8 +4,8 @@
  *
  * It is always shared: a write makes another one, until there are enough writes to pay for the conversion.
  */
-import { type Data, Field } from "apache-arrow";
-import { gatherColumns } from "../../arrow/gather.ts";
+import type { Data } from "apache-arrow";
+import { gatherColumn } from "../../arrow/gather.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import { type Cell, estimatedHeapBytes } from "../cells/cell.ts";
 import { Column } from "./columns.ts";
@@ -65,7 +65,7 @@ export class PatchedColumn extends Column {
     }
     pushRange(ranges, 0, start, size - start);
     const sources = [this.#base.data!, this.type.build(slots.map((slot) => this.get(slot)))];
-    return gatherColumns([new Field("", this.type.type, true)], [sources], ranges, "only-used").columns[0]!;
+    return gatherColumn(this.type.type, sources, ranges, "only-used");
   }
 
   /** @param length 1 if the slice has one of `slots` */
