@@ -12,7 +12,15 @@ import type { Schema } from "apache-arrow";
 import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import { byteString, bytesOfCell, type Cell, type CellRow, type Cells, sizeOfCell } from "./cells/cell.ts";
+import {
+  byteString,
+  bytesOfCell,
+  type Cell,
+  type CellRow,
+  type Cells,
+  cheapCopy,
+  sizeOfCell,
+} from "./cells/cell.ts";
 import { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import { ChainWeight } from "./chain-weight.ts";
 import { type ChangeRecord, newCells } from "./change-record.ts";
@@ -201,7 +209,7 @@ export class HistorySegment implements OldCells {
     else this.#add(rowId, (position << KIND_BITS) | OTHER, this.#keep(old, sizeOfCell(old)));
   }
 
-  addEncoded(rowId: number, position: number, encoded: string): void {
+  addEncoded(rowId: number, position: number, encoded: string | Uint8Array): void {
     this.#add(rowId, (position << KIND_BITS) | ENCODED, this.#keep(encoded, encoded.length));
   }
 
@@ -273,8 +281,7 @@ export class HistorySegment implements OldCells {
         }
         if (kind === NUMBER) cells[position] = value;
         else if (kind === OTHER) cells[position] = this.#others![value];
-        else if (kind === ENCODED)
-          cells[position] = new ByteReader(bytesOfCell(this.#others![value] as string)).cell() as Cell;
+        else if (kind === ENCODED) cells[position] = decode(this.#others![value] as string | Uint8Array);
         else if (kind === BYTES) {
           cells[position] = this.#bytesAt(at, value | 0);
           at += (value + 3) >> 2;
@@ -349,11 +356,15 @@ export class HistorySegment implements OldCells {
   }
 }
 
-function encode(cell: Cell): string {
+function encode(cell: Cell): string | Uint8Array {
   writer.cell(cell);
-  const encoded = byteString(writer.bytes, 0, writer.length);
+  const encoded = cheapCopy(writer.bytes, 0, writer.length);
   writer.clear();
   return encoded;
+}
+
+function decode(encoded: string | Uint8Array): Cell {
+  return new ByteReader(typeof encoded === "string" ? bytesOfCell(encoded) : encoded).cell() as Cell;
 }
 
 function isLargeNested(cell: Cell): boolean {

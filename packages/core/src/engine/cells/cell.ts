@@ -60,6 +60,13 @@ export function byteString(bytes: Uint8Array, from: number, to: number): string 
   return bytesKey(bytes, from, to);
 }
 
+const COPIED_STRING_MAX = 2 ** 16;
+
+/** A copy of bytes. A string is cheaper than a small array, but its length is limited. */
+export function cheapCopy(bytes: Uint8Array, from: number, to: number): string | Uint8Array {
+  return to - from > COPIED_STRING_MAX ? bytes.slice(from, to) : byteString(bytes, from, to);
+}
+
 /** Negative if the bytes sort before the cell, and positive if after it. */
 export function compareWithByteString(bytes: Uint8Array, from: number, to: number, cell: string): number {
   const { length } = cell;

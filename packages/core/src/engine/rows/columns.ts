@@ -14,6 +14,7 @@ import {
   byteString,
   bytesOfCell,
   type Cell,
+  cheapCopy,
   compareWithByteString,
   copyByteString,
   isAscii,
@@ -38,8 +39,8 @@ export interface OldCells {
   addCell(rowId: number, position: number, old: Cell): void;
   /** At most `SAVED_BYTES_MAX` bytes. Three more can be read. */
   addBytes(rowId: number, position: number, bytes: DataView, from: number, to: number): void;
-  /** @param encoded a byte string in the encoding of `cell-codec.ts` */
-  addEncoded(rowId: number, position: number, encoded: string): void;
+  /** @param encoded a `cheapCopy` of bytes in the encoding of `cell-codec.ts` */
+  addEncoded(rowId: number, position: number, encoded: string | Uint8Array): void;
 }
 
 export abstract class Column {
@@ -607,7 +608,7 @@ class EncodedColumn extends HeapColumn {
   }
 
   override save(slot: number, target: OldCells, rowId: number, position: number): void {
-    target.addEncoded(rowId, position, this.decode(slot, byteString));
+    target.addEncoded(rowId, position, this.decode(slot, cheapCopy));
   }
 
   override replace(slot: number, cell: Cell, target: OldCells, rowId: number, position: number): void {
