@@ -70,7 +70,7 @@ test.each([true, false])("trees (abbreviated keys: %s) and entry lists match a s
         expect(index.count(range)).toBe(expected.length);
       }
     };
-    const present = Array.from({ length: random.pick([0, 28, 29, 800]) }, newRow);
+    const present = Array.from({ length: random.pick([0, 28, 29, 800, 2000]) }, newRow);
     let tree = finish(BTree.build(rows, Int32Array.from(sorted(present)), hasKeys));
     const list = new EntryList<number>();
     for (const rowId of present) list.add(entries[rowId]!, rowId);
@@ -145,6 +145,24 @@ test.each<[string, (rowId: number) => SortValue]>([
   for (let rowId = 0; rowId < count; rowId++) tree.add(entryOf(rowId), rowId);
   expect(comparisons / count).toBeLessThan(0.5);
   expect(tree.arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) / count).toBeLessThan(22);
+});
+
+test("a tree keeps its leaves full and in order while rows arrive all over it", () => {
+  const random = new Random(1);
+  const entries = Array.from({ length: 26_000 }, (_, rowId) => [random.below(1e6), rowId]);
+  const stored = entries.slice(0, 20_000);
+  const sorted = () => Int32Array.from(stored.toSorted(comparePrefixes), (entry) => entry[1]!);
+  const valueAt = (rowId: number, part: number) => stored[rowId]![part]!;
+  const compare = (rowId: number, values: readonly SortValue[]) => comparePrefixes(stored[rowId]!, values);
+  const tree = finish(BTree.build({ parts: 2, valueAt, compare }, sorted(), true));
+  for (const entry of entries.slice(stored.length)) {
+    tree.add(entry, stored.length);
+    stored.push(entry);
+  }
+  const low = { values: [], isAfter: false };
+  const rankOf = (rowId: number) => tree.count({ index: "", low, high: { ...low, values: stored[rowId]! } });
+  expect(sorted().every((rowId, rank) => rankOf(rowId) === rank)).toBe(true);
+  expect(tree.arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) / stored.length).toBeLessThan(15);
 });
 
 test("a hash index and its copies find what a map finds", () => {

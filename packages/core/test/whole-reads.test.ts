@@ -26,7 +26,7 @@ import {
 import { copyBits, isBitSet } from "../src/arrow/bitmap.ts";
 import { concatBatches } from "../src/arrow/concat.ts";
 import { copyBytes } from "../src/arrow/copy-buffers.ts";
-import { Column } from "../src/engine/rows/columns.ts";
+import { Column } from "../src/engine/rows/column.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import { Khonsu, optional, rowType } from "../src/index.ts";
 
@@ -81,6 +81,18 @@ test("wide rows around a changed one are not copied", async () => {
     ({ data }) => data.children[1]!.values === before!.data.children[1]!.values,
   );
   expect(shared.map(({ numRows }) => numRows)).toEqual([100, 3995]);
+});
+
+test("a read makes only the slices that have changed", async () => {
+  await using db = await Khonsu.open();
+  const { read, put, check } = await fill(db, "long text");
+  await put(100, 0);
+  const before = await read();
+  await put(100, 1);
+  expect((await read()).filter((batch) => !before.includes(batch)).map(({ numRows }) => numRows)).toEqual([
+    1,
+  ]);
+  await check();
 });
 
 test("a chunk in many slices is copied once they have cost as much", () => {

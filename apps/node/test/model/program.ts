@@ -239,18 +239,35 @@ export function generateProgram(
   const first = random.below(10);
   for (let i = schemaChanges; i > 0; i--)
     actions.splice(Math.floor((i * length) / (schemaChanges + 1)), 0, alter(first + i));
-  return [...fill, ...(hasManyRows ? withManyRows(random, actions) : actions)];
+  return [...fill, ...withWideBatches(random, hasManyRows ? withManyRows(random, actions) : actions)];
+}
+
+function alone(step: Step): Action {
+  return { kind: "transaction", steps: [step], isolation: "repeatable-read", isAborted: false };
+}
+
+/** Batches that are just large enough to keep their long text as Arrow (RW-20). */
+function withWideBatches(random: Random, actions: readonly Action[]): Action[] {
+  const table = "t/declared";
+  const rowsFrom = (first: number) =>
+    Array.from(
+      { length: 48 },
+      (_, i): WholeRow => ({ id: first + i, n: random.below(NS), u: null, stamp: first }),
+    );
+  const start = random.below(actions.length >> 1);
+  return actions
+    .toSpliced(
+      start + 4,
+      0,
+      alone({ table, kind: "deleteRange", range: { index: undefined, from: 9000, to: 9100 } }),
+    )
+    .toSpliced(start + 2, 0, alone({ table, kind: "upsert", rows: rowsFrom(9020) }))
+    .toSpliced(start, 0, alone({ table, kind: "append", rows: rowsFrom(9000) }));
 }
 
 /** Later rows get ids in another chunk than the earlier ones. */
 function withManyRows(random: Random, actions: readonly Action[]): Action[] {
   const table = "t/declared";
-  const alone = (step: Step): Action => ({
-    kind: "transaction",
-    steps: [step],
-    isolation: "repeatable-read",
-    isAborted: false,
-  });
   let id = MANY.firstId;
   const row = (): WholeRow => ({ id: id++, n: random.below(NS), u: null, stamp: null });
   const appends = Array.from({ length: MANY.batches }, () =>

@@ -3,13 +3,14 @@ import assert from "node:assert/strict";
 import { isKhonsuError, optional, type RowType, rowType } from "@khonsu/core";
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { describeRows, TableGenerator, type TableGeneratorOptions } from "@khonsu/testkit/values";
-import { type Data, Field, Int32, type RecordBatch, Schema, Utf8 } from "apache-arrow";
+import { type Data, Field, Int32, type RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { KEYS, type KeyKind, type Row, type TableName, textOf, type WholeRow } from "./program.ts";
 
 type AnyRow = Record<string, unknown>;
 type AnyType = RowType<AnyRow, string, unknown>;
 
 const NARROW = { id: new Int32(), n: new Int32(), u: optional(new Utf8()), k: new Utf8() };
+const LONG_TEXT = new Field("long_text", new Utf8(), true);
 const STAMP = Object.keys(NARROW).length;
 /** A null of a union is a null of one of its members. */
 const NULL = /^\[(\d+:)*null\]$/;
@@ -31,7 +32,10 @@ export class TableValues {
   constructor(seed: number, keyKind: KeyKind, options: TableGeneratorOptions) {
     this.keyKind = keyKind;
     this.#generator = new TableGenerator(seed, options);
-    const columns = this.#generator.schema.fields.slice(1).map(({ name, type }) => [name, optional(type)]);
+    const columns = [...this.#generator.schema.fields.slice(1), LONG_TEXT].map(({ name, type }) => [
+      name,
+      optional(type),
+    ]);
     const typesOf = (all: object) => ({
       "t/declared": typeOf(all, KEYS[keyKind]),
       "t/plain": typeOf(all, ["id"]),
@@ -62,7 +66,7 @@ export class TableValues {
   batch(rows: readonly WholeRow[]): RecordBatch {
     const narrow = this.narrow["t/plain"].toBatch(rows.map((row) => this.stored(row)));
     if (rows[0]?.stamp === null) return narrow;
-    const generated = this.#generator.batch(rows.map(({ id, stamp }) => ({ id, stamp: stamp! })));
+    const generated = this.#generate(rows.map(({ id, stamp }) => ({ id, stamp: stamp! })));
     const fields = generated.schema.fields.slice(1).map(({ name, type }) => new Field(name, type, true));
     return batchOf(
       [...narrow.schema.fields, ...fields],
@@ -72,7 +76,7 @@ export class TableValues {
 
   /** The generated columns as JavaScript values. Random bits that are not a value of their type are null. */
   changesOf(id: number, stamp: number): AnyRow {
-    const generated = this.#generator.batch([{ id, stamp }]);
+    const generated = this.#generate([{ id, stamp }]);
     const changes = this.#single.map((type, i) => {
       const { name } = generated.schema.fields[2 + i]!;
       try {
@@ -105,13 +109,23 @@ export class TableValues {
     return rows.sort((a, b) => a.id - b.id);
   }
 
+  /** One column is always wide (RW-20). */
+  #generate(rows: { id: number; stamp: number }[]): RecordBatch {
+    const { schema, data } = this.#generator.batch(rows);
+    const texts = vectorFromArray(
+      rows.map(({ id, stamp }) => `${id} ${stamp}`.padEnd(200, "ø")),
+      LONG_TEXT.type,
+    );
+    return batchOf([...schema.fields, LONG_TEXT], [...data.children, ...texts.data]);
+  }
+
   #describe(id: number, stamp: number): readonly string[] {
     const known = this.#descriptions.get(`${id} ${stamp}`);
     if (known !== undefined) return known;
     const changes = stamp < 0 ? this.changesOf(id, stamp) : undefined;
     const columns =
       changes === undefined
-        ? describeColumns(this.#generator.batch([{ id, stamp }]), 2)
+        ? describeColumns(this.#generate([{ id, stamp }]), 2)
         : this.#single.flatMap((type) => {
             const { name } = type.schema.fields[1]!;
             return describeColumns(type.toBatch([{ id, [name]: changes[name] }]), 1);

@@ -27,7 +27,7 @@ import {
 import { indexTypeFor, withChildFields, withDictionaryTypes } from "./dictionaries/index-types.ts";
 import { UsedValues } from "./dictionaries/used-dictionaries.ts";
 import { childTypes, layoutOf, strideOf } from "./layout.ts";
-import { countRows, pushRange, type RowRange, type SourceRows } from "./ranges.ts";
+import { countRows, pushRange, type RowRange, type SourceRows, wholeRanges } from "./ranges.ts";
 
 /** New columns. A field differs from the requested one only if its dictionary needs wider indices. */
 export interface Gathered {
@@ -64,6 +64,11 @@ export function gatherColumn(
   dictionaries: DictionaryPolicy,
 ): Data {
   return gatherColumns([new Field("", type, true)], [sources], ranges, dictionaries).columns[0]!;
+}
+
+/** All rows of columns without dictionaries, in new buffers. */
+export function copyColumns(type: DataType, sources: readonly Data[]): Data {
+  return gatherColumn(type, sources, wholeRanges(sources), "keep");
 }
 
 function gather(
@@ -225,9 +230,11 @@ function provisionalIndices(rows: SourceRows, used: UsedValues, bitmap: Uint8Arr
   let at = 0;
   for (const { source, start, length } of rows.ranges) {
     const { dictionary, values } = rows.sources[source]!;
-    const provisionalOf = used.mappingOf(dictionary!);
+    const known = used.knownOf(dictionary!);
     for (let row = start; row < start + length; row++, at++) {
-      if (bitmap === undefined || isBitSet(bitmap, at)) indices[at] = provisionalOf(Number(values[row]));
+      if (bitmap !== undefined && !isBitSet(bitmap, at)) continue;
+      const index = Number(values[row]);
+      indices[at] = (known[index] || used.add(dictionary!, index)) - 1;
     }
   }
   return indices;
@@ -277,12 +284,24 @@ function finishDictionary(field: Field, column: Data, { dictionary, indices }: R
   const indexType = indexTypeFor((field.type as Dictionary).indices, dictionary.length);
   const final = withDictionaryTypes(field, indexType, dictionary.type);
   const bitmap = nullCount > 0 ? column.nullBitmap : undefined;
-  const values = newArray(indexType, length);
+  const values = finalIndices(column, indices, indexType, bitmap);
+  return [final, build(final.type, length, nullCount, { values, bitmap }, { dictionary })];
+}
+
+function finalIndices(
+  column: Data,
+  indices: Int32Array,
+  type: DataType,
+  bitmap: Uint8Array | undefined,
+): BufferArray {
+  const { length } = column;
+  const values = type.ArrayType === Int32Array ? column.values : newArray(type, length);
   const isLarge = values instanceof BigInt64Array || values instanceof BigUint64Array;
+  const provisional: Int32Array = column.values;
   for (let row = 0; row < length; row++) {
     if (bitmap !== undefined && !isBitSet(bitmap, row)) continue;
-    const index = indices[column.values[row]]!;
+    const index = indices[provisional[row]!]!;
     values[row] = isLarge ? BigInt(index) : index;
   }
-  return [final, build(final.type, length, nullCount, { values, bitmap }, { dictionary })];
+  return values;
 }

@@ -57,6 +57,11 @@ export function plainSize({ data, numRows }: RecordBatch): number {
   return data.children.reduce((sum, column) => sum + measureOf(column, undefined)(0, numRows), 0);
 }
 
+/** Like `plainSize`, for a column with rows. */
+export function columnSize(column: Data): number {
+  return measureOf(column, undefined)(0, column.length);
+}
+
 /** @param counted gets a set for each dictionary, with the values that have been counted */
 function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
   const { type } = data;
@@ -67,7 +72,6 @@ function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
     const width = data.stride * (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT;
     return (from, to) => (to - from) * Math.max(width, 1);
   }
-  const bytesAt = variableSizeOf(data, counted);
   // The bytes of a null value are arbitrary.
   const hasNulls = !DataType.isUnion(type) && data.nullCount > 0;
   if (layout === "bytes" && !hasNulls) {
@@ -76,6 +80,11 @@ function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
     return (from, to) =>
       from === to ? 0 : (to - from) * REFERENCE_BYTES + Number(offsets[to]) - Number(offsets[from]);
   }
+  if (layout === "fixed-size-list" && !hasNulls) {
+    const [items, size] = [measureOf(data.children[0]!, counted), strideOf(type, data)];
+    return (from, to) => (to - from) * REFERENCE_BYTES + items(from * size, to * size);
+  }
+  const bytesAt = variableSizeOf(data, counted);
   return (from, to) => {
     let bytes = (to - from) * REFERENCE_BYTES;
     for (let row = from; row < to; row++) if (!hasNulls || data.getValid(row)) bytes += bytesAt(row);

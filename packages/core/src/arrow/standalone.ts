@@ -6,10 +6,9 @@
 import { BinaryView, type Data, DataType } from "apache-arrow";
 import { copyBits, isNullAt, newBitmap } from "./bitmap.ts";
 import { build } from "./build-data.ts";
-import { gatherColumn } from "./gather.ts";
+import { copyColumns } from "./gather.ts";
 import { layoutOf, VIEW_BYTES } from "./layout.ts";
 import { memoize } from "./memoize.ts";
-import { wholeRanges } from "./ranges.ts";
 
 /** A bitmap may be this much longer than its rows need. */
 const SPARE_BYTES_MAX = 512;
@@ -24,7 +23,7 @@ const copyOf = memoize((column: Data): Data => {
   const { type, offset, length, nullCount, children, valueOffsets: offsets } = column;
   const layout = layoutOf(type);
   if (DataType.isUnion(type) || (layout === "list" && children.some(suffersFromSlicing)))
-    return wholeCopyOf(column);
+    return copyColumns(type, [column]);
   const trimmed = (bits: Uint8Array) => {
     const copy = newBitmap(length);
     copyBits(bits, offset, copy, 0, length);
@@ -35,10 +34,6 @@ const copyOf = memoize((column: Data): Data => {
   const values = layout === "bits" ? trimmed(column.values) : column.values;
   return build(type, length, nullCount, { values, bitmap, offsets }, { children: children.map(standalone) });
 });
-
-function wholeCopyOf(column: Data): Data {
-  return gatherColumn(column.type, [column], wholeRanges([column]), "keep");
-}
 
 /** A column of views with only the parts of its buffers that they point to. It copies scattered values. */
 function withTrimmedBuffers(column: Data, bitmap: Uint8Array | undefined): Data {
@@ -53,7 +48,7 @@ function withTrimmedBuffers(column: Data, bitmap: Uint8Array | undefined): Data 
     const last = parts.at(-1);
     if (last === undefined || buffer > last.buffer) parts.push({ buffer, start, end: start + size });
     else if (buffer === last.buffer && start >= last.end) last.end = start + size;
-    else return wholeCopyOf(column);
+    else return copyColumns(type, [column]);
     words[at + 2] = parts.length - 1;
     words[at + 3] = start - parts.at(-1)!.start;
   }

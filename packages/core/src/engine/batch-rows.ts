@@ -8,8 +8,11 @@ import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { conformBatch } from "../table/conform.ts";
 import { assertUnique, firstDuplicate, keysIn } from "./batch-keys.ts";
+import type { Cells } from "./cells/cell.ts";
+import type { CellType } from "./cells/cell-types.ts";
 import { PendingRow, type RowResolution } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
+import { type BatchRow, completeCells, wideColumnsOf } from "./wide-columns.ts";
 
 /** A batch with more rows is a write of the whole table. */
 export const ROW_WRITES_MAX = 4096;
@@ -52,6 +55,34 @@ export function checkUniqueKeys(
   assertUnique(batch, keyColumn, name, isDeclared);
 }
 
+/** A row that reads its wide cells only if something needs them. */
+class DeferredRow extends PendingRow {
+  declare private known: Cells | undefined;
+  declare private source: BatchRow | undefined;
+  declare private readonly types: readonly CellType[];
+
+  constructor(key: KeyValue | null, source: BatchRow, types: readonly CellType[], onConflict: RowResolution) {
+    super(key, undefined, -1, onConflict);
+    this.source = source;
+    this.types = types;
+  }
+
+  override get inBatch(): BatchRow | undefined {
+    return this.source;
+  }
+
+  // @ts-expect-error The property is only declared, so it does not hide the accessor.
+  override get cells(): Cells | undefined {
+    this.known ??= this.source && completeCells(this.types, this.source);
+    return this.known;
+  }
+
+  override set cells(cells: Cells | undefined) {
+    this.known = cells;
+    this.source = undefined;
+  }
+}
+
 export interface BatchRows {
   readonly rows: readonly PendingRow[];
   /** The batch with all columns of the table, if that has ordered dictionaries. */
@@ -61,6 +92,7 @@ export interface BatchRows {
 /**
  * @param isPartial whether the batch may lack columns, which then keep their values
  * @param areDistinct whether the rows have passed `checkUniqueKeys`
+ * @param keepsWide whether the change record may have wide columns
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; as `Table.violation` if two of the rows have the same key
  */
 export function rowsOfBatch(
@@ -69,6 +101,7 @@ export function rowsOfBatch(
   isPartial: boolean,
   onConflict: RowResolution,
   areDistinct = false,
+  keepsWide = false,
 ): BatchRows {
   const { fields } = table.schema;
   let fitting = batch;
@@ -80,12 +113,15 @@ export function rowsOfBatch(
   const { names } = fitting.schema;
   const columns = fields.map(({ name }) => fitting.data.children[names.indexOf(name)]);
   const { types, ordered } = table.rows;
+  const wide = keepsWide ? wideColumnsOf(columns, table.entryPositions) : undefined;
   const rows: PendingRow[] = [];
   for (let row = 0; row < batch.numRows; row++) {
     const cells = table.noCells();
     for (let i = 0; i < cells.length; i++)
-      if (columns[i] !== undefined) cells[i] = types[i]!.read(columns[i]!, row);
-    rows.push(new PendingRow(table.primary.layout.keyOf(cells), cells, -1, onConflict));
+      if (columns[i] !== undefined && wide?.[i] === undefined) cells[i] = types[i]!.read(columns[i]!, row);
+    const key = table.primary.layout.keyOf(cells);
+    if (wide === undefined) rows.push(new PendingRow(key, cells, -1, onConflict));
+    else rows.push(new DeferredRow(key, { wide, row, cells }, types, onConflict));
   }
   const duplicate = areDistinct ? undefined : rows[firstDuplicate(rows.map(({ key }) => key))];
   if (duplicate !== undefined) throw table.violation(table.primary, duplicate.cells!);

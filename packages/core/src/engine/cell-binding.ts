@@ -20,7 +20,7 @@ import { owned } from "../row-codec/value-codec.ts";
 import { conformColumn } from "../table/conform.ts";
 import { bytesOfCell, type Cell, type CellRow, type Cells, cellOfText, textOfCell } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
-import type { Column } from "./rows/columns.ts";
+import type { Column } from "./rows/column.ts";
 import { PREFETCHED_ROWS_MAX, type RowStore } from "./rows/row-store.ts";
 
 type Row = Record<string, unknown>;

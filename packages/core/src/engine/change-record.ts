@@ -3,7 +3,7 @@
  * names. The table applies it, and the write-ahead log and the log of the threads hold it as bytes, in the
  * format of docs/internals/spec/change-record.md.
  */
-import type { RecordBatch } from "apache-arrow";
+import type { Data, RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import type { Cell, Cells } from "./cells/cell.ts";
@@ -27,8 +27,13 @@ export interface NewOrder {
   readonly batches: readonly RecordBatch[];
 }
 
+/** Arrow columns by their position in the table. See `wide-columns.ts`. */
+export type WideColumns = readonly (Data | undefined)[];
+
 export interface ChangeRecord {
   readonly changes: readonly RowChange[];
+  /** Further cells, with a row for each change. No change is then a deletion, and no index has them. */
+  readonly wide?: WideColumns | undefined;
   /** The name of the table's key afterwards. */
   readonly keyColumn: string;
   /** Undefined if the table's ordered dictionaries stay. */

@@ -16,13 +16,14 @@ import { isInferredKey, isSameKeyName, keyNameAfter } from "../row-codec/composi
 import { conformColumn } from "../table/conform.ts";
 import { measureSize } from "./capacity.ts";
 import { type Cells, withMissingCells } from "./cells/cell.ts";
-import type { ChangeRecord, NewOrder, RowChange } from "./change-record.ts";
+import type { ChangeRecord, NewOrder, RowChange, WideColumns } from "./change-record.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { PREFETCHED_ROWS_MAX, ROW_IDS_MAX, type RowStore } from "./rows/row-store.ts";
 import type { Table } from "./table.ts";
 import type { HistorySegment } from "./table-history.ts";
 import type { TableReads } from "./table-reads.ts";
 import type { Value } from "./value.ts";
+import { type BatchRow, completeChanges, gatherWide, sizeOfWide } from "./wide-columns.ts";
 
 export type RowResolution = "fail" | "ignore" | "replace" | "append";
 
@@ -86,6 +87,15 @@ export class PendingRow implements RowChange {
     this.baselines = undefined;
     this.position = 0;
     this.sequence = 0;
+  }
+
+  /** Defined while reading `cells` would copy wide values out of a batch. */
+  get inBatch(): BatchRow | undefined {
+    return undefined;
+  }
+
+  copyWith(changes: Partial<Pick<PendingRow, "cells" | "seenRowId" | "isNew">>): PendingRow {
+    return Object.assign(new PendingRow(this.key, this.cells, -1, "fail"), this, changes);
   }
 }
 
@@ -176,8 +186,8 @@ export class RowBuffer {
   /** Adds a change, and combines it with an earlier one of the same row. */
   write(row: PendingRow, savepoints: Savepoints): void {
     const { rows } = this;
-    const { cells } = row;
     const earlier = row.key === null || rows.length === 0 ? undefined : this.find(row.key);
+    const cells = earlier && row.cells;
     row.sequence = this.revision;
     if (earlier === undefined) {
       row.position = rows.length;
@@ -311,9 +321,10 @@ const PREFETCHED_CHANGES_MIN = 4;
 export class TableWrite implements ChangeRecord, RowWrites {
   declare readonly table: Table;
   declare readonly changes: readonly RowChange[];
+  declare wide: WideColumns | undefined;
   declare readonly keyColumn: string;
   declare readonly ordered: NewOrder | undefined;
-  declare readonly size: number;
+  declare size: number;
   declare readonly hasEffect: boolean;
   /** Set by `apply`, if the record has an effect. */
   declare segment: HistorySegment | undefined;
@@ -329,6 +340,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
   ) {
     this.table = table;
     this.changes = changes;
+    this.wide = undefined;
     this.keyColumn = keyColumn;
     this.ordered = ordered;
     this.size = size;
@@ -350,6 +362,13 @@ export class TableWrite implements ChangeRecord, RowWrites {
       if (rowId >= 0 && i < prefetched) table.rows.prefetch(rowId);
     }
     return new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
+  }
+
+  /** Adds the cells that the changes lack. */
+  addWide(wide: WideColumns): this {
+    this.wide = wide;
+    this.size += sizeOfWide(wide);
+    return this;
   }
 
   apply(timestamp: number, earliestOut: number, tracker: RowTracker | undefined): void {
@@ -443,6 +462,9 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   let rows = buffer.finalRows;
   const isSameTable = table === buffer.table;
   if (!isSameTable && !hasColumnsOf(buffer, table.rows)) rows = convertRows(rows, buffer.table, table);
+  // Another table may have an index on a wide column.
+  const wide = isSameTable && rows[0]?.inBatch !== undefined ? gatherWide(rows, table.rows.types) : undefined;
+  if (wide !== undefined) rows = rows.map(withoutWideCells);
   const keyColumn =
     buffer.keyColumn === table.keyColumn ? table.keyColumn : keyNameAfter(table.keyColumn, buffer.keyColumn);
   let hasUniqueCells = false;
@@ -454,7 +476,7 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
     // A row id is never reused, and the key of a row never changes.
     const isKnown = row.seenRowId >= 0 && isSameTable && (!hasLostRows || table.rows.has(row.seenRowId));
     row.rowId = isKnown ? row.seenRowId : row.key === null ? -1 : table.primary.find(row.key);
-    if (!isKnown || row.origin === "append" || row.isNew) checkRow(table, row, keyColumn);
+    if (!isKnown || row.origin === "append" || row.isNew) checkRow(table, row, keyColumn, wide);
     const { cells } = row;
     if (cells !== undefined || row.rowId >= 0) hasEffect = true;
     if (cells === undefined) continue;
@@ -466,12 +488,20 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   const ordered = table.rows.ordered === undefined ? undefined : newOrderOf(table.rows, rows, buffer);
   const changes = buffer.mayHaveMoved ? rows.flatMap(changesOf) : rows;
   const record = new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
+  if (wide !== undefined) record.addWide(wide);
   if (!fitsSizeBound(table, record)) checkMeasured(table, record);
   return record;
 }
 
 function hasColumnsOf({ schema }: RowBuffer, rows: RowStore): boolean {
   return doRowsFit(rows.schema, schema);
+}
+
+/** Such a row is the only write of its key, so it has no other state that the commit needs. */
+function withoutWideCells({ key, inBatch, origin }: PendingRow): PendingRow {
+  const row = new PendingRow(key, inBatch!.cells, -1, "fail");
+  row.origin = origin;
+  return row;
 }
 
 function isKept({ isIgnored }: PendingRow): boolean {
@@ -506,7 +536,12 @@ export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: numbe
   return rows;
 }
 
-function checkRow(table: Table, { key, rowId, cells, origin, isNew }: PendingRow, keyColumn: string): void {
+function checkRow(
+  table: Table,
+  { key, rowId, cells, origin, isNew }: PendingRow,
+  keyColumn: string,
+  wide: WideColumns | undefined,
+): void {
   if (rowId >= 0 && origin === "append") {
     // The transaction saw no such row. Its next attempt will, and then gives up the inferred key.
     if (isInferredKey(keyColumn)) throw writeConflict(table.name, key!);
@@ -522,7 +557,8 @@ function checkRow(table: Table, { key, rowId, cells, origin, isNew }: PendingRow
     // `follow` has given nulls to a row that replaces a deleted one.
     const isMissing =
       cells[i] === undefined || (isNew && cells[i] === null && table.definition !== undefined);
-    if (isMissing && !fields[i]!.nullable) throw columnMismatch(table.name, fields[i], undefined);
+    if (isMissing && !fields[i]!.nullable && wide?.[i] === undefined)
+      throw columnMismatch(table.name, fields[i], undefined);
   }
 }
 
@@ -536,7 +572,8 @@ function checkMeasured(table: Table, record: ChangeRecord): void {
   table.sizeBound = measureSize(table.rows);
   if (table.sizeBound + record.size <= OFFSET_MAX) return;
   const after = table.rows.copy();
-  for (const { rowId, cells } of record.changes) after.restore(rowId < 0 ? after.nextRowId : rowId, cells);
+  for (const { rowId, cells } of completeChanges(record, after.types))
+    after.restore(rowId < 0 ? after.nextRowId : rowId, cells);
   measureSize(after);
 }
 
@@ -588,7 +625,7 @@ export function convertRows(rows: readonly PendingRow[], from: Table, to: Table)
   const all = rows.map(({ cells }) => cells);
   const converted = doRowsFit(to.schema, from.schema) ? all : convertCells(all, from, to);
   return rows.map((row, i) =>
-    Object.assign(new PendingRow(row.key, undefined, -1, "fail"), row, {
+    row.copyWith({
       cells: row.isNew ? converted[i] && withNulls(converted[i], to) : converted[i],
       seenRowId: -1,
     }),

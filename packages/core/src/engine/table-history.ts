@@ -8,7 +8,8 @@
  * (RW-16).
  */
 
-import type { Schema } from "apache-arrow";
+import type { Data, Schema } from "apache-arrow";
+import { columnSize } from "../arrow/logical-size.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { KeyColumns } from "../table/key-column.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
@@ -24,7 +25,9 @@ import {
 import { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import { ChainWeight } from "./chain-weight.ts";
 import { type ChangeRecord, newCells } from "./change-record.ts";
-import { type OldCells, SAVED_BYTES_MAX } from "./rows/columns.ts";
+import { CHUNK_ROWS } from "./rows/chunk.ts";
+import type { OldCells } from "./rows/column.ts";
+import { SAVED_BYTES_MAX } from "./rows/heap-column.ts";
 import type { RowStore } from "./rows/row-store.ts";
 
 /** A row before a commit updated or deleted it. */
@@ -104,6 +107,11 @@ export class TableCommit {
   get oldRows(): readonly OldRow[] {
     return this.segment.oldRowsOf(this.number, this.number + 1);
   }
+
+  /** Those of `oldRows`, without decoding their cells. */
+  get changedRowIds(): number[] {
+    return this.segment.rowIdsOf(this.number);
+  }
 }
 
 /** The first old cells of each row that consecutive segments have changed. See `later-changes.ts`. */
@@ -128,6 +136,7 @@ const ENTRIES_MAX = 64;
 const SLOTS_MAX = FIRST_ENTRY + ENTRIES_MAX * ENTRY_SLOTS;
 
 const KIND_BITS = 3;
+const KIND_MASK = (1 << KIND_BITS) - 1;
 /** The value is the old cell. */
 const NUMBER = 0;
 /** The value is the position of the old cell in `#others`. */
@@ -140,6 +149,8 @@ const DELETED = 3;
 const UNCHANGED = 4;
 /** Like `OTHER`, for the bytes of a nested cell. Its arrays would take several times the memory. */
 const ENCODED = 5;
+/** The value is a result of `keepColumn`, plus a row of that column. */
+const ARROW = 6;
 const ENCODED_SIZE_MIN = 256;
 
 /** V8 keeps an array that starts with fractions unboxed. Most last commits fit into the room at its end. */
@@ -179,7 +190,7 @@ export class HistorySegment implements OldCells {
   #hasNewOrder: boolean;
   #slots: number[] | Float64Array = spareSlots.pop() ?? BLANK_SLOTS.slice();
   #end = FIRST_ENTRY;
-  #others: Cell[] | undefined = undefined;
+  #others: (Cell | Data)[] | undefined = undefined;
 
   constructor(
     table: CommittedTable,
@@ -221,6 +232,15 @@ export class HistorySegment implements OldCells {
     // The last word may take bytes of the next cell, which are never read.
     for (let i = from; i < to; i += 4) slots[at++] = bytes.getInt32(i, true);
     this.#end = at;
+  }
+
+  /** Keeps the old cells of rows of one chunk. Returns the number of the first one, for `addKeptCell`. */
+  keepColumn(old: Data): number {
+    return CHUNK_ROWS * this.#keep(old, columnSize(old));
+  }
+
+  addKeptCell(rowId: number, position: number, number: number): void {
+    this.#add(rowId, (position << KIND_BITS) | ARROW, number);
   }
 
   /** Notes an update without its old cells. */
@@ -273,14 +293,15 @@ export class HistorySegment implements OldCells {
         const rowId = slots[at++]! | 0;
         const tag = slots[at++]!;
         const value = slots[at++]!;
-        const [position, kind] = [tag >> KIND_BITS, tag & ((1 << KIND_BITS) - 1)];
+        const [position, kind] = [tag >> KIND_BITS, tag & KIND_MASK];
         if (rowId !== last) {
           cells = kind === DELETED && value >= 0 ? (this.#others![value] as Cell[]) : newCells(columns);
           rows.push({ rowId, isDeleted: kind === DELETED, cells });
           last = rowId;
         }
         if (kind === NUMBER) cells[position] = value;
-        else if (kind === OTHER) cells[position] = this.#others![value];
+        else if (kind === OTHER) cells[position] = this.#others![value] as Cell;
+        else if (kind === ARROW) cells[position] = this.#arrowCell(position, value);
         else if (kind === ENCODED) cells[position] = decode(this.#others![value] as string | Uint8Array);
         else if (kind === BYTES) {
           cells[position] = this.#bytesAt(at, value | 0);
@@ -289,6 +310,17 @@ export class HistorySegment implements OldCells {
       }
     }
     return rows;
+  }
+
+  /** The rows that a commit has updated or deleted. */
+  rowIdsOf(number: number): number[] {
+    const rowIds: number[] = [];
+    const slots = this.#slots;
+    for (let at = this.#endOf(number - 1); at < this.#endOf(number); at += ENTRY_SLOTS) {
+      if (slots[at] !== rowIds.at(-1)) rowIds.push(slots[at]! | 0);
+      if ((slots[at + 1]! & KIND_MASK) === BYTES) at += (slots[at + 2]! + 3) >> 2;
+    }
+    return rowIds;
   }
 
   /** For a table outside a store: the old rows of the last commit. The segment then forgets its commits. */
@@ -340,10 +372,15 @@ export class HistorySegment implements OldCells {
   }
 
   /** Returns the position in `#others`. */
-  #keep(value: Cell, size: number): number {
+  #keep(value: Cell | Data, size: number): number {
     this.size += size;
     this.#others ??= [];
     return this.#others.push(value) - 1;
+  }
+
+  #arrowCell(position: number, number: number): Cell {
+    const column = this.#others![Math.floor(number / CHUNK_ROWS)] as Data;
+    return this.table.rows.types[position]!.read(column, number % CHUNK_ROWS);
   }
 
   #bytesAt(start: number, length: number): string {
@@ -478,10 +515,10 @@ export class TableHistory {
   }
 
   #extendFeed(feed: FeedEntry[], segment: HistorySegment, timestamp: number): void {
-    const { oldRows, addedFrom } = segment.commitAt(timestamp);
-    this.#feedWeight += 1 + oldRows.length;
+    const { changedRowIds: rowIds, addedFrom } = segment.commitAt(timestamp);
+    this.#feedWeight += 1 + rowIds.length;
     if (this.#feedWeight > FEED_WEIGHT_MAX) this.#feed = undefined;
-    else feed.push({ timestamp, rowIds: oldRows.map(({ rowId }) => rowId), addedFrom });
+    else feed.push({ timestamp, rowIds, addedFrom });
   }
 
   #restartFeed(): void {

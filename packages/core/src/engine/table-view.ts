@@ -15,7 +15,7 @@ import type { RowStore } from "./rows/row-store.ts";
 import type { TableCommit } from "./table-history.ts";
 
 /** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
-const STORED_CHUNK_BYTES = 2 ** 20;
+const STORED_CHUNK_BYTES = 2 ** 17;
 const STORED_CHUNK_ROWS_MIN = 64;
 
 export class TableView implements RowTable {
@@ -87,19 +87,13 @@ export class TableView implements RowTable {
     }
     if (rowIds.length === 0) return undefined;
     missing.length = rowIds.at(-1)! - first + 1 - rowIds.length;
-    // A part is not worth converting the whole chunk to Arrow.
-    const isSlice =
-      !isChanged &&
-      (rowIds.length === chunk!.numRows ||
-        (!rows.hasDictionaries &&
-          chunk!.isCompact &&
-          chunk!.columns.every(({ data }) => data !== undefined)));
-    if (!isSlice) return { number, rows: this.rowsAt(rowIds), missing };
-    const all = rows.batchOfChunk(chunk!, this.#commit.ordered);
-    const start = chunk!.slotOf(rowIds[0]! % CHUNK_ROWS);
+    if (!isChanged && rowIds.length === chunk!.numRows)
+      return { number, rows: rows.batchOfChunk(chunk!, this.#commit.ordered), missing };
+    if (isChanged || !chunk!.isCompact) return { number, rows: this.rowsAt(rowIds), missing };
+    const start = chunk!.slotOf(rowIds[0]!);
     return {
       number,
-      rows: rowIds.length === all.numRows ? all : all.slice(start, start + rowIds.length),
+      rows: rows.batchOfSlots(chunk!, start, start + rowIds.length, this.#commit.ordered),
       missing,
     };
   }
@@ -120,8 +114,8 @@ export class TableView implements RowTable {
 
   /** The rows that the commit has changed; undefined if the whole table is new. */
   changes(): ChangedRowIds | undefined {
-    const { oldRows, addedFrom } = this.#commit;
-    return addedFrom < 0 ? undefined : { changed: oldRows.map(({ rowId }) => rowId), addedFrom };
+    const { changedRowIds, addedFrom } = this.#commit;
+    return addedFrom < 0 ? undefined : { changed: changedRowIds, addedFrom };
   }
 
   /** The rows that the commit has added or replaced. */

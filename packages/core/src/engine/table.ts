@@ -19,7 +19,7 @@ import { finish, type Steps } from "../table/steps.ts";
 import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
 import type { Cell, CellRow, Cells } from "./cells/cell.ts";
-import type { ChangeRecord, RowChange } from "./change-record.ts";
+import type { ChangeRecord, RowChange, WideColumns } from "./change-record.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
@@ -29,6 +29,7 @@ import { tableLayoutOf } from "./table-layout.ts";
 import { type LogOwner, UndoLog } from "./undo-log.ts";
 import { CommitStamp, UndoRecord } from "./undo-record.ts";
 import type { TableWaiters } from "./waiters.ts";
+import { completeCells, nextRun, type Run, replaceRun } from "./wide-columns.ts";
 
 export class Table {
   /** The key of the table in its store, for messages. */
@@ -62,7 +63,7 @@ export class Table {
   readonly #layouts: readonly IndexLayout[];
   readonly #noCells: Cells;
   /** The columns of all index entries. */
-  readonly #entryPositions: readonly number[];
+  readonly entryPositions: readonly number[];
 
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE` */
   constructor(name: string, rows: RowStore, keyColumn: string, definition: TableDefinition | undefined) {
@@ -90,7 +91,7 @@ export class Table {
     this.uniqueIndexes = uniqueIndexes;
     this.#layouts = layouts;
     this.#noCells = noCells;
-    this.#entryPositions = entryPositions;
+    this.entryPositions = entryPositions;
   }
 
   get numRows(): number {
@@ -277,13 +278,14 @@ export class Table {
     tracker?: LogOwner,
   ): HistorySegment | undefined {
     const { rows } = this;
-    const { changes } = record;
+    const { changes, wide } = record;
     const isObserved = tracker !== undefined || this.waiters !== undefined;
     const stamp = isObserved ? new CommitStamp(timestamp, earliestOut, this.timestamp, rows) : undefined;
     // Storages and checkpoints learn only of commits with an effect.
     const segment = record.hasEffect ? this.history.segmentFor(record) : undefined;
     let hasDeleted = false;
-    for (let i = 0; i < changes.length; i++) {
+    if (wide !== undefined) this.#applyWide(changes, wide, segment!, stamp, tracker);
+    for (let i = 0; wide === undefined && i < changes.length; i++) {
       const change = changes[i]!;
       const { cells } = change;
       let { rowId } = change;
@@ -336,6 +338,32 @@ export class Table {
     return result;
   }
 
+  /** The loop of `apply`, for a record with wide columns. */
+  #applyWide(
+    changes: readonly RowChange[],
+    wide: WideColumns,
+    segment: HistorySegment,
+    stamp: CommitStamp | undefined,
+    tracker: LogOwner | undefined,
+  ): void {
+    const { rows } = this;
+    for (let row = 0; row < changes.length; ) {
+      const { end, columns } = nextRun(rows, changes, wide, row);
+      const first = changes[row]!.rowId;
+      const saveOld = first < 0 ? undefined : columns && replaceRun(rows, first, end - row, columns, segment);
+      for (; row < end; row++) {
+        const change = changes[row]!;
+        const cells = columns
+          ? change.cells!
+          : completeCells(rows.types, { wide, row, cells: change.cells! });
+        const rowId = first < 0 ? this.#insert(cells, rows.nextRowId, columns) : change.rowId;
+        const before = first < 0 ? undefined : this.#update(rowId, cells, segment, stamp !== undefined);
+        saveOld?.(rowId, before as Cell[] | undefined);
+        if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker);
+      }
+    }
+  }
+
   /** Tells the undo log and the waiters of a change that has just been applied. */
   #noteChange(
     { key, cells }: RowChange,
@@ -344,7 +372,7 @@ export class Table {
     stamp: CommitStamp,
     tracker: LogOwner | undefined,
   ): void {
-    if (before !== undefined && cells !== undefined) this.#addCells(before, rowId, this.#entryPositions);
+    if (before !== undefined && cells !== undefined) this.#addCells(before, rowId, this.entryPositions);
     const rowKey = key === undefined ? this.primary.layout.keyOf(before ?? cells!) : key;
     const undo = new UndoRecord(rowKey, rowId, before, cells, stamp);
     if (tracker !== undefined) this.log.add(tracker.compact?.(undo) ?? undo);
@@ -352,9 +380,9 @@ export class Table {
   }
 
   /** Returns the id of the row. */
-  #insert(cells: Cells, rowId: number): number {
+  #insert(cells: Cells, rowId: number, filled?: Run["columns"]): number {
     const { indexes } = this;
-    this.rows.insert(rowId, cells);
+    this.rows.insert(rowId, cells, filled);
     for (let i = 0; i < indexes.length; i++) indexes[i]!.add(rowId, cells);
     return rowId;
   }

@@ -16,7 +16,7 @@ import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import { prunedRecords } from "./undo-pruning.ts";
+import { mayBePruned, prunedRecords } from "./undo-pruning.ts";
 import type { CommitStamp, UndoRecord } from "./undo-record.ts";
 import { UndoSummary } from "./undo-summary.ts";
 
@@ -100,12 +100,17 @@ export class UndoLog implements ExpiringLog {
   prune(open: OpenSnapshots | undefined, exactRecords: number): void {
     if (open === undefined) return;
     const records = this.#records.slice(this.#first);
+    this.#summary = this.summaryAfter(open.oldestCertified);
+    // A load changes each row once.
+    if (!records.some(mayBePruned)) {
+      this.#keep(records);
+      return;
+    }
     const exactFrom = Math.min(startOfNewest(records, exactRecords), this.lastChange - this.#exactCommits);
     const summarize = (record: UndoRecord) => {
       this.#summary ??= new UndoSummary();
       this.#summary.add(record);
     };
-    this.#summary = this.summaryAfter(open.oldestCertified);
     this.#records = [];
     this.#newestByKey = new RecordsByKey();
     for (const record of prunedRecords(records, { ...open, indexes: this.#indexes, exactFrom, summarize })) {

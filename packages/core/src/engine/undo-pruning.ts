@@ -18,6 +18,11 @@ interface Pruning extends OpenSnapshots {
   summarize(record: UndoRecord): void;
 }
 
+/** False if a record can be neither merged into an older one nor dropped. */
+export function mayBePruned({ older, before, after }: UndoRecord): boolean {
+  return older !== undefined || (before ?? after) === undefined;
+}
+
 /** The records that stay, some of them merged with later ones. Their links to each other are outdated. */
 export function prunedRecords(records: readonly UndoRecord[], pruning: Pruning): UndoRecord[] {
   const { timestamps } = pruning;

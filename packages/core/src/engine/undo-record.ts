@@ -38,7 +38,7 @@ export class UndoRecord {
   declare rowId: number;
   /** The old cells that have changed, and those of all index entries. Undefined if the row was absent. */
   declare before: Cells | undefined;
-  /** The new cells that differ from `before`. Undefined if the row is absent now. */
+  /** At least the new cells of index entries that differ from `before`. Undefined if the row is absent. */
   declare after: Cells | undefined;
   declare readonly stamp: CommitStamp;
   /** The previous record with the same key. */

@@ -19,7 +19,7 @@ import { readFlatStream, rememberStream, writeFlatStream } from "./flat-stream.t
 import { batchesForIpc } from "./ipc-input.ts";
 import { PREFIX_BYTES, writePrefix } from "./message-prefix.ts";
 import { readBatchesOf } from "./read-stream.ts";
-import { writeStream } from "./stream-writer.ts";
+import { joinParts, streamParts } from "./stream-writer.ts";
 import { ROWS_MAX, verifyStream } from "./verify-stream.ts";
 
 const MAGIC = new TextEncoder().encode("KHSTREAM");
@@ -47,19 +47,14 @@ export function encodeStream(
   batches: readonly RecordBatch[],
   allocate: (bytes: number) => Uint8Array,
 ): Uint8Array {
-  const flat = writeFlatStream(batches, allocate);
-  if (flat !== undefined) return flat;
-  const written = writeAnyStream(batches);
-  const stream = allocate(written.length);
-  stream.set(written);
-  return stream;
+  return writeFlatStream(batches, allocate) ?? joinParts(partsOfAnyStream(batches), allocate);
 }
 
-function writeAnyStream(batches: readonly RecordBatch[]): Uint8Array {
+function partsOfAnyStream(batches: readonly RecordBatch[]): Uint8Array[] {
   try {
     // A stream has one schema, which would cut off the wider indices of a later batch (AV-24).
     const isUniform = batches.every(({ schema }) => haveSameIndexTypes(batches[0]!.schema, schema));
-    return writeStream(batchesForIpc(isUniform ? batches : [concatWidening(batches)]));
+    return streamParts(batchesForIpc(isUniform ? batches : [concatWidening(batches)]));
   } catch (cause) {
     throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot encode a batch of ${batches[0]?.schema}`, {
       cause,

@@ -3,7 +3,14 @@
  * at the start of a name, so this writer adds a second one there. The reader stays as it is, because stored
  * tables and log entries refer to their columns by the names that it gives them.
  */
-import { DataType, Field, type RecordBatch, RecordBatchStreamWriter, Schema } from "apache-arrow";
+import {
+  AsyncByteQueue,
+  DataType,
+  Field,
+  type RecordBatch,
+  RecordBatchStreamWriter,
+  Schema,
+} from "apache-arrow";
 import { typeWith } from "../arrow/layout.ts";
 
 const BYTE_ORDER_MARK = "\ufeff";
@@ -15,11 +22,38 @@ export class StreamWriter extends RecordBatchStreamWriter {
   }
 }
 
+/** Collects the parts of a stream, so that they are copied only once. */
+class PartList extends AsyncByteQueue {
+  readonly parts: Uint8Array[] = [];
+
+  override write(part: Uint8Array): void {
+    this.parts.push(part);
+  }
+}
+
 /** A stream of the batches, which must be results of `batchForIpc` with one schema. @internal */
 export function writeStream(batches: readonly RecordBatch[], schema = batches[0]!.schema): Uint8Array {
-  const writer = new StreamWriter().reset(undefined, schema);
+  return joinParts(streamParts(batches, schema), (bytes) => new Uint8Array(bytes));
+}
+
+/** Like `writeStream`. The parts share the buffers of the batches. */
+export function streamParts(batches: readonly RecordBatch[], schema = batches[0]!.schema): Uint8Array[] {
+  const sink = new PartList();
+  const writer = new StreamWriter().reset(sink, schema);
   for (const batch of batches) writer.write(batch);
-  return writer.finish().toUint8Array(true);
+  writer.finish();
+  return sink.parts;
+}
+
+/** @param allocate returns an array of at least that size */
+export function joinParts(parts: readonly Uint8Array[], allocate: (bytes: number) => Uint8Array): Uint8Array {
+  const stream = allocate(parts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const part of parts) {
+    stream.set(part, at);
+    at += part.length;
+  }
+  return stream;
 }
 
 function escapedField({ name, type, nullable, metadata }: Field): Field {

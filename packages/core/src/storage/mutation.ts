@@ -7,13 +7,14 @@ import type { RecordBatch } from "apache-arrow";
 import { DictionaryCounts } from "../arrow/dictionaries/dictionary-counts.ts";
 import { canWiden } from "../arrow/dictionaries/index-types.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
-import type { ChangeRecord } from "../engine/change-record.ts";
+import type { ChangeRecord, RowChange } from "../engine/change-record.ts";
 import type { TableWrite } from "../engine/row-buffer.ts";
 import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { type CommittedTable, TableCommit } from "../engine/table-history.ts";
 import { TableView } from "../engine/table-view.ts";
 import { definitionOf, type PlainValue, type Value } from "../engine/value.ts";
+import { completeChanges } from "../engine/wide-columns.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { chunksAddedTo, chunksOf } from "../values/stored-value.ts";
@@ -44,21 +45,27 @@ export function mutationsOf(
   return mutations;
 }
 
-/** A storage of this project logs `record` in place of the rows. */
+/** A storage of this project logs `rowChanges` in place of the rows. */
 export class TableMutation implements RowsMutation {
   readonly kind = "rows";
   readonly key: string;
   readonly table: TableView;
   readonly changes: RowsMutation["changes"];
   /** Undefined unless the commit has changed the table in place, and has kept its ordered dictionaries. */
-  readonly record: ChangeRecord | undefined;
+  readonly #record: ChangeRecord | undefined;
+  readonly #types: RowStore["types"];
 
   constructor(key: string, commit: TableCommit, record: ChangeRecord | undefined) {
     this.key = key;
     this.table = new TableView(commit);
     // All rows of a key share their ordered dictionaries (AV-24).
     this.changes = commit.hasNewOrder ? undefined : this.table.changes();
-    this.record = commit.hasNewOrder ? undefined : record;
+    this.#record = commit.hasNewOrder ? undefined : record;
+    this.#types = commit.table.rows.types;
+  }
+
+  rowChanges(): readonly RowChange[] | undefined {
+    return this.#record && completeChanges(this.#record, this.#types);
   }
 }
 

@@ -64,6 +64,11 @@ export function sizeBoundsOf(chunk: RecordBatch, previous?: RecordBatch, row?: n
   );
 }
 
+/** The largest amount in any part of a column with rows. */
+export function sizeBoundOf(column: Data): number {
+  return Math.max(0, ...measure(column.type, column, 0, column.length, undefined));
+}
+
 /** The same amount in each part. */
 export function uniformSizeBounds(schema: Schema, amount: number): SizeBounds {
   return partsOf(schema).map(() => amount);

@@ -31,7 +31,7 @@ export function planWrite(mutations: readonly RowsMutation[], chunkRows: number)
     const rowIds = mutation.changes!;
     const changes = isDense(rowIds, table, chunkRows)
       ? undefined
-      : ((mutation as Partial<TableMutation>).record?.changes ?? changesIn(table, rowIds));
+      : ((mutation as Partial<TableMutation>).rowChanges?.() ?? changesIn(table, rowIds));
     if (changes === undefined) for (const number of chunksOf(rowIds, table, chunkRows)) chunks.add(number);
     else if (changes.length > 0) entries.push({ addedFrom: rowIds.addedFrom, changes });
   }

@@ -44,6 +44,22 @@ export function readBatches(reader: Reader): RecordBatch[] {
   return Array.from({ length: reader.varint() }, () => readBatch(reader));
 }
 
+/** @param columns undefined for a field that is left out */
+export function writeColumns(
+  writer: Writer,
+  { fields }: Schema,
+  columns: readonly (Data | undefined)[],
+): void {
+  for (const [i, column] of columns.entries()) {
+    writer.byte(column === undefined ? 0 : 1);
+    if (column !== undefined) writeColumn(writer, fields[i]!, column);
+  }
+}
+
+export function readColumns(reader: Reader, { fields }: Schema): (Data | undefined)[] {
+  return fields.map(() => (reader.byte() === 0 ? undefined : readColumn(reader)));
+}
+
 /** The same rows, with their large columns in shared memory. */
 export function sharedBatch(batch: RecordBatch): RecordBatch {
   if (batch.data.byteLength < SHARED_BYTES_MIN) return batch;

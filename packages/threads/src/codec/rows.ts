@@ -13,19 +13,20 @@ import {
 } from "@khonsu/core/internal";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
-import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";
+import { readBatch, readBatches, readColumns, writeBatch, writeBatches, writeColumns } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
-const Flag = { keyColumn: 1, ordered: 2 } as const;
+const Flag = { keyColumn: 1, ordered: 2, wide: 4 } as const;
 /** All that `resolveChanges` reads of a row besides its key and cells. */
 const Pending = { hasCells: 1, isAppended: 2, isNew: 4, isMoved: 8 } as const;
 
-export function writeRecord(writer: Writer, { table, keyColumn, ordered, changes }: TableWrite): void {
+export function writeRecord(writer: Writer, { table, keyColumn, ordered, changes, wide }: TableWrite): void {
   const hasNewKeyName = keyColumn !== table.keyColumn;
-  writer.byte((hasNewKeyName ? Flag.keyColumn : 0) | (ordered === undefined ? 0 : Flag.ordered));
+  writer.byte((hasNewKeyName ? Flag.keyColumn : 0) | (ordered ? Flag.ordered : 0) | (wide ? Flag.wide : 0));
   if (hasNewKeyName) writer.text(keyColumn);
   if (ordered !== undefined) writeBatches(writer, ordered.batches);
   encodeChanges(writer, changes, table.rows);
+  if (wide !== undefined) writeColumns(writer, table.schema, wide);
 }
 
 /** @param table in the state that the writer's table had */
@@ -34,7 +35,8 @@ export function readRecord(reader: Reader, table: Table): TableWrite {
   const keyColumn = (flags & Flag.keyColumn) === 0 ? table.keyColumn : reader.text();
   const batches = (flags & Flag.ordered) === 0 ? undefined : readBatches(reader);
   const ordered = batches && { values: table.rows.orderedWith(batches)!, batches };
-  return TableWrite.of(table, decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
+  const record = TableWrite.of(table, decodeChanges(reader, table.schema.fields.length), keyColumn, ordered);
+  return (flags & Flag.wide) === 0 ? record : record.addWide(readColumns(reader, table.schema));
 }
 
 /** Rows by key, for a table that the commit itself creates or copies, so that they have no ids yet. */

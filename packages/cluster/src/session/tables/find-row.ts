@@ -42,7 +42,7 @@ export function findRow(
   return andThen(below, (found) => {
     const table = found === undefined ? buffer!.table : emptyTable(name, found.schema, undefined, keyColumn);
     // A row without a committed one has to have all required columns.
-    const row = found?.cells === undefined ? { ...own, isNew: true } : own;
+    const row = found?.cells === undefined ? own.copyWith({ isNew: true }) : own;
     const { cells } = convertRows([row], buffer!.table, table)[0]!;
     const complete = cells && withMissingCells(cells, found?.cells ?? []).map((cell) => cell ?? null);
     return { schema: found?.schema ?? table.schema, cells: complete };

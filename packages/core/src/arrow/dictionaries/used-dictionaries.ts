@@ -42,19 +42,19 @@ export class UsedValues {
     }
   }
 
-  /** Returns a function from an index of `dictionary` to a provisional index. */
-  mappingOf(dictionary: Vector): (index: number) => number {
+  /** See `Source.provisional`. */
+  knownOf(dictionary: Vector): ArrayLike<number> {
+    return this.#sources.get(dictionary)!.provisional;
+  }
+
+  /** Notes the first use of a value, and returns its entry in `knownOf`. */
+  add(dictionary: Vector, index: number): number {
     const { provisional, used } = this.#sources.get(dictionary)!;
-    return (index) => {
-      const known = provisional[index];
-      if (known === undefined) {
-        throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot find index ${index} in its dictionary`);
-      }
-      if (known > 0) return known - 1;
-      used.push(index);
-      provisional[index] = ++this.#count;
-      return this.#count - 1;
-    };
+    if (provisional[index] === undefined)
+      throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot find index ${index} in its dictionary`);
+    used.push(index);
+    provisional[index] = ++this.#count;
+    return this.#count;
   }
 
   /** To be called once, after the last row. */

@@ -23,6 +23,9 @@ export type Cells = readonly (Cell | undefined)[];
 /** A complete row. */
 export type CellRow = readonly Cell[];
 
+/** From this size on, cells are worth keeping in their Arrow buffers. */
+export const WIDE_BYTES_MIN = 48;
+
 const encoder = new TextEncoder();
 /** A byte order mark at the beginning of a value is part of it. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

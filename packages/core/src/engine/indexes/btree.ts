@@ -27,6 +27,9 @@ const FANOUT = 1 << FANOUT_BITS;
 const FILLED = FANOUT - 4;
 /** A smaller tree stays in the CPU cache. The lower levels of a large one rarely do. */
 const PREFETCHED_NODES_MIN = 256;
+/** Moving entries reads their rows, which a small tree or a few entries are not worth. */
+const REDISTRIBUTED_LEAVES_MIN = 64;
+const REDISTRIBUTED_MIN = 5;
 const ROWS_PER_STEP = 8192;
 
 export class BTree {
@@ -311,19 +314,55 @@ export class BTree {
     return path[0]!;
   }
 
-  /** The new slot gets the prefixes of the probe. */
+  /** The new slot gets the prefixes of the probe, or its key. */
   #insert(level: number, node: number, slot: number, target: number): void {
     const nodes = this.#nodesAt(level);
     const size = ++nodes.sizes[2 * node]!;
     nodes.move(slot, (node << FANOUT_BITS) + size - 1, slot + 1);
-    nodes.set(slot, this.#probe, target);
-    if (size === FANOUT) this.#split(level, node, slot & (FANOUT - 1));
+    nodes.set(slot, this.#probe, target, this.#key);
+    if (size < FANOUT || (level === 0 && this.#redistribute(node, slot))) return;
+    this.#split(level, node, slot & (FANOUT - 1));
+  }
+
+  /**
+   * Moves entries of a full leaf to a neighbour that has much room, and returns whether there is one. Without
+   * that, the leaves of a new tree would all split at about the same time, and be half empty.
+   *
+   * @param inserted the slot that has the probe's entry
+   */
+  #redistribute(leaf: number, inserted: number): boolean {
+    const leaves = this.#leaves;
+    const inner = this.#inner;
+    // A split leaves little room behind rows that arrive in order.
+    if (leaves.count < REDISTRIBUTED_LEAVES_MIN || this.#height === 0 || inserted === leaves.endOf(leaf) - 1)
+      return false;
+    const parent = this.#path[1]!;
+    const step = this.#roomBeside(parent, -1) > this.#roomBeside(parent, 1) ? -1 : 1;
+    const count = this.#roomBeside(parent, step) >> 1;
+    if (count < REDISTRIBUTED_MIN) return false;
+    const neighbour = inner.targets[parent + step]!;
+    const rowId = leaves.targets[inserted]!;
+    const start = leaves.transfer(leaf, neighbour, count, step > 0);
+    if (leaves.hasKeys && !leaves.haveSameBase(leaf, neighbour))
+      this.#abbreviate(start, start + count, rowId, false);
+    const right = step > 0 ? neighbour : leaf;
+    if (leaves.targets[right << FANOUT_BITS] !== rowId) this.#aimAtSlot(leaves, right << FANOUT_BITS);
+    inner.set(step > 0 ? parent + 1 : parent, this.#probe, right);
+    return true;
+  }
+
+  /** The free slots of the leaf beside that of a slot; 0 if it has another parent. */
+  #roomBeside(slot: number, step: number): number {
+    const inner = this.#inner;
+    if (!inner.hasSlot(slot >> FANOUT_BITS, slot + step)) return 0;
+    return FANOUT - this.#leaves.sizes[2 * inner.targets[slot + step]!]!;
   }
 
   /** @param inserted the position of the new slot in the node */
   #split(level: number, node: number, inserted: number): void {
     const nodes = this.#nodesAt(level);
     const kept = inserted === FANOUT - 1 ? FILLED : FANOUT / 2;
+    const rowId = nodes.targets[(node << FANOUT_BITS) + inserted]!;
     const right = nodes.allocate();
     const start = right << FANOUT_BITS;
     if (nodes.hasKeys) nodes.copyBase(node, right);
@@ -340,9 +379,10 @@ export class BTree {
     nodes.sizes[2 * right] = FANOUT - kept;
     nodes.sizes[2 * right + 1] = moved;
     if (nodes.hasKeys) {
-      if (nodes.hasManyEqualKeys(node)) this.#abbreviateAgain(node, inserted);
+      if (nodes.hasManyEqualKeys(node)) this.#abbreviate(node << FANOUT_BITS, nodes.endOf(node), rowId, true);
       // Rows that arrive in order leave the old base ever further behind.
-      if (kept === FILLED || nodes.hasManyEqualKeys(right)) this.#abbreviateAgain(right, inserted - kept);
+      if (kept === FILLED || nodes.hasManyEqualKeys(right))
+        this.#abbreviate(start, nodes.endOf(right), rowId, true);
     }
     // The row of the new entry may still have its old cells, but the probe has its prefixes.
     if (inserted !== kept) this.#aimAtSlot(nodes, start);
@@ -350,14 +390,19 @@ export class BTree {
     this.#insert(level + 1, parent >> FANOUT_BITS, parent + 1, right);
   }
 
-  /** Makes the first entry the base of a leaf. @param inserted the position that has the probe's entry */
-  #abbreviateAgain(leaf: number, inserted: number): void {
+  /**
+   * Computes the keys of slots in one leaf from their rows.
+   *
+   * @param rowId the row of the probe's entry, which may still have its old cells
+   * @param setsBase whether the first entry becomes the base. The slots must then be all of the leaf.
+   */
+  #abbreviate(start: number, end: number, rowId: number, setsBase: boolean): void {
     const leaves = this.#leaves;
-    const start = leaf << FANOUT_BITS;
+    const leaf = start >> FANOUT_BITS;
     const { first, second } = this.#probe;
-    for (let slot = start; slot < leaves.endOf(leaf); slot++) {
-      if (slot !== start + inserted) this.#aimAtSlot(leaves, slot);
-      if (slot === start) leaves.setBase(leaf, this.#probe);
+    for (let slot = start; slot < end; slot++) {
+      if (leaves.targets[slot] !== rowId) this.#aimAtSlot(leaves, slot);
+      if (setsBase && slot === start) leaves.setBase(leaf, this.#probe);
       leaves.keys[slot] = leaves.keyIn(leaf, this.#probe);
       this.#probe.first = first;
       this.#probe.second = second;

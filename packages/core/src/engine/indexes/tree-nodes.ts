@@ -99,13 +99,17 @@ export class TreeNodes {
     this.sizes[2 * node + 1]! += entries;
   }
 
-  /** @param slot one that the size of its node includes */
-  set(slot: number, entry: Prefixes, target: number): void {
+  /**
+   * @param slot one that the size of its node includes
+   * @param key `keyIn` its leaf, if that is known
+   */
+  set(slot: number, entry: Prefixes, target: number, key?: number): void {
     this.targets[slot] = target;
     if (this.hasKeys) {
       const leaf = slot >> BITS;
-      if (this.sizes[2 * leaf] === 1) this.setBase(leaf, entry);
-      this.keys[slot] = this.keyIn(leaf, entry);
+      const isFirst = this.sizes[2 * leaf] === 1;
+      if (isFirst) this.setBase(leaf, entry);
+      this.keys[slot] = isFirst || key === undefined ? this.keyIn(leaf, entry) : key;
     } else if (this.isInner) {
       this.prefixes[2 * slot] = entry.first;
       this.prefixes[2 * slot + 1] = entry.second;
@@ -129,6 +133,11 @@ export class TreeNodes {
     this.prefixes[2 * leaf + 1] = second;
   }
 
+  haveSameBase(a: number, b: number): boolean {
+    const { prefixes } = this;
+    return prefixes[2 * a] === prefixes[2 * b] && prefixes[2 * a + 1] === prefixes[2 * b + 1];
+  }
+
   copyBase(from: number, to: number): void {
     this.prefixes.copyWithin(2 * to, 2 * from, 2 * from + 2);
   }
@@ -139,6 +148,25 @@ export class TreeNodes {
     for (let slot = this.endOf(leaf) - 1; slot > leaf << BITS; slot--)
       if (this.keys[slot] === this.keys[slot - 1] && this.keys[slot] !== 0) equal++;
     return 4 * equal > this.sizes[2 * leaf]!;
+  }
+
+  /** Moves entries to the leaf before or after their own, with their old keys. Returns their first slot. */
+  transfer(leaf: number, neighbour: number, count: number, isAfter: boolean): number {
+    const start = leaf << BITS;
+    const end = this.endOf(leaf);
+    const destination = isAfter ? neighbour << BITS : this.endOf(neighbour);
+    if (isAfter) {
+      this.move(destination, this.endOf(neighbour), destination + count);
+      this.move(end - count, end, destination);
+    } else {
+      this.move(start, start + count, destination);
+      this.move(start + count, end, start);
+    }
+    for (let i = 0; i < 2; i++) {
+      this.sizes[2 * leaf + i]! -= count;
+      this.sizes[2 * neighbour + i]! += count;
+    }
+    return destination;
   }
 
   /** A loop is faster than `copyWithin` for the few slots of a leaf. */

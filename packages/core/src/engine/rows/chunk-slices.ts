@@ -1,45 +1,65 @@
 /** Reads a chunk of wide rows as slices between its changed rows, which is cheaper than copying it. */
-import type { Data } from "apache-arrow";
+import type { Data, RecordBatch } from "apache-arrow";
 import type { RowRange } from "../../arrow/ranges.ts";
 import { standalone } from "../../arrow/standalone.ts";
-import { sizeOfCell } from "../cells/cell.ts";
+import { sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import type { Chunk } from "./chunk.ts";
+import { columnOver } from "./columns.ts";
 import { PatchedColumn } from "./patched-column.ts";
+import { SegmentedColumn } from "./segmented-column.ts";
 
 /** Slicing a column costs about as much as copying this many bytes. */
 const BYTES_PER_SLICE = 2 ** 12;
-const ROW_BYTES_MIN = 128;
 
 /**
- * The columns of each slice, for a chunk with rows and without dictionaries.
- * Undefined once the slices of this read and the earlier ones cost as much as a copy.
+ * For a chunk with rows and without dictionaries. Undefined once the slices of this read and the earlier ones
+ * cost as much as a copy.
  */
-export function slicesOf(chunk: Chunk): Data[][] | undefined {
-  const { columns, numRows, isCompact } = chunk;
-  const patched = columns.filter((column) => column instanceof PatchedColumn);
-  const sample = chunk.slotOf(chunk.firstOffset);
-  const rowBytes = (isCompact ? patched : columns).reduce(
-    (sum, column) => sum + sizeOfCell(column.get(sample)),
-    0,
-  );
-  if (rowBytes < ROW_BYTES_MIN) return undefined;
-  const slicesMax = (numRows * rowBytes) / (columns.length * BYTES_PER_SLICE);
-  const changed = new Set(patched.flatMap(({ slots }) => slots));
-  const ranges: RowRange[] = [];
-  chunk.addRanges(ranges, 0);
-  chunk.sliceCount += 2 * changed.size + ranges.length;
-  if (chunk.sliceCount >= slicesMax) {
+export function slicesOf(chunk: Chunk, batchOf: (columns: Data[]) => RecordBatch): RecordBatch[] | undefined {
+  const { columns } = chunk;
+  const rowBytes = copiedBytesPerRow(chunk);
+  if (rowBytes < WIDE_BYTES_MIN) return undefined;
+  const cuts = columns.flatMap((_, position) => chunk.segmentStarts(position)).sort((a, b) => a - b);
+  const slices = slotRangesOf(chunk, cuts).map(([start, end]) => {
+    const known = chunk.slices?.get(start);
+    return { start, end, known: known?.numRows === end - start ? known : undefined };
+  });
+  chunk.sliceCount += slices.filter(({ known }) => known === undefined).length;
+  if (chunk.sliceCount * columns.length * BYTES_PER_SLICE >= chunk.numRows * rowBytes) {
     chunk.sliceCount = 0;
     return undefined;
   }
-  const cuts = [...new Set([...changed].flatMap((slot) => [slot, slot + 1]))].sort((a, b) => a - b);
-  const sources = columns.map((column, i) =>
-    column instanceof PatchedColumn ? column : standalone(chunk.arrowColumn(i)),
+  // The bitmaps of a column are trimmed once, and not for each slice.
+  const sources = columns.map((column) =>
+    column.data ? columnOver(column.type, standalone(column.data)) : column,
   );
-  return ranges.flatMap(({ start, length }) => {
-    const starts = [start, ...cuts.filter((cut) => cut > start && cut < start + length)];
-    return starts.map((from, i) =>
-      sources.map((source) => standalone(source.slice(from, (starts[i + 1] ?? start + length) - from))),
-    );
-  });
+  chunk.slices = new Map();
+  for (const { start, end, known } of slices)
+    chunk.slices.set(start, known ?? batchOf(sources.map((column) => standalone(column.slice(start, end)))));
+  return [...chunk.slices.values()];
+}
+
+/** What slices would save, judging by the first row. */
+function copiedBytesPerRow(chunk: Chunk): number {
+  const sample = chunk.slotOf(chunk.firstOffset);
+  return chunk.columns
+    .filter((each) => !chunk.isCompact || each instanceof PatchedColumn || each instanceof SegmentedColumn)
+    .reduce((sum, column) => sum + sizeOfCell(column.get(sample)), 0);
+}
+
+/** The slots of the rows in order. @param cuts ascending slots at which a new range starts */
+function slotRangesOf(chunk: Chunk, cuts: readonly number[]): [start: number, end: number][] {
+  const ranges: RowRange[] = [];
+  chunk.addRanges(ranges, 0);
+  const result: [number, number][] = [];
+  for (const { start, length } of ranges) {
+    let from = start;
+    for (const cut of cuts) {
+      if (cut <= from || cut >= start + length) continue;
+      result.push([from, cut]);
+      from = cut;
+    }
+    result.push([from, start + length]);
+  }
+  return result;
 }

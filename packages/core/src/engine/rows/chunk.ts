@@ -7,8 +7,10 @@ import { gatherColumn } from "../../arrow/gather.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
 import { type CellType, isNumeric } from "../cells/cell-types.ts";
-import { type Column, columnOver, emptyColumn } from "./columns.ts";
+import type { Column } from "./column.ts";
+import { columnOver, emptyColumn } from "./columns.ts";
 import { PatchedColumn } from "./patched-column.ts";
+import { SegmentedColumn, type SlotRange } from "./segmented-column.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
 const BITS = 12;
@@ -26,6 +28,8 @@ export class Chunk {
   numRows: number;
   /** The rows as a whole read has returned them, until the next change. All columns are shared then. */
   batches: readonly RecordBatch[] | undefined = undefined;
+  /** The last `batches` by their first slot, if they were slices, except those with a cell that has changed. */
+  slices: Map<number, RecordBatch> | undefined = undefined;
   /** How many slices whole reads have made since one last copied the chunk. */
   sliceCount = 0;
   /** The number of slots, including those of deleted rows. */
@@ -98,14 +102,53 @@ export class Chunk {
   #copyWith(column: Column, slot: number, cell: Cell): Column {
     this.batches = undefined;
     const patched = this.#isReadWhole ? PatchedColumn.after(column, slot, cell) : undefined;
-    if (patched !== undefined) return patched;
+    if (patched !== undefined) {
+      this.slices?.forEach(({ numRows }, start, slices) => {
+        if (slot >= start && slot < start + numRows) slices.delete(start);
+      });
+      return patched;
+    }
+    this.slices = undefined;
     const copy = this.#writableCopy(column);
     copy.set(slot, cell);
     return copy;
   }
 
-  /** Missing cells become null. */
-  insert(offset: number, cells: Cells): void {
+  /** What a column without dictionaries would become. See `SegmentedColumn.after`. */
+  segmentedWith(position: number, writes: readonly SlotRange[]): Column | undefined {
+    const column = this.columns[position]!;
+    return column instanceof PatchedColumn
+      ? column.segmentedWith(writes)
+      : SegmentedColumn.after(column, writes);
+  }
+
+  /** @param column a shared one */
+  setColumn(position: number, column: Column): void {
+    this.columns[position] = column;
+    // Slices would keep the buffers of the old column.
+    this.batches = this.slices = undefined;
+  }
+
+  /** Gives a column without dictionaries an Arrow form, and returns where each piece of that starts. */
+  segmentStarts(position: number): number[] {
+    const old = this.columns[position]!;
+    const column = (old instanceof PatchedColumn && old.segmentedWith([])) || old;
+    if (column instanceof SegmentedColumn) {
+      this.#isReadWhole = true;
+      this.columns[position] = column;
+      return column.starts;
+    }
+    if (column !== old) this.setColumn(position, column);
+    this.arrowColumn(position);
+    return [];
+  }
+
+  /**
+   * Missing cells become null.
+   *
+   * @param filled shared columns that replace the chunk's own, and have the new slot already
+   */
+  insert(offset: number, cells: Cells, filled?: readonly (Column | undefined)[]): void {
     const { columns } = this;
     const slot = this.#size;
     if (slot === this.#capacity) {
@@ -114,7 +157,10 @@ export class Chunk {
       for (let i = 0; i < columns.length; i++)
         if (!columns[i]!.isShared) columns[i] = this.#writableCopy(columns[i]!);
     }
-    for (let i = 0; i < columns.length; i++) this.set(i, slot, cells[i] ?? null);
+    for (let i = 0; i < columns.length; i++) {
+      if (filled?.[i] === undefined) this.set(i, slot, cells[i] ?? null);
+      else this.setColumn(i, filled[i]!);
+    }
     if (this.#slots !== undefined || offset !== slot) this.#assign(offset, slot);
     this.#size++;
     this.numRows++;
@@ -172,6 +218,10 @@ export class Chunk {
     return this.#slots?.findIndex((slot) => slot >= 0) ?? 0;
   }
 
+  get size(): number {
+    return this.#size;
+  }
+
   get isCompact(): boolean {
     return this.#isCompact;
   }
@@ -202,9 +252,7 @@ export class Chunk {
     this.#isReadWhole = true;
     if (column.data !== undefined) return column.data;
     const data = column.toArrow(this.#size);
-    this.columns[position] = columnOver(column.type, data);
-    // Slices would keep the buffers of a patched column.
-    this.batches = undefined;
+    this.setColumn(position, columnOver(column.type, data));
     return data;
   }
 
@@ -214,7 +262,7 @@ export class Chunk {
    * @param columns undefined for a column that stays, which requires a compact chunk
    */
   replaceColumns(columns: readonly (Data | undefined)[]): void {
-    this.batches = undefined;
+    this.batches = this.slices = undefined;
     for (let i = 0; i < columns.length; i++) {
       const data = columns[i];
       if (data !== undefined) this.columns[i] = columnOver(this.columns[i]!.type, data);
@@ -228,6 +276,7 @@ export class Chunk {
   compact(): void {
     if (this.numRows === 0) {
       for (const [i, { type }] of this.columns.entries()) this.columns[i] = emptyColumn(type, CAPACITY_MIN);
+      this.slices = undefined;
       this.#renumber();
       [this.#size, this.#capacity] = [0, CAPACITY_MIN];
       return;

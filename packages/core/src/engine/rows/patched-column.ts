@@ -7,24 +7,25 @@
 import type { Data } from "apache-arrow";
 import { gatherColumn } from "../../arrow/gather.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
-import { type Cell, estimatedHeapBytes } from "../cells/cell.ts";
-import { Column } from "./columns.ts";
+import { type Cell, estimatedHeapBytes, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
+import { type Column, PATCHES_MAX } from "./column.ts";
+import { ReadOnlyColumn } from "./columns.ts";
+import { SegmentedColumn, type SlotRange } from "./segmented-column.ts";
 
 /** For the new cells, and the old ones that stay in the buffers. */
 const BYTES_MAX = 2 ** 18;
 
-export class PatchedColumn extends Column {
-  override isShared = true;
+export class PatchedColumn extends ReadOnlyColumn {
   readonly #base: Column;
   /** The newest write first. */
-  readonly slots: readonly number[];
+  readonly #slots: readonly number[];
   readonly #cells: readonly Cell[];
   readonly #bytes: number;
 
   private constructor(base: Column, slots: readonly number[], cells: readonly Cell[], bytes: number) {
-    super(base.type, base.data!.length);
+    super(base.type, base.capacity);
     this.#base = base;
-    this.slots = slots;
+    this.#slots = slots;
     this.#cells = cells;
     this.#bytes = bytes;
   }
@@ -40,22 +41,18 @@ export class PatchedColumn extends Column {
   }
 
   get(slot: number): Cell {
-    const at = this.slots.indexOf(slot);
+    const at = this.#slots.indexOf(slot);
     return at < 0 ? this.#base.get(slot) : this.#cells[at]!;
-  }
-
-  set(): void {
-    throw new Error("Invariant RW-17: a shared column is copied before it is written");
   }
 
   override copy(_size: number, capacity: number): Column {
     const copy = this.#base.copy(this.capacity, capacity);
-    for (let i = this.slots.length - 1; i >= 0; i--) copy.set(this.slots[i]!, this.#cells[i]!);
+    for (let i = this.#slots.length - 1; i >= 0; i--) copy.set(this.#slots[i]!, this.#cells[i]!);
     return copy;
   }
 
   override toArrow(size: number): Data {
-    const slots = [...new Set(this.slots)].sort((a, b) => a - b);
+    const slots = this.#sortedSlots();
     const ranges: RowRange[] = [];
     let start = 0;
     for (const [row, slot] of slots.entries()) {
@@ -64,24 +61,35 @@ export class PatchedColumn extends Column {
       start = slot + 1;
     }
     pushRange(ranges, 0, start, size - start);
-    const sources = [this.#base.data!, this.type.build(slots.map((slot) => this.get(slot)))];
+    const sources = [
+      this.#base.slice(0, this.capacity),
+      this.type.build(slots.map((slot) => this.get(slot))),
+    ];
     return gatherColumn(this.type.type, sources, ranges, "only-used");
   }
 
-  /** @param length 1 if the slice has one of `slots` */
-  slice(start: number, length: number): Data {
-    return this.slots.includes(start)
-      ? this.type.build([this.get(start)])
-      : this.#base.data!.slice(start, length);
+  /** As `SegmentedColumn.after`. The newer cells become segments too. */
+  segmentedWith(writes: readonly SlotRange[]): Column | undefined {
+    const ranges: RowRange[] = [];
+    for (const slot of this.#sortedSlots()) pushRange(ranges, 0, slot, 1);
+    const own = ranges.map(({ start, length }) => ({ start, data: this.slice(start, start + length) }));
+    return SegmentedColumn.after(this.#base, [...own, ...writes]);
+  }
+
+  #sortedSlots(): number[] {
+    return [...new Set(this.#slots)].sort((a, b) => a - b);
   }
 
   #with(slot: number, cell: Cell): PatchedColumn | undefined {
     const old = slot < this.capacity ? this.get(slot) : null;
     const bytes = this.#bytes + estimatedHeapBytes([old, cell]);
-    if (bytes > BYTES_MAX || this.slots.length === this.#base.patchesMax) return undefined;
+    // Appended cells become one segment.
+    const isWideAppend = slot >= this.capacity && sizeOfCell(cell) >= WIDE_BYTES_MIN;
+    if (bytes > BYTES_MAX || this.#slots.length >= (isWideAppend ? PATCHES_MAX : this.#base.patchesMax))
+      return undefined;
     return new PatchedColumn(
       this.#base,
-      this.slots.toSpliced(0, 0, slot),
+      this.#slots.toSpliced(0, 0, slot),
       this.#cells.toSpliced(0, 0, cell),
       bytes,
     );

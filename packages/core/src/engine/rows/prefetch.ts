@@ -6,7 +6,7 @@ import type { Schema } from "apache-arrow";
 import { memoize } from "../../arrow/memoize.ts";
 import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { compileCallOfEach } from "../../row-codec/row-makers.ts";
-import type { Column } from "./columns.ts";
+import type { Column } from "./column.ts";
 
 /** A CPU has only about this many cache misses in flight. */
 const COLUMNS_MAX = 16;

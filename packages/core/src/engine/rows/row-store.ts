@@ -20,7 +20,8 @@ import { type Cell, type CellRow, type Cells, sizeOfCell } from "../cells/cell.t
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
 import { slicesOf } from "./chunk-slices.ts";
-import { type Column, columnOver } from "./columns.ts";
+import type { Column } from "./column.ts";
+import { columnOver } from "./columns.ts";
 import { type Prefetcher, prefetched, prefetcherOf } from "./prefetch.ts";
 
 /** Before a table exceeds this many row ids, its rows get new ones. The rest is room for one bulk load. */
@@ -201,11 +202,12 @@ export class RowStore implements Model {
     for (let i = 0; i < cells.length; i++) if (cells[i] !== undefined) this.set(chunk, slot, i, cells[i]!);
   }
 
-  /** Missing cells become null. @param rowId `nextRowId`, or that of a row which is restored */
-  insert(rowId: number, cells: Cells): void {
+  /** See `Chunk.insert`. @param rowId `nextRowId`, or that of a row which is restored */
+  insert(rowId: number, cells: Cells, filled?: readonly (Column | undefined)[]): void {
     const number = rowId >>> CHUNK_BITS;
     const chunk = this.chunks[number] ?? this.#add(number, Chunk.empty(this.types, this.numRows));
-    chunk.insert(rowId & OFFSET_MASK, cells);
+    chunk.insert(rowId & OFFSET_MASK, cells, filled);
+    if (filled !== undefined) this.#sharedRows++;
     this.numRows++;
     if (rowId >= this.nextRowId) this.nextRowId = rowId + 1;
     this.#batch = this.#columns = undefined;
@@ -393,7 +395,7 @@ export class RowStore implements Model {
     const all: RecordBatch[] = [];
     for (const number of this.chunkNumbers()) {
       const chunk = this.chunks[number]!;
-      if (maySlice) chunk.batches ??= slicesOf(chunk)?.map((columns) => this.#batchOf(columns));
+      if (maySlice) chunk.batches ??= slicesOf(chunk, (columns) => this.#batchOf(columns));
       else if (chunk.batches?.length !== 1) chunk.batches = undefined;
       chunk.batches ??= [this.batchOfChunk(chunk)];
       for (const batch of chunk.batches) all.push(batch);
@@ -419,6 +421,17 @@ export class RowStore implements Model {
   batchOfChunk(chunk: Chunk, ordered = this.#ordered): RecordBatch {
     if (!chunk.isCompact) chunk.compact();
     return this.#batchOf(this.#gather([chunk], [...this.types.keys()], ordered));
+  }
+
+  /** The rows in consecutive slots of a chunk. It does not convert the other slots. */
+  batchOfSlots(
+    { columns }: Chunk,
+    start: number,
+    end: number,
+    ordered: OrderedValues | undefined,
+  ): RecordBatch {
+    const slices = columns.map((column) => column.slice(start, end));
+    return this.#withFinalDictionaries(this.hasDictionaries ? slices : slices.map(standalone), ordered);
   }
 
   /** The rows with this id or a higher one. */
@@ -454,9 +467,13 @@ export class RowStore implements Model {
   /** A new batch of rows with the columns of this store. @param ordered must have their values */
   batchOfRows(rows: readonly CellRow[], ordered = this.#ordered): RecordBatch {
     const columns = this.types.map((type, i) => type.build(rows.map((row) => row[i]!)));
+    return this.#withFinalDictionaries(columns, ordered);
+  }
+
+  #withFinalDictionaries(columns: readonly Data[], ordered: OrderedValues | undefined): RecordBatch {
     if (!this.hasDictionaries) return this.#batchOf(columns);
-    const sources = columns.map((column) => (rows.length === 0 ? [] : [column]));
-    const ranges = wholeRanges([rows]);
+    const sources = columns.map((column) => (column.length === 0 ? [] : [column]));
+    const ranges = wholeRanges([columns[0]!]);
     return this.#batchOf(
       gatherColumns(this.schema.fields, sources, ranges, "used", ordered?.dictionaries).columns,
     );
