@@ -94,6 +94,17 @@ test.each([
   expect(batches[1]!.data.children[2]!.values === batch.data.children[2]!.values).toBe(true);
 });
 
+test.each([
+  ["a small part of a batch", () => Note.toBatch(notes(1000, 2000, 1)).slice(0, 200)],
+  ["text that does not change", () => Note.toBatch(notes(0, 200, 0))],
+])("%s keeps no buffer of the caller", async (_, make) => {
+  await using db = await filled(await Khonsu.open(), 1000);
+  const batch = make();
+  await db.transact((tx) => tx.upsert("t", batch));
+  const { batches } = await db.transact((tx) => tx.readTable("t")!);
+  expect(batches.some(({ data }) => data.children[2]!.values === batch.data.children[2]!.values)).toBe(false);
+});
+
 test("batches that are mostly replaced do not stay in memory", async () => {
   await using db = await filled(await Khonsu.open(), 1000);
   for (let n = 1; n <= 10; n++) await db.transact((tx) => tx.upsert("t", Note.toBatch(notes(n, 900, n))));

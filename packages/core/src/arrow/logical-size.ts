@@ -57,9 +57,26 @@ export function plainSize({ data, numRows }: RecordBatch): number {
   return data.children.reduce((sum, column) => sum + measureOf(column, undefined)(0, numRows), 0);
 }
 
-/** Like `plainSize`, for a column with rows. */
-export function columnSize(column: Data): number {
-  return measureOf(column, undefined)(0, column.length);
+/**
+ * About the bytes that rows take in the buffers of a column without dictionaries, including those under nulls.
+ * It visits the rows only of views and unions.
+ */
+export function columnSize(column: Data, from = 0, to = column.length): number {
+  if (from === to) return 0;
+  const { type, valueOffsets: offsets, children } = column;
+  const references = (to - from) * REFERENCE_BYTES;
+  switch (layoutOf(type)) {
+    case "bytes":
+      return references + Number(offsets[to]) - Number(offsets[from]);
+    case "list":
+      return references + columnSize(children[0]!, Number(offsets[from]), Number(offsets[to]));
+    case "fixed-size-list":
+      return columnSize(children[0]!, from * strideOf(type, column), to * strideOf(type, column));
+    case "struct":
+      return children.reduce((sum, child) => sum + columnSize(child, from, to), 0);
+    default:
+      return measureOf(column, undefined)(from, to);
+  }
 }
 
 /** @param counted gets a set for each dictionary, with the values that have been counted */
@@ -72,6 +89,7 @@ function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
     const width = data.stride * (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT;
     return (from, to) => (to - from) * Math.max(width, 1);
   }
+  const bytesAt = variableSizeOf(data, counted);
   // The bytes of a null value are arbitrary.
   const hasNulls = !DataType.isUnion(type) && data.nullCount > 0;
   if (layout === "bytes" && !hasNulls) {
@@ -80,11 +98,6 @@ function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
     return (from, to) =>
       from === to ? 0 : (to - from) * REFERENCE_BYTES + Number(offsets[to]) - Number(offsets[from]);
   }
-  if (layout === "fixed-size-list" && !hasNulls) {
-    const [items, size] = [measureOf(data.children[0]!, counted), strideOf(type, data)];
-    return (from, to) => (to - from) * REFERENCE_BYTES + items(from * size, to * size);
-  }
-  const bytesAt = variableSizeOf(data, counted);
   return (from, to) => {
     let bytes = (to - from) * REFERENCE_BYTES;
     for (let row = from; row < to; row++) if (!hasNulls || data.getValid(row)) bytes += bytesAt(row);

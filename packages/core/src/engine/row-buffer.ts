@@ -187,6 +187,7 @@ export class RowBuffer {
   write(row: PendingRow, savepoints: Savepoints): void {
     const { rows } = this;
     const earlier = row.key === null || rows.length === 0 ? undefined : this.find(row.key);
+    // Only a second write needs them, and they may still be in a batch.
     const cells = earlier && row.cells;
     row.sequence = this.revision;
     if (earlier === undefined) {
@@ -489,8 +490,7 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   const changes = buffer.mayHaveMoved ? rows.flatMap(changesOf) : rows;
   const record = new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
   if (wide !== undefined) record.addWide(wide);
-  if (!fitsSizeBound(table, record)) checkMeasured(table, record);
-  return record;
+  return fitsSizeBound(table, record) ? record : checkMeasured(table, record);
 }
 
 function hasColumnsOf({ schema }: RowBuffer, rows: RowStore): boolean {
@@ -567,14 +567,17 @@ function fitsSizeBound({ sizeBound }: Table, { size }: ChangeRecord): boolean {
   return size === 0 || (sizeBound !== undefined && sizeBound + size <= OFFSET_MAX);
 }
 
-function checkMeasured(table: Table, record: ChangeRecord): void {
+/** Returns the record that has passed. */
+function checkMeasured(table: Table, record: TableWrite): TableWrite {
   // The bound includes rows that were replaced or deleted, so the rows themselves may fit.
   table.sizeBound = measureSize(table.rows);
-  if (table.sizeBound + record.size <= OFFSET_MAX) return;
+  if (table.sizeBound + record.size <= OFFSET_MAX) return record;
+  // Arrow columns could overflow between two runs, or by the bytes under their nulls.
+  const changes = completeChanges(record, table.rows.types);
   const after = table.rows.copy();
-  for (const { rowId, cells } of completeChanges(record, after.types))
-    after.restore(rowId < 0 ? after.nextRowId : rowId, cells);
+  for (const { rowId, cells } of changes) after.restore(rowId < 0 ? after.nextRowId : rowId, cells);
   measureSize(after);
+  return TableWrite.of(table, changes, record.keyColumn, record.ordered);
 }
 
 /** TB-6, TB-7: the values are checked among the final rows, and against the rows that keep theirs. */

@@ -149,7 +149,7 @@ const DELETED = 3;
 const UNCHANGED = 4;
 /** Like `OTHER`, for the bytes of a nested cell. Its arrays would take several times the memory. */
 const ENCODED = 5;
-/** The value is a result of `keepColumn`, plus a row of that column. */
+/** The value has the position of an Arrow column in `#others`, and a row of it. */
 const ARROW = 6;
 const ENCODED_SIZE_MIN = 256;
 
@@ -234,13 +234,13 @@ export class HistorySegment implements OldCells {
     this.#end = at;
   }
 
-  /** Keeps the old cells of rows of one chunk. Returns the number of the first one, for `addKeptCell`. */
+  /** Keeps the old cells of rows of one chunk. Returns their number, for `addKeptCell`. */
   keepColumn(old: Data): number {
-    return CHUNK_ROWS * this.#keep(old, columnSize(old));
+    return this.#keep(old, columnSize(old));
   }
 
-  addKeptCell(rowId: number, position: number, number: number): void {
-    this.#add(rowId, (position << KIND_BITS) | ARROW, number);
+  addKeptCell(rowId: number, position: number, kept: number, row: number): void {
+    this.#add(rowId, (position << KIND_BITS) | ARROW, kept * CHUNK_ROWS + row);
   }
 
   /** Notes an update without its old cells. */

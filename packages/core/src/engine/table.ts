@@ -29,7 +29,7 @@ import { tableLayoutOf } from "./table-layout.ts";
 import { type LogOwner, UndoLog } from "./undo-log.ts";
 import { CommitStamp, UndoRecord } from "./undo-record.ts";
 import type { TableWaiters } from "./waiters.ts";
-import { completeCells, nextRun, type Run, replaceRun } from "./wide-columns.ts";
+import { WideRun } from "./wide-run.ts";
 
 export class Table {
   /** The key of the table in its store, for messages. */
@@ -285,23 +285,24 @@ export class Table {
     const segment = record.hasEffect ? this.history.segmentFor(record) : undefined;
     let hasDeleted = false;
     if (wide !== undefined) this.#applyWide(changes, wide, segment!, stamp, tracker);
-    for (let i = 0; wide === undefined && i < changes.length; i++) {
-      const change = changes[i]!;
-      const { cells } = change;
-      let { rowId } = change;
-      let before: Cells | undefined;
-      if (rowId < 0) {
-        if (cells !== undefined) rowId = this.#insert(cells, rows.nextRowId);
-      } else if (cells !== undefined) {
-        before = this.#update(rowId, cells, segment!, isObserved);
-      } else {
-        before = isObserved ? rows.row(rowId) : undefined;
-        this.#saveDeleted(rowId, before as CellRow | undefined, segment!);
-        this.#delete(rowId);
-        hasDeleted = true;
+    else
+      for (let i = 0; i < changes.length; i++) {
+        const change = changes[i]!;
+        const { cells } = change;
+        let { rowId } = change;
+        let before: Cells | undefined;
+        if (rowId < 0) {
+          if (cells !== undefined) rowId = this.#insert(cells, rows.nextRowId);
+        } else if (cells !== undefined) {
+          before = this.#update(rowId, cells, segment!, isObserved);
+        } else {
+          before = isObserved ? rows.row(rowId) : undefined;
+          this.#saveDeleted(rowId, before as CellRow | undefined, segment!);
+          this.#delete(rowId);
+          hasDeleted = true;
+        }
+        if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker);
       }
-      if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker);
-    }
     if (hasDeleted) for (let i = 0; i < this.indexes.length; i++) this.indexes[i]!.compact();
     if (record.ordered !== undefined) rows.ordered = record.ordered.values;
     if (this.sizeBound !== undefined) this.sizeBound += record.size;
@@ -348,18 +349,18 @@ export class Table {
   ): void {
     const { rows } = this;
     for (let row = 0; row < changes.length; ) {
-      const { end, columns } = nextRun(rows, changes, wide, row);
-      const first = changes[row]!.rowId;
-      const saveOld = first < 0 ? undefined : columns && replaceRun(rows, first, end - row, columns, segment);
-      for (; row < end; row++) {
-        const change = changes[row]!;
-        const cells = columns
-          ? change.cells!
-          : completeCells(rows.types, { wide, row, cells: change.cells! });
-        const rowId = first < 0 ? this.#insert(cells, rows.nextRowId, columns) : change.rowId;
-        const before = first < 0 ? undefined : this.#update(rowId, cells, segment, stamp !== undefined);
-        saveOld?.(rowId, before as Cell[] | undefined);
-        if (stamp !== undefined) this.#noteChange(change, rowId, before, stamp, tracker);
+      const run = new WideRun(rows, changes, wide, row);
+      if (!run.isInsert) run.replaceColumns(segment);
+      for (; row < run.end; row++) {
+        let { rowId } = changes[row]!;
+        let before: (Cell | undefined)[] | undefined;
+        if (run.isInsert) {
+          rowId = this.#insert(run.cellsAt(row), rows.nextRowId, run.columns);
+        } else {
+          before = this.#update(rowId, run.cellsAt(row), segment, stamp !== undefined);
+          run.saveOld(row, segment, before);
+        }
+        if (stamp !== undefined) this.#noteChange(changes[row]!, rowId, before, stamp, tracker);
       }
     }
   }
@@ -380,7 +381,7 @@ export class Table {
   }
 
   /** Returns the id of the row. */
-  #insert(cells: Cells, rowId: number, filled?: Run["columns"]): number {
+  #insert(cells: Cells, rowId: number, filled?: WideRun["columns"]): number {
     const { indexes } = this;
     this.rows.insert(rowId, cells, filled);
     for (let i = 0; i < indexes.length; i++) indexes[i]!.add(rowId, cells);
@@ -406,7 +407,12 @@ export class Table {
   }
 
   /** Returns the old cells that have changed, if `needsOld` is set. */
-  #update(rowId: number, cells: Cells, segment: HistorySegment, needsOld: boolean): Cells | undefined {
+  #update(
+    rowId: number,
+    cells: Cells,
+    segment: HistorySegment,
+    needsOld: boolean,
+  ): (Cell | undefined)[] | undefined {
     const { rows } = this;
     const layouts = this.#layouts;
     for (let i = 1; i < layouts.length; i++)

@@ -19,7 +19,7 @@ export function slicesOf(chunk: Chunk, batchOf: (columns: Data[]) => RecordBatch
   const { columns } = chunk;
   const rowBytes = copiedBytesPerRow(chunk);
   if (rowBytes < WIDE_BYTES_MIN) return undefined;
-  const cuts = columns.flatMap((_, position) => chunk.segmentStarts(position)).sort((a, b) => a - b);
+  const cuts = columns.flatMap((_, position) => chunk.toSegments(position)).sort((a, b) => a - b);
   const slices = slotRangesOf(chunk, cuts).map(([start, end]) => {
     const known = chunk.slices?.get(start);
     return { start, end, known: known?.numRows === end - start ? known : undefined };

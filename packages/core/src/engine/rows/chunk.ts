@@ -40,8 +40,8 @@ export class Chunk {
   #slots: Int16Array | undefined = undefined;
   /** Whether the slots hold only existing rows, in the order of their ids. */
   #isCompact = true;
-  /** Whether its columns have been read as Arrow. Other chunks have no use for a `PatchedColumn`. */
-  #isReadWhole = false;
+  /** Whether it was read as Arrow, or took wide cells so. Other chunks have no use for a `PatchedColumn`. */
+  #prefersArrow = false;
 
   private constructor(columns: Column[], size: number, capacity: number) {
     this.columns = columns;
@@ -101,7 +101,7 @@ export class Chunk {
 
   #copyWith(column: Column, slot: number, cell: Cell): Column {
     this.batches = undefined;
-    const patched = this.#isReadWhole ? PatchedColumn.after(column, slot, cell) : undefined;
+    const patched = this.#prefersArrow ? PatchedColumn.after(column, slot, cell) : undefined;
     if (patched !== undefined) {
       this.slices?.forEach(({ numRows }, start, slices) => {
         if (slot >= start && slot < start + numRows) slices.delete(start);
@@ -125,16 +125,17 @@ export class Chunk {
   /** @param column a shared one */
   setColumn(position: number, column: Column): void {
     this.columns[position] = column;
+    this.#prefersArrow = true;
     // Slices would keep the buffers of the old column.
     this.batches = this.slices = undefined;
   }
 
   /** Gives a column without dictionaries an Arrow form, and returns where each piece of that starts. */
-  segmentStarts(position: number): number[] {
+  toSegments(position: number): number[] {
     const old = this.columns[position]!;
     const column = (old instanceof PatchedColumn && old.segmentedWith([])) || old;
     if (column instanceof SegmentedColumn) {
-      this.#isReadWhole = true;
+      this.#prefersArrow = true;
       this.columns[position] = column;
       return column.starts;
     }
@@ -249,7 +250,7 @@ export class Chunk {
   /** All slots of a column. The column is shared from now on, and keeps the result until its next write. */
   arrowColumn(position: number): Data {
     const column = this.columns[position]!;
-    this.#isReadWhole = true;
+    this.#prefersArrow = true;
     if (column.data !== undefined) return column.data;
     const data = column.toArrow(this.#size);
     this.setColumn(position, columnOver(column.type, data));
@@ -319,7 +320,7 @@ export class Chunk {
     copy.numRows = this.numRows;
     copy.#slots = this.#slots?.slice();
     copy.#isCompact = this.#isCompact;
-    copy.#isReadWhole = this.#isReadWhole;
+    copy.#prefersArrow = this.#prefersArrow;
     return copy;
   }
 

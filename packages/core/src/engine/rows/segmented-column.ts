@@ -70,6 +70,8 @@ export class SegmentedColumn extends ReadOnlyColumn {
   }
 
   override copy(size: number, capacity: number): Column {
+    // Text is converted in bulk.
+    if (this.type.storage !== "bytes") return super.copy(size, capacity);
     return columnOver(this.type, this.toArrow(size)).copy(size, capacity);
   }
 
@@ -82,6 +84,11 @@ export class SegmentedColumn extends ReadOnlyColumn {
 
   override toArrow(size: number): Data {
     return this.slice(0, size);
+  }
+
+  protected override borrow(slot: number): Cell {
+    const segment = this.#segments[indexOf(this.#segments, slot)]!;
+    return (this.type.borrow ?? this.type.read)(segment.data, slot - segment.start);
   }
 }
 
@@ -121,8 +128,6 @@ function replace(segments: Segment[], written: Segment): void {
 }
 
 function isMostlyGarbage(segments: readonly Segment[]): boolean {
-  let excess = 0;
-  for (const { bytes } of new Set(segments.map(({ origin }) => origin))) excess += bytes;
-  for (const { bytes } of segments) excess -= 2 * bytes;
-  return excess > 0;
+  const bytesIn = (parts: readonly { bytes: number }[]) => parts.reduce((sum, { bytes }) => sum + bytes, 0);
+  return bytesIn([...new Set(segments.map(({ origin }) => origin))]) > 2 * bytesIn(segments);
 }
