@@ -69,13 +69,15 @@ function suffersFromSlicing({ type, nullCount, children }: Data): boolean {
 
 function isAffected(column: Data): boolean {
   const { type, length, offset, children, values } = column;
-  if (length === 0 || DataType.isNull(type)) return false;
+  const layout = layoutOf(type);
+  if (length === 0 || layout === "null") return false;
+  if ((layout === "fixed" || layout === "bytes") && column.nullCount === 0) return false;
   // The writer slices the items of a list itself.
   const hasSlicedItems =
-    layoutOf(type) === "list" && column.valueOffsets[length]! - column.valueOffsets[0]! < children[0]!.length;
+    layout === "list" && column.valueOffsets[length]! - column.valueOffsets[0]! < children[0]!.length;
   if (children.some(isAffected) || (hasSlicedItems && children.some(suffersFromSlicing))) return true;
   if (DataType.isUnion(type)) return offset > 0;
-  if (layoutOf(type) === "view" && values.buffer.byteLength > length * VIEW_BYTES) return true;
+  if (layout === "view" && values.buffer.byteLength > length * VIEW_BYTES) return true;
   const bytesMax = length / 8 + SPARE_BYTES_MAX;
   return (
     (DataType.isBool(type) && values.length > bytesMax) ||

@@ -4,7 +4,6 @@ import type { RowRange } from "../../arrow/ranges.ts";
 import { standalone } from "../../arrow/standalone.ts";
 import { sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import type { Chunk } from "./chunk.ts";
-import { columnOver } from "./columns.ts";
 import { PatchedColumn } from "./patched-column.ts";
 import { SegmentedColumn } from "./segmented-column.ts";
 
@@ -30,12 +29,12 @@ export function slicesOf(chunk: Chunk, batchOf: (columns: Data[]) => RecordBatch
     return undefined;
   }
   // The bitmaps of a column are trimmed once, and not for each slice.
-  const sources = columns.map((column) =>
-    column.data ? columnOver(column.type, standalone(column.data)) : column,
-  );
+  const whole = columns.map(({ data }) => data && standalone(data));
+  const columnsIn = (start: number, end: number) =>
+    columns.map((column, i) => standalone(whole[i]?.slice(start, end - start) ?? column.slice(start, end)));
   chunk.slices = new Map();
   for (const { start, end, known } of slices)
-    chunk.slices.set(start, known ?? batchOf(sources.map((column) => standalone(column.slice(start, end)))));
+    chunk.slices.set(start, known ?? batchOf(columnsIn(start, end)));
   return [...chunk.slices.values()];
 }
 

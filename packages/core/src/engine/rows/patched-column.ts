@@ -6,6 +6,7 @@
  */
 import type { Data } from "apache-arrow";
 import { gatherColumn } from "../../arrow/gather.ts";
+import { columnSize } from "../../arrow/logical-size.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
 import { type Cell, estimatedHeapBytes, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type Column, PATCHES_MAX } from "./column.ts";
@@ -71,8 +72,16 @@ export class PatchedColumn extends ReadOnlyColumn {
   /** As `SegmentedColumn.after`. The newer cells become segments too. */
   segmentedWith(writes: readonly SlotRange[]): Column | undefined {
     const ranges: RowRange[] = [];
-    for (const slot of this.#sortedSlots()) pushRange(ranges, 0, slot, 1);
-    const own = ranges.map(({ start, length }) => ({ start, data: this.slice(start, start + length) }));
+    const slots = this.#sortedSlots();
+    for (const slot of slots) pushRange(ranges, 0, slot, 1);
+    // Allocating a buffer costs more than the rest of a segment.
+    const all = this.type.build(slots.map((slot) => this.get(slot)));
+    const origin = { bytes: columnSize(all) };
+    const own = ranges.map(({ start, length }) => ({
+      start,
+      data: all.slice(slots.indexOf(start), length),
+      origin,
+    }));
     return SegmentedColumn.after(this.#base, [...own, ...writes]);
   }
 

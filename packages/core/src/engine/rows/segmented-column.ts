@@ -26,6 +26,7 @@ interface Segment {
 export interface SlotRange {
   readonly start: number;
   readonly data: Data;
+  readonly origin?: Segment["origin"];
 }
 
 export class SegmentedColumn extends ReadOnlyColumn {
@@ -42,7 +43,7 @@ export class SegmentedColumn extends ReadOnlyColumn {
     const { type, data } = column;
     const segments = #segments in column ? [...column.#segments] : data && [segmentOf(0, data)];
     if (segments === undefined) return undefined;
-    for (const write of writes) replace(segments, segmentOf(write.start, write.data));
+    for (const write of writes) replace(segments, segmentOf(write.start, write.data, write.origin));
     if (segments.length > SEGMENTS_MAX) return undefined;
     const result = new SegmentedColumn(type, segments);
     const isCombined = segments.length === 1 || isMostlyGarbage(segments);
