@@ -95,6 +95,17 @@ test("a read makes only the slices that have changed", async () => {
   await check();
 });
 
+test("an older snapshot shares the slices that no later commit has changed", async () => {
+  await using db = await Khonsu.open();
+  const { read, put, check } = await fill(db, "long text");
+  using reader = db.begin({ readOnly: true });
+  await put(100, 0);
+  const newest = await read();
+  const own = reader.readTable("t")!.batches.filter((batch) => !newest.includes(batch));
+  expect(own.map((batch) => [...batch.getChild("value")!])).toEqual([[LONG + 100]]);
+  await check();
+});
+
 test("a chunk in many slices is copied once they have cost as much", () => {
   const Item = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
   const rows = RowStore.over(Item.toBatch(Array.from({ length: 800 }, (_, id) => ({ id, text: LONG }))));

@@ -15,6 +15,8 @@ import type { ChangeRecord, RowChange, WideColumns } from "./change-record.ts";
 /** Less is not worth the objects of an Arrow column. */
 export const WIDE_ROWS_MIN = 16;
 const BYTES_MIN = 2 ** 14;
+/** A larger column may have a value that is too long for a cell, which must not fail after certification. */
+const BYTES_MAX = 2 ** 28;
 
 /**
  * Undefined if no column of a batch is wide.
@@ -31,7 +33,8 @@ export function wideColumnsOf(
 
 function isWide(data: Data): boolean {
   if (data.length < WIDE_ROWS_MIN || someType(data.type, DataType.isDictionary)) return false;
-  return columnSize(data) >= Math.max(BYTES_MIN, WIDE_BYTES_MIN * data.length);
+  const bytes = columnSize(data);
+  return bytes >= Math.max(BYTES_MIN, WIDE_BYTES_MIN * data.length) && bytes <= BYTES_MAX;
 }
 
 /** Like `RowStore.sizeOf`. */

@@ -5,7 +5,7 @@
 import type { Data, RecordBatch } from "apache-arrow";
 import { gatherColumn } from "../../arrow/gather.ts";
 import { pushRange, type RowRange } from "../../arrow/ranges.ts";
-import type { Cell, Cells } from "../cells/cell.ts";
+import { type Cell, type Cells, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type CellType, isNumeric } from "../cells/cell-types.ts";
 import type { Column } from "./column.ts";
 import { columnOver, emptyColumn } from "./columns.ts";
@@ -257,6 +257,15 @@ export class Chunk {
     return data;
   }
 
+  /** Like `arrowColumn`, for a column without dictionaries, in parts if that saves a copy of wide cells. */
+  arrowParts(position: number): Data[] {
+    const column = this.columns[position]!;
+    const isWide = column.data === undefined && sizeOfCell(column.get(0)) >= WIDE_BYTES_MIN;
+    if (!isWide) return [this.arrowColumn(position)];
+    this.toSegments(position);
+    return this.columns[position]!.slices(0, this.#size);
+  }
+
   /**
    * Reads from columns that hold the same rows in order.
    *
@@ -317,6 +326,10 @@ export class Chunk {
       this.#size,
       this.#capacity,
     );
+    if (columns === undefined) {
+      copy.batches = this.batches;
+      copy.slices = this.slices && new Map(this.slices);
+    }
     copy.numRows = this.numRows;
     copy.#slots = this.#slots?.slice();
     copy.#isCompact = this.#isCompact;

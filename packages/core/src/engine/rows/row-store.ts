@@ -7,7 +7,7 @@ import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow
 import { batchOfColumns } from "../../arrow/batch-of-columns.ts";
 import { batchOf, gatherAll, type Model } from "../../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../../arrow/dictionaries/index-types.ts";
-import { gatherColumns } from "../../arrow/gather.ts";
+import { copyColumns, gatherColumns } from "../../arrow/gather.ts";
 import { someType } from "../../arrow/layout.ts";
 import { memoize } from "../../arrow/memoize.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
@@ -326,7 +326,9 @@ export class RowStore implements Model {
   convertColumns(): void {
     for (const number of this.#numbers) {
       const chunk = this.chunks[number]!;
-      if (chunk.numRows > 0) for (const position of this.types.keys()) chunk.arrowColumn(position);
+      if (chunk.numRows === 0) continue;
+      if (chunk.isCompact && !this.hasDictionaries) this.#batchesOf(chunk, true);
+      else for (const position of this.types.keys()) chunk.arrowColumn(position);
     }
   }
 
@@ -393,14 +395,15 @@ export class RowStore implements Model {
   batches(maySlice = false): readonly RecordBatch[] {
     if (this.#batch !== undefined || this.hasDictionaries || this.numRows === 0) return [this.toBatch()];
     const all: RecordBatch[] = [];
-    for (const number of this.chunkNumbers()) {
-      const chunk = this.chunks[number]!;
-      if (maySlice) chunk.batches ??= slicesOf(chunk, (columns) => this.#batchOf(columns));
-      else if (chunk.batches?.length !== 1) chunk.batches = undefined;
-      chunk.batches ??= [this.batchOfChunk(chunk)];
-      for (const batch of chunk.batches) all.push(batch);
-    }
+    for (const number of this.chunkNumbers()) all.push(...this.#batchesOf(this.chunks[number]!, maySlice));
     return all;
+  }
+
+  #batchesOf(chunk: Chunk, maySlice: boolean): readonly RecordBatch[] {
+    if (maySlice) chunk.batches ??= slicesOf(chunk, (columns) => this.#batchOf(columns));
+    else if (chunk.batches?.length !== 1) chunk.batches = undefined;
+    chunk.batches ??= [this.batchOfChunk(chunk)];
+    return chunk.batches;
   }
 
   /**
@@ -482,6 +485,14 @@ export class RowStore implements Model {
   #gather(chunks: readonly Chunk[], positions: readonly number[], ordered = this.#ordered): Data[] {
     if (chunks.length === 1 && chunks[0]!.isCompact && !this.hasDictionaries)
       return positions.map((position) => standalone(chunks[0]!.arrowColumn(position)));
+    // Segments go straight into the result.
+    if (chunks.length > 1 && !this.hasDictionaries && chunks.every(({ isCompact }) => isCompact))
+      return positions.map((at) =>
+        copyColumns(
+          this.types[at]!.type,
+          chunks.flatMap((chunk) => chunk.arrowParts(at)),
+        ),
+      );
     const sources = positions.map((position) => chunks.map((chunk) => chunk.arrowColumn(position)));
     const ranges: RowRange[] = [];
     for (const [i, chunk] of chunks.entries()) chunk.addRanges(ranges, i);
