@@ -58,7 +58,7 @@ export function plainSize({ data, numRows }: RecordBatch): number {
 }
 
 /**
- * About the bytes that rows take in the buffers of a column without dictionaries, including those under nulls.
+ * About the bytes that rows take in the buffers of a column without dictionaries, also under nulls.
  * It visits the rows only of views and unions.
  */
 export function columnSize(column: Data, from = 0, to = column.length): number {

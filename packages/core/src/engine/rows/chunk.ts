@@ -28,7 +28,7 @@ export class Chunk {
   numRows: number;
   /** The rows as a whole read has returned them, until the next change. All columns are shared then. */
   batches: readonly RecordBatch[] | undefined = undefined;
-  /** The last `batches` by their first slot, if they were slices, except those with a cell that has changed. */
+  /** The last `batches` by their first slot, if they were slices, except those with a changed cell. */
   slices: Map<number, RecordBatch> | undefined = undefined;
   /** How many slices whole reads have made since one last copied the chunk. */
   sliceCount = 0;

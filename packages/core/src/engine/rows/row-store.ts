@@ -16,7 +16,7 @@ import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { standalone } from "../../arrow/standalone.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
 import { finish, type Steps } from "../../table/steps.ts";
-import { type Cell, type CellRow, type Cells, sizeOfCell } from "../cells/cell.ts";
+import { type Cell, type CellRow, type Cells, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
 import { slicesOf } from "./chunk-slices.ts";
@@ -232,7 +232,18 @@ export class RowStore implements Model {
     if (!this.has(rowId)) {
       if (cells !== undefined) this.insert(rowId, cells);
     } else if (cells === undefined) this.delete(rowId);
-    else this.update(rowId, cells);
+    else
+      this.update(
+        rowId,
+        cells.map((cell, i) => (this.#hasCell(rowId, i, cell) ? undefined : cell)),
+      );
+  }
+
+  /** An undo record also has the cells of index entries that stay, whose columns need no copy. */
+  #hasCell(rowId: number, position: number, cell: Cell | undefined): boolean {
+    return (
+      cell !== undefined && sizeOfCell(cell) < WIDE_BYTES_MIN && Object.is(this.cell(rowId, position), cell)
+    );
   }
 
   /**
