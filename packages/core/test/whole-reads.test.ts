@@ -106,6 +106,12 @@ test("an older snapshot shares the slices that no later commit has changed", asy
   await check();
 });
 
+test("each chunk over one batch has its own nulls", () => {
+  const cells = Array.from({ length: 4200 }, (_, row) => (row % 7 === 0 ? null : row));
+  const rows = RowStore.over(new RecordBatch({ n: vectorFromArray(cells, new Int32()).data[0]! }));
+  expect(cells.map((_, rowId) => rows.cell(rowId, 0))).toEqual(cells);
+});
+
 test("a chunk in many slices is copied once they have cost as much", () => {
   const Item = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
   const rows = RowStore.over(Item.toBatch(Array.from({ length: 800 }, (_, id) => ({ id, text: LONG }))));
