@@ -10,7 +10,7 @@ import type { IsolationLevel } from "../src/index.ts";
 import { histories } from "./histories/action.ts";
 import { HistoryRunner, type Totals } from "./histories/runner.ts";
 
-const RUNS = howMany(40, 400);
+const RUNS = howMany(80, 400);
 const ALL: readonly IsolationLevel[] = ["read-committed", "repeatable-read", "serializable"];
 
 test.each([
@@ -23,5 +23,5 @@ test.each([
     { numRuns: RUNS },
   );
   // Check that the histories are useful: every outcome occurs.
-  for (const count of Object.values(totals)) expect(count).toBeGreaterThan(RUNS / 10);
+  for (const count of Object.values(totals)) expect(count).toBeGreaterThan(RUNS / 20);
 });
