@@ -194,8 +194,15 @@ const mutants: readonly Mutant[] = [
     name: "th-15-long-reads-ignored",
     description: "Reads beyond the limit of comparisons count as unaffected.",
     file: core("replication/effects.ts"),
-    search: "COMPARED_READS_MAX) return true;",
-    replace: "COMPARED_READS_MAX) return false;",
+    search: 'COMPARED_READS_MAX) return "any";',
+    replace: "COMPARED_READS_MAX) return undefined;",
+  },
+  {
+    name: "th-15-third-read-ignored",
+    description: "Replay compares a row only with the first two that the committing transaction has read.",
+    file: core("engine/table-reads.ts"),
+    search: "return this.moreKeys?.keys.includes(key) === true;",
+    replace: "return false;",
   },
 ];
 

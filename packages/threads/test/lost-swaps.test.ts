@@ -138,6 +138,25 @@ test.each([{}, ...OTHER_OPTIONS])(
   },
 );
 
+test.each([0, 1, 2, 3])("a winner that changes read number %i refuses the commit", async (id) => {
+  const body: Body = (tx) => [[0, 1, 2, 3].map((each) => items(tx).get(each)), items(tx).upsert(first(8))];
+  for (const seen of SEEN_LATE) {
+    await reset(one);
+    expect(await overtaken(body, reprice(id), seen)).toBe("KHONSU_SERIALIZATION_FAILURE");
+  }
+});
+
+test("a commit whose plain read misses the winner loses its swap, and then conflicts", async () => {
+  const mayBeAtEnd = vi.spyOn(SharedLog.prototype, "mayBeAtEnd");
+  const claim = vi.spyOn(SharedLog.prototype, "claim");
+  const tx = one.begin();
+  reprice(0)(tx);
+  await commitNow(other, reprice(0));
+  mayBeAtEnd.mockReturnValueOnce(true);
+  await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
+  expect(claim.mock.results.map(({ value }) => value)).toEqual([true, false]);
+});
+
 test("a commit is encoded once, and the winner leaves no undo record, if their rows differ", async () => {
   const compose = vi.spyOn(SharedLog.prototype, "compose");
   const undoRecords: number[] = [];

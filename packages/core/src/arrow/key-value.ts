@@ -17,7 +17,7 @@ import { shortText } from "./short-text.ts";
 export type KeyValue = number | bigint | string | boolean;
 
 export function isSameKey(a: KeyValue | null | undefined, b: KeyValue): boolean {
-  return a === b || (Number.isNaN(a) && Number.isNaN(b));
+  return a === b || (Number.isNaN(b) && Number.isNaN(a));
 }
 
 /** The value of a row, or null if the row is null. */

@@ -3,7 +3,7 @@
  * of rows, or all of them. Each read includes the definition (RW-2). The table's undo log tells which
  * commits have overwritten them (RW-1, RW-6, TB-8).
  */
-import type { KeyValue } from "../arrow/key-value.ts";
+import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { OverwriterVisitor, RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
@@ -69,6 +69,12 @@ export class TableReads implements RowReads {
 
   keyAt(i: number): KeyValue {
     return i === 0 ? this.firstKey! : i === 1 ? this.secondKey! : this.moreKeys!.keys[i - 2]!;
+  }
+
+  /** It searches the keys one by one. */
+  hasKey(key: KeyValue): boolean {
+    if (isSameKey(this.firstKey, key) || isSameKey(this.secondKey, key)) return true;
+    return this.moreKeys?.keys.includes(key) === true;
   }
 
   addKey(key: KeyValue): void {

@@ -2,7 +2,6 @@
  * The effects of a commit: its writes after validation, in a form that every replica applies without a
  * conflict policy. An effect is a write entry whose operation alone determines its result.
  */
-import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import type { TableWrite } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { TableReads } from "../engine/table-reads.ts";
@@ -93,26 +92,29 @@ export function mayConflict(state: TransactionState, effects: readonly Entry[]):
     const { table, changes } = record;
     const buffer = state.entry(effects[i]!.key)?.operation;
     if (buffer !== undefined && !(buffer instanceof BufferedRows)) return true;
-    const reads = state.active.rowReads as TableReads | undefined;
+    const reads = comparedReads(state.active.rowReads as TableReads | undefined, table);
+    if (reads === "any") return true;
     for (let j = 0; j < changes.length; j++) {
       const { rowId, cells, key: absentKey } = changes[j]!;
       const key = rowId >= 0 ? table.primary.keyAt(rowId) : (absentKey ?? table.primary.layout.keyOf(cells!));
-      if (key === null || buffer?.find(key) !== undefined || mayHaveRead(reads, table, key)) return true;
+      if (key === null || buffer?.find(key) !== undefined || reads?.hasKey(key) === true) return true;
     }
   }
   return false;
 }
 
-function mayHaveRead(first: TableReads | undefined, table: Table, key: KeyValue): boolean {
+/** The reads of a table, if they are a few rows by key. "any" stands for all other reads of it. */
+function comparedReads(first: TableReads | undefined, table: Table): TableReads | undefined | "any" {
+  let found: TableReads | undefined;
   let compared = 0;
   for (let reads = first; reads !== undefined; reads = reads.next as TableReads | undefined) {
     compared += reads.size;
-    if (compared > COMPARED_READS_MAX) return true;
+    if (compared > COMPARED_READS_MAX) return "any";
     if (reads.table !== table) continue;
-    if (reads.hasAllRows || reads.hasCount || reads.ranges.length > 0) return true;
-    for (let i = reads.keyCount - 1; i >= 0; i--) if (isSameKey(reads.keyAt(i), key)) return true;
+    if (reads.hasAllRows || reads.hasCount || reads.ranges.length > 0 || found !== undefined) return "any";
+    found = reads;
   }
-  return false;
+  return found;
 }
 
 function isOnlyRecord({ rows, isEnsured }: Entry): boolean {

@@ -143,7 +143,8 @@ export abstract class ReplicaHost extends StoreHost {
 
   #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined, keepsUndo = true): void {
     for (let i = 0; !this.hasDefinitions && i < effects.length; i++)
-      if (definitionOf(effects[i]!.result) !== undefined) this.hasDefinitions = true;
+      if (effects[i]!.rows === undefined && definitionOf(effects[i]!.result) !== undefined)
+        this.hasDefinitions = true;
     if (keepsUndo) this.#mayHaveConflict = true;
     this.manager.install(effects, timestamp, keepsUndo);
   }

@@ -60,6 +60,9 @@ export class Writer extends ByteWriter {
 export class Reader extends ByteReader {
   readonly buffers: readonly SharedArrayBuffer[];
   #lastKey = "";
+  /** The encoding of `#lastKey`. It starts with its length, so it is the prefix of no other. */
+  readonly #lastBytes: number[] = [];
+  #lastLength = -1;
 
   constructor({ body, buffers }: Payload) {
     super(body);
@@ -82,11 +85,16 @@ export class Reader extends ByteReader {
   /** Like `text`. Most entries have the same key as the previous one, and that string has its hash cached. */
   key(): string {
     const { bytes, position } = this;
-    const last = this.#lastKey;
-    let isSame = this.byte() === 0 && this.varint() === last.length;
-    for (let i = 0; isSame && i < last.length; i++) isSame = bytes[this.position + i] === last.charCodeAt(i);
-    this.position = isSame ? this.position + last.length : position;
-    if (!isSame) this.#lastKey = this.text();
+    const last = this.#lastBytes;
+    const length = this.#lastLength;
+    let same = 0;
+    while (same < length && bytes[position + same] === last[same]) same++;
+    if (same === length) this.position = position + length;
+    else {
+      this.#lastKey = this.text();
+      this.#lastLength = this.position - position;
+      for (let i = 0; i < this.#lastLength; i++) last[i] = bytes[position + i]!;
+    }
     return this.#lastKey;
   }
 }

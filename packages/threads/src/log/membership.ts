@@ -34,8 +34,9 @@ export class Membership {
     throw new ThreadsError("KHONSU_TOO_MANY_THREADS", message, { retryable: true });
   }
 
+  /** A plain read is enough, since an eviction may also follow it at any time. */
   get isActive(): boolean {
-    return Atomics.load(this.#record, Field.status) === Status.active;
+    return this.#record[Field.status] === Status.active;
   }
 
   /** After this call, writers send the member the data that it needs for `position` and later. */

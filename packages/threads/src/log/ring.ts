@@ -39,7 +39,9 @@ export class Ring {
   readonly #segmentEnds: Float64Array;
   readonly #isOpenerNeeded: boolean;
   readonly #slotCount: number;
-  readonly #spaceWords: number;
+  /** Both sizes are powers of two, so `read` needs no division. */
+  readonly #lapsPerSlot: number;
+  readonly #spaceBits: number;
   readonly #segmentWords: number;
   readonly #notifiedEntries: number;
   #segment: number;
@@ -63,8 +65,9 @@ export class Ring {
     this.#halves = new Int32Array(memory.buffer, memory.slots.byteOffset, 2 * memory.slots.length);
     this.#isOpenerNeeded = isOpenerNeeded;
     this.#slotCount = memory.slots.length;
-    this.#spaceWords = memory.layout.logBytes / 4;
-    this.#segmentWords = this.#spaceWords / SEGMENTS;
+    this.#lapsPerSlot = 1 / this.#slotCount;
+    this.#spaceBits = 31 - Math.clz32(memory.layout.logBytes / 4);
+    this.#segmentWords = (1 << this.#spaceBits) / SEGMENTS;
     this.#notifiedEntries = Math.min(NOTIFIED_ENTRIES_MAX, this.#slotCount / SEGMENTS);
     // An earlier member with this number may have entries in the current segment. The first entry leaves it.
     this.#segment = Atomics.load(this.#record, Field.segment);
@@ -80,7 +83,7 @@ export class Ring {
       const { entries } = this.#memory;
       const at = halves[ADDRESS]!;
       this.#copy(entries, at + 1, entries[at]!);
-      this.writer = Math.floor(at / this.#spaceWords);
+      this.writer = at >> this.#spaceBits;
       // TH-5: the copy is intact only if the horizon has not passed it meanwhile.
       if (this.#loadHorizon() <= position) return "entry";
     }
@@ -99,10 +102,13 @@ export class Ring {
 
   /** Whether the slot of `position` is still free. */
   isAtEnd(): boolean {
+    return this.mayBeAtEnd() && this.#load(this.position) === this.#lapBefore(this.position);
+  }
+
+  /** A plain read, which is much cheaper, but may miss a concurrent entry. A lap never decreases. */
+  mayBeAtEnd(): boolean {
     const { position } = this;
-    const lap = this.#lapBefore(position);
-    // A plain read is much cheaper, and a lap never decreases.
-    return this.#halves[2 * (position & (this.#slotCount - 1)) + LAP] === lap && this.#load(position) === lap;
+    return this.#halves[2 * (position & (this.#slotCount - 1)) + LAP] === this.#lapBefore(position);
   }
 
   /**
@@ -181,7 +187,7 @@ export class Ring {
   }
 
   #lapBefore(position: number): number {
-    return (position / this.#slotCount) | 0;
+    return (position * this.#lapsPerSlot) | 0;
   }
 
   /** The position near this member's own that has these low 32 bits. */
@@ -222,7 +228,7 @@ export class Ring {
     this.#raiseHorizon(Math.min(this.#segmentEnds[segment]!, this.position));
     this.#segment = segment;
     Atomics.store(this.#record, Field.segment, segment);
-    this.#free = this.#member * this.#spaceWords + segment * this.#segmentWords;
+    this.#free = (this.#member << this.#spaceBits) + segment * this.#segmentWords;
     this.#limit = this.#free + this.#segmentWords;
     this.#memory.notify();
   }
@@ -253,7 +259,7 @@ export class Ring {
     const words = new Int32Array(weigh(new SharedArrayBuffer(4 * size)));
     let next = 0;
     for (const [i, at] of starts.entries()) {
-      words[next++] = Math.floor(at / this.#spaceWords);
+      words[next++] = at >> this.#spaceBits;
       words[next++] = counts[i]!;
       for (let word = 1; word <= counts[i]!; word++) words[next++] = entries[at + word]!;
     }

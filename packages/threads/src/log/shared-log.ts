@@ -61,6 +61,11 @@ export class SharedLog {
     return this.#ring.findEnd();
   }
 
+  /** See `Ring.mayBeAtEnd`. */
+  mayBeAtEnd(): boolean {
+    return this.#ring.mayBeAtEnd();
+  }
+
   /** Whether `next` has nothing to return, and no other member needs anything. */
   isQuiet(): boolean {
     const isDue = this.memory.needsAttention || this.#ring.position >= this.#nextDrain;

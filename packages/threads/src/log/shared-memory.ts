@@ -48,8 +48,9 @@ export const SEGMENTS = 8;
 const CONTROL_BYTES = 128;
 const MESSAGE_BYTES = 1024;
 const RECORDS_AT = CONTROL_BYTES + 2 * MESSAGE_BYTES;
-/** Two cache lines, so that members never write to the same one. */
-const RECORD_BYTES = 128;
+/** Half is padding, so that members never write to the same cache line, wherever the buffer starts. */
+const RECORD_BYTES = 256;
+const FIELD_BYTES = 64;
 const BYTES_PER_SLOT = 64;
 
 type MessageWord = typeof Control.failure | typeof Control.refusal;
@@ -77,9 +78,7 @@ export class SharedMemory {
     this.#durable = new BigInt64Array(this.buffer, CONTROL_BYTES / 2, 1);
     const starts = Array.from({ length: maxThreads }, (_, member) => RECORDS_AT + member * RECORD_BYTES);
     this.records = starts.map((start) => new Int32Array(this.buffer, start, 16));
-    this.segmentEnds = starts.map(
-      (start) => new Float64Array(this.buffer, start + RECORD_BYTES / 2, SEGMENTS),
-    );
+    this.segmentEnds = starts.map((start) => new Float64Array(this.buffer, start + FIELD_BYTES, SEGMENTS));
     this.slots = new BigInt64Array(this.buffer, slotsAt, slots);
     this.entries = new Int32Array(this.buffer, entriesAt, (maxThreads * logBytes) / 4);
   }

@@ -234,6 +234,8 @@ export class ThreadReplica extends ReplicaHost {
       let end = Number.POSITIVE_INFINITY;
       for (let count = 0; log.position < end; count++) {
         if (count === CHASED_ENTRIES_MAX) end = log.findEnd();
+        // The swap fails if this misses an entry (TH-1).
+        if (committing !== undefined && log.mayBeAtEnd()) break;
         const next = log.next();
         if (next === "end") break;
         if (typeof next !== "string") this.#replayCommit(next, committing);
