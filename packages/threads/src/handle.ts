@@ -48,7 +48,7 @@ export interface SharedHandle {
 }
 
 /** Changes with the layout of the memory or of an entry, since threads may load different releases. */
-const FORMAT = "khonsu/threads/1";
+const FORMAT = "khonsu/threads/2";
 
 export function layoutOf(options: SharedOpenOptions): Layout {
   const { maxThreads = 64, logBytes = 2 ** 21, maxLagBytes = 2 ** 30, maxCommitBytes = 2 ** 34 } = options;

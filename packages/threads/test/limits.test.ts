@@ -124,7 +124,8 @@ test("join rejects a closed store, one member too many, and anything that is not
   await expect(SharedKhonsu.join(db.handle)).rejects.toEqual(code("TOO_MANY_THREADS"));
   await first.close();
   const second = await SharedKhonsu.join(db.handle);
-  for (const wrong of [undefined, {}, db, JSON.parse(JSON.stringify(db.handle))]) {
+  const ofEarlierRelease = { ...db.handle, format: "khonsu/threads/1" };
+  for (const wrong of [undefined, {}, db, ofEarlierRelease, JSON.parse(JSON.stringify(db.handle))]) {
     await expect(SharedKhonsu.join(wrong as SharedHandle)).rejects.toEqual(code("INVALID_OPTION"));
   }
   const watch = second.watch();

@@ -42,8 +42,10 @@ export function writeCommit(writer: Writer, effects: readonly Entry[]): void {
 
 /** @param manager the manager of a replica that has replayed all earlier commits */
 export function readCommit(reader: Reader, manager: Manager): Entry[] {
-  const effects = new Array<Entry>(reader.varint());
-  for (let i = 0; i < effects.length; i++) effects[i] = readEffect(reader, manager);
+  const count = reader.varint();
+  // There is at least one. `new Array(count)` would have another V8 map than the effects of own commits.
+  const effects = [readEffect(reader, manager)];
+  while (effects.length < count) effects.push(readEffect(reader, manager));
   return effects;
 }
 

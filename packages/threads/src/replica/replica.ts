@@ -234,7 +234,7 @@ export class ThreadReplica extends ReplicaHost {
       let end = Number.POSITIVE_INFINITY;
       for (let count = 0; log.position < end; count++) {
         if (count === CHASED_ENTRIES_MAX) end = log.findEnd();
-        // The swap fails if this misses an entry (TH-1).
+        // This can miss only a concurrent entry. A swap then fails, and any other outcome precedes the entry.
         if (committing !== undefined && log.mayBeAtEnd()) break;
         const next = log.next();
         if (next === "end") break;
