@@ -89,19 +89,23 @@ export interface BatchRows {
   readonly source: RecordBatch | undefined;
 }
 
+interface BatchRowOptions {
+  /** Whether the batch may lack columns, which then keep their values. */
+  readonly isPartial?: boolean;
+  readonly onConflict?: RowResolution;
+  /** Whether the rows have passed `checkUniqueKeys`. */
+  readonly areDistinct?: boolean;
+  /** Whether the change record may have wide columns. */
+  readonly keepsWide?: boolean;
+}
+
 /**
- * @param isPartial whether the batch may lack columns, which then keep their values
- * @param areDistinct whether the rows have passed `checkUniqueKeys`
- * @param keepsWide whether the change record may have wide columns
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; as `Table.violation` if two of the rows have the same key
  */
 export function rowsOfBatch(
   table: Table,
   batch: RecordBatch,
-  isPartial: boolean,
-  onConflict: RowResolution,
-  areDistinct = false,
-  keepsWide = false,
+  { isPartial = false, onConflict = "fail", areDistinct, keepsWide }: BatchRowOptions = {},
 ): BatchRows {
   const { fields } = table.schema;
   let fitting = batch;

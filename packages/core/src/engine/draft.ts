@@ -237,14 +237,8 @@ export function bufferOf(
   const buffer = new RowBuffer(table, keyColumn ?? table.keyColumn);
   if (keyColumn !== undefined) keyColumnIndex(batch.schema, keyColumn, table.name);
   const fitting = keyColumn === undefined ? conformAppended(table, batch) : batch;
-  const { rows, source } = rowsOfBatch(
-    table,
-    fitting,
-    table.definition !== undefined,
-    "fail",
-    areDistinct,
-    true,
-  );
+  const isPartial = table.definition !== undefined;
+  const { rows, source } = rowsOfBatch(table, fitting, { isPartial, areDistinct, keepsWide: true });
   if (source !== undefined) buffer.addSource(source, NO_SAVEPOINTS);
   if (keyColumn === undefined) for (const row of rows) row.origin = "append";
   buffer.fill(rows);

@@ -76,7 +76,7 @@ export function writeRows(
   savepoints: Savepoints,
 ): void {
   const onConflict = policy.onConflict as RowResolution;
-  const { rows, source } = rowsOfBatch(open.table, puts, isPartial, onConflict);
+  const { rows, source } = rowsOfBatch(open.table, puts, { isPartial, onConflict });
   if (rows.length > 0 && source !== undefined) open.buffer?.addRowsAsSource(savepoints);
   for (const key of deleted) open.write(new PendingRow(key, undefined, -1, onConflict), policy);
   for (const row of rows) {

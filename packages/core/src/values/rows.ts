@@ -588,7 +588,7 @@ export class Rows implements RowTable {
       return yield* this.appendingCopy(batch, name);
     const { table } = this.#revision;
     table.name = name;
-    return this.apply(rowsOfBatch(table, batch, false, "fail").rows, [batch], name);
+    return this.apply(rowsOfBatch(table, batch).rows, [batch], name);
   }
 
   /**
@@ -604,7 +604,7 @@ export class Rows implements RowTable {
       name,
     );
     return yield* base.#changingCopy(batches, name, undefined, (table, batch) =>
-      recordOf(table, rowsOfBatch(table, batch, false, "fail", true).rows, [batch]),
+      recordOf(table, rowsOfBatch(table, batch, { areDistinct: true }).rows, [batch]),
     );
   }
 
@@ -745,7 +745,7 @@ export class Rows implements RowTable {
     if (!this.#hasUniqueKeys(name)) return this.#withDuplicates(batch, name);
     const taken = this.#firstTaken(batch, name);
     const { table } = this.#revision;
-    if (taken < 0) return this.apply(rowsOfBatch(table, batch, false, "fail", true).rows, [batch], name);
+    if (taken < 0) return this.apply(rowsOfBatch(table, batch, { areDistinct: true }).rows, [batch], name);
     if (table.definition !== undefined)
       throw table.violation(table.primary, table.rows.cellsOf(batch, taken));
     return finish(this.appendingCopy(batch, name));

@@ -84,7 +84,7 @@ export function writeToContinue(state: ClusterState, key: string, { keyColumn }:
     return ownIntent(state, key);
   const batch = toBatch(upsert.rows);
   const buffer = new ClientRows(emptyTable(key, batch.schema, undefined, keyColumn), keyColumn);
-  const { rows, source } = rowsOfBatch(buffer.table, batch, false, "ignore");
+  const { rows, source } = rowsOfBatch(buffer.table, batch, { onConflict: "ignore" });
   buffer.fill(rows);
   if (source !== undefined) buffer.sources = [source];
   // A rollback returns to the batch, and what was read of its copy stays read (IS-5).
