@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { IsolationLevel, TransactionOptions } from "../src/index.ts";
 import { expectSection } from "./generated-section.ts";
 import { type Rule, runOnModel } from "./schedules/on-model.ts";
-import { type Initial, runOnStore } from "./schedules/on-store.ts";
+import { AS_ROWS, type Initial, runOnStore } from "./schedules/on-store.ts";
 import {
   choices,
   describeProgram,
@@ -262,6 +262,32 @@ test.each(SPACES)("every interleaving: $name", async (space) => {
   }
   expect(failures.join("\n\n")).toBe("");
   spacesRun++;
+});
+
+const hasOp = ({ programs }: Case, kind: Op["kind"]) => programs.flat().some((each) => each.kind === kind);
+
+test.each(SPACES)("every interleaving on the rows of an indexed table: $name", async (space) => {
+  const cases = [...casesOf(space)].filter((each) => !hasOp(each, "append"));
+  for (const each of cases.filter((_, index) => index % STEP === 0)) {
+    const { programs, schedule, initial } = each;
+    const run = (options: TransactionOptions, declaresReadOnly = false) =>
+      runOnStore(programs, schedule, initial, options, declaresReadOnly, AS_ROWS);
+    const ssi = onModel(each, "ssi");
+    const findings = {
+      serializable: difference(await run({}), ssi),
+      readOnly: programs.some(isReadOnly) ? difference(await run({}, true), ssi) : undefined,
+      replace: violation(await run({ onConflict: "replace" }), initial),
+      repeatableRead: difference(
+        await run({ isolation: "repeatable-read" }),
+        onModel(each, "snapshot isolation"),
+      ),
+      // Unlike a scan of keys, a range gives no baseline to a row that it has not found (RW-11).
+      readCommitted: hasOp(each, "scan")
+        ? undefined
+        : difference(await run({ isolation: "read-committed" }), onModel(each, "read committed")),
+    };
+    expect(findings, describe(each)).toEqual({});
+  }
 });
 
 test.runIf(isLong)("how many transactions each rule rejects, and how many of them needlessly", () => {

@@ -1,6 +1,6 @@
 /** Runs a schedule of small transactions on the real store, and records what each one reads. */
-import { type RecordBatch, tableFromArrays } from "apache-arrow";
-import { Khonsu, type Transaction, type TransactionOptions } from "../../src/index.ts";
+import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
+import { Khonsu, rowType, type Transaction, type TransactionOptions } from "../../src/index.ts";
 import { valuesIn } from "../batches.ts";
 import {
   type Executed,
@@ -8,6 +8,7 @@ import {
   isReadOnly,
   type Observation,
   type Program,
+  type Rows,
   type Schedule,
   writtenBy,
 } from "./program.ts";
@@ -34,6 +35,48 @@ export function cell(value: number): RecordBatch {
   return batch;
 }
 
+/** What the keys of a program are in the store. */
+export interface Access {
+  define?(tx: Transaction): void;
+  read(tx: Transaction, key: string): Rows;
+  scan(tx: Transaction): Map<string, readonly number[]>;
+  write(tx: Transaction, key: string, value: number): void;
+  delete(tx: Transaction, key: string): void;
+}
+
+export const AS_KEYS: Access = {
+  read(tx, key) {
+    const batch = tx.read(key);
+    return batch && valuesIn(batch);
+  },
+  scan: (tx) => new Map([...tx.scan()].map(([key, batch]) => [key, valuesIn(batch)])),
+  write: (tx, key, value) => tx.write(key, cell(value)),
+  delete: (tx, key) => tx.delete(key),
+};
+
+const Item = rowType(
+  { key: new Utf8(), value: new Int32() },
+  { key: "key", indexes: { byValue: { on: ["value"] } } },
+);
+const items = (tx: Transaction) => tx.table("items", Item);
+
+/** Each write moves its row in the index that a scan reads. A row has no `append`. */
+export const AS_ROWS: Access = {
+  define: (tx) => tx.defineTable("items", Item),
+  read(tx, key) {
+    const row = items(tx).get(key);
+    return row && [row.value];
+  },
+  scan(tx) {
+    const { rows } = items(tx)
+      .by("byValue")
+      .page({ from: [0] });
+    return new Map(rows.map(({ key, value }) => [key, [value]]));
+  },
+  write: (tx, key, value) => items(tx).upsert({ key, value }),
+  delete: (tx, key) => items(tx).delete(key),
+};
+
 /** @param declaresReadOnly whether a transaction without writes is begun as read-only. */
 export async function runOnStore(
   transactions: readonly Program[],
@@ -41,13 +84,13 @@ export async function runOnStore(
   initial: Initial,
   options: TransactionOptions,
   declaresReadOnly: boolean,
+  access = AS_KEYS,
 ): Promise<Execution> {
   const db = await Khonsu.open({ detectLeaks: false });
-  if (initial.size > 0) {
-    await db.transact((tx) => {
-      for (const [key, value] of initial) tx.write(key, cell(value));
-    });
-  }
+  await db.transact((tx) => {
+    access.define?.(tx);
+    for (const [key, value] of initial) access.write(tx, key, value);
+  });
   const running: Running[] = transactions.map(() => ({
     observed: [],
     transaction: undefined,
@@ -64,13 +107,14 @@ export async function runOnStore(
         declaresReadOnly && isReadOnly(program) ? { ...options, readOnly: true } : options,
       );
     }
-    takeStep(each, each.transaction, program, index, position);
+    takeStep(access, each, each.transaction, program, index, position);
   }
-  const final = await db.transact((tx) => scanned(tx));
+  const final = await db.transact((tx) => access.scan(tx));
   return { transactions: running.map((each, index) => executed(each, transactions[index]!)), final };
 }
 
 function takeStep(
+  access: Access,
   running: Running,
   tx: Transaction,
   program: Program,
@@ -84,22 +128,19 @@ function takeStep(
     // In memory a commit is decided synchronously, and the status shows its failure.
     tx.commit().catch(() => {});
   } else if (op.kind === "read") {
-    const batch = tx.read(op.key);
-    running.observed.push(batch === undefined ? undefined : valuesIn(batch));
+    running.observed.push(access.read(tx, op.key));
   } else if (op.kind === "scan") {
-    running.observed.push(scanned(tx));
+    running.observed.push(access.scan(tx));
   } else if (op.kind === "delete") {
-    tx.delete(op.key);
+    access.delete(tx, op.key);
+  } else if (op.kind === "write") {
+    access.write(tx, op.key, writtenBy(index, step));
   } else {
-    tx[op.kind](op.key, cell(writtenBy(index, step)));
+    tx.append(op.key, cell(writtenBy(index, step)));
   }
 }
 
 function executed({ transaction, observed, begunAt, endedAt }: Running, program: Program): Executed {
   const isCommitted = transaction?.status === "committed";
   return { program, isCommitted, observed, ignored: transaction?.ignoredKeys ?? [], begunAt, endedAt };
-}
-
-function scanned(tx: Transaction): Map<string, readonly number[]> {
-  return new Map([...tx.scan()].map(([key, batch]) => [key, valuesIn(batch)]));
 }
