@@ -24,6 +24,7 @@ interface Facts extends Difference, Shape {
   readonly contestedTables: readonly string[];
   /** The tables in which this engine has dropped a write of it. */
   readonly ignoredTables: readonly string[];
+  readonly areAllWritesIgnored: boolean;
   /** Whether a serializable transaction has counted all rows, and tried to commit. */
   readonly hasSerializableCount: boolean;
 }
@@ -138,6 +139,19 @@ const WITH_WHOLE_TABLES: Reasons = {
     current === WRITE_CONFLICT && uses(/fail.*(replace|append)|(replace|append).*fail/s),
   "changes by different key columns conflict (RW-9)": ({ current, has }) =>
     current === WRITE_CONFLICT && has(/ byOtherKey \w* (insert|upsert|update|delete)/),
+  "a conflict between key columns is resolved only if the reads are current (RW-9, IS-5)": ({
+    current,
+    contestedTables,
+    uses,
+  }) =>
+    current === SERIALIZATION_FAILURE &&
+    contestedTables.length > 0 &&
+    uses(/serializable.*(replace|append).* byOtherKey \w* (insert|update|deleteRange) /s),
+  "a transaction whose rows are all ignored after a declaration is certified as a reader": (facts) =>
+    facts.previous === SERIALIZATION_FAILURE &&
+    facts.areAllWritesIgnored &&
+    facts.isDeclared &&
+    facts.has(/"isKeyed":false/),
   "rows that are written along with a definition write the whole table": ({ current, isDeclared, has }) =>
     current === WRITE_CONFLICT && isDeclared && has(/ (define|alter|drop) |"isKeyed":false/),
 };
@@ -162,6 +176,7 @@ export function reasonOf(run: Run): string | undefined {
     contestedTables: concurrent.flatMap((other) => contestedTables(attempts.at(-1)!, other)),
     deletesNothing: attempts.at(-1)?.changes.length === 0 && writes.some(({ text }) => / delete /.test(text)),
     ignoredTables,
+    areAllWritesIgnored: ignoredTables.length > 0 && attempts.at(-1)!.changes.length === 0,
     hasSerializableCount: attempts.some(
       ({ isolation, steps }) =>
         isolation === "serializable" && steps.some(({ text }) => / count \w* {}/.test(text)),
