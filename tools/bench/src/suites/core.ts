@@ -72,6 +72,10 @@ const manual = khonsu("khonsu serializable, manual begin and commit", (db) => {
   };
 });
 
+const empty = khonsu("khonsu serializable", (db) => async (operations) => {
+  for (let i = 0; i < operations; i++) await db.transact(() => {});
+});
+
 const readOnly = khonsu("khonsu serializable", (db) => {
   const next = pickKeys(keys);
   return async (operations) => {
@@ -167,6 +171,7 @@ export function coreCases(scale: number): BenchCase[] {
         mapSubject(peers),
       ],
     },
+    { name: "an empty transaction", operations: 10 * many, subjects: [empty] },
     { name: "read-only, 10 reads", operations: many, subjects: [readOnly] },
     { name: "scan of 100 keys", operations: few, subjects: [scan] },
     { name: "blind append of one row", operations: few, subjects: [blindAppend] },
