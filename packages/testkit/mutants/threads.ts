@@ -156,6 +156,48 @@ const mutants: readonly Mutant[] = [
     replace: ";",
   },
   {
+    name: "th-17-earlier-conflict-ignored",
+    description: "An early swap considers only the last entry.",
+    file: core("replication/replica-host.ts"),
+    search: "!this.#mayHaveConflict && !this.#needsUndo",
+    replace: "!this.#needsUndo",
+  },
+  {
+    name: "th-17-last-conflict-ignored",
+    description: "An early swap does not compare the last entry with its rows.",
+    file: core("replication/replica-host.ts"),
+    search: " && !this.#needsUndo(others, state)",
+    replace: "",
+  },
+  {
+    name: "th-17-bytes-ignored",
+    description: "An early swap does not count the bytes of the last entry.",
+    file: core("replication/effects.ts"),
+    search: "addedSize += size;",
+    replace: "",
+  },
+  {
+    name: "th-17-rows-ignored",
+    description: "An early swap does not count the rows of the last entry.",
+    file: core("replication/effects.ts"),
+    search: "addedRows += changes.length;",
+    replace: "",
+  },
+  {
+    name: "th-17-key-name-ignored",
+    description: "An early swap follows an entry that gives the key another name.",
+    file: core("replication/effects.ts"),
+    search: "if (keyColumn !== table.keyColumn) return false;",
+    replace: "",
+  },
+  {
+    name: "th-17-entry-skipped",
+    description: "The last entry is dropped after an early swap.",
+    file: threads("replica/replica.ts"),
+    search: "if (isClaimed) this.replayUnrelated(effects);",
+    replace: "if (isClaimed) return;",
+  },
+  {
     name: "th-16-early-refusal",
     description: "A commit is refused by a state that the log has passed.",
     file: threads("replica/replica.ts"),
@@ -223,7 +265,7 @@ export const threadsMutants: MutantSuite = {
   // The quick files come first.
   trial: vitestTrial(
     5,
-    { root: "threads", args: "races lost-swaps limits replicas row-ids" },
+    { root: "threads", args: "races early-swaps lost-swaps limits replicas row-ids" },
     { root: "threads", args: "histories threads.test transaction-suite memory" },
   ),
   mutants,

@@ -5,6 +5,7 @@
  */
 import type { Data, RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { appended, NONE } from "../isolation/growing-list.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import type { Cell, Cells } from "./cells/cell.ts";
 import type { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
@@ -78,26 +79,32 @@ export function encodeCells(writer: ByteWriter, cells: Cells, rows?: RowStore, r
 }
 
 /** @throws RangeError if the bytes are not a change record for this many columns */
-export function decodeChanges(reader: ByteReader, columns: number): RowChange[] {
+export function decodeChanges(reader: ByteReader, columns: number): readonly RowChange[] {
   const format = reader.byte();
   if (format !== FORMAT) throw new RangeError(`a change record has the unknown format ${format}`);
-  const changes = new Array<RowChange>(reader.count());
-  for (let i = 0; i < changes.length; i++) {
+  let changes: readonly RowChange[] = NONE;
+  for (let left = reader.count(); left > 0; left--) {
     const kind = reader.byte();
     if (kind > Kind.deleteAbsent) throw new RangeError(`a change has the unknown kind ${kind}`);
     const rowId = kind === Kind.update || kind === Kind.delete ? reader.varint() : -1;
     const key = kind === Kind.deleteAbsent ? (reader.cell() as KeyValue) : undefined;
-    changes[i] = { rowId, cells: kind <= Kind.update ? decodeCells(reader, columns) : undefined, key };
+    const cells = kind <= Kind.update ? decodeCells(reader, columns) : undefined;
+    changes = appended(changes, { rowId, cells, key });
   }
   return changes;
 }
 
-/** By the number of columns. Copying an array is much faster than filling one. */
+/** By the number of columns. Copying an array is much faster than filling one, unless it is short. */
 const noCells: Cells[] = [];
+const COPIED_COLUMNS_MIN = 8;
 const COPIED_COLUMNS_MAX = 256;
 
 export function newCells(columns: number): (Cell | undefined)[] {
-  if (columns > COPIED_COLUMNS_MAX) return new Array<Cell | undefined>(columns).fill(undefined);
+  if (columns < COPIED_COLUMNS_MIN || columns > COPIED_COLUMNS_MAX) {
+    const cells = new Array<Cell | undefined>(columns);
+    for (let i = 0; i < columns; i++) cells[i] = undefined;
+    return cells;
+  }
   noCells[columns] ??= Array.from({ length: columns }, () => undefined);
   return noCells[columns].slice();
 }

@@ -22,11 +22,13 @@ test.each<[string, (table: Table) => void]>([
   ["given the key another name", (table) => (table.keyColumn = inferredKey("id"))],
 ])("TH-16: a record needs a new check once other rows have %s", (_, change) => {
   const record = inserting();
-  expect(record.holdsAfterOtherRows()).toBe(true);
+  expect(record.holdsAfterOtherRows(0, 0)).toBe(true);
   change(record.table);
-  expect(record.holdsAfterOtherRows()).toBe(false);
+  expect(record.holdsAfterOtherRows(0, 0)).toBe(false);
 });
 
 test("TH-16: a record always needs a new check if other rows can add to an ordered dictionary", () => {
-  expect(inserting(new Dictionary(new Utf8(), new Int32(), null, true)).holdsAfterOtherRows()).toBe(false);
+  expect(inserting(new Dictionary(new Utf8(), new Int32(), null, true)).holdsAfterOtherRows(0, 0)).toBe(
+    false,
+  );
 });

@@ -376,11 +376,15 @@ export class TableWrite implements ChangeRecord, RowWrites {
     this.segment = this.table.apply(this, timestamp, earliestOut, tracker);
   }
 
-  /** Whether the checks of `resolveChanges` still hold, given that only other rows have changed since. */
-  holdsAfterOtherRows(): boolean {
+  /**
+   * Whether the checks of `resolveChanges` still hold, given that only other rows have changed since, and
+   * that at most so much is added to the table first.
+   */
+  holdsAfterOtherRows(addedRows: number, addedSize: number): boolean {
     const { table, changes, keyColumn } = this;
     if (keyColumn !== table.keyColumn || table.rows.ordered !== undefined) return false;
-    if (!canChangeInPlace(table, keyColumn, changes.length) || !fitsSizeBound(table, this)) return false;
+    if (!canChangeInPlace(table, keyColumn, addedRows + changes.length)) return false;
+    if (!fitsSizeBound(table, this, addedSize)) return false;
     for (let i = 0; i < changes.length; i++) {
       const { cells } = changes[i]!;
       if (cells !== undefined && table.hasUniqueCell(cells)) return false;
@@ -563,8 +567,8 @@ function checkRow(
 }
 
 /** AV-14: the rows must fit into one batch after the changes. */
-function fitsSizeBound({ sizeBound }: Table, { size }: ChangeRecord): boolean {
-  return size === 0 || (sizeBound !== undefined && sizeBound + size <= OFFSET_MAX);
+function fitsSizeBound({ sizeBound }: Table, { size }: ChangeRecord, addedSize = 0): boolean {
+  return size === 0 || (sizeBound !== undefined && sizeBound + addedSize + size <= OFFSET_MAX);
 }
 
 /** Returns the record that has passed. */

@@ -77,10 +77,24 @@ export function repeatRecords(
 }
 
 /** Whether all effects are records that commits to other rows cannot invalidate (TH-16). */
-export function holdAfterOtherRows(effects: readonly Entry[]): boolean {
+export function holdAfterOtherRows(effects: readonly Entry[], addedRows = 0, addedSize = 0): boolean {
   for (let i = 0; i < effects.length; i++)
-    if ((effects[i]!.rows as TableWrite | undefined)?.holdsAfterOtherRows() !== true) return false;
+    if ((effects[i]!.rows as TableWrite | undefined)?.holdsAfterOtherRows(addedRows, addedSize) !== true)
+      return false;
   return true;
+}
+
+/** Like `holdAfterOtherRows`, for the state after other effects, which are all records (TH-17). */
+export function holdAfterRecords(effects: readonly Entry[], others: readonly Entry[]): boolean {
+  let addedRows = 0;
+  let addedSize = 0;
+  for (let i = 0; i < others.length; i++) {
+    const { table, keyColumn, changes, size } = others[i]!.rows as TableWrite;
+    if (keyColumn !== table.keyColumn) return false;
+    addedRows += changes.length;
+    addedSize += size;
+  }
+  return holdAfterOtherRows(effects, addedRows, addedSize);
 }
 
 /** False only if the effects change rows that a transaction has neither read nor written (TH-15). */

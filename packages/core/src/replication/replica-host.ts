@@ -15,7 +15,7 @@ import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import type { TransactionOptions } from "../transaction/options.ts";
 import { TransactionState } from "../transaction/transaction-state.ts";
 import type { Watch, Watcher, WatchOptions } from "../watch/watcher.ts";
-import { evaluate, holdAfterOtherRows, mayConflict } from "./effects.ts";
+import { evaluate, holdAfterOtherRows, holdAfterRecords, mayConflict } from "./effects.ts";
 
 /** The newest version of a key. */
 export interface KeyVersion {
@@ -103,6 +103,15 @@ export abstract class ReplicaHost extends StoreHost {
     return !this.#mayHaveConflict && holdAfterOtherRows(effects);
   }
 
+  /** TH-17: whether `staysCertified` will hold once the effects of the next entry have been replayed. */
+  protected willStayCertified(
+    state: TransactionState,
+    own: readonly Entry[],
+    others: readonly Entry[],
+  ): boolean {
+    return !this.#mayHaveConflict && !this.#needsUndo(others, state) && holdAfterRecords(own, others);
+  }
+
   /**
    * Installs the evaluated effects of the next entry of the log.
    *
@@ -111,10 +120,16 @@ export abstract class ReplicaHost extends StoreHost {
    */
   protected replay(effects: readonly Entry[], committing?: TransactionState): CommitTimestamp | undefined {
     const timestamp = hasWrite(effects) ? next(this.manager.lastCommit) : undefined;
-    const isAlone = committing !== undefined && this.manager.snapshots.isAlone(committing.active.snapshot);
-    this.#install(effects, timestamp, !isAlone || mayConflict(committing, effects));
+    this.#install(effects, timestamp, this.#needsUndo(effects, committing));
     if (timestamp !== undefined) this.publication.committed(timestamp, effects);
     return timestamp;
+  }
+
+  /** Like `replay`, for effects that have passed `willStayCertified`: records that need no undo (TH-15). */
+  protected replayUnrelated(effects: readonly Entry[]): void {
+    const timestamp = next(this.manager.lastCommit);
+    this.manager.install(effects, timestamp, false);
+    this.publication.committed(timestamp, effects);
   }
 
   /**
@@ -139,6 +154,11 @@ export abstract class ReplicaHost extends StoreHost {
     manager.startAfter(lastCommit);
     const message = `This replica has skipped the commits up to ${lastCommit}: read again, and start a new watch`;
     this.publication.skipTo(lastCommit, new KhonsuError("KHONSU_WATCH_OVERFLOW", message));
+  }
+
+  #needsUndo(effects: readonly Entry[], committing: TransactionState | undefined): boolean {
+    const isAlone = committing !== undefined && this.manager.snapshots.isAlone(committing.active.snapshot);
+    return !isAlone || mayConflict(committing, effects);
   }
 
   #install(effects: readonly Entry[], timestamp: CommitTimestamp | undefined, keepsUndo = true): void {

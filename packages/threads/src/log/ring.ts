@@ -17,6 +17,11 @@ const ADDRESS = 1;
 
 /** Entries are padded to this size, so that a writer need not take back a cache line from their readers. */
 const LINE_WORDS = 16;
+/** With the word that holds the count. */
+const paddedWords = (count: number): number => (count + LINE_WORDS) & -LINE_WORDS;
+
+/** The compiler would remove loads whose result is not used. */
+const prefetched = new Int32Array(1);
 
 const SPILLED_ENTRIES_MAX = 4096;
 /** Idle members are woken this often, so that they rarely need spilled entries. */
@@ -49,6 +54,8 @@ export class Ring {
   #free = 0;
   #limit = 0;
   #stagedWords = 0;
+  /** The address after the entry that was read last, where its writer will probably put the next. */
+  #expectedAt = 0;
   /** A lower bound of the horizon. */
   #horizon = 0;
   #spill: Spill | undefined = undefined;
@@ -82,12 +89,19 @@ export class Ring {
     if (lap === this.#lapBefore(position + this.#slotCount)) {
       const { entries } = this.#memory;
       const at = halves[ADDRESS]!;
-      this.#copy(entries, at + 1, entries[at]!);
+      const count = entries[at]!;
+      this.#copy(entries, at + 1, count);
+      this.#expectedAt = at + paddedWords(count);
       this.writer = at >> this.#spaceBits;
       // TH-5: the copy is intact only if the horizon has not passed it meanwhile.
       if (this.#loadHorizon() <= position) return "entry";
     }
     return this.#readSpilled();
+  }
+
+  /** Loads the next slot and the entry that it probably names, so that their cache misses overlap. */
+  prefetch(): void {
+    prefetched[0] = this.#memory.entries[this.#expectedAt]! | this.#peekLap();
   }
 
   advance(): void {
@@ -107,8 +121,7 @@ export class Ring {
 
   /** A plain read, which is much cheaper, but may miss a concurrent entry. A lap never decreases. */
   mayBeAtEnd(): boolean {
-    const { position } = this;
-    return this.#halves[2 * (position & (this.#slotCount - 1)) + LAP] === this.#lapBefore(position);
+    return this.#peekLap() === this.#lapBefore(this.position);
   }
 
   /**
@@ -133,7 +146,7 @@ export class Ring {
     entries[at] = count;
     if (count > 64) entries.set(words.subarray(0, count), at + 1);
     else for (let i = 0; i < count; i++) entries[at + 1 + i] = words[i]!;
-    this.#stagedWords = (count + LINE_WORDS) & -LINE_WORDS;
+    this.#stagedWords = paddedWords(count);
   }
 
   /** Tries to append the staged entry at `position`. This is the commit point. */
@@ -178,6 +191,10 @@ export class Ring {
       const isActive = member !== this.#member && Atomics.load(record, Field.status) === Status.active;
       return isActive && this.#widen(Atomics.load(record, Field.position)) < position ? [member] : [];
     });
+  }
+
+  #peekLap(): number {
+    return this.#halves[2 * (this.position & (this.#slotCount - 1)) + LAP]!;
   }
 
   /** Loads a slot into `halves`, and returns its lap. */

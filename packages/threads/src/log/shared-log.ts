@@ -61,6 +61,10 @@ export class SharedLog {
     return this.#ring.findEnd();
   }
 
+  prefetch(): void {
+    this.#ring.prefetch();
+  }
+
   /** See `Ring.mayBeAtEnd`. */
   mayBeAtEnd(): boolean {
     return this.#ring.mayBeAtEnd();
@@ -68,8 +72,12 @@ export class SharedLog {
 
   /** Whether `next` has nothing to return, and no other member needs anything. */
   isQuiet(): boolean {
-    const isDue = this.memory.needsAttention || this.#ring.position >= this.#nextDrain;
-    return !isDue && this.#ring.isAtEnd();
+    return !this.needsService && this.#ring.isAtEnd();
+  }
+
+  /** Whether another member needs something, or `tidy` is due. */
+  get needsService(): boolean {
+    return this.memory.needsAttention || this.#ring.position >= this.#nextDrain;
   }
 
   /** Reads the next entry. The reader is valid until the next call. */
@@ -146,7 +154,7 @@ export class SharedLog {
     return this.#ring.claim();
   }
 
-  /** Call it after reading entries. */
+  /** Call it at the end of a replay that has missed no entry. */
   tidy(): void {
     const { membership, position } = this;
     if (position >= this.#nextDrain) {

@@ -142,8 +142,10 @@ export class ThreadReplica extends ReplicaHost {
   #certifyAndAppend(state: TransactionState): CommitTimestamp | undefined {
     const log = this.#log;
     let effects = this.#stageEarly(state);
+    let { position } = log;
+    if (effects !== undefined && this.#claimDuringReplay(state, effects))
+      return this.#install(state, effects);
     for (;;) {
-      const { position } = log;
       this.#catchUpFor(state);
       if (this.stopped !== undefined) throw this.stopped;
       if (state.active.sequence <= this.#reloadedAfter) throw replicaLagging();
@@ -155,9 +157,63 @@ export class ThreadReplica extends ReplicaHost {
         this.manager.end(state.active);
         return undefined;
       }
-      if (log.claim()) return this.#install(state, effects);
+      if (this.#claim()) return this.#install(state, effects);
+      position = log.position;
       this.#isBusy = false;
-      this.#priority.noteLoss();
+    }
+  }
+
+  #claim(): boolean {
+    if (this.#log.claim()) return true;
+    this.#priority.noteLoss();
+    return false;
+  }
+
+  /**
+   * Replays a few entries, and tries the swap before it applies the last one (TH-17). While that is applied,
+   * another writer would often take the slot, or at least its cache line. Returns whether it has the slot.
+   */
+  #claimDuringReplay(state: TransactionState, staged: readonly Entry[]): boolean {
+    const log = this.#log;
+    if (this.#reloading !== undefined || state.active.sequence <= this.#reloadedAfter) return false;
+    if (this.stopped !== undefined || log.needsService) return false;
+    log.prefetch();
+    this.#isBusy = true;
+    if (log.mayBeAtEnd() && this.#claim()) return true;
+    for (let count = 0; count < CHASED_ENTRIES_MAX && this.stopped === undefined; count++) {
+      const others = this.#readEffects();
+      if (others === undefined) break;
+      let isClaimed = false;
+      try {
+        isClaimed = log.mayBeAtEnd() && this.willStayCertified(state, staged, others) && this.#claim();
+      } finally {
+        this.#replayEffects(others, state, isClaimed);
+      }
+      if (isClaimed) return true;
+    }
+    this.#isBusy = false;
+    return false;
+  }
+
+  /** Undefined unless the next entry is a commit. `#replayEntries` then finds the same, and handles it. */
+  #readEffects(): readonly Entry[] | undefined {
+    try {
+      const next = this.#log.next();
+      if (next === "end") this.#log.tidy();
+      return typeof next === "string" ? undefined : readCommit(next, this.manager);
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+  }
+
+  #replayEffects(effects: readonly Entry[], committing: TransactionState, isClaimed: boolean): void {
+    try {
+      if (isClaimed) this.replayUnrelated(effects);
+      else this.replay(effects, committing);
+      // Only the swap proves that an evicted member has missed nothing.
+      if (isClaimed) this.#log.tidy();
+    } catch (cause) {
+      throw this.#fail(cause);
     }
   }
 
@@ -234,8 +290,6 @@ export class ThreadReplica extends ReplicaHost {
       let end = Number.POSITIVE_INFINITY;
       for (let count = 0; log.position < end; count++) {
         if (count === CHASED_ENTRIES_MAX) end = log.findEnd();
-        // This can miss only a concurrent entry. A swap then fails, and any other outcome precedes the entry.
-        if (committing !== undefined && log.mayBeAtEnd()) break;
         const next = log.next();
         if (next === "end") break;
         if (typeof next !== "string") this.#replayCommit(next, committing);

@@ -148,11 +148,16 @@ export class ByteReader {
   }
 
   #longVarint(first: number): number {
+    const { bytes } = this;
+    let { position } = this;
     let value = first & 127;
     for (let bits = 7; bits < 7 * VARINT_BYTES_MAX; bits += 7) {
-      const byte = this.byte();
+      const byte = bytes[position++];
+      if (byte === undefined) throw endOfBytes();
       value |= (byte & 127) << bits;
-      if (byte < 128) return value >>> 0;
+      if (byte >= 128) continue;
+      this.position = position;
+      return value >>> 0;
     }
     throw new RangeError("an integer has more than 32 bits");
   }
