@@ -229,12 +229,12 @@ test.each(["older", "the same", "newer"])("a reader whose snapshot is %s keeps i
 test("a commit is encoded again after its member has appended a fence", async () => {
   await using _late = await SharedKhonsu.join(one.handle);
   const { control, records } = new SharedMemory(one.handle.layout, one.handle.buffer);
-  using _ = beforeFirstSwap(() => {
-    void commitNow(other, reprice(2));
-    records[2]![Field.wantsCheckpoint] = 1;
-    control[Control.attention] = 1;
-  });
-  await commitNow(one, reprice(0));
+  const tx = one.begin();
+  reprice(0)(tx);
+  void commitNow(other, reprice(2));
+  records[2]![Field.wantsCheckpoint] = 1;
+  control[Control.attention] = 1;
+  await tx.commit();
   expect((await itemsOf(other)).map(({ price }) => price)).toEqual([50, 1, 50, 3]);
 });
 
