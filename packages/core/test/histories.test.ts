@@ -23,5 +23,5 @@ test.each([
     { numRuns: RUNS },
   );
   // Check that the histories are useful: every outcome occurs.
-  for (const count of Object.values(totals)) expect(count).toBeGreaterThan(RUNS / 20);
+  for (const count of Object.values(totals)) expect(count).toBeGreaterThan(howMany(4, 40));
 });

@@ -20,7 +20,7 @@ const LINE_WORDS = 16;
 /** With the word that holds the count. */
 const paddedWords = (count: number): number => (count + LINE_WORDS) & -LINE_WORDS;
 
-/** The compiler would remove loads whose result is not used. */
+/** Takes the result of `Ring.prefetch`, whose loads V8 would otherwise remove. */
 const prefetched = new Int32Array(1);
 
 const SPILLED_ENTRIES_MAX = 4096;
