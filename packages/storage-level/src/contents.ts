@@ -9,8 +9,9 @@
 import type { CommitTimestamp } from "@khonsu/core";
 import { LargeMap } from "@khonsu/core/isolation";
 import type { RecordBatch } from "apache-arrow";
+import { type Format, VERSION } from "./format.ts";
 import { HEAD_KEY, segmentKey } from "./key-codec.ts";
-import { encodeHead } from "./record.ts";
+import { encodeHead, encodeShortHead } from "./record.ts";
 import { type Counted, RecordCounter } from "./record-counter.ts";
 import type { SchemaTable } from "./schema-table.ts";
 import { type Part, packed } from "./segments/segment-part.ts";
@@ -128,10 +129,11 @@ export class StoreContents {
   }
 
   /** Ends a group: deletes unused schemas, and writes the head with the new totals. */
-  finish(timestamp: CommitTimestamp, batch: WriteBatch): void {
+  finish(timestamp: CommitTimestamp, { version }: Format, batch: WriteBatch): void {
     this.schemas.sweep(batch);
     const { records, bytes, digest } = this.totals;
-    batch.put(HEAD_KEY, encodeHead(HEAD_KEY, { timestamp, records, bytes, digest }));
+    const encode = version >= VERSION.varints ? encodeShortHead : encodeHead;
+    batch.put(HEAD_KEY, encode(HEAD_KEY, { timestamp, records, bytes, digest }));
   }
 
   #write(

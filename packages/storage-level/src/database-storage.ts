@@ -6,7 +6,7 @@
 import type { CommitTimestamp, LoadOptions, RowsCommitRecord, Storage, StoredEntry } from "@khonsu/core";
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
 import type { StoreContents } from "./contents.ts";
-import { type LevelDatabase, withBinaryEncodings } from "./database.ts";
+import { type BatchOptions, type LevelDatabase, withBinaryEncodings } from "./database.ts";
 import { corrupt, failed, readFailure } from "./failures.ts";
 import { type Format, formatFor, isSame, VERSION, writeFormat } from "./format.ts";
 import { foldGroup, type KeyChange } from "./group.ts";
@@ -79,10 +79,11 @@ export class DatabaseStorage implements Storage {
     if (commits.length === 0) return;
     try {
       const batch = new WriteBatch();
+      const options = this.#batchOptions();
       const changes = foldGroup(commits);
       if (this.#merger.isDue) await this.#mergeDue(changes, batch);
       this.#apply(commits, changes, batch);
-      await this.#database.batch(batch.operations, { sync: this.#sync });
+      await this.#database.batch(batch.operations, options);
     } catch (error) {
       const what = "Cannot write commits; the storage accepts no more writes until it is reopened";
       this.#failure = isKhonsuError(error, "KHONSU_STORAGE_FULL") ? error : failed(what, error);
@@ -118,6 +119,12 @@ export class DatabaseStorage implements Storage {
     await this.#database.close();
   }
 
+  /** For the format that the earlier groups have written (SF-17). */
+  #batchOptions(): BatchOptions {
+    if (this.#database.isJournaled !== true) return { sync: this.#sync };
+    return { sync: this.#sync, journalVersion: this.#format.version >= VERSION.varints ? 2 : 1 };
+  }
+
   async #mergeDue(changes: ReadonlyMap<string, KeyChange>, batch: WriteBatch): Promise<void> {
     for (const { key, keep, rows, timestamp } of await this.#merger.take(changes))
       this.#merger.notice(key, this.#contents.replaceFrom(key, keep, [rows], timestamp, batch));
@@ -137,7 +144,7 @@ export class DatabaseStorage implements Storage {
       if (change.kind === "delete") this.#contents.delete(key, batch);
       else this.#change(key, change, batch);
     }
-    this.#contents.finish(this.#timestamp as CommitTimestamp, batch);
+    this.#contents.finish(this.#timestamp as CommitTimestamp, this.#format, batch);
   }
 
   #change(key: string, { kind, chunks, table, timestamp }: KeyChange, batch: WriteBatch): void {
@@ -153,7 +160,7 @@ export class DatabaseStorage implements Storage {
     const write = { table: table.table, timestamp, batch, segments: contents.extentOfSegments(key) };
     if (contents.tables.change(key, table.mutations, write)) contents.deleteSegments(key, batch);
     const { log, header } = contents.tables.get(key)!;
-    if (log.records.length > 0) this.#advanceTo(VERSION.log, batch);
+    if (log.records.length > 0) this.#advanceTo(VERSION.varints, batch);
     else this.#advanceTo(header.definition === undefined ? VERSION.tables : VERSION.definitions, batch);
   }
 
@@ -178,6 +185,6 @@ async function declare(
 ): Promise<void> {
   const batch = new WriteBatch();
   writeFormat(format, batch);
-  if (head === undefined) contents.finish(0 as CommitTimestamp, batch);
+  if (head === undefined) contents.finish(0 as CommitTimestamp, format, batch);
   await database.batch(batch.operations, { sync });
 }

@@ -4,6 +4,10 @@
  */
 import type { BatchOperation } from "./write-batch.ts";
 
+export type JournalVersion = 1 | 2;
+
+export type BatchOptions = Parameters<LevelDatabase["batch"]>[1];
+
 /**
  * An ordered key-value store over bytes, with atomic batches. `Level`, `ClassicLevel` and `MemoryLevel`
  * implement it.
@@ -16,7 +20,14 @@ export interface LevelDatabase {
   readonly pristine?: boolean;
   /** Whether it has a journal, without which it is incomplete. Default: false. */
   readonly isJournaled?: boolean;
-  batch(operations: BatchOperation[], options: { readonly sync: boolean }): Promise<void>;
+  batch(
+    operations: BatchOperation[],
+    options: {
+      readonly sync: boolean;
+      /** Only if `isJournaled`: the version that the format of the earlier batches allows. Default: 1. */
+      readonly journalVersion?: 1 | 2;
+    },
+  ): Promise<void>;
   getMany(keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   iterator(options: {
     readonly gte?: Uint8Array;

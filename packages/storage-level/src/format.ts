@@ -23,7 +23,7 @@ export interface Format {
 const NAME = "khonsu-store";
 
 /** The first version that has each kind of content. Version 2 is version 1 with a journal. */
-export const VERSION = { values: 1, tables: 3, definitions: 4, log: 5 } as const;
+export const VERSION = { values: 1, tables: 3, definitions: 4, log: 5, varints: 6 } as const;
 const JOURNAL_VERSION = 2;
 
 /** The layout of a store. It is the oldest one that can hold the data, so that older releases can read it. */

@@ -5,6 +5,7 @@
  */
 import { Buffer } from "./buffer.ts";
 import { checksumOf } from "./checksum.ts";
+import { VarintReader, writeVarint } from "./varint.ts";
 
 /**
  * The size of the header before the Arrow messages of a segment. A multiple of 8 lets Arrow read them in
@@ -13,6 +14,7 @@ import { checksumOf } from "./checksum.ts";
 export const SEGMENT_HEADER_BYTES = 32;
 /** The size of the header before the Arrow message of a schema record. */
 export const SCHEMA_HEADER_BYTES = 8;
+export const CHECKSUM_BYTES = 4;
 const HEAD_BYTES = 40;
 const TABLE_HEADER_BYTES = 16;
 
@@ -172,9 +174,20 @@ export function encodeHead(recordKey: Uint8Array, head: Head): Uint8Array {
   return value;
 }
 
+/** The head record since store format 6. Its varints make it shorter than `HEAD_BYTES`. */
+export function encodeShortHead(recordKey: Uint8Array, head: Head): Uint8Array {
+  const buffer = Buffer.allocUnsafe(HEAD_BYTES);
+  let end = CHECKSUM_BYTES;
+  for (const field of [head.timestamp, head.records, head.digest, head.bytes])
+    end = writeVarint(buffer, end, field);
+  const value = buffer.subarray(0, end);
+  seal(recordKey, value);
+  return value;
+}
+
 /** The head in a record with a valid checksum; undefined if the record has another length. */
 export function decodeHead(value: Uint8Array): Head | undefined {
-  if (value.byteLength !== HEAD_BYTES) return undefined;
+  if (value.byteLength !== HEAD_BYTES) return decodeShortHead(value);
   const view = viewOf(value);
   return {
     timestamp: getUint64(view, 8),
@@ -182,6 +195,19 @@ export function decodeHead(value: Uint8Array): Head | undefined {
     digest: getUint64(view, 24),
     bytes: getUint64(view, 32),
   };
+}
+
+function decodeShortHead(value: Uint8Array): Head | undefined {
+  const reader = new VarintReader(value, CHECKSUM_BYTES);
+  const head = {
+    timestamp: reader.next(),
+    records: reader.next(),
+    digest: reader.next(),
+    bytes: reader.next(),
+  };
+  return reader.position === value.length && Object.values(head).every(Number.isSafeInteger)
+    ? head
+    : undefined;
 }
 
 function copyInto(target: Uint8Array, offset: number, pieces: readonly Uint8Array[]): void {

@@ -45,7 +45,7 @@ test.each([
     tx.table("items", Item).delete(5);
   });
   await db.close();
-  expect(await storeFormatAt(location)).toMatchObject({ version: 5 });
+  expect(await storeFormatAt(location)).toMatchObject({ version: 6 });
   // With its journal, or without it, the store is the same.
   db = await open(!sync);
   const expected = WRITTEN.filter(({ id }) => id !== 5);
@@ -61,6 +61,7 @@ test.each([
 test.each([
   ["rows of version 4", 4],
   ["rows of version 5", 5],
+  ["rows of version 6", 6],
 ])("a stored directory with %s opens whole, and accepts row changes", async (name, version) => {
   const location = await unpacked(name, root);
   const open = async () => Khonsu.open({ storage: await LevelStorage.open(location) });
@@ -77,7 +78,7 @@ test.each([
     await using db = await open();
     expect(await contentsOf(db)).toEqual(await expectedContents(i + 1));
   }
-  expect(await storeFormatAt(location)).toMatchObject({ version: 5 });
+  expect(await storeFormatAt(location)).toMatchObject({ version: 6 });
 });
 
 test("tables of version 4 open although their schemas have lost a byte order mark and a lone surrogate", async () => {

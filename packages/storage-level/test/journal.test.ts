@@ -20,9 +20,9 @@ import { ClassicLevel } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type BatchOperation, LevelStorage } from "../src/index.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES } from "../src/journal/journal-file.ts";
-import { endOfRecord } from "../src/journal/journal-record.ts";
 import { JournaledDatabase } from "../src/journal/journaled-database.ts";
 import { readJournal } from "../src/journal/read-journal.ts";
+import { RECORD_V1 } from "../src/journal/record-v1.ts";
 import { flush } from "../src/node/leveldb.ts";
 import { copyDatabase, memoryDatabase } from "./media.ts";
 
@@ -49,11 +49,11 @@ async function written(): Promise<readonly [number, number]> {
   for (const one of COMMITS) await storage.write([one]);
   await storage.close();
   const bytes = await readFile(journal());
-  const { salt } = decodeFileHeader(bytes)!;
+  const header = decodeFileHeader(bytes)!;
   const ends = [FILE_HEADER_BYTES];
   // The first record is that of the store's creation.
   for (let sequence = 1; sequence <= 1 + COMMITS.length; sequence++)
-    ends.push(endOfRecord(bytes, ends.at(-1)!, sequence, salt)!);
+    ends.push(RECORD_V1.endOf(bytes, { ...header, at: ends.at(-1)!, sequence })!);
   return [ends.at(-2)!, ends.at(-1)!];
 }
 
@@ -118,8 +118,7 @@ test("a journal that ends within its last record, or whose last record is damage
 
 test("a journal with any byte changed before its last record is rejected", async () => {
   const [before] = await written();
-  // Four bytes of its header are unused.
-  const offsets = every(howMany(60, 5), 0, before - 8).filter((at) => at < 28 || at >= 32);
+  const offsets = every(howMany(60, 5), 0, before - 8);
   expect(await outcomes(offsets, flipped)).toEqual(["KHONSU_STORAGE_CORRUPT"]);
 });
 

@@ -94,8 +94,29 @@ const mutants: readonly Mutant[] = [
     name: "log-in-format-4",
     description: "The first log record does not advance the format.",
     file: source("database-storage.ts"),
-    search: "this.#advanceTo(VERSION.log, batch);",
+    search: "this.#advanceTo(VERSION.varints, batch);",
     replace: "this.#advanceTo(VERSION.definitions, batch);",
+  },
+  {
+    name: "journal-advances-over-records",
+    description: "The new header of the journal hides records that LevelDB may lack.",
+    file: source("journal/journal.ts"),
+    search: "await (this.isEmpty ? settle() : this.clear(settle));",
+    replace: "",
+  },
+  {
+    name: "journal-advances-early",
+    description: "A store that earlier releases can read gets a journal that they cannot.",
+    file: source("database-storage.ts"),
+    search: "VERSION.varints ? 2 : 1",
+    replace: "VERSION.values ? 2 : 1",
+  },
+  {
+    name: "journal-damage-counts-as-torn",
+    description: "Records after a damaged one of version 2 are dropped without an error.",
+    file: source("journal/record-v2.ts"),
+    search: "!== undefined) return true;",
+    replace: "!== undefined) return false;",
   },
   {
     name: "loaded-rows-renumbered",
@@ -139,7 +160,7 @@ export const storageMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "threads", args: "row-ids" },
-    { root: "storage-level", args: "test/tables earlier-formats replay acceptor-files" },
+    { root: "storage-level", args: "test/tables earlier-formats replay acceptor-files journal-versions" },
   ),
   mutants,
 };

@@ -4,10 +4,11 @@
  * are in LevelDB's tables on disk (SF-9). So the two files have every batch that LevelDB may lose in a crash.
  */
 
+import type { JournalVersion } from "../database.ts";
 import type { BatchOperation } from "../write-batch.ts";
 import { syncDirectory } from "./durable-file.ts";
-import { FILE_HEADER_BYTES, JournalFile, pathOf } from "./journal-file.ts";
-import { bytesOf, encodeRecord } from "./journal-record.ts";
+import { FILE_HEADER_BYTES, JournalFile, pathOf, RECORD_FORMATS } from "./journal-file.ts";
+import { bytesOf } from "./journal-record.ts";
 import type { JournalContents } from "./read-journal.ts";
 
 /** Sizes, in bytes. */
@@ -55,13 +56,13 @@ export class Journal {
 
   /** Creates the journal of a database that has none. Its two files are durable when this resolves. */
   static async create(location: string, limits: JournalLimits): Promise<Journal> {
-    const none = { first: 0, settled: 0, salt: 0 };
+    const none = { version: 1, first: 0, settled: 0, salt: 0 } as const;
     const files = [
       new JournalFile(pathOf(location, 0), none),
       new JournalFile(pathOf(location, 1), none),
     ] as const;
-    await files[0].begin(0, 0);
-    await files[1].begin(1, 1);
+    await files[0].begin(none.version, 0, 0);
+    await files[1].begin(none.version, 1, 1);
     await syncDirectory(location);
     return new Journal(files, 1, 1, limits);
   }
@@ -84,13 +85,25 @@ export class Journal {
     return this.#current.header.settled === this.#next;
   }
 
+  get version(): JournalVersion {
+    return this.#current.header.version;
+  }
+
+  /**
+   * Changes the layout of later records. An earlier release would overlook them, so the database's new
+   * format, which it refuses, must be in LevelDB's tables first (SF-17).
+   */
+  async advanceTo(version: JournalVersion, settle: Settle): Promise<void> {
+    await (this.isEmpty ? settle() : this.clear(settle));
+    await this.#current.begin(version, this.#next, this.#next);
+  }
+
   /** Writes `operations` as the next record, which is durable when this resolves. Calls must not overlap. */
   append(operations: readonly BatchOperation[], settle: Settle): Promise<void> {
     const bytes = bytesOf(operations);
     const { end } = this.#current;
-    if (end === FILE_HEADER_BYTES || end + bytes <= this.#limits.fileBytesMax)
-      return this.#write(operations, bytes);
-    return this.#switchFile(settle).then(() => this.#write(operations, bytes));
+    if (end === FILE_HEADER_BYTES || end + bytes <= this.#limits.fileBytesMax) return this.#write(operations);
+    return this.#switchFile(settle).then(() => this.#write(operations));
   }
 
   /** Empties the journal once LevelDB has all its records on disk. */
@@ -106,11 +119,14 @@ export class Journal {
     for (const file of this.#files) await file.close();
   }
 
-  #write(operations: readonly BatchOperation[], bytes: number): Promise<void> {
-    return this.#current.append(
-      encodeRecord(operations, bytes, this.#next++, this.#current.header.salt, this.#spare),
-    );
+  #write(operations: readonly BatchOperation[]): Promise<void> {
+    const { version, salt, first } = this.#current.header;
+    const position = { at: this.#current.end, sequence: this.#next++, salt, first };
+    return this.#current.append(RECORD_FORMATS[version].encode(operations, position, this.#allocate));
   }
+
+  readonly #allocate = (size: number): Buffer =>
+    size <= SPARE_BYTES ? this.#spare.subarray(0, size) : Buffer.allocUnsafe(size);
 
   /** Switches to the other file. LevelDB then writes the records of this one to its tables. */
   async #switchFile(settle: Settle): Promise<void> {
@@ -123,7 +139,7 @@ export class Journal {
 
   async #begin(settled: number): Promise<void> {
     const other = this.#files[this.#current === this.#files[0] ? 1 : 0];
-    await other.begin(this.#next, settled);
+    await other.begin(this.version, this.#next, settled);
     this.#current = other;
   }
 }

@@ -4,7 +4,7 @@
  * replayed into LevelDB in order. That restores the last state regardless of which records LevelDB already
  * had, because it never has a batch that the journal lacks (SF-9).
  */
-import type { LevelDatabase } from "../database.ts";
+import type { BatchOptions, LevelDatabase } from "../database.ts";
 import type { BatchOperation } from "../write-batch.ts";
 import { JOURNAL_LIMITS, Journal, type JournalLimits } from "./journal.ts";
 import { bytesOf } from "./journal-record.ts";
@@ -79,7 +79,9 @@ export class JournaledDatabase implements LevelDatabase {
     return { ...this.#below.database, isJournaled: true };
   }
 
-  async batch(operations: BatchOperation[]): Promise<void> {
+  async batch(operations: BatchOperation[], options?: BatchOptions): Promise<void> {
+    const version = options?.journalVersion ?? 1;
+    if (version > this.#journal.version) await this.#journal.advanceTo(version, this.#settle);
     const bytes = bytesOf(operations);
     if (bytes > this.#limits.batchBytesMax) return this.writeDirectly(operations);
     const written = this.#journal.append(operations, this.#settle);

@@ -7,8 +7,13 @@
 import { readFile } from "node:fs/promises";
 import { corrupt, levelCodeOf } from "../failures.ts";
 import type { BatchOperation } from "../write-batch.ts";
-import { decodeFileHeader, FILE_HEADER_BYTES, type FileHeader, pathOf } from "./journal-file.ts";
-import { ALIGNMENT, decodeRecord, endOfRecord, RECORD_HEADER_BYTES, readUint64 } from "./journal-record.ts";
+import {
+  decodeFileHeader,
+  FILE_HEADER_BYTES,
+  type FileHeader,
+  pathOf,
+  RECORD_FORMATS,
+} from "./journal-file.ts";
 
 export interface JournalContents {
   /** The headers of both files, by index. */
@@ -52,39 +57,24 @@ function hasRecords(file: Buffer | undefined): boolean {
 /** Adds the records of the file starting at number `from`, and returns the number after the last one. */
 function readRecords(
   file: Buffer,
-  { first, salt }: FileHeader,
+  { version, first, salt }: FileHeader,
   from: number,
   records: BatchOperation[][],
   location: string,
 ): number {
+  const format = RECORD_FORMATS[version];
   let at = FILE_HEADER_BYTES;
   for (let sequence = first; ; sequence++) {
-    const end = endOfRecord(file, at, sequence, salt);
+    const position = { at, sequence, salt, first };
+    const end = format.endOf(file, position);
     if (end === undefined) {
-      if (isRecordAfter(file, at, sequence, salt))
+      if (format.hasRecordAfter(file, position))
         throw damaged(location, `record ${sequence} cannot be read, and others follow it`);
       return sequence;
     }
-    if (sequence >= from) records.push(decodeRecord(file, at));
+    if (sequence >= from) records.push(format.decode(file, at));
     at = end;
   }
-}
-
-/** An upper bound on the number of records in a file. */
-const RECORDS_MAX = 2 ** 20;
-
-/** Whether there is a complete record with a number above `sequence` anywhere after `at`. */
-function isRecordAfter(file: Buffer, at: number, sequence: number, salt: number): boolean {
-  for (
-    let candidate = at + ALIGNMENT;
-    candidate + RECORD_HEADER_BYTES <= file.byteLength;
-    candidate += ALIGNMENT
-  ) {
-    const found = readUint64(file, candidate + 8);
-    if (found <= sequence || found > sequence + RECORDS_MAX) continue;
-    if (endOfRecord(file, candidate, found, salt) !== undefined) return true;
-  }
-  return false;
 }
 
 function damaged(location: string, how: string) {

@@ -3,7 +3,7 @@
  * would ignore, and a directory that another process has locked.
  */
 
-import { KhonsuError } from "@khonsu/core";
+import { isKhonsuError, KhonsuError } from "@khonsu/core";
 import { ClassicLevel } from "classic-level";
 import type { LevelDatabase } from "../database.ts";
 import { causeOf, corrupt, failed, levelCodeOf, readFailure } from "../failures.ts";
@@ -29,7 +29,10 @@ export async function openDatabase(location: string, options: DatabaseOptions = 
   // another process may be writing it now.
   const isCovered = await readJournal(location).then(
     (journal) => journal !== undefined && journal.records.length > 0,
-    () => true,
+    (error) => {
+      if (isKhonsuError(error, "KHONSU_STORAGE_FORMAT")) throw error;
+      return true;
+    },
   );
   const { pristine } = await checkFiles(location, isCovered).catch(failToOpen(location));
   const level = await openLevel(location);

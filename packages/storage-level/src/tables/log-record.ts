@@ -1,6 +1,7 @@
 /** The value of a log record: the change records of one group of commits for one table. */
 import { ByteReader, ByteWriter, decodeChanges, encodeChanges, type RowChange } from "@khonsu/core/internal";
 import { Buffer } from "../buffer.ts";
+import { CHECKSUM_BYTES } from "../record.ts";
 
 /** The changes of one commit. */
 export interface LogEntry {
@@ -8,8 +9,6 @@ export interface LogEntry {
   readonly addedFrom: number;
   readonly changes: readonly RowChange[];
 }
-
-const CHECKSUM_BYTES = 4;
 
 const writer = new ByteWriter();
 
