@@ -3,7 +3,14 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { type Change, Khonsu, type LiveStore, type Runtime, type TransactionContext } from "@khonsu/core";
+import {
+  type Change,
+  Khonsu,
+  type LiveStore,
+  type Runtime,
+  type Storage,
+  type TransactionContext,
+} from "@khonsu/core";
 import { concatWidening, encodeBatches } from "@khonsu/core/values";
 import type { SqlStore } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
@@ -63,14 +70,18 @@ export async function inMemory(): Promise<Subject> {
   return { store, settle, restart: async () => {}, close: () => store.close() };
 }
 
-export async function onOwnStorage(): Promise<Subject> {
+export function onOwnStorage(): Promise<Subject> {
   const storage = new RowIdStorage();
+  return onStorage(async () => storage);
+}
+
+export async function onStorage(open: () => Promise<Storage>): Promise<Subject> {
   const subject = {
-    store: await Khonsu.open({ storage }),
+    store: await Khonsu.open({ storage: await open() }),
     settle,
     async restart() {
       await subject.store.close();
-      subject.store = await Khonsu.open({ storage });
+      subject.store = await Khonsu.open({ storage: await open() });
     },
     close: () => subject.store.close(),
   };
@@ -235,4 +246,27 @@ export async function oneNode(
     },
   };
   return subject;
+}
+
+/** Three nodes with their logs in etcd. They restart in turn, and the program moves to the restarted one. */
+export async function etcdCluster(endpoints: readonly string[]): Promise<Subject> {
+  const cluster = await LocalCluster.open(3, {
+    consensus: { kind: "etcd", endpoints: [...endpoints] },
+    placement: { shards: 2, delimiter: "/" },
+    // With the defaults a program would end before the first checkpoint, and a restart would never read one.
+    checkpoints: { entries: 16, retainEntries: 0 },
+  });
+  let id = 1;
+  return {
+    get store() {
+      return cluster.node(id);
+    },
+    settle,
+    async restart() {
+      id = 1 + (id % 3);
+      await cluster.stop(id);
+      await (await cluster.start(id)).ready();
+    },
+    close: () => cluster.close(),
+  };
 }
