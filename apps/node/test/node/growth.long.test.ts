@@ -19,8 +19,11 @@ test("a cluster follows its limit up and down, and a client that was idle contin
     retention: { outcomeMs: 1000 },
   });
   onTestFinished(() => cluster.close());
+  // A client gets its layout from the node that it connects to, and the others may apply a split later than
+  // the node that `settled` watches. `cluster.addresses` begins with whichever node started first.
+  const { address } = cluster.node(1);
   const shards = async (...args: string[]) => {
-    const { status, stderr, stdout } = await runKhonsu("shards", ...args, "--address", cluster.addresses[0]!);
+    const { status, stderr, stdout } = await runKhonsu("shards", ...args, "--address", address);
     expect(status, stderr).toBe(0);
     return String(stdout);
   };
@@ -33,7 +36,7 @@ test("a cluster follows its limit up and down, and a client that was idle contin
   });
   await shards("limit", "--bytes", "100kB");
   await expect.poll(settled, LONG_WAIT).toEqual([0, 1]);
-  await using idle = await connectCluster({ addresses: [cluster.addresses[0]!] });
+  await using idle = await connectCluster({ addresses: [address] });
 
   await shards("limit", "--bytes", "1GiB");
   await expect.poll(settled, LONG_WAIT).toEqual([0]);
