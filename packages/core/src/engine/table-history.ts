@@ -411,7 +411,7 @@ function isLargeNested(cell: Cell): boolean {
 /** A feed restarts after this many rows and commits. Its reader then reads the whole table. */
 const FEED_WEIGHT_MAX = 16_384;
 
-/** The ids of the rows that one commit has changed. */
+/** A change record without its cells, which a reader such as SQL's copy takes from its snapshot. */
 export interface FeedEntry {
   readonly timestamp: number;
   readonly rowIds: readonly number[];
@@ -482,7 +482,7 @@ export class TableHistory {
 
   /** What most commits do not need. */
   #follow(segment: HistorySegment, record: ChangeRecord, timestamp: number): void {
-    if (this.#feed !== undefined) this.#extendFeed(this.#feed, segment, timestamp);
+    if (this.#feed !== undefined) this.#extendFeed(this.#feed, record, timestamp);
     if (segment.isViewed) this.#weigh(segment, record);
     if (!segment.isLarge) return;
     segment.pack();
@@ -514,8 +514,13 @@ export class TableHistory {
     this.#chainWeight.reset();
   }
 
-  #extendFeed(feed: FeedEntry[], segment: HistorySegment, timestamp: number): void {
-    const { changedRowIds: rowIds, addedFrom } = segment.commitAt(timestamp);
+  #extendFeed(feed: FeedEntry[], { changes }: ChangeRecord, timestamp: number): void {
+    const rowIds: number[] = [];
+    let addedFrom = this.#table.rows.nextRowId;
+    for (const { rowId, cells } of changes) {
+      if (rowId >= 0) rowIds.push(rowId);
+      else if (cells !== undefined) addedFrom--;
+    }
     this.#feedWeight += 1 + rowIds.length;
     if (this.#feedWeight > FEED_WEIGHT_MAX) this.#feed = undefined;
     else feed.push({ timestamp, rowIds, addedFrom });
