@@ -147,11 +147,10 @@ export class SharedLog {
     this.#writer.reset(0);
   }
 
-  /** Tries to append an entry that changes no data. */
-  claimMarker(kind: "fence" | "final"): boolean {
+  /** Prepares an entry that changes no data for `claim`. */
+  stageMarker(kind: "fence" | "final"): void {
     this.compose().bytes[0] = Kind[kind];
     this.#stage(this.#writer);
-    return this.#ring.claim();
   }
 
   /** Call it at the end of a replay that has missed no entry. */

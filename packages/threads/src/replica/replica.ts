@@ -310,8 +310,8 @@ export class ThreadReplica extends ReplicaHost {
     try {
       for (;;) {
         if (!this.#replayEntries()) return false;
-        if (this.#log.claimMarker(kind)) return true;
-        this.#priority.noteLoss();
+        this.#log.stageMarker(kind);
+        if (this.#claim()) return true;
       }
     } finally {
       this.#priority.release();
