@@ -123,6 +123,18 @@ test("a chunk in many slices is copied once they have cost as much", () => {
   expect(counts).toEqual([40, 40, 1, 1]);
 });
 
+test("a chunk does not stay in slices while only other chunks change", async () => {
+  await using db = await Khonsu.open();
+  const { read, put, check } = await fill(db, "long text");
+  const slicesOfFirst = async () =>
+    (await read()).filter((batch) => batch.getChild("id")!.get(0) < 4096).length;
+  for (let id = 100; id <= 2000; id += 100) await put(id, 0);
+  expect(await slicesOfFirst()).toBeGreaterThan(40);
+  for (let n = 0; n < 60; n++) await put(4199, n).then(read);
+  expect(await slicesOfFirst()).toBe(1);
+  await check();
+});
+
 test.each(TYPE_CASES)("apache-arrow writes the chunks of $name like one batch", ({ make }) => {
   const [type, random] = [make(), new Random(1)];
   const value = buildSliced(

@@ -9,6 +9,8 @@ import { SegmentedColumn } from "./segmented-column.ts";
 
 /** Slicing a column costs about as much as copying this many bytes. */
 const BYTES_PER_SLICE = 2 ** 12;
+/** So does each further batch of an Arrow table, at every read. */
+const BYTES_PER_BATCH = 2 ** 11;
 
 /**
  * For a chunk with rows and without dictionaries. Undefined once the slices of this read and the earlier ones
@@ -23,11 +25,9 @@ export function slicesOf(chunk: Chunk, batchOf: (columns: Data[]) => RecordBatch
     const known = chunk.slices?.get(start);
     return { start, end, known: known?.numRows === end - start ? known : undefined };
   });
-  chunk.sliceCount += slices.filter(({ known }) => known === undefined).length;
-  if (chunk.sliceCount * columns.length * BYTES_PER_SLICE >= chunk.numRows * rowBytes) {
-    chunk.sliceCount = 0;
-    return undefined;
-  }
+  chunk.copyCost = chunk.numRows * rowBytes;
+  const made = slices.filter(({ known }) => known === undefined).length;
+  if (!charge(chunk, made * columns.length * BYTES_PER_SLICE)) return undefined;
   // The bitmaps of a column are trimmed once, and not for each slice.
   const whole = columns.map(({ data }) => data && standalone(data));
   const columnsIn = (start: number, end: number) =>
@@ -36,6 +36,18 @@ export function slicesOf(chunk: Chunk, batchOf: (columns: Data[]) => RecordBatch
   for (const { start, end, known } of slices)
     chunk.slices.set(start, known ?? batchOf(columnsIn(start, end)));
   return [...chunk.slices.values()];
+}
+
+/** Counts another read of a chunk's slices. Returns false once a copy is due. */
+export function reuseSlices(chunk: Chunk, count: number): boolean {
+  return charge(chunk, (count - 1) * BYTES_PER_BATCH);
+}
+
+function charge(chunk: Chunk, bytes: number): boolean {
+  chunk.sliceCost += bytes;
+  if (chunk.sliceCost < chunk.copyCost) return true;
+  chunk.sliceCost = 0;
+  return false;
 }
 
 /** What slices would save, judging by the first row. */

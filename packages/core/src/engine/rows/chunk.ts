@@ -30,8 +30,9 @@ export class Chunk {
   batches: readonly RecordBatch[] | undefined = undefined;
   /** The last `batches` by their first slot, if they were slices, except those with a changed cell. */
   slices: Map<number, RecordBatch> | undefined = undefined;
-  /** How many slices whole reads have made since one last copied the chunk. */
-  sliceCount = 0;
+  /** What slices have cost whole reads since one last copied the chunk, and what a copy costs, in bytes. */
+  sliceCost = 0;
+  copyCost = Number.POSITIVE_INFINITY;
   /** The number of slots, including those of deleted rows. */
   #size: number;
   /** How many slots the columns have that are not shared. */

@@ -19,7 +19,7 @@ import { finish, type Steps } from "../../table/steps.ts";
 import { type Cell, type CellRow, type Cells, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
-import { slicesOf } from "./chunk-slices.ts";
+import { reuseSlices, slicesOf } from "./chunk-slices.ts";
 import type { Column } from "./column.ts";
 import { columnOver } from "./columns.ts";
 import { type Prefetcher, prefetched, prefetcherOf } from "./prefetch.ts";
@@ -411,9 +411,12 @@ export class RowStore implements Model {
   }
 
   #batchesOf(chunk: Chunk, maySlice: boolean): readonly RecordBatch[] {
-    if (maySlice) chunk.batches ??= slicesOf(chunk, (columns) => this.#batchOf(columns));
-    else if (chunk.batches?.length !== 1) chunk.batches = undefined;
-    chunk.batches ??= [this.batchOfChunk(chunk)];
+    const known = chunk.batches;
+    if (known !== undefined && (known.length === 1 || (maySlice && reuseSlices(chunk, known.length))))
+      return known;
+    const slices =
+      maySlice && known === undefined ? slicesOf(chunk, (columns) => this.#batchOf(columns)) : undefined;
+    chunk.batches = slices ?? [this.batchOfChunk(chunk)];
     return chunk.batches;
   }
 
