@@ -135,6 +135,15 @@ test("a chunk does not stay in slices while only other chunks change", async () 
   await check();
 });
 
+test("a read copies at most one chunk that has not changed", () => {
+  const Item = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
+  const items = Array.from({ length: 120 }, (_, id) => ({ id, text: LONG }));
+  const rowIds = items.map(({ id }) => 4096 * Math.floor(id / 40) + (id % 40));
+  const rows = RowStore.over(Item.toBatch(items), rowIds);
+  for (const rowId of rowIds) if ((rowId % 4096) % 15 === 5) rows.delete(rowId);
+  expect(Array.from({ length: 5 }, () => rows.batchesToScan().length)).toEqual([12, 9, 6, 3, 3]);
+});
+
 test.each(TYPE_CASES)("apache-arrow writes the chunks of $name like one batch", ({ make }) => {
   const [type, random] = [make(), new Random(1)];
   const value = buildSliced(

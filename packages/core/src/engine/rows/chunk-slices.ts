@@ -9,7 +9,7 @@ import { SegmentedColumn } from "./segmented-column.ts";
 
 /** Slicing a column costs about as much as copying this many bytes. */
 const BYTES_PER_SLICE = 2 ** 12;
-/** So does each further batch of an Arrow table, at every read. */
+/** The cost of each further batch in an Arrow table, which every read pays again. */
 const BYTES_PER_BATCH = 2 ** 11;
 
 /**
@@ -27,7 +27,8 @@ export function slicesOf(chunk: Chunk, batchOf: (columns: Data[]) => RecordBatch
   });
   chunk.copyCost = chunk.numRows * rowBytes;
   const made = slices.filter(({ known }) => known === undefined).length;
-  if (!charge(chunk, made * columns.length * BYTES_PER_SLICE)) return undefined;
+  chunk.sliceCost += made * columns.length * BYTES_PER_SLICE;
+  if (chunk.sliceCost >= chunk.copyCost) return undefined;
   // The bitmaps of a column are trimmed once, and not for each slice.
   const whole = columns.map(({ data }) => data && standalone(data));
   const columnsIn = (start: number, end: number) =>
@@ -38,16 +39,11 @@ export function slicesOf(chunk: Chunk, batchOf: (columns: Data[]) => RecordBatch
   return [...chunk.slices.values()];
 }
 
-/** Counts another read of a chunk's slices. Returns false once a copy is due. */
-export function reuseSlices(chunk: Chunk, count: number): boolean {
-  return charge(chunk, (count - 1) * BYTES_PER_BATCH);
-}
-
-function charge(chunk: Chunk, bytes: number): boolean {
-  chunk.sliceCost += bytes;
-  if (chunk.sliceCost < chunk.copyCost) return true;
-  chunk.sliceCost = 0;
-  return false;
+/** Counts another read of a chunk's `batches`. Returns whether they are slices that have cost a copy. */
+export function chargeRead(chunk: Chunk): boolean {
+  const further = chunk.batches!.length - 1;
+  chunk.sliceCost += further * BYTES_PER_BATCH;
+  return further > 0 && chunk.sliceCost >= chunk.copyCost;
 }
 
 /** What slices would save, judging by the first row. */

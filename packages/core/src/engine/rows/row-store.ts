@@ -19,7 +19,7 @@ import { finish, type Steps } from "../../table/steps.ts";
 import { type Cell, type CellRow, type Cells, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 import { CHUNK_BITS, CHUNK_ROWS, Chunk, OFFSET_MASK } from "./chunk.ts";
-import { reuseSlices, slicesOf } from "./chunk-slices.ts";
+import { chargeRead, slicesOf } from "./chunk-slices.ts";
 import type { Column } from "./column.ts";
 import { columnOver } from "./columns.ts";
 import { type Prefetcher, prefetched, prefetcherOf } from "./prefetch.ts";
@@ -411,12 +411,11 @@ export class RowStore implements Model {
   }
 
   #batchesOf(chunk: Chunk, maySlice: boolean): readonly RecordBatch[] {
-    const known = chunk.batches;
-    if (known !== undefined && (known.length === 1 || (maySlice && reuseSlices(chunk, known.length))))
-      return known;
-    const slices =
-      maySlice && known === undefined ? slicesOf(chunk, (columns) => this.#batchOf(columns)) : undefined;
-    chunk.batches = slices ?? [this.batchOfChunk(chunk)];
+    if (maySlice) chunk.batches ??= slicesOf(chunk, (columns) => this.#batchOf(columns));
+    else if (chunk.batches?.length !== 1) chunk.batches = undefined;
+    if (chunk.batches !== undefined) return chunk.batches;
+    chunk.sliceCost = 0;
+    chunk.batches = [this.batchOfChunk(chunk)];
     return chunk.batches;
   }
 
@@ -426,10 +425,15 @@ export class RowStore implements Model {
    */
   batchesToScan(): readonly RecordBatch[] {
     if (this.#batch !== undefined) return [this.#batch];
-    const isUnchanged = [...this.#numbers].every((number) => {
-      const { batches, numRows } = this.chunks[number]!;
-      return batches !== undefined || numRows === 0;
-    });
+    let isUnchanged = true;
+    let due: Chunk | undefined;
+    for (const number of this.#numbers) {
+      const chunk = this.chunks[number]!;
+      if (chunk.batches === undefined) isUnchanged &&= chunk.numRows === 0;
+      else if (chargeRead(chunk)) due ??= chunk;
+    }
+    // Many chunks become due in the same read, and copying them all would be a long pause.
+    if (due !== undefined) this.#batchesOf(due, false);
     this.#repeatedScans = isUnchanged ? this.#repeatedScans + 1 : 0;
     return this.#repeatedScans < REPEATED_SCANS_MAX ? this.batches(true) : [this.toBatch()];
   }
