@@ -258,11 +258,15 @@ export class Chunk {
     return data;
   }
 
-  /** Like `arrowColumn`, for a column without dictionaries, in parts if that saves a copy of wide cells. */
+  /**
+   * All slots of a column without dictionaries, in parts if that saves a copy of wide cells. The caller must
+   * copy them at once, since the column may stay writable.
+   */
   arrowParts(position: number): Data[] {
     const column = this.columns[position]!;
-    const isWide = column.data === undefined && sizeOfCell(column.get(0)) >= WIDE_BYTES_MIN;
-    if (!isWide) return [this.arrowColumn(position)];
+    this.#prefersArrow = true;
+    if (column.data !== undefined) return [column.data];
+    if (sizeOfCell(column.get(0)) < WIDE_BYTES_MIN) return [column.toArrow(this.#size)];
     this.toSegments(position);
     return this.columns[position]!.slices(0, this.#size);
   }
