@@ -1,5 +1,5 @@
 /** The media for the test suites' databases: a temporary directory, or memory. */
-import { cp, mkdtemp, readdir, rm } from "node:fs/promises";
+import { cp, mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import type { StorageMedium } from "@khonsu/testkit/storage-suite";
@@ -9,8 +9,7 @@ import { LevelStorage } from "../src/index.ts";
 
 /**
  * A new temporary directory. A crash is a copy of the files as they are at that moment, as a kill of the
- * process leaves them. While the suites write, only LevelDB's log and the journal change; the journal is
- * copied last, since it has everything that LevelDB has.
+ * process leaves them.
  */
 export async function directoryMedium(): Promise<StorageMedium> {
   const root = await mkdtemp(join(tmpdir(), "khonsu-level-"));
@@ -58,8 +57,27 @@ export function memoryDatabase(): LevelDatabase {
   };
 }
 
-/** Copies the files of a database that may be open, with its journal last. */
+/** Copies a database that may be open. It starts again if LevelDB has flushed or compacted meanwhile. */
 export async function copyDatabase(from: string, to: string): Promise<void> {
+  for (;;) {
+    const before = await listingOf(from);
+    const [copy] = await Promise.allSettled([copyFiles(from, to)]);
+    if ((await listingOf(from)) !== before) await rm(to, { recursive: true, force: true });
+    else if (copy.status === "rejected") throw copy.reason;
+    else return;
+  }
+}
+
+/** The manifest grows when a new table is complete. */
+async function listingOf(location: string): Promise<string> {
+  const files = await readdir(location);
+  const manifests = files.filter((file) => file.startsWith("MANIFEST"));
+  const sizes = await Promise.all(manifests.map(async (file) => (await stat(join(location, file))).size));
+  return [...files, ...sizes].join();
+}
+
+/** The journal comes last, since it has everything that LevelDB has. */
+async function copyFiles(from: string, to: string): Promise<void> {
   const isJournal = (file: string) => basename(file).startsWith("JOURNAL");
   const isLock = (file: string) => basename(file) === "LOCK";
   await cp(from, to, { recursive: true, filter: (file) => !isLock(file) && !isJournal(file) });

@@ -61,7 +61,7 @@ class Machine {
   /** Simulates a power loss while no write is in progress, and reopens what remains on disk. */
   async losePower(): Promise<LevelStorage> {
     const rest = join(root, `${this.random.uint32()}-${this.#boots++}`);
-    await this.#copyDisk(rest);
+    await copyDatabase(this.#location, rest);
     for (const log of await logsIn(rest)) await this.#lose(join(rest, log), this.#safe.get(log) ?? 0);
     await this.storage?.close();
     await rm(this.#location, { recursive: true });
@@ -73,19 +73,6 @@ class Machine {
   async #noteSynced(): Promise<void> {
     for (const log of await logsIn(this.#location))
       this.#safe.set(log, (await stat(join(this.#location, log))).size);
-  }
-
-  /** A consistent copy, which no background flush has changed midway. */
-  async #copyDisk(to: string): Promise<void> {
-    for (;;) {
-      const before = await readdir(this.#location);
-      const copied = await copyDatabase(this.#location, to).then(
-        () => true,
-        () => false,
-      );
-      if (copied && String(await readdir(this.#location)) === String(before)) return;
-      await rm(to, { recursive: true, force: true });
-    }
   }
 
   async #lose(log: string, safe: number): Promise<void> {
