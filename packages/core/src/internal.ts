@@ -69,3 +69,4 @@ export { silence } from "./transaction/operation-queue.ts";
 export { checkCount } from "./transaction/options.ts";
 export { andThen, untilAborted } from "./transaction/promise.ts";
 export { isDate, isFloat32Array, isMap, isUint8Array } from "./value-kinds.ts";
+export { varintSize, writeVarint } from "./varint.ts";

@@ -3,9 +3,11 @@
  * `docs/internals/spec/storage-format.md` shows the layouts. The checksum is checked before any field is read
  * (SF-2).
  */
+
+import { writeVarint } from "@khonsu/core/internal";
 import { Buffer } from "./buffer.ts";
 import { checksumOf } from "./checksum.ts";
-import { VarintReader, writeVarint } from "./varint.ts";
+import { VarintReader } from "./varint-reader.ts";
 
 /**
  * The size of the header before the Arrow messages of a segment. A multiple of 8 lets Arrow read them in

@@ -5,6 +5,7 @@
  * The cluster's own codecs are generated from `proto/khonsu` into `gen/`, and call the functions in `hooks/`.
  */
 
+export { varintSize, writeVarint } from "@khonsu/core/internal";
 export { double, omitted, presentDouble } from "../deprecated.ts";
 export { ByteQueue } from "./byte-queue.ts";
 export {
@@ -50,7 +51,5 @@ export {
   FIXED64,
   LENGTH_DELIMITED,
   VARINT,
-  varintSize,
   WireWriter,
-  writeVarint,
 } from "./wire-writer.ts";

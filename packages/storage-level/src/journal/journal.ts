@@ -8,7 +8,6 @@ import type { JournalVersion } from "../database.ts";
 import type { BatchOperation } from "../write-batch.ts";
 import { syncDirectory } from "./durable-file.ts";
 import { FILE_HEADER_BYTES, JournalFile, pathOf, RECORD_FORMATS } from "./journal-file.ts";
-import { bytesOf } from "./journal-record.ts";
 import type { JournalContents } from "./read-journal.ts";
 
 /** Sizes, in bytes. */
@@ -98,9 +97,12 @@ export class Journal {
     await this.#current.begin(version, this.#next, this.#next);
   }
 
-  /** Writes `operations` as the next record, which is durable when this resolves. Calls must not overlap. */
-  append(operations: readonly BatchOperation[], settle: Settle): Promise<void> {
-    const bytes = bytesOf(operations);
+  /**
+   * Writes `operations` as the next record, which is durable when this resolves. Calls must not overlap.
+   *
+   * @param bytes `bytesOf` the operations
+   */
+  append(operations: readonly BatchOperation[], bytes: number, settle: Settle): Promise<void> {
     const { end } = this.#current;
     if (end === FILE_HEADER_BYTES || end + bytes <= this.#limits.fileBytesMax) return this.#write(operations);
     return this.#switchFile(settle).then(() => this.#write(operations));

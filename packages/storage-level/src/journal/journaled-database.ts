@@ -84,7 +84,7 @@ export class JournaledDatabase implements LevelDatabase {
     if (version > this.#journal.version) await this.#journal.advanceTo(version, this.#settle);
     const bytes = bytesOf(operations);
     if (bytes > this.#limits.batchBytesMax) return this.writeDirectly(operations);
-    const written = this.#journal.append(operations, this.#settle);
+    const written = this.#journal.append(operations, bytes, this.#settle);
     if (this.#isApplicationDue) void this.#apply();
     await written;
     const isDue =

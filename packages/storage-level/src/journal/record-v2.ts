@@ -3,7 +3,8 @@
  * A record's number follows from its order. After damage, a search for the salt finds the later records.
  */
 import { crc32 } from "node:zlib";
-import { VarintReader, varintBytes, writeVarint } from "../varint.ts";
+import { varintSize, writeVarint } from "@khonsu/core/internal";
+import { VarintReader } from "../varint-reader.ts";
 import type { BatchOperation } from "../write-batch.ts";
 import { type RecordFormat, type RecordPosition, valueBytes } from "./journal-record.ts";
 
@@ -15,9 +16,9 @@ export const RECORD_V2: RecordFormat = {
     let bytes = 0;
     for (const operation of operations) {
       const { length } = operation.key;
-      bytes += varintBytes(length) + varintBytes(valueCode(operation)) + length + valueBytes(operation);
+      bytes += varintSize(length) + varintSize(valueCode(operation)) + length + valueBytes(operation);
     }
-    const record = allocate(LENGTH_AT + varintBytes(bytes) + bytes);
+    const record = allocate(LENGTH_AT + varintSize(bytes) + bytes);
     record.writeUInt32LE(position.salt, SALT_AT);
     let at = writeVarint(record, LENGTH_AT, bytes);
     for (const operation of operations) {

@@ -3,13 +3,13 @@
  * (docs/internals/spec/uploads.md). Renewal times are not replicated, so a new leader resets them.
  */
 import type { Runtime } from "@khonsu/core";
+import { varintSize } from "@khonsu/core/internal";
 import type { Consensus } from "../../ports/consensus.ts";
 import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
 import type { UploadPiece } from "../../shard/uploads/uploads.ts";
 import { encodeChecked, encodeCommand } from "../../wire/command-codec.ts";
-import { varintSize } from "../../wire/wire-writer.ts";
 import type { ShardLog } from "../shard-log.ts";
 import type { WriteThrottle } from "../write-throttle.ts";
 

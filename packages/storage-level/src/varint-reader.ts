@@ -1,20 +1,4 @@
-/** Safe integers from 0, in groups of seven bits, lowest first. The varints of core have only 32 bits. */
-
-export function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let limit = 128; value >= limit; limit *= 128) bytes++;
-  return bytes;
-}
-
-/** Returns the position after the varint. */
-export function writeVarint(target: Uint8Array, position: number, value: number): number {
-  let at = position;
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) target[at++] = rest | 128;
-  target[at] = rest;
-  return at + 1;
-}
-
+/** Reads what `writeVarint` writes. The `ByteReader` of core reads only 32 bits. */
 export class VarintReader {
   readonly #bytes: Uint8Array;
   position: number;
