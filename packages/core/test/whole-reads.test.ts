@@ -27,6 +27,7 @@ import { copyBits, isBitSet } from "../src/arrow/bitmap.ts";
 import { concatBatches } from "../src/arrow/concat.ts";
 import { copyBytes } from "../src/arrow/copy-buffers.ts";
 import { Column } from "../src/engine/rows/column.ts";
+import { PatchedColumn } from "../src/engine/rows/patched-column.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import { Khonsu, optional, rowType } from "../src/index.ts";
 
@@ -71,6 +72,35 @@ test.each(Object.keys(KINDS) as Kind[])("a %s column is converted only after man
   for (let n = 0; n < 200; n++) await put(4100 + (n >> 2), n);
   await check();
 });
+
+test.each(["text", "long text", "boolean", "list", "struct"] as const)(
+  "a whole read copies a changed %s column once, also among deleted and restored rows",
+  (kind) => {
+    const [type, make] = KINDS[kind];
+    const Item = rowType({ id: new Int32(), value: optional(type) }, { key: "id" });
+    const itemOf = (id: number, n: number) => ({ id, value: (n % 7 === 6 ? null : make(n)) as never });
+    const items = Array.from({ length: 4200 }, (_, id) => itemOf(id, id));
+    const rows = RowStore.over(Item.toBatch(items));
+    const deleted = new Set<number>();
+    const random = new Random(1);
+    rows.convertColumns();
+    using toArrow = vi.spyOn(PatchedColumn.prototype, "toArrow");
+    for (let round = 0; round < 8; round++) {
+      for (let n = 0; n < 30; n++) {
+        const id = 4080 + random.below(32);
+        items[id] = itemOf(id, n);
+        if (round > 0 && n % 3 === 0) deleted.add(id);
+        else deleted.delete(id);
+        rows.restore(id, deleted.has(id) ? undefined : rows.cellsOf(Item.toBatch([items[id]]), 0));
+      }
+      const batches = round % 2 === 0 ? [rows.toBatch()] : rows.batches();
+      expect(batches.flatMap((batch) => [...Item.rows(batch)])).toEqual(
+        items.filter(({ id }) => !deleted.has(id)),
+      );
+    }
+    expect(toArrow).not.toHaveBeenCalled();
+  },
+);
 
 test("wide rows around a changed one are not copied", async () => {
   await using db = await Khonsu.open();
@@ -135,13 +165,15 @@ test("a chunk does not stay in slices while only other chunks change", async () 
   await check();
 });
 
-test("a read copies at most one chunk that has not changed", () => {
+test.each(["table", "copy"])("a read of a %s copies at most one chunk that has not changed", (kind) => {
   const Item = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
   const items = Array.from({ length: 120 }, (_, id) => ({ id, text: LONG }));
   const rowIds = items.map(({ id }) => 4096 * Math.floor(id / 40) + (id % 40));
   const rows = RowStore.over(Item.toBatch(items), rowIds);
   for (const rowId of rowIds) if ((rowId % 4096) % 15 === 5) rows.delete(rowId);
-  expect(Array.from({ length: 5 }, () => rows.batchesToScan().length)).toEqual([12, 9, 6, 3, 3]);
+  expect(rows.batchesToScan()).toHaveLength(12);
+  const read = kind === "copy" ? rows.copy() : rows;
+  expect(Array.from({ length: 4 }, () => read.batchesToScan().length)).toEqual([9, 6, 3, 3]);
 });
 
 test.each(TYPE_CASES)("apache-arrow writes the chunks of $name like one batch", ({ make }) => {

@@ -582,6 +582,14 @@ const mutants: readonly Mutant[] = [
     replace: "",
   },
   {
+    name: "restored-row-read-from-later-range",
+    description: "A whole read assumes that the slots of a changed column follow the order of the rows.",
+    trial: inCore("test/whole-reads.test.ts"),
+    file: "packages/core/src/arrow/ranges.ts",
+    search: "    if (start < cursor.firstRow) cursor.index = cursor.firstRow = 0;\n",
+    replace: "",
+  },
+  {
     name: "tb-11-overwritten-index-kept",
     trial: inCore("test/large-upserts.test.ts"),
     description: "An index keeps the old entries of the rows that a large upsert has replaced.",

@@ -16,7 +16,7 @@ export const OFFSET_MAX = 2 ** 31 - 1;
 const LOOP_BYTES_MAX = 32;
 
 /** Clearing a large buffer takes as long as filling it. Node can skip that, and a browser cannot. */
-const UNCLEARED_BYTES_MIN = 2 ** 16;
+const UNCLEARED_BYTES_MIN = 2 ** 13;
 
 function newUnclearedBytes(length: number): Uint8Array {
   const { Buffer } = globalThis as { Buffer?: { allocUnsafeSlow?(length: number): unknown } };
@@ -34,7 +34,8 @@ export function copyBytes(
   const target = newUnclearedBytes(countRows(ranges) * width);
   const views = sources.map((source) => {
     const buffer = bufferOf(source);
-    return buffer && asBytes(buffer);
+    // A new view would move a small array out of V8's heap, which takes longer than copying it.
+    return buffer instanceof Uint8Array ? buffer : buffer && asBytes(buffer);
   });
   let at = 0;
   for (const { source, start, length } of ranges) {

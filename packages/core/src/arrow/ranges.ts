@@ -43,3 +43,42 @@ export function countRows(ranges: readonly RowRange[]): number {
   for (const range of ranges) rows += range.length;
   return rows;
 }
+
+export function allRowsOf(sources: readonly Data[]): SourceRows {
+  const ranges = wholeRanges(sources);
+  return { sources, ranges, length: countRows(ranges) };
+}
+
+/**
+ * Some rows of several parts, as ranges of the parts' own sources.
+ *
+ * @param parts a part with one source has all its rows in order
+ * @param selected ranges of `parts`
+ */
+export function flattenRanges(parts: readonly SourceRows[], selected: readonly RowRange[]): SourceRows {
+  const sources: Data[] = [];
+  const cursors = parts.map((part) => {
+    const firstSource = sources.push(...part.sources) - part.sources.length;
+    return { firstSource, index: 0, firstRow: 0 };
+  });
+  const length = countRows(selected);
+  if (parts.every((part) => part.sources.length === 1)) return { sources, ranges: selected, length };
+  const ranges: RowRange[] = [];
+  for (const { source, start, length: count } of selected) {
+    // The selected rows mostly ascend, so each search continues where the last one ended.
+    const cursor = cursors[source]!;
+    if (start < cursor.firstRow) cursor.index = cursor.firstRow = 0;
+    for (let row = start; row < start + count; ) {
+      const range = parts[source]!.ranges[cursor.index]!;
+      const end = Math.min(start + count, cursor.firstRow + range.length);
+      if (end > row) {
+        pushRange(ranges, cursor.firstSource + range.source, range.start + row - cursor.firstRow, end - row);
+        row = end;
+      } else {
+        cursor.firstRow += range.length;
+        cursor.index++;
+      }
+    }
+  }
+  return { sources, ranges, length };
+}

@@ -2,9 +2,10 @@
  * The rows of a table whose ids differ only in their lowest bits, the offset. Each row has a slot in the
  * columns. Slots equal offsets until a row is deleted.
  */
-import type { Data, RecordBatch } from "apache-arrow";
+import { type Data, DataType, type RecordBatch } from "apache-arrow";
 import { gatherColumn } from "../../arrow/gather.ts";
-import { pushRange, type RowRange } from "../../arrow/ranges.ts";
+import { someType } from "../../arrow/layout.ts";
+import { allRowsOf, flattenRanges, pushRange, type RowRange, type SourceRows } from "../../arrow/ranges.ts";
 import { type Cell, type Cells, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type CellType, isNumeric } from "../cells/cell-types.ts";
 import type { Column } from "./column.ts";
@@ -234,18 +235,20 @@ export class Chunk {
       pushRange(ranges, source, 0, this.#size);
       return;
     }
-    let [start, end] = [0, 0];
     const slots = this.#slots!;
-    for (let offset = 0; offset < slots.length; offset++) {
-      const slot = slots[offset]!;
-      if (slot < 0) continue;
-      if (slot !== end) {
-        pushRange(ranges, source, start, end - start);
-        start = slot;
+    const { length } = slots;
+    for (let offset = 0; offset < length; ) {
+      const start = slots[offset++]!;
+      if (start < 0) continue;
+      let end = start + 1;
+      // V8 checks the array only once for a loop without a call.
+      for (; offset < length; offset++) {
+        const slot = slots[offset]!;
+        if (slot === end) end++;
+        else if (slot >= 0) break;
       }
-      end = slot + 1;
+      pushRange(ranges, source, start, end - start);
     }
-    pushRange(ranges, source, start, end - start);
   }
 
   /** All slots of a column. The column is shared from now on, and keeps the result until its next write. */
@@ -259,16 +262,18 @@ export class Chunk {
   }
 
   /**
-   * All slots of a column without dictionaries, in parts if that saves a copy of wide cells. The caller must
-   * copy them at once, since the column may stay writable.
+   * All slots of a column without dictionaries, in several sources if that saves a copy. The caller must copy
+   * them at once, since the column may stay writable.
    */
-  arrowParts(position: number): Data[] {
+  sourceRows(position: number): SourceRows {
     const column = this.columns[position]!;
+    const size = this.#size;
     this.#prefersArrow = true;
-    if (column.data !== undefined) return [column.data];
-    if (sizeOfCell(column.get(0)) < WIDE_BYTES_MIN) return [column.toArrow(this.#size)];
+    if (column.data !== undefined) return allRowsOf([column.data]);
+    if (sizeOfCell(column.get(0)) < WIDE_BYTES_MIN)
+      return column instanceof PatchedColumn ? column.sourceRows(size) : allRowsOf([column.toArrow(size)]);
     this.toSegments(position);
-    return this.columns[position]!.slices(0, this.#size);
+    return allRowsOf(this.columns[position]!.slices(0, size));
   }
 
   /**
@@ -313,9 +318,13 @@ export class Chunk {
 
   /** @param ranges all rows in order. Source 0 is the chunk, and 1 is `others`. */
   #gather(ranges: readonly RowRange[], others: readonly Data[]): void {
-    const sourcesOf = (i: number) => [this.arrowColumn(i), ...others.slice(i, i + 1)];
-    const gather = ({ type }: Column, i: number) =>
-      gatherColumn(type.type, sourcesOf(i), ranges, "only-used");
+    const gather = ({ type: { type } }: Column, i: number) => {
+      const own = someType(type, DataType.isDictionary)
+        ? allRowsOf([this.arrowColumn(i)])
+        : this.sourceRows(i);
+      const rows = flattenRanges(others.length === 0 ? [own] : [own, allRowsOf([others[i]!])], ranges);
+      return gatherColumn(type, rows.sources, rows.ranges, "only-used");
+    };
     this.replaceColumns(this.columns.map(gather));
   }
 
@@ -334,6 +343,8 @@ export class Chunk {
     if (columns === undefined) {
       copy.batches = this.batches;
       copy.slices = this.slices && new Map(this.slices);
+      copy.sliceCost = this.sliceCost;
+      copy.copyCost = this.copyCost;
     }
     copy.numRows = this.numRows;
     copy.#slots = this.#slots?.slice();

@@ -35,10 +35,10 @@ class DictionaryColumn extends Column {
 
   override toArrow(size: number): Data {
     const indices = new Int32Array(size);
-    for (let slot = 0; slot < size; slot++) {
-      this.setNull(slot, this.#indices[slot] === 0);
-      indices[slot] = Math.max(0, this.#indices[slot]! - 1);
-    }
+    const own = this.#indices.subarray(0, size);
+    for (let slot = 0; slot < size; slot++) indices[slot] = Math.max(0, own[slot]! - 1);
+    this.validity = undefined;
+    for (let slot = own.indexOf(0); slot >= 0 && slot < size; slot++) this.setNull(slot, own[slot] === 0);
     const { nulls, bitmap } = this.arrowValidity(size);
     const [type, values] = dictionaryOf(this.type.type as Dictionary, this.#values.slice(1));
     return build(type, size, nulls, { values: indices, bitmap }, { dictionary: new Vector([values]) });
@@ -52,10 +52,11 @@ class DictionaryColumn extends Column {
   fill(data: Data, size: number): this {
     const { values, nullCount } = data;
     const known = new Uint16Array(Math.min(size, data.dictionary?.length ?? 0));
+    const indices = this.#indices;
     for (let slot = 0; slot < size; slot++) {
       if (nullCount > 0 && isNullAt(data, slot)) continue;
       const at = Number(values[slot]);
-      this.#indices[slot] = known[at] ||= this.#indexOf(this.type.read(data, slot));
+      indices[slot] = known[at] ||= this.#indexOf(this.type.read(data, slot));
     }
     return this;
   }

@@ -21,7 +21,7 @@ const SAVED_MAX = 32;
 export const SAVED_BYTES_MAX = SAVED_MAX;
 
 /** Text is converted in bulk, which is much cheaper unless it is long. */
-const HEAP_PATCHES_MIN = 8;
+const HEAP_PATCHES_MIN = 32;
 const HEAP_BYTES_PER_PATCH = 2 ** 15;
 
 /** A larger cell has its own buffer, so that the size of a heap is bounded. */

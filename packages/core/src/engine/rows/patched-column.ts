@@ -7,7 +7,7 @@
 import type { Data } from "apache-arrow";
 import { gatherColumn } from "../../arrow/gather.ts";
 import { columnSize } from "../../arrow/logical-size.ts";
-import { pushRange, type RowRange } from "../../arrow/ranges.ts";
+import { pushRange, type RowRange, type SourceRows } from "../../arrow/ranges.ts";
 import { type Cell, estimatedHeapBytes, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type Column, PATCHES_MAX } from "./column.ts";
 import { ReadOnlyColumn } from "./columns.ts";
@@ -53,6 +53,12 @@ export class PatchedColumn extends ReadOnlyColumn {
   }
 
   override toArrow(size: number): Data {
+    const { sources, ranges } = this.sourceRows(size);
+    return gatherColumn(this.type.type, sources, ranges, "only-used");
+  }
+
+  /** The first `size` cells, as ranges of the old ones and of the new ones. */
+  sourceRows(size: number): SourceRows {
     const slots = this.#sortedSlots();
     const ranges: RowRange[] = [];
     let start = 0;
@@ -66,7 +72,7 @@ export class PatchedColumn extends ReadOnlyColumn {
       this.#base.slice(0, this.capacity),
       this.type.build(slots.map((slot) => this.get(slot))),
     ];
-    return gatherColumn(this.type.type, sources, ranges, "only-used");
+    return { sources, ranges, length: size };
   }
 
   /** As `SegmentedColumn.after`. The newer cells become segments too. */

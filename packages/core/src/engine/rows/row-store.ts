@@ -7,11 +7,11 @@ import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow
 import { batchOfColumns } from "../../arrow/batch-of-columns.ts";
 import { batchOf, gatherAll, type Model } from "../../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../../arrow/dictionaries/index-types.ts";
-import { copyColumns, gatherColumns } from "../../arrow/gather.ts";
+import { gatherColumn, gatherColumns } from "../../arrow/gather.ts";
 import { someType } from "../../arrow/layout.ts";
 import { memoize } from "../../arrow/memoize.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
-import { pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";
+import { flattenRanges, pushRange, type RowRange, wholeRanges } from "../../arrow/ranges.ts";
 import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { standalone } from "../../arrow/standalone.ts";
 import { OrderedValues } from "../../table/ordered-values.ts";
@@ -360,7 +360,7 @@ export class RowStore implements Model {
     );
     // A dropped column may have widened a dictionary that it shared with another (AV-24).
     const hasDropped = sources.filter((at) => at >= 0).length < this.types.length;
-    const isStale = (i: number) => hasDropped && someType(copy.types[i]!.type, DataType.isDictionary);
+    const isStale = (i: number) => hasDropped && copy.#hasDictionaryAt(i);
     copy.#columns = sources.map((at, i) => (isStale(i) ? undefined : this.#columns?.[at]));
     if (copy.#ordered === undefined || this.#ordered === undefined) return copy;
     const known = this.#ordered.carrier.data.children;
@@ -376,7 +376,7 @@ export class RowStore implements Model {
     const { fields } = this.schema;
     const columns = this.#columns ?? new Array<Data | undefined>(fields.length).fill(undefined);
     // Columns may share a dictionary, so they are gathered together.
-    const isCoupled = fields.map(({ type }) => this.hasDictionaries && someType(type, DataType.isDictionary));
+    const isCoupled = fields.map((_, i) => this.#hasDictionaryAt(i));
     const areCoupledStale = isCoupled.some((each, i) => each && columns[i] === undefined);
     const stale = fields.flatMap((_, i) =>
       columns[i] === undefined || (areCoupledStale && isCoupled[i]) ? [i] : [],
@@ -503,19 +503,22 @@ export class RowStore implements Model {
   #gather(chunks: readonly Chunk[], positions: readonly number[], ordered = this.#ordered): Data[] {
     if (chunks.length === 1 && chunks[0]!.isCompact && !this.hasDictionaries)
       return positions.map((position) => standalone(chunks[0]!.arrowColumn(position)));
-    // Segments go straight into the result.
-    if (chunks.length > 1 && !this.hasDictionaries && chunks.every(({ isCompact }) => isCompact))
-      return positions.map((at) =>
-        copyColumns(
-          this.types[at]!.type,
-          chunks.flatMap((chunk) => chunk.arrowParts(at)),
-        ),
-      );
-    const sources = positions.map((position) => chunks.map((chunk) => chunk.arrowColumn(position)));
     const ranges: RowRange[] = [];
     for (const [i, chunk] of chunks.entries()) chunk.addRanges(ranges, i);
-    const fields = positions.map((position) => this.schema.fields[position]!);
-    return gatherColumns(fields, sources, ranges, "used", ordered?.dictionaries).columns;
+    const coupled = positions.filter((position) => this.#hasDictionaryAt(position));
+    const fields = coupled.map((position) => this.schema.fields[position]!);
+    const sources = coupled.map((position) => chunks.map((chunk) => chunk.arrowColumn(position)));
+    const { columns } = gatherColumns(fields, sources, ranges, "used", ordered?.dictionaries);
+    return positions.map((position) => {
+      if (this.#hasDictionaryAt(position)) return columns.shift()!;
+      const parts = chunks.map((chunk) => chunk.sourceRows(position));
+      const rows = flattenRanges(parts, ranges);
+      return gatherColumn(this.types[position]!.type, rows.sources, rows.ranges, "keep");
+    });
+  }
+
+  #hasDictionaryAt(position: number): boolean {
+    return this.hasDictionaries && someType(this.types[position]!.type, DataType.isDictionary);
   }
 
   #batchOf(columns: readonly Data[]): RecordBatch {
