@@ -1,6 +1,7 @@
 /** A whole read after a few changes converts and copies little more than those. */
 import {
   Bool,
+  Dictionary,
   Field,
   Int32,
   LargeUtf8,
@@ -165,15 +166,29 @@ test("a chunk does not stay in slices while only other chunks change", async () 
   await check();
 });
 
-test.each(["table", "copy"])("a read of a %s copies at most one chunk that has not changed", (kind) => {
+test("a read copies at most one chunk that has not changed", () => {
   const Item = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
   const items = Array.from({ length: 120 }, (_, id) => ({ id, text: LONG }));
   const rowIds = items.map(({ id }) => 4096 * Math.floor(id / 40) + (id % 40));
   const rows = RowStore.over(Item.toBatch(items), rowIds);
   for (const rowId of rowIds) if ((rowId % 4096) % 15 === 5) rows.delete(rowId);
   expect(rows.batchesToScan()).toHaveLength(12);
-  const read = kind === "copy" ? rows.copy() : rows;
-  expect(Array.from({ length: 4 }, () => read.batchesToScan().length)).toEqual([9, 6, 3, 3]);
+  const copy = rows.copy();
+  expect(Array.from({ length: 4 }, () => rows.batchesToScan().length)).toEqual([9, 6, 3, 3]);
+  expect(Array.from({ length: 7 }, () => copy.batchesToScan().length)).toEqual([12, 12, 12, 12, 12, 12, 9]);
+});
+
+test("a chunk with a dictionary converts its other columns once", () => {
+  const Item = rowType(
+    { id: new Int32(), kind: new Dictionary(new Utf8(), new Int32()), value: KINDS.list[0] },
+    { key: "id" },
+  );
+  const batch = Item.toBatch([{ id: 0, kind: "a", value: [1] }]);
+  const rows = new RowStore(batch);
+  rows.insert(0, rows.cellsOf(batch, 0));
+  using toArrow = vi.spyOn(Column.prototype, "toArrow");
+  for (let n = 0; n < 3; n++) expect(Item.rows(rows.batchOfChunk(rows.chunkOf(0)))).toEqual(Item.rows(batch));
+  expect(toArrow).toHaveBeenCalledOnce();
 });
 
 test.each(TYPE_CASES)("apache-arrow writes the chunks of $name like one batch", ({ make }) => {

@@ -270,10 +270,11 @@ export class Chunk {
     const size = this.#size;
     this.#prefersArrow = true;
     if (column.data !== undefined) return allRowsOf([column.data]);
-    if (sizeOfCell(column.get(0)) < WIDE_BYTES_MIN)
-      return column instanceof PatchedColumn ? column.sourceRows(size) : allRowsOf([column.toArrow(size)]);
-    this.toSegments(position);
-    return allRowsOf(this.columns[position]!.slices(0, size));
+    if (column instanceof PatchedColumn) return column.sourceRows(size);
+    if (column instanceof SegmentedColumn) return allRowsOf(column.slices(0, size));
+    // A wide column is replaced at once, so that its cells are not in memory three times.
+    const isWide = sizeOfCell(column.get(0)) >= WIDE_BYTES_MIN;
+    return allRowsOf([isWide ? this.arrowColumn(position) : column.toArrow(size)]);
   }
 
   /**
@@ -343,7 +344,7 @@ export class Chunk {
     if (columns === undefined) {
       copy.batches = this.batches;
       copy.slices = this.slices && new Map(this.slices);
-      copy.sliceCost = this.sliceCost;
+      // Not `sliceCost`: each brief copy of the table could otherwise copy the same chunk.
       copy.copyCost = this.copyCost;
     }
     copy.numRows = this.numRows;

@@ -7,7 +7,7 @@
 import type { Data } from "apache-arrow";
 import { gatherColumn } from "../../arrow/gather.ts";
 import { columnSize } from "../../arrow/logical-size.ts";
-import { pushRange, type RowRange, type SourceRows } from "../../arrow/ranges.ts";
+import { allRowsOf, flattenRanges, pushRange, type RowRange, type SourceRows } from "../../arrow/ranges.ts";
 import { type Cell, estimatedHeapBytes, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import { type Column, PATCHES_MAX } from "./column.ts";
 import { ReadOnlyColumn } from "./columns.ts";
@@ -68,11 +68,8 @@ export class PatchedColumn extends ReadOnlyColumn {
       start = slot + 1;
     }
     pushRange(ranges, 0, start, size - start);
-    const sources = [
-      this.#base.slice(0, this.capacity),
-      this.type.build(slots.map((slot) => this.get(slot))),
-    ];
-    return { sources, ranges, length: size };
+    const newer = this.type.build(slots.map((slot) => this.get(slot)));
+    return flattenRanges([allRowsOf(this.#base.slices(0, this.capacity)), allRowsOf([newer])], ranges);
   }
 
   /** As `SegmentedColumn.after`. The newer cells become segments too. */

@@ -441,6 +441,8 @@ export class RowStore implements Model {
   /** The rows of a chunk that has some. Dictionaries hold only the values in use. */
   batchOfChunk(chunk: Chunk, ordered = this.#ordered): RecordBatch {
     if (!chunk.isCompact) chunk.compact();
+    // The chunk keeps these for the next call.
+    for (let position = 0; position < this.types.length; position++) chunk.arrowColumn(position);
     return this.#batchOf(this.#gather([chunk], [...this.types.keys()], ordered));
   }
 
