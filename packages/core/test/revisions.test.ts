@@ -263,6 +263,23 @@ test("paging through an old revision passes the rows that have changed since onl
   expect(checking.mock.calls.length).toBeLessThan(5 * ids.length);
 });
 
+test("RW-22: what an old revision has cached does not outlive a change before it", () => {
+  const change = (id: number, group: number) => [
+    { list: new RowList(encodeList(Item.toBatch([{ id, group, code: null }]))), isDeletion: false },
+  ];
+  const path = [declared(Array.from({ length: 1_000 }, (_, id) => ({ id, group: 0, code: null })))];
+  for (let group = 1; group <= 200; group++) path.push(path.at(-1)!.changeAll(change(0, group), "t")!);
+  path.at(-1)!.install();
+  const moved = { ...ALL, index: "byGroup", low: { values: [0], isAfter: true } };
+  const read = (table: Rows) => [table.cellsAt(0, "t")![1], table.count(moved, "t")];
+  for (let n = 0; n < 20; n++) expect(read(path[10]!)).toEqual([10, 1]);
+  const later = path[0]!.changeBefore(path.slice(1), change(1, 1), "t")!;
+  expect([later[9]!, later[10]!].map(read)).toEqual([
+    [9, 2],
+    [10, 2],
+  ]);
+});
+
 function heapUsed() {
   collectGarbage();
   return process.memoryUsage().heapUsed;

@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { UndoLog } from "../src/engine/undo-log.ts";
+import { UndoRecord } from "../src/engine/undo-record.ts";
 import {
   Khonsu,
   optional,
@@ -77,6 +78,9 @@ interface Reader {
 function checkSnapshot({ tx, model }: Reader, ids: readonly number[], random: Random): void {
   const table = items(tx);
   expect(ids.map((id) => table.get(id))).toEqual(ids.map((id) => model.get(id)));
+  // So many counts fill the cache of the snapshot, which later rounds find outdated (RW-22).
+  for (let n = random.pick([0, 12]); n > 0; n--)
+    expect(table.by("byRank").count({ from: [0] })).toBe(model.size);
   const [from, limit, reverse] = [random.below(50), 1 + random.below(30), random.chance()];
   const range = { from: [from], to: [from + 1 + random.below(20)] } as const;
   const sorted = [...model.values()]
@@ -231,4 +235,25 @@ test("an idle writer keeps fewer records if only their old cells are large", asy
   using _idle = db.begin();
   for (let rank = 1; rank < 400; rank++) await db.transact((tx) => items(tx).update(0, { rank }));
   expect(db.stats().trackedRows).toBeLessThan(200);
+});
+
+test.each<[string, (table: ReturnType<typeof items>) => unknown]>([
+  ["get", (table) => table.get(0)],
+  ["page", (table) => table.by("byRank").page({ limit: 5 })],
+  ["count", (table) => table.by("byRank").count({ prefix: [0] })],
+])("RW-22: each %s of an old snapshot does not pass the same records again", async (_, read) => {
+  const db = await storeOf(Array.from({ length: 300 }, (_, id) => ({ id, rank: 0, note: null })));
+  using reader = db.begin();
+  const expected = read(items(reader));
+  const change = (n: number) =>
+    db.transact((tx) => {
+      items(tx).update(0, { rank: n % 2 });
+      items(tx).update(n % 300, { note: `${n}` });
+    });
+  for (let n = 0; n < 600; n++) await change(n);
+  for (let n = 0; n < 40; n++) expect(read(items(reader))).toEqual(expected);
+  await change(600);
+  using visit = vi.spyOn(UndoRecord.prototype, "isFirstAfter");
+  expect(read(items(reader))).toEqual(expected);
+  expect(visit.mock.calls.length).toBeLessThan(80);
 });

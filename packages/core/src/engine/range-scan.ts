@@ -88,11 +88,14 @@ function withChangedRows(reader: TableReader, index: number, query: IndexQuery, 
   const range =
     unchanged.length < limit ? query : rangeRead(query, entryOf(table, index, unchanged[limit - 1]!));
   const others: CellRow[] = [];
-  table.log.scan(index, range, "before", snapshot, isReverse, (record, isInOrder) => {
+  const visit = (record: UndoRecord, isInOrder = true): boolean => {
     if (record.isFirstAfter(snapshot) && buffer?.find(record.key!) === undefined)
       others.push(table.rowAt(record.key!, snapshot) as CellRow);
     return !isInOrder || others.length < limit;
-  });
+  };
+  const changed = table.log.changedEntries(index, snapshot);
+  if (changed === undefined) table.log.scan(index, range, "before", snapshot, isReverse, visit);
+  else changed.old.scan(range, isReverse, visit);
   return merged(reader, index, query, range, unchanged, others);
 }
 
@@ -137,6 +140,8 @@ function countCommitted({ table, snapshot }: TableReader, index: number, range: 
   if (range.low === FIRST && range.high === LAST)
     return table.log.stampAfter(snapshot)?.numRowsBefore ?? table.numRows;
   let count = table.indexes[index]!.count(range);
+  const changed = table.log.changedEntries(index, snapshot);
+  if (changed !== undefined) return count - changed.newest.count(range) + changed.old.count(range);
   const counting = (change: number, applies: (record: UndoRecord) => boolean) => (record: UndoRecord) => {
     if (applies(record)) count += change;
     return true;

@@ -173,22 +173,16 @@ export class Table {
   }
 
   /** The row with this key that a snapshot sees: its id if it has not changed since, or else its cells. */
-  rowAt(key: KeyValue, snapshot: number): number | Cell[] | undefined {
+  rowAt(key: KeyValue, snapshot: number): number | CellRow | undefined {
     const rowId = this.primary.find(key);
     const newest = this.log.lastChange > snapshot ? this.log.newestAfter(key, snapshot) : undefined;
     if (newest !== undefined) return this.#oldRow(rowId, newest, snapshot);
     return rowId < 0 ? undefined : rowId;
   }
 
-  #oldRow(rowId: number, newest: UndoRecord, snapshot: number): Cell[] | undefined {
+  #oldRow(rowId: number, newest: UndoRecord, snapshot: number): CellRow | undefined {
     const cells = rowId < 0 ? (this.noCells() as Cell[]) : this.rows.row(rowId);
-    for (let record = newest; ; record = record.older!) {
-      if (record.isCovered(snapshot)) continue;
-      const { before } = record;
-      for (let i = 0; before !== undefined && i < cells.length; i++)
-        if (before[i] !== undefined) cells[i] = before[i]!;
-      if (record.isFirstAfter(snapshot)) return before === undefined ? undefined : cells;
-    }
+    return this.log.oldRow(newest, cells, snapshot);
   }
 
   /** The last commit in a snapshot that changed rows in place; 0 if there is none. */

@@ -11,11 +11,12 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { IndexRange } from "../table/index-range.ts";
-import { type Cell, estimatedHeapBytes } from "./cells/cell.ts";
+import { type Cell, type CellRow, estimatedHeapBytes } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
 import type { RowStore } from "./rows/row-store.ts";
+import { type ChangedEntries, SnapshotCache } from "./snapshot-cache.ts";
 import { mayBePruned, prunedRecords } from "./undo-pruning.ts";
 import type { CommitStamp, UndoRecord } from "./undo-record.ts";
 import { UndoSummary } from "./undo-summary.ts";
@@ -40,6 +41,9 @@ type Side = "before" | "after" | "either";
 
 /** Up to this many records are searched one by one. Beyond it they are indexed. */
 const SCANNED_RECORDS_MAX = 96;
+/** A read that passes more records uses the cache of its snapshot. */
+const UNCACHED_RECORDS_MAX = 32;
+const CACHED_SNAPSHOTS_MAX = 16;
 const PRUNED_RECORDS_MIN = 2048;
 const EXACT_RECORDS_MIN = 32_768;
 /** In both limits, each KiB of cells counts as one more record. */
@@ -68,6 +72,7 @@ export class UndoLog implements ExpiringLog {
   #summary: UndoSummary | undefined = undefined;
   /** Two for each index. */
   #entries: (RecordEntries | undefined)[] | undefined = undefined;
+  #caches: Map<number, SnapshotCache> | undefined = undefined;
 
   constructor(indexes: readonly IndexLayout[]) {
     this.#indexes = indexes;
@@ -154,8 +159,42 @@ export class UndoLog implements ExpiringLog {
   /** The first record of a row after the snapshot. */
   firstAfter(key: KeyValue, snapshot: number): UndoRecord | undefined {
     let record = this.newestAfter(key, snapshot);
-    while (record !== undefined && !record.isFirstAfter(snapshot)) record = record.older;
+    let known: SnapshotCache["firstRecords"] | undefined;
+    for (let count = 0; record !== undefined && !record.isFirstAfter(snapshot); record = record.older) {
+      if (++count !== UNCACHED_RECORDS_MAX) continue;
+      known = this.#cacheOf(snapshot).firstRecords;
+      if (known.has(key)) return known.get(key);
+    }
+    known?.set(key, record!);
     return record;
+  }
+
+  /**
+   * The row that a snapshot sees; undefined if it is absent there.
+   *
+   * @param newest a result of `newestAfter`
+   * @param cells the row after that record, which this overwrites
+   */
+  oldRow(newest: UndoRecord, cells: Cell[], snapshot: number): CellRow | undefined {
+    let known: SnapshotCache["oldRows"] | undefined;
+    for (let record = newest, count = 0; ; record = record.older!) {
+      if (++count === UNCACHED_RECORDS_MAX) {
+        known = this.#cacheOf(snapshot).oldRows;
+        if (known.has(newest.key!)) return known.get(newest.key!);
+      }
+      if (record.isCovered(snapshot)) continue;
+      const { before } = record;
+      for (let i = 0; before !== undefined && i < cells.length; i++)
+        if (before[i] !== undefined) cells[i] = before[i]!;
+      if (!record.isFirstAfter(snapshot)) continue;
+      known?.set(newest.key!, before && cells);
+      return before && cells;
+    }
+  }
+
+  /** Undefined unless the scans of the snapshot have cost more than sorting the entries. */
+  changedEntries(index: number, snapshot: number): ChangedEntries | undefined {
+    return this.#caches?.get(snapshot)?.entriesOf(this.#indexes[index]!, this.#records);
   }
 
   /** The first commit after the snapshot. */
@@ -186,11 +225,16 @@ export class UndoLog implements ExpiringLog {
     const records = this.#records;
     const distant = records[records.length - 1 - Math.min(records.length - 1, SCANNED_RECORDS_MAX)]!;
     if (records.length > SCANNED_RECORDS_MAX && distant.stamp.timestamp > snapshot) {
-      const visitNewer = (record: UndoRecord) => record.stamp.timestamp <= snapshot || visit(record, true);
-      return (
+      let visits = 0;
+      const visitNewer = (record: UndoRecord) => {
+        visits++;
+        return record.stamp.timestamp <= snapshot || visit(record, true);
+      };
+      const isComplete =
         (side === "after" || this.#listOf(index, "before", snapshot).scan(range, isReverse, visitNewer)) &&
-        (side === "before" || this.#listOf(index, "after", snapshot).scan(range, isReverse, visitNewer))
-      );
+        (side === "before" || this.#listOf(index, "after", snapshot).scan(range, isReverse, visitNewer));
+      if (visits > UNCACHED_RECORDS_MAX) this.#cacheOf(snapshot).visits += visits;
+      return isComplete;
     }
     const layout = this.#indexes[index]!;
     const position = layout.positions[0]!;
@@ -240,6 +284,7 @@ export class UndoLog implements ExpiringLog {
     const [at, end] = [this.#positionAfter(snapshot), this.#positionAfter(this.lastChange - 1)];
     const { timestamp, timestampBefore, nextRowIdBefore, numRowsBefore } = records[at]!.stamp;
     const moved = records.slice(end);
+    this.#caches = undefined;
     this.#lastChanges!.fill(this.lastChange);
     for (let i = end - 1; i >= at; i--) {
       const record = records[i]!;
@@ -264,9 +309,21 @@ export class UndoLog implements ExpiringLog {
   #keep(records: UndoRecord[]): void {
     this.#records = records;
     this.#first = 0;
-    this.#entries = this.restored = undefined;
+    this.#entries = this.#caches = this.restored = undefined;
     this.#prunedAt = Math.max(PRUNED_RECORDS_MIN, 2 * records.length);
     this.lastChange = records.at(-1)?.stamp.timestamp ?? 0;
+  }
+
+  /** Beyond the limit it replaces the one with the fewest visits, so that long readers keep theirs. */
+  #cacheOf(snapshot: number): SnapshotCache {
+    this.#caches ??= new Map();
+    const caches = this.#caches;
+    if (!caches.has(snapshot)) {
+      if (caches.size === CACHED_SNAPSHOTS_MAX)
+        caches.delete([...caches].reduce((a, b) => (a[1].visits < b[1].visits ? a : b))[0]);
+      caches.set(snapshot, new SnapshotCache(snapshot, this.#positionAfter(snapshot)));
+    }
+    return caches.get(snapshot)!;
   }
 
   /** It searches from the end: most snapshots are recent, and old records are not in the CPU cache. */

@@ -89,6 +89,27 @@ function oldReader(measured: "writer" | "reader"): Dimension["open"] {
   };
 }
 
+/** Each commit has moved the first row in an index, and changed another row. A writer's log keeps all that. */
+async function oldRanges(db: Khonsu, commits: number, scale: number): Promise<Scenario> {
+  const rows = Math.ceil(ROWS * scale);
+  await load(db, rows);
+  const old = db.begin({ isolation: "repeatable-read" });
+  const orders = old.table(TABLE, LAYOUT.type);
+  const byCustomer = orders.by("byCustomer");
+  const read = () =>
+    JSON.stringify([orders.get(0), byCustomer.page({ limit: 5 }), byCustomer.count({ from: [0] })]);
+  const expected = read();
+  for (let n = 0; n < commits; n++)
+    await db.transact((tx) => {
+      tx.table(TABLE, LAYOUT.type).update(0, { customer: n % 2 });
+      tx.table(TABLE, LAYOUT.type).update(n % rows, { total: n });
+    });
+  const verify = (found: string) => {
+    if (found !== expected) throw new Error("A range has changed in an old snapshot");
+  };
+  return { run: repeating(1, () => 0, read, verify), check: async () => old.rollback() };
+}
+
 /**
  * One model covers all tables, since objects for each would add the cache misses of the benchmark itself.
  *
@@ -190,6 +211,7 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
     unit: "commits",
     open: (db, commits, scale) => queue(db, commits, scale, true),
   },
+  "age of a writer, for its ranges": { size: 20_000, unit: "commits", open: oldRanges },
   "concurrent writers": {
     size: 16,
     unit: "writers",
