@@ -206,3 +206,9 @@ function attributesOf(type: DataType): readonly Attribute[] {
       return [];
   }
 }
+
+/** The fields whose names a schema lacks; undefined if there are none. */
+export function fieldsNotIn({ names }: Schema, fields: readonly Field[]): readonly Field[] | undefined {
+  const missing = fields.filter(({ name }) => !names.includes(name));
+  return missing.length === 0 ? undefined : missing;
+}

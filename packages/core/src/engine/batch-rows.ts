@@ -5,7 +5,7 @@ import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { nullColumn } from "../arrow/null-column.ts";
-import { doRowsFit } from "../arrow/schema.ts";
+import { doRowsFit, fieldsNotIn } from "../arrow/schema.ts";
 import { conformBatch } from "../table/conform.ts";
 import { assertUnique, firstDuplicate, keysIn } from "./batch-keys.ts";
 import type { Cells } from "./cells/cell.ts";
@@ -127,6 +127,8 @@ export function rowsOfBatch(
     if (wide === undefined) rows.push(new PendingRow(key, cells, -1, onConflict));
     else rows.push(new DeferredRow(key, { wide, row, cells }, types, onConflict));
   }
+  const nullFields = fitting === batch ? undefined : fieldsNotIn(table.schema, batch.schema.fields);
+  if (nullFields !== undefined) for (const row of rows) row.nullFields = nullFields;
   const duplicate = areDistinct ? undefined : rows[firstDuplicate(rows.map(({ key }) => key))];
   if (duplicate !== undefined) throw table.violation(table.primary, duplicate.cells!);
   const complete = () => fields.map(({ type }, i) => columns[i] ?? nullColumn(type, batch.numRows));

@@ -2,7 +2,7 @@
 import { DataType, DateUnit, Field, Precision, type Schema, TimeUnit } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
-import { columnMismatch, doesTypeFit, sharedSchemaOf } from "../arrow/schema.ts";
+import { columnMismatch, doesTypeFit, fieldsNotIn, sharedSchemaOf } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
@@ -50,6 +50,8 @@ export class CellBinding {
   readonly type: SomeRowType;
   /** A column of the table that the row type lacks and that cannot be null, so that no new row fits. */
   readonly missingField: Field | undefined;
+  /** The columns of the row type that the table lacks; undefined if there are none. */
+  readonly extraFields: readonly Field[] | undefined;
   readonly #names: readonly string[];
   readonly #numberOfName: ReadonlyMap<string, number>;
   /** For each column of the row type, its position in the table; -1 if the table lacks it. */
@@ -76,6 +78,7 @@ export class CellBinding {
     const { fields } = schema;
     this.type = type;
     this.missingField = fields.find(({ name, nullable }) => !nullable && !names.includes(name));
+    this.extraFields = fieldsNotIn(schema, type.schema.fields);
     this.#names = names;
     this.#numberOfName = new Map(names.map((name, i) => [name, i]));
     this.#positions = names.map((name) => fields.findIndex((field) => field.name === name));

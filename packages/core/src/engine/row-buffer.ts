@@ -2,10 +2,11 @@
  * The changes of one transaction to the rows of one table. They wait in a `RowBuffer`, which the commit turns
  * into a `TableWrite`. Only then does the table change.
  */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { Field, RecordBatch, Schema } from "apache-arrow";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
-import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
+import { nullColumn } from "../arrow/null-column.ts";
+import { columnMismatch, doRowsFit, fieldsNotIn } from "../arrow/schema.ts";
 import { batchForIpc } from "../ipc/ipc-input.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
@@ -72,6 +73,11 @@ export class PendingRow implements RowChange {
   declare position: number;
   /** The revision of the buffer at the first write of the key, or at its last move. */
   declare sequence: number;
+  /**
+   * Columns that it sets to null, and that the table lacks. A concurrent commit may add and fill them (TB-3).
+   * Few rows have the property.
+   */
+  declare nullFields?: readonly Field[] | undefined;
 
   constructor(key: KeyValue | null, cells: Cells | undefined, seenRowId: number, onConflict: RowResolution) {
     this.key = key;
@@ -303,6 +309,7 @@ function follow(row: PendingRow, earlier: PendingRow): void {
       earlier.cells === undefined
         ? row.cells.map((cell) => cell ?? null)
         : withMissingCells(row.cells, earlier.cells);
+  if (earlier.nullFields !== undefined && row.cells !== undefined) addNullFields(row, earlier.nullFields);
   row.position = earlier.position;
   if (row.seenRowId < 0) row.seenRowId = earlier.seenRowId;
   row.isReadBack = earlier.isReadBack;
@@ -311,6 +318,12 @@ function follow(row: PendingRow, earlier: PendingRow): void {
   row.isMoved = moves || earlier.isMoved;
   if (!moves) row.sequence = earlier.sequence;
   if (moves || earlier.origin !== "other") row.origin = earlier.origin;
+}
+
+function addNullFields(row: PendingRow, fields: readonly Field[]): void {
+  const own = row.nullFields ?? [];
+  const added = fields.filter(({ name }) => !own.some((field) => field.name === name));
+  if (added.length > 0) row.nullFields = [...own, ...added];
 }
 
 /** Beyond this many comparisons of rows with ranges, a write counts as affecting them. */
@@ -631,12 +644,31 @@ function batchOfWritten(store: RowStore, rows: readonly PendingRow[]): RecordBat
 export function convertRows(rows: readonly PendingRow[], from: Table, to: Table): PendingRow[] {
   const all = rows.map(({ cells }) => cells);
   const converted = doRowsFit(to.schema, from.schema) ? all : convertCells(all, from, to);
-  return rows.map((row, i) =>
-    row.copyWith({
+  const dropped = fieldsNotIn(to.schema, from.schema.fields);
+  return rows.map((row, i) => {
+    const copy = row.copyWith({
       cells: row.isNew ? converted[i] && withNulls(converted[i], to) : converted[i],
       seenRowId: -1,
-    }),
-  );
+    });
+    if (copy.nullFields !== undefined) fillNullFields(copy, to);
+    if (dropped !== undefined)
+      addNullFields(
+        copy,
+        dropped.filter((field) => row.cells?.[from.schema.fields.indexOf(field)] === null),
+      );
+    return copy;
+  });
+}
+
+/** Turns the `nullFields` that a table has into cells. */
+function fillNullFields(row: PendingRow, { name, schema }: Table): void {
+  for (const field of row.nullFields!) {
+    const position = schema.fields.findIndex((each) => each.name === field.name);
+    if (position < 0) continue;
+    conformColumn(schema.fields[position]!, field, nullColumn(field.type, 1), name);
+    row.cells = row.cells!.with(position, null);
+  }
+  row.nullFields = fieldsNotIn(schema, row.nullFields!);
 }
 
 function withNulls(cells: Cells, { name, schema }: Table): Cells {

@@ -5,7 +5,7 @@ import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { changesNullability, type TableChange } from "../table/table-change.ts";
 import { MergeOperation } from "../transaction/merge-operation.ts";
-import { definingValue, readTableDefinition } from "../transaction/reads.ts";
+import { definingValue, noteRefusal, readTableDefinition } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
 
@@ -16,6 +16,14 @@ import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
  */
 export function changeDefinition(state: TransactionState, key: string, change: TableChange): void {
   requireDefinitions(state, key);
+  try {
+    addChange(state, key, change);
+  } catch (error) {
+    throw noteRefusal(state, key, error, true);
+  }
+}
+
+function addChange(state: TransactionState, key: string, change: TableChange): void {
   const { snapshot } = state;
   const former = state.entry(key);
   const [start, previous] = [startOf(former), stepsOf(former)];

@@ -4,9 +4,12 @@ import { differenceAfter } from "../engine/table-difference.ts";
 import { batchOfFound } from "../engine/table-reader.ts";
 import { batchesOfContents, batchOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
+import type { Row } from "../row-codec/row-codec.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
 import {
   definingValue,
   noteDefinitionRead,
+  noteRefusal,
   readCommitted,
   readContents,
   timestampOf,
@@ -19,7 +22,7 @@ import { changeDefinition } from "./definition-writes.ts";
 import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import type { TableSource } from "./table-access.ts";
-import type { TableMetadata } from "./table-metadata.ts";
+import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
 
 export const EMBEDDED_TABLES: TableSource<TransactionState> = {
   open: OpenTable.of,
@@ -62,6 +65,15 @@ export function readHead(state: TransactionState, name: string): TableMetadata |
   if (value === undefined && entry?.operation.kind !== "delete") committed();
   const schema = value?.schema ?? steps?.onlyRows?.schema;
   return schema && { schema, definition, keyColumn: workingKeyOf(state, name) };
+}
+
+/** @throws KhonsuError as `rowTypeOf` */
+export function storedRowType(state: TransactionState, name: string): SomeRowType<Row> {
+  try {
+    return rowTypeOf(name, readHead(state, name), state.policy.keyColumn);
+  } catch (error) {
+    throw noteRefusal(state, name, error);
+  }
 }
 
 export function embeddedBatches(state: TransactionState, scope: number, name: string): BatchAccess {

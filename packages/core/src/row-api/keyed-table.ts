@@ -151,7 +151,7 @@ export class KeyedTable<
     const open = this.#openToAdd(row);
     const { table } = open;
     const binding = this.#bind(open);
-    const pending = this.#pendingOf(open, binding.cellsOfRow(row, this.#name));
+    const pending = this.#pendingOf(open, binding, row);
     if (open.find(pending.key!, true) !== undefined)
       throw constraintViolated(
         this.#name,
@@ -179,7 +179,7 @@ export class KeyedTable<
     this.#state.checkWritable(this.#scope);
     const open = this.#openToAdd(row);
     const binding = this.#bind(open);
-    const pending = this.#pendingOf(open, binding.cellsOfRow(row, this.#name));
+    const pending = this.#pendingOf(open, binding, row);
     // Only a refusal reads the row. A read would move the baseline of the write (IS-4).
     if (
       binding.missingField !== undefined &&
@@ -187,6 +187,7 @@ export class KeyedTable<
       open.find(pending.key!) === undefined
     )
       throw columnMismatch(this.#name, binding.missingField, undefined);
+    if (binding.extraFields !== undefined) pending.nullFields = binding.extraFields;
     open.write(pending, this.#policy);
   }
 
@@ -204,7 +205,12 @@ export class KeyedTable<
     this.#state.checkWritable(this.#scope);
     const open = this.#opened();
     const binding = this.#bind(open);
-    const cells = binding.cellsOfChanges(changes, key, this.#name);
+    let cells: Cells;
+    try {
+      cells = binding.cellsOfChanges(changes, key, this.#name);
+    } catch (error) {
+      throw open.noteRefusal(error);
+    }
     const wanted = binding.keyOf(key);
     const found = open.find(wanted, true);
     if (found === undefined) return false;
@@ -214,7 +220,9 @@ export class KeyedTable<
     // A row that may replace the row of another transaction does so whole.
     const mayReplace = onConflict === "replace" || onConflict === "append" || open.writesWholeRows;
     const written = mayReplace ? binding.completed(cells, cellsOf(open.table, found)) : cells;
-    open.write(new PendingRow(wanted, written, open.rowIdOf(found), onConflict), this.#policy);
+    const pending = new PendingRow(wanted, written, open.rowIdOf(found), onConflict);
+    if (mayReplace && binding.extraFields !== undefined) pending.nullFields = binding.extraFields;
+    open.write(pending, this.#policy);
     return true;
   }
 
@@ -326,8 +334,13 @@ export class KeyedTable<
     }
   }
 
-  #pendingOf({ table }: TableAccess, cells: Cells): PendingRow {
-    return new PendingRow(table.primary.layout.keyOf(cells), cells, -1, this.#policy.onConflict);
+  #pendingOf(open: TableAccess, binding: CellBinding, row: object): PendingRow {
+    try {
+      const cells = binding.cellsOfRow(row, this.#name);
+      return new PendingRow(open.table.primary.layout.keyOf(cells), cells, -1, this.#policy.onConflict);
+    } catch (error) {
+      throw open.noteRefusal(error);
+    }
   }
 
   #deleteRange(index: string, range: RangeOptions): number {

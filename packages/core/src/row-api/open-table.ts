@@ -26,7 +26,7 @@ import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../tab
 import { hasUncertainBaselines, noteRowRead, noteRowWrite, readTimesOf } from "../transaction/baselines.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import { definingValue, readCommitted, tableReadsOf } from "../transaction/reads.ts";
+import { definingValue, noteRefusal, readCommitted, tableReadsOf } from "../transaction/reads.ts";
 import { conflictingRows, pastReplacements } from "../transaction/replaced-rows.ts";
 import { BufferedRows, type TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
@@ -95,6 +95,15 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
       this.buffer = buffer;
       return;
     }
+    try {
+      this.useWholeValue(name, schema);
+    } catch (error) {
+      throw noteRefusal(this.state, name, error, buffer !== undefined);
+    }
+  }
+
+  private useWholeValue(name: string, schema: Schema): void {
+    const { below: value, keyColumn } = this;
     const below = this.valueBelow(name, value);
     // Under read committed, the table of the buffer may have been dropped with its rows.
     const seen = below === undefined ? this.buffer?.table : undefined;
@@ -139,6 +148,10 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return this.reads;
   }
 
+  noteRefusal(error: unknown): unknown {
+    return noteRefusal(this.state, this.table.name, error);
+  }
+
   /** False if the transaction has replaced the value, and so reads no committed rows. */
   private get needsReadTimes(): boolean {
     if (!this.state.active.isReadCommitted) return false;
@@ -163,7 +176,12 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
 
   mayHave(key: KeyValue): boolean {
     const own = this.buffer?.find(key);
-    return (own === undefined ? this.table.rowAt(key, this.snapshot) : own.cells) !== undefined;
+    try {
+      return (own === undefined ? this.table.rowAt(key, this.snapshot) : own.cells) !== undefined;
+    } catch (error) {
+      // The value repeats a key.
+      throw noteRefusal(this.state, this.table.name, error, true);
+    }
   }
 
   private readBack(key: KeyValue, own: PendingRow): Found | undefined {
@@ -312,7 +330,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const { table } = this;
     const below = this.below;
     if (below !== table && below instanceof Table && below.definition !== undefined)
-      throw keyMismatch(table.name, below.definition.key, columnsOfKey(this.keyColumn));
+      throw this.noteRefusal(keyMismatch(table.name, below.definition.key, columnsOfKey(this.keyColumn)));
     const buffer = new BufferedRows(table, this.keyColumn);
     this.buffer = buffer;
     this.setOperation(this.version === undefined ? this.stepsWith(buffer) : buffer, policy);

@@ -28,6 +28,8 @@ export interface TableAccess {
   readonly writesWholeRows: boolean;
   /** Records a read of the definition, which each other read includes. */
   noteRead(): unknown;
+  /** Records the reads that an error may depend on, and returns the error (RW-21). */
+  noteRefusal(error: unknown): unknown;
   /** @param isLookup whether the program does not get the row, so that the baseline stays (RW-11) */
   find(key: KeyValue, isLookup?: boolean): Found | undefined;
   /** True if the row exists, or if only the commit can tell. This is no read. */

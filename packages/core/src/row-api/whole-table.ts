@@ -84,6 +84,7 @@ class BatchSource implements TableSource {
       exists: this.#batch !== undefined,
       isCurrent: true,
       writesWholeRows: true,
+      noteRefusal: (error) => error,
       noteRead: () => {},
       find: (key) => table.rowAt(key, NEWEST),
       mayHave: (key) => table.rowAt(key, NEWEST) !== undefined,

@@ -19,10 +19,10 @@ import { checkKey } from "../key.ts";
 import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
-import { EMBEDDED_TABLES, embeddedBatches, readHead } from "../row-api/embedded-tables.ts";
+import { EMBEDDED_TABLES, embeddedBatches, readHead, storedRowType } from "../row-api/embedded-tables.ts";
 import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
-import { describeTable, rowTypeOf } from "../row-api/table-metadata.ts";
+import { describeTable } from "../row-api/table-metadata.ts";
 import { type ListOptions, selectionOf, type TableSummary } from "../row-api/table-transfer.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
@@ -38,7 +38,14 @@ import {
 } from "../table/table-change.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { mergePolicy, upsertPolicy } from "../transaction/options.ts";
-import { definingValue, exists, readCommitted, readContents, timestampOf } from "../transaction/reads.ts";
+import {
+  definingValue,
+  exists,
+  noteRefusal,
+  readCommitted,
+  readContents,
+  timestampOf,
+} from "../transaction/reads.ts";
 import { scan } from "../transaction/scan.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 import type {
@@ -203,7 +210,11 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const policy = mergePolicy(this.#state.policy, options);
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    append(this.#state, key, toRecordBatch(rows), policy);
+    try {
+      append(this.#state, key, toRecordBatch(rows), policy);
+    } catch (error) {
+      throw noteRefusal(this.#state, key, error);
+    }
   }
 
   /**
@@ -220,7 +231,11 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const policy = upsertPolicy(this.#state.policy, options);
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    upsert(this.#state, key, toRecordBatch(rows), policy);
+    try {
+      upsert(this.#state, key, toRecordBatch(rows), policy);
+    } catch (error) {
+      throw noteRefusal(this.#state, key, error);
+    }
   }
 
   /**
@@ -268,7 +283,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const state = this.#state;
     state.checkUsable(this.#scope);
     checkKey(key);
-    const used = type ?? rowTypeOf(key, readHead(state, key), state.policy.keyColumn);
+    const used = type ?? storedRowType(state, key);
     return new KeyedTable(EMBEDDED_TABLES, state, this.#scope, key, used, rowPolicy(state.policy, options));
   }
 

@@ -5,10 +5,11 @@
 
 import { Table } from "../engine/table.ts";
 import { TableReads } from "../engine/table-reads.ts";
-import { type Contents, contentsOf, type Value } from "../engine/value.ts";
+import { type Contents, contentsOf, definitionOf, type Value } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { checkKey } from "../key.ts";
+import { isRefusal } from "../table/refusal.ts";
 import { baselineRestorer, readTimesOf } from "./baselines.ts";
 import type { Entry } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
@@ -149,9 +150,36 @@ export function readTableDefinition(state: TransactionState, key: string): void 
  * Those of a plain value are read only with its rows.
  */
 export function noteDefinitionRead(state: TransactionState, key: string): boolean {
-  const kind = state.entry(key)?.operation.kind;
-  const version = kind === "put" || kind === "delete" ? undefined : state.visible(key);
+  const entry = state.entry(key);
+  const kind = entry?.operation.kind;
+  // A value that was written whole takes the definition of a declared table (TB-2).
+  const isOwn =
+    kind === "delete" || (kind === "put" && definitionOf(entry!.inheritsFrom ?? undefined) === undefined);
+  const version = isOwn ? undefined : state.visible(key);
   if (!(version?.value instanceof Table)) return false;
   tableReadsOf(state, version);
   return true;
+}
+
+/**
+ * RW-21: a program that catches an error has learned something about the committed value, and may wait for a
+ * change. This records that as a lookup, and returns the error.
+ *
+ * @param hasCheckedRows whether the call has examined the rows, and not only the columns and the definition
+ */
+export function noteRefusal(
+  state: TransactionState,
+  key: string,
+  error: unknown,
+  hasCheckedRows = false,
+): unknown {
+  if (!isRefusal(error)) return error;
+  const entry = state.entry(key);
+  const kind = entry?.operation.kind;
+  if (kind === "delete" || (kind === "put" && entry!.inheritsFrom === null)) return error;
+  // Earlier steps are checked against the committed rows when a later call needs their result.
+  if (kind === "merge" || (hasCheckedRows && kind !== "put")) readCommitted(state, key, true);
+  else if (!noteDefinitionRead(state, key)) readVersion(state, key, true);
+  if (kind === "merge" || kind === "put" || (hasCheckedRows && kind === "rows")) entry!.isReadBack = true;
+  return error;
 }

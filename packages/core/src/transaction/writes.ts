@@ -14,7 +14,7 @@ import { baselineRestorer, hasUncertainBaselines, lastReadOf, mayHaveSeenChange 
 import { altersWrite, type ConflictPolicy, type Entry, failOnConflict } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
-import { definingValue, readCommitted, timestampOf } from "./reads.ts";
+import { definingValue, noteRefusal, readCommitted, timestampOf } from "./reads.ts";
 import type { WriteOptions } from "./transaction-context.ts";
 import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
@@ -32,10 +32,7 @@ export function put(
   const policy = options === undefined ? state.policy : mergePolicy(state.policy, options);
   const expected =
     options === undefined ? former?.expected : (expect(state, key, options) ?? former?.expected);
-  const value =
-    given !== undefined && state.host.hasDefinitions
-      ? replaceRows(definingValue(state, key), given, key)
-      : given;
+  const value = given !== undefined && state.host.hasDefinitions ? withDefinition(state, key, given) : given;
   const operation = value === undefined ? DELETE : ({ kind: "put", value } as const);
   // An expected version has just been read, so it replaces the baseline of an earlier write.
   const baseline = wholeBaseline(state, key, expected === former?.expected ? former : undefined);
@@ -43,6 +40,14 @@ export function put(
   const entry: Entry = new WriteEntry(key, operation, expected, isStrict ? failOnConflict(policy) : policy);
   entry.baseline = baseline;
   setEntry(state, entry, former, false);
+}
+
+function withDefinition(state: TransactionState, key: string, given: Value): Value {
+  try {
+    return replaceRows(definingValue(state, key), given, key);
+  } catch (error) {
+    throw noteRefusal(state, key, error);
+  }
 }
 
 /** Protects a key from changes by other transactions. A key that this one replaces is protected already. */

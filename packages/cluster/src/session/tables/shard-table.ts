@@ -96,6 +96,10 @@ export class ShardTable implements TableAccess {
   /** A shard treats each read of rows as a read of the definition. */
   noteRead(): void {}
 
+  noteRefusal(error: unknown): unknown {
+    return error;
+  }
+
   rowIdOf(): number {
     return -1;
   }

@@ -1,0 +1,128 @@
+/**
+ * Concurrent serializable transactions get the results and the errors of some serial order, also if they
+ * change definitions and catch refusals (RW-21). The reference is the store itself, one transaction at a time.
+ */
+import { howMany } from "@khonsu/properties/how-many";
+import { Int32 } from "apache-arrow";
+import { expect, test } from "vitest";
+import { Random } from "../../testkit/src/values/index.ts";
+import { isKhonsuError, Khonsu, optional, rowType, type Transaction } from "../src/index.ts";
+
+const COLUMNS = { id: new Int32(), code: new Int32(), size: optional(new Int32()) };
+const Plain = rowType(COLUMNS, { key: "id" });
+const Indexed = rowType(COLUMNS, { key: "id", indexes: { byCode: { on: ["code"], unique: true } } });
+const ByCode = rowType(COLUMNS, { key: "code" });
+const Sized = rowType({ ...COLUMNS, size: new Int32() }, { key: "id" });
+const Priced = rowType({ ...COLUMNS, price: optional(new Int32()) }, { key: "id" });
+const ByPrice = rowType({ ...COLUMNS, price: new Int32() }, { key: "price" });
+const WithoutCode = rowType({ id: COLUMNS.id, size: COLUMNS.size }, { key: "id" });
+
+type Call = (tx: Transaction) => unknown;
+
+const ROWS = [0, 1].map((id) => ({ id, code: id, size: id || null }));
+const NEW_ROW = { id: 2, code: 2, size: 2 };
+const PRICED_ROW = { ...NEW_ROW, price: 2 };
+const SAME_CODE = { ...NEW_ROW, code: 0 };
+
+const contents: Call = (tx) => [tx.describeTable("t"), tx.read("t")?.toArray().map(String).sort()];
+
+const STARTS: Record<string, Call> = {
+  absent: () => {},
+  plain: (tx) => tx.write("t", Plain.toBatch(ROWS)),
+  "with a duplicate key": (tx) => tx.write("t", Plain.toBatch([...ROWS, ...ROWS])),
+  "without a key": (tx) =>
+    tx.write("t", rowType({ code: new Int32() }, { key: "code" }).toBatch([{ code: 0 }])),
+  keyed: (tx) => ROWS.map((row) => tx.table("t", Plain).insert(row)),
+  declared: (tx) => ROWS.map((row) => tx.table("t", Indexed).insert(row)),
+};
+
+const WRITES: Call[] = [
+  (tx) => tx.table("t", Plain).update(0, { code: 9, size: 9 }),
+  (tx) => tx.table("t", Plain).upsert(SAME_CODE),
+  (tx) => tx.table("t", Indexed).insert(SAME_CODE),
+  (tx) => tx.table("t", Plain).delete(0),
+  (tx) => tx.table("t", Priced).upsert(PRICED_ROW),
+  (tx) => tx.table("t", Priced).update(0, { price: 1 }),
+  (tx) => tx.table("t", ByCode).upsert(NEW_ROW),
+  (tx) => tx.table("t", WithoutCode).upsert({ id: 2, size: 1 }),
+  (tx) => tx.write("t", Plain.toBatch([NEW_ROW])),
+  (tx) => tx.write("t", Plain.toBatch([...ROWS, SAME_CODE])),
+  (tx) => tx.write("t", Priced.toBatch([PRICED_ROW])),
+  (tx) => tx.upsert("t", Priced.toBatch([PRICED_ROW])),
+  (tx) => tx.upsert("t", Plain.toBatch([NEW_ROW]), { keyColumn: "code" }),
+  (tx) => tx.delete("t"),
+  (tx) => tx.defineTable("t", Indexed),
+  (tx) => tx.defineTable("t", Sized),
+  (tx) => tx.defineTable("t", Priced),
+  (tx) => tx.defineTable("t", ByCode),
+  (tx) => tx.alterTable("t", { dropIndexes: ["byCode"] }),
+  (tx) => tx.alterTable("t", { rename: { price: "cost" } }),
+];
+const CALLS: Call[] = [
+  ...WRITES,
+  contents,
+  (tx) => tx.table("t").get(0),
+  (tx) => tx.table("t", Sized).get(0),
+  (tx) => tx.table("t", ByPrice).get(2),
+  (tx) => tx.table("t", Indexed).by("byCode").get(0),
+];
+
+function outcomeOf(tx: Transaction, call: Call): string | undefined {
+  try {
+    return JSON.stringify(call(tx));
+  } catch (error) {
+    if (!isKhonsuError(error)) throw error;
+    return error.code;
+  }
+}
+
+const commits = (tx: Transaction) =>
+  tx.commit().then(
+    () => true,
+    (error) => (isKhonsuError(error) ? false : Promise.reject(error)),
+  );
+
+/**
+ * `other` commits first, and reads a key that `own` writes, so it has to be first in the serial order too.
+ * Undefined if either fails to commit.
+ */
+async function run(start: Call, own: Call[], other: Call, isConcurrent: boolean) {
+  await using db = await Khonsu.open();
+  await db.transact(start);
+  const early = isConcurrent ? db.begin() : undefined;
+  const first = db.begin();
+  first.has("mark");
+  outcomeOf(first, other);
+  if (!(await commits(first))) return undefined;
+  const second = early ?? db.begin();
+  const outcomes = own.map((call) => outcomeOf(second, call));
+  second.write("mark", Plain.toBatch([]));
+  return (await commits(second))
+    ? [...outcomes, await db.transact((tx) => outcomeOf(tx, contents))]
+    : undefined;
+}
+
+/** Returns whether both have committed. */
+async function check(start: Call, own: Call[], other: Call): Promise<boolean> {
+  const concurrent = await run(start, own, other, true);
+  if (concurrent === undefined) return false;
+  expect.soft(concurrent, `${own.join("; ")} beside ${other}`).toEqual(await run(start, own, other, false));
+  return true;
+}
+
+test.each(Object.entries(STARTS))("each call beside each write of a table that is %s", async (_, start) => {
+  let committed = 0;
+  for (const call of CALLS)
+    for (const other of WRITES) committed += Number(await check(start, [call], other));
+  expect(committed).toBeGreaterThan(CALLS.length);
+});
+
+test.each(Object.entries(STARTS))("three calls beside a write of a table that is %s", async (_, start) => {
+  const random = new Random(1);
+  for (let n = howMany(200, 5000); n > 0; n--)
+    await check(
+      start,
+      [WRITES, CALLS, CALLS].map((calls) => random.pick(calls)),
+      random.pick(WRITES),
+    );
+});
