@@ -63,6 +63,7 @@ export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
 export type { TableMutation } from "./storage/mutation.ts";
 export { keyMismatch } from "./table/definition.ts";
+export { isRefusal } from "./table/refusal.ts";
 export { altersWrite, failOnConflict } from "./transaction/conflict-policy.ts";
 export { type AddedRows, isAddition, MergeOperation } from "./transaction/merge-operation.ts";
 export { silence } from "./transaction/operation-queue.ts";

@@ -130,6 +130,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
+  /** The tables whose null columns a shard has refused (`null-columns.ts`). */
+  keysWithoutNulls: Set<string> | undefined = undefined;
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
   readonly #options: ClusterStateOptions;

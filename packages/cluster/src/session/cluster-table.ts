@@ -133,11 +133,15 @@ export class ClusterTable<
     // Later operations do not wait for this read, so that several rows are fetched at once.
     const find = () =>
       findRow(state, name, keyColumn, certainOwnHead(state, name)?.schema ?? type.schema, wanted);
-    const found = await (state.operations.isIdle ? find() : state.operations.read(async () => find()));
-    if (found === undefined) return undefined;
-    const table = emptyTable(name, found.schema, undefined, keyColumn);
-    const binding = bindTable(type, table);
-    return found.cells && (binding.rowOf(table.rows, found.cells) as R);
+    try {
+      const found = await (state.operations.isIdle ? find() : state.operations.read(async () => find()));
+      if (found === undefined) return undefined;
+      const table = emptyTable(name, found.schema, undefined, keyColumn);
+      const binding = bindTable(type, table);
+      return found.cells && (binding.rowOf(table.rows, found.cells) as R);
+    } catch (error) {
+      throw state.tables.noteRefusal(name, error);
+    }
   }
 
   /**
@@ -340,7 +344,7 @@ export class ClusterTable<
       // Under read committed the columns may have changed since the transaction saw them.
       if (isMismatch && isolation === "read-committed" && tables.isKnown(this.#name))
         operation.awaited("newest head", () => tables.fetchHead(this.#name));
-      throw error;
+      throw tables.noteRefusal(this.#name, error);
     }
   }
 

@@ -432,7 +432,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       const change = changeOf();
       return state.operations.modify(
         () => prepareDefinition(state, key, change),
-        (apply) => apply(),
+        (apply) => state.tables.checking(key, apply),
       );
     });
   }

@@ -26,6 +26,7 @@ import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { omitNullColumns } from "./null-columns.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
@@ -161,6 +162,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
     if (refusal?.kind === "unmergeable") {
       const { code, index, key, value } = refusal;
+      if (code === "KHONSU_SCHEMA_MISMATCH" && omitNullColumns(tx, key)) continue;
       const hasUncheckedLookups = tx.isolation !== "serializable" && index !== undefined;
       if (requests.size > 1 || hasUncheckedLookups) await confirmRefusal(tx, refusal);
       if (index !== undefined) {

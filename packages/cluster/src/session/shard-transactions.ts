@@ -14,6 +14,7 @@ import {
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion } from "./feature-versions.ts";
+import { withNullColumns, withOriginalColumns } from "./null-columns.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
 import {
   applyIntent,
@@ -162,17 +163,22 @@ function toMergeWrite(
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
     return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
       const version = reportedVersion(tx.host.shards, shard);
-      return writeOf(given, toRowsOperation(given, step, baseline, version), undefined);
+      const sent = withNullColumns(tx, key, step);
+      const operation = toRowsOperation(given, sent, baseline, version);
+      return writeOf(given, withOriginalColumns(operation, step, sent), undefined);
     });
   }
   // Rows come here only beside an `ensure`, whose conflict their policy does not resolve.
   const write = step === undefined && isResolvable(given) ? given : failing(given);
+  const steps = stepsOf(intent);
+  const sent = steps.map((each) => withNullColumns(tx, key, each));
   const operation = toMerge(
-    stepsOf(intent),
+    sent,
     tx.supportsTables(key),
     given.isEnsured === true && given.uploaded === undefined,
   );
-  if (operation !== undefined) return withBaseline(tx, write, operation, shard);
+  if (operation !== undefined)
+    return withBaseline(tx, write, withOriginalColumns(operation, steps[0]!, sent[0]!), shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
   // The value has all rows that were read, which must not replace the changes of another transaction.

@@ -2,19 +2,21 @@
  * The write buffer of a transaction whose table is in a shard. Its cells have the positions of an empty table
  * with the same columns, or with those of a row type while the client has not seen the table.
  */
-import { DataType, Precision, type RecordBatch, Schema, util } from "apache-arrow";
+import { DataType, type Field, Precision, type RecordBatch, Schema, util } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { integerKey, type KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
+import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import type { Cell, CellRow } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { convertRows, type PendingRow, RowBuffer, type Savepoints } from "../engine/row-buffer.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
-import { isSameKeyName, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
+import { columnsOfKey, isSameKeyName, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { type KeyColumns, positionsOf } from "../table/key-column.ts";
+import { planTableChange } from "../table/table-change.ts";
 
 /** Some columns of some rows. @internal */
 export interface ProjectedRows {
@@ -61,6 +63,23 @@ export class ClientRows extends RowBuffer {
     return this.#copy;
   }
 
+  /** A copy in which the `nullFields` of the selected rows are cells; this buffer if they have none. */
+  withNullColumns(isSelected: (row: PendingRow) => boolean): ClientRows {
+    const nullsOf = (row: PendingRow) => (row.nullFields && isSelected(row) ? row.nullFields : undefined);
+    if (!this.rows.some(nullsOf)) return this;
+    const fields = this.rows.flatMap((row) => nullsOf(row) ?? []);
+    const table = widened(this.table, new Set(fields));
+    const added = table.schema.fields.slice(this.schema.fields.length);
+    const copy = new ClientRows(table, this.keyColumn);
+    const cellsOf = (row: PendingRow) =>
+      added.map(({ name }) => (nullsOf(row)?.some((field) => field.name === name) ? null : undefined));
+    copy.fill(this.rows.map((row) => row.copyWith({ cells: row.cells?.concat(cellsOf(row)) })));
+    copy.sources = this.sources.map(({ data, numRows }) =>
+      batchOfColumns(table.schema, [...data.children, ...added.map(({ type }) => nullColumn(type, numRows))]),
+    );
+    return copy;
+  }
+
   /** Equal for changes that have the same columns. Those of a deletion are the key's. */
   columnsNameOf(change: PendingRow): string {
     if (change.cells === undefined) return "key";
@@ -94,6 +113,18 @@ export class ClientRows extends RowBuffer {
     const sources = this.sources.map((source) => batchOfColumns(projected, columnsOf(source)));
     return { schema: projected, rows, sources };
   }
+}
+
+/** Adds columns as a definition does, which skips known names and gives dictionaries their own ids. */
+function widened({ name, schema, keyColumn }: Table, fields: Iterable<Field>): Table {
+  const key = columnsOfKey(keyColumn);
+  let wide = schema;
+  for (const field of fields) {
+    const facts = { schema: wide, definition: undefined, hasRows: () => false, batches: () => [] };
+    const change = { kind: "define", schema: new Schema([field]), key, indexes: [] } as const;
+    if (!wide.names.includes(field.name)) wide = planTableChange(facts, change, name)!.schema;
+  }
+  return emptyTable(name, wide, undefined, keyColumn);
 }
 
 /** @internal */

@@ -19,6 +19,7 @@ import { ROW_CASES } from "./row-cases.ts";
 import { ROW_VALUE_CASES } from "./row-value-cases.ts";
 import { type Cases, keysOf, look, rejectsWith, run, setUp } from "./steps.ts";
 import type { SuiteStore, SuiteStores } from "./store.ts";
+import { CONCURRENT_DEFINITION_CASES } from "./tables/concurrent-definition-cases.ts";
 import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
 import { DEFINITION_CASES } from "./tables/definition-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
@@ -48,6 +49,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...MIXED_WRITE_CASES,
     ...DEFINITION_CASES,
     ...REDEFINITION_CASES,
+    ...CONCURRENT_DEFINITION_CASES,
     ...CONSTRAINT_CASES,
     ...UNREAD_TABLE_CASES,
     ...RANGE_CASES,

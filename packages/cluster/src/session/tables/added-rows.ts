@@ -73,6 +73,20 @@ export function addRows(
   givenKey: string | undefined,
   policy: ConflictPolicy,
 ): void {
+  try {
+    addToWrite(state, key, batch, givenKey, policy);
+  } catch (error) {
+    throw state.tables.noteRefusal(key, error);
+  }
+}
+
+function addToWrite(
+  state: ClusterState,
+  key: string,
+  batch: RecordBatch,
+  givenKey: string | undefined,
+  policy: ConflictPolicy,
+): void {
   const head = seenOwnHead(state, key);
   const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
   const keyColumn = isDefaultKey ? (keyAfterWrites(state, key, head) ?? givenKey) : givenKey;

@@ -120,8 +120,10 @@ function headAfterStep(
 export function ownValue(state: OwnWrites, key: string, rows: StoredValue): StoredValue {
   const head = knownOwnHead(state, key);
   if (head?.definition === undefined || definitionOf(rows) !== undefined) return rows;
-  if (ownValues.get(rows)?.head !== head)
-    ownValues.set(rows, { head, value: replaceRows(emptyTableOf(head, key), rows, key) });
+  if (ownValues.get(rows)?.head !== head) {
+    const value = state.tables.checking(key, () => replaceRows(emptyTableOf(head, key), rows, key));
+    ownValues.set(rows, { head, value });
+  }
   return ownValues.get(rows)!.value;
 }
 

@@ -28,8 +28,8 @@ export async function prepareDefinition(
   await requireDefinitions(state, key);
   const head = await ownHead(state, key);
   const before = head && emptyTableOf(head, key);
-  if (applyTableChange(before, change, key) === before) {
-    if (state.writes.get(key)?.ownsDefinition !== true) state.reads.rows.addQuery(key, head!.keyColumn!, "");
+  if (state.tables.checking(key, () => applyTableChange(before, change, key)) === before) {
+    state.tables.noteDefinitionRead(key);
     return () => {};
   }
   const sent = await supportedChange(state, key, head, change);

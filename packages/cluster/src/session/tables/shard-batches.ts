@@ -58,7 +58,8 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     write: (keyColumn, schema, changes) => {
       state.checkWritable(scope);
       const open = () => new ShardTable(new TableOperation(state), key, keyColumn, schema);
-      operations.write(() => writeRows(open(), changes, policy, state.writes));
+      const write = () => writeRows(open(), changes, policy, state.writes);
+      operations.write(() => state.tables.checking(key, write));
     },
   };
 }

@@ -96,6 +96,7 @@ export class ShardTable implements TableAccess {
   /** A shard treats each read of rows as a read of the definition. */
   noteRead(): void {}
 
+  /** The callers record it, since opening the table can be refused too. */
   noteRefusal(error: unknown): unknown {
     return error;
   }

@@ -2,7 +2,7 @@
 
 import type { IsolationLevel, MaybePromise } from "@khonsu/core";
 import type { CellRow } from "@khonsu/core/internal";
-import { andThen } from "@khonsu/core/internal";
+import { andThen, isRefusal } from "@khonsu/core/internal";
 import {
   decodeDefinition,
   doRowsFit,
@@ -24,6 +24,7 @@ import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.t
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
 import { type ShardClient, versionOfOwner } from "../feature-versions.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
+import type { WriteIntent } from "../write-intent.ts";
 
 /** The rows that a shard has selected in a declared table. */
 export interface FoundRange {
@@ -38,7 +39,10 @@ export interface FoundRange {
 interface ReadingState {
   readonly isolation: IsolationLevel;
   readonly reads: ReadLog;
+  readonly writes: { get(key: string): WriteIntent | undefined };
+  readonly snapshot: number | undefined;
   readonly host: ShardClient;
+  supportsTables(key: string): boolean;
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
@@ -121,6 +125,38 @@ export class TableReads {
     const head = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
     this.#heads.set(key, head);
     return head;
+  }
+
+  /** Makes the head that the transaction has seen count as a read, unless it has dropped that table. */
+  noteDefinitionRead(key: string): void {
+    const state = this.#state;
+    const write = state.writes.get(key);
+    if (write?.ownsDefinition === true && write.inheritsDefinition !== true) return;
+    // An absent table has been read as a key, and so has any table in a shard of an earlier release. A shard
+    // can check the result of `peek` only against a snapshot.
+    const isNeeded = this.isKnown(key)
+      ? this.known(key) !== undefined
+      : this.hasSeen(key) && state.snapshot !== undefined;
+    if (isNeeded && state.supportsTables(key))
+      state.reads.rows.addQuery(key, this.seen(key)?.keyColumn ?? "", "");
+  }
+
+  /**
+   * RW-21: a program that catches a refusal has learned something about the head, and may wait for a change.
+   * Rows that caused it were recorded when they were fetched. Returns the error.
+   */
+  noteRefusal(key: string, error: unknown): unknown {
+    if (isRefusal(error)) this.noteDefinitionRead(key);
+    return error;
+  }
+
+  /** Runs a check that depends on the head, with `noteRefusal` for its error. */
+  checking<T>(key: string, check: () => T): T {
+    try {
+      return check();
+    } catch (error) {
+      throw this.noteRefusal(key, error);
+    }
   }
 
   /** Caches the head that arrived with rows. */
