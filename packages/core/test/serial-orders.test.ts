@@ -1,6 +1,6 @@
 /**
  * Concurrent serializable transactions get the results and the errors of some serial order, also if they
- * change definitions and catch refusals (RW-21). The reference is the store itself, one transaction at a time.
+ * change definitions and catch refusals (RW-21). The reference is the same store without concurrency.
  */
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
@@ -116,6 +116,55 @@ test.each(Object.entries(STARTS))("each call beside each write of a table that i
     for (const other of WRITES) committed += Number(await check(start, [call], other));
   expect(committed).toBeGreaterThan(CALLS.length);
 });
+
+/** Without the write, no write conflict hides a missing read. Only a refusal of the call counts. */
+function refusalAfter(write: Call, call: Call): Call {
+  const both: Call = (tx) => {
+    tx.savepoint("start");
+    try {
+      write(tx);
+      call(tx);
+    } finally {
+      tx.rollbackTo("start");
+    }
+    // That a blind write was accepted is no read.
+    tx.version("t");
+  };
+  return Object.assign(both, { toString: () => `${write}; ${call}` });
+}
+
+test("a call that is refused after a write, both undone, beside each change of a definition", async () => {
+  const others: Call[] = [
+    (tx) => tx.alterTable("t", { dropIndexes: ["byCode"] }),
+    (tx) => tx.defineTable("t", rowType({ ...COLUMNS, code: optional(new Int32()) }, { key: "id" })),
+  ];
+  const writes: Call[] = [(tx) => tx.write("t", Plain.toBatch(ROWS)), (tx) => tx.table("t", Plain).delete(2)];
+  const readDuplicate: Call = (tx) => [tx.table("t", Plain).upsert(SAME_CODE), tx.read("t")];
+  for (const write of writes)
+    for (const call of [...CALLS, readDuplicate])
+      for (const other of others)
+        expect.soft(await check(STARTS.declared!, [refusalAfter(write, call)], other), `${call}`).toBe(false);
+});
+
+test.each([
+  { hasLooked: true, onConflict: "fail", isCommitted: false },
+  { hasLooked: false, onConflict: "fail", isCommitted: true },
+  { hasLooked: false, onConflict: "ignore", isCommitted: true },
+] as const)(
+  "under read committed, a refusal is no baseline: %o",
+  async ({ hasLooked, onConflict, isCommitted }) => {
+    await using db = await Khonsu.open();
+    const tx = db.begin({ isolation: "read-committed", onConflict });
+    const refuse = () => expect(() => tx.upsert("t", Plain.toBatch([NEW_ROW, NEW_ROW]))).toThrow();
+    if (hasLooked) tx.has("t");
+    else refuse();
+    await db.transact(STARTS.plain!);
+    if (hasLooked) refuse();
+    tx.write("t", Plain.toBatch([NEW_ROW]));
+    expect(await commits(tx)).toBe(isCommitted);
+    expect(await db.transact((tx) => Plain.rows(tx.read("t")!))).toEqual(isCommitted ? [NEW_ROW] : ROWS);
+  },
+);
 
 test.each(Object.entries(STARTS))("three calls beside a write of a table that is %s", async (_, start) => {
   const random = new Random(1);

@@ -257,3 +257,26 @@ test.each<[string, (table: ReturnType<typeof items>) => unknown]>([
   expect(read(items(reader))).toEqual(expected);
   expect(visit.mock.calls.length).toBeLessThan(80);
 });
+
+test("RW-22: ended snapshots lose their caches, and keep no open one from having its own", async () => {
+  const db = await storeOf(Array.from({ length: 200 }, (_, id) => ({ id, rank: 0, note: null })));
+  const readers: Transaction[] = [];
+  for (let id = 0; id < 200; id++) {
+    if (id < 20) readers.push(db.begin({ readOnly: true }));
+    await db.transact((tx) => items(tx).update(id, { rank: 1 }));
+  }
+  using lookUp = vi.spyOn(UndoLog.prototype, "changedEntries");
+  const count = (tx: Transaction) =>
+    items(tx)
+      .by("byRank")
+      .count({ prefix: [1] });
+  for (const reader of readers.splice(2)) {
+    for (let n = 0; n < 20; n++) count(reader);
+    reader.rollback();
+  }
+  const [log, ended] = [lookUp.mock.contexts[0] as UndoLog, lookUp.mock.lastCall!];
+  expect(log.changedEntries(...ended)).toBeDefined();
+  for (let n = 0; n < 20; n++) expect(readers.map(count)).toEqual([0, 1]);
+  expect(lookUp.mock.results.slice(-2).map(({ value }) => value)).not.toContain(undefined);
+  expect(log.changedEntries(...ended)).toBeUndefined();
+});

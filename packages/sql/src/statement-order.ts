@@ -6,9 +6,10 @@ import type { TransactionContext } from "@khonsu/core";
 import { untilAborted } from "@khonsu/core/internal";
 import type { AnyTransaction, RolledBack } from "./change/guarded-writes.ts";
 import { aborted } from "./engine/engine.ts";
+import { noteShapesRead } from "./tables/table-shape.ts";
 
 interface Call {
-  readonly transaction?: object | undefined;
+  readonly transaction?: { readonly openTx?: TransactionContext | undefined } | undefined;
   readonly tx?: TransactionContext | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Set for the parts of a statement that has already waited for the earlier ones. */
@@ -51,7 +52,13 @@ export function inOrder<C extends Call, R>(
     const rolledBack = tx && watchRollback(tx, own, waiting);
     const signal = either(call.signal, waiting?.signal);
     if (earlier !== undefined) await untilAborted(earlier, signal, aborted);
-    return statement({ ...call, signal, rolledBack, isOrdered: true });
+    try {
+      return await statement({ ...call, signal, rolledBack, isOrdered: true });
+    } catch (error) {
+      const open = call.transaction?.openTx ?? call.tx;
+      if (open !== undefined) noteShapesRead(open);
+      throw error;
+    }
   };
   return run().finally(resolve);
 }

@@ -43,6 +43,11 @@ export class SqlTransaction {
     return this.#open;
   }
 
+  /** Undefined before the first statement. @internal */
+  get openTx(): OpenTransaction | undefined {
+    return this.#open?.tx;
+  }
+
   /** Whether a statement of the transaction has created, dropped or changed this table, even in no row. */
   hasWritten({ schema, table }: { readonly schema?: string | undefined; readonly table: string }): boolean {
     const key = keyOf({ schema, name: table });

@@ -578,8 +578,8 @@ const mutants: readonly Mutant[] = [
     trial: inCore("test/serial-orders.test.ts"),
     description: "A refused call records no read.",
     file: source("transaction/reads.ts"),
-    search: "if (!isRefusal(error)) return error;",
-    replace: "return error;",
+    search: "if (isRefusal(error)) noteDependency(state, key, hasCheckedRows);",
+    replace: "",
   },
   {
     name: "rw-21-refusal-reads-no-rows",

@@ -124,6 +124,26 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     expect(await run("from t")).toHaveLength(3);
   });
 
+  describe.for(["tx", "transaction"])(
+    "RW-21: a statement that fails in a %s has read the columns",
+    (kind) => {
+      test.for(["select added from plain", "insert into plain (id, added) values (2, 2)"])(
+        "%s",
+        async (text) => {
+          await store.transact((tx) => {
+            tx.delete("plain");
+            tx.write("plain", Row.toBatch([{ id: 1, n: 1 }]));
+          }, {});
+          const open = kind === "tx" ? store.begin({}) : await session.begin();
+          await expect(run(text, { [kind]: open })).rejects.toMatchObject({ code: "KHONSU_SQL_INVALID" });
+          await run("create or replace table plain as select id, n as added from t");
+          await run("update t set n = 2", { [kind]: open });
+          await expect(open.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+        },
+      );
+    },
+  );
+
   test("a commit without statements ends the transaction", async () => {
     const transaction = await session.begin();
     await transaction.commit();

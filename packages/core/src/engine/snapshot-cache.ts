@@ -1,9 +1,9 @@
 /**
  * What the reads of one old snapshot have found in an undo log, so that each does not pass the same records
- * again (RW-22). It is filled only once such passes have cost as much, which those of most snapshots never do.
+ * again (RW-22). It is filled only once such passes have cost as much, which is rare.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { CellRow } from "./cells/cell.ts";
+import type { Cells } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import type { UndoRecord } from "./undo-record.ts";
@@ -25,7 +25,8 @@ export class SnapshotCache {
   visits = 0;
   /** Both maps have only rows with many records. */
   readonly firstRecords = new Map<KeyValue, UndoRecord>();
-  readonly oldRows = new Map<KeyValue, CellRow | undefined>();
+  /** The old cells of the records up to `newest`. */
+  readonly oldRows = new Map<KeyValue, { readonly newest: UndoRecord; readonly cells: Cells | undefined }>();
   readonly #entries = new Map<IndexLayout, ChangedEntries>();
   readonly #snapshot: number;
   readonly #start: number;
@@ -34,6 +35,10 @@ export class SnapshotCache {
   constructor(snapshot: number, start: number) {
     this.#snapshot = snapshot;
     this.#start = start;
+  }
+
+  get hasEntries(): boolean {
+    return this.#entries.size > 0;
   }
 
   /** Undefined while scans of the log are cheaper. @param records of the log, which has only grown */

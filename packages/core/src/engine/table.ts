@@ -181,8 +181,11 @@ export class Table {
   }
 
   #oldRow(rowId: number, newest: UndoRecord, snapshot: number): CellRow | undefined {
+    const old = this.log.oldCells(newest, snapshot);
+    if (old === undefined) return undefined;
     const cells = rowId < 0 ? (this.noCells() as Cell[]) : this.rows.row(rowId);
-    return this.log.oldRow(newest, cells, snapshot);
+    for (let i = 0; i < cells.length; i++) if (old[i] !== undefined) cells[i] = old[i]!;
+    return cells;
   }
 
   /** The last commit in a snapshot that changed rows in place; 0 if there is none. */

@@ -11,7 +11,7 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
 import type { IndexRange } from "../table/index-range.ts";
-import { type Cell, type CellRow, estimatedHeapBytes } from "./cells/cell.ts";
+import { type Cell, type Cells, estimatedHeapBytes } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
@@ -72,7 +72,9 @@ export class UndoLog implements ExpiringLog {
   #summary: UndoSummary | undefined = undefined;
   /** Two for each index. */
   #entries: (RecordEntries | undefined)[] | undefined = undefined;
+  /** In the order of their last use. */
   #caches: Map<number, SnapshotCache> | undefined = undefined;
+  #owner: LogOwner | undefined = undefined;
 
   constructor(indexes: readonly IndexLayout[]) {
     this.#indexes = indexes;
@@ -97,6 +99,7 @@ export class UndoLog implements ExpiringLog {
   /** Called after the records of a commit were added. @param bytes the size of its new cells */
   committed(tracker: LogOwner, bytes: number): void {
     this.#prunedAt -= bytes >>> KIB_BITS;
+    this.#owner = tracker;
     tracker.expireLater(this);
     if (this.size >= this.#prunedAt) this.prune(tracker.openSnapshots(), EXACT_RECORDS_MIN);
   }
@@ -170,31 +173,33 @@ export class UndoLog implements ExpiringLog {
   }
 
   /**
-   * The row that a snapshot sees; undefined if it is absent there.
+   * At least the cells of a row that differ in a snapshot; undefined if it is absent there.
    *
    * @param newest a result of `newestAfter`
-   * @param cells the row after that record, which this overwrites
    */
-  oldRow(newest: UndoRecord, cells: Cell[], snapshot: number): CellRow | undefined {
-    let known: SnapshotCache["oldRows"] | undefined;
-    for (let record = newest, count = 0; ; record = record.older!) {
-      if (++count === UNCACHED_RECORDS_MAX) {
-        known = this.#cacheOf(snapshot).oldRows;
-        if (known.has(newest.key!)) return known.get(newest.key!);
-      }
-      if (record.isCovered(snapshot)) continue;
-      const { before } = record;
-      for (let i = 0; before !== undefined && i < cells.length; i++)
-        if (before[i] !== undefined) cells[i] = before[i]!;
-      if (!record.isFirstAfter(snapshot)) continue;
-      known?.set(newest.key!, before && cells);
+  oldCells(newest: UndoRecord, snapshot: number): Cells | undefined {
+    const known = this.#caches?.get(snapshot)?.oldRows.get(newest.key!);
+    let cells: (Cell | undefined)[] | undefined;
+    for (let record = newest, count = 1; ; record = record.older!, count++) {
+      const isKnown = record === known?.newest;
+      if (!isKnown && record.isCovered(snapshot)) continue;
+      const before = isKnown ? known.cells : record.before;
+      const isLast = isKnown || record.isFirstAfter(snapshot);
+      if (isLast && count === 1) return before;
+      cells ??= before?.slice();
+      for (let i = 0; before !== undefined && i < before.length; i++)
+        if (before[i] !== undefined) cells![i] = before[i];
+      if (!isLast) continue;
+      if (isKnown || count > UNCACHED_RECORDS_MAX)
+        this.#cacheOf(snapshot).oldRows.set(newest.key!, { newest, cells: before && cells });
       return before && cells;
     }
   }
 
   /** Undefined unless the scans of the snapshot have cost more than sorting the entries. */
   changedEntries(index: number, snapshot: number): ChangedEntries | undefined {
-    return this.#caches?.get(snapshot)?.entriesOf(this.#indexes[index]!, this.#records);
+    if (this.#caches?.has(snapshot) !== true) return undefined;
+    return this.#cacheOf(snapshot).entriesOf(this.#indexes[index]!, this.#records);
   }
 
   /** The first commit after the snapshot. */
@@ -314,16 +319,24 @@ export class UndoLog implements ExpiringLog {
     this.lastChange = records.at(-1)?.stamp.timestamp ?? 0;
   }
 
-  /** Beyond the limit it replaces the one with the fewest visits, so that long readers keep theirs. */
+  /** Beyond the limit it replaces the one that was used least recently. */
   #cacheOf(snapshot: number): SnapshotCache {
     this.#caches ??= new Map();
     const caches = this.#caches;
-    if (!caches.has(snapshot)) {
-      if (caches.size === CACHED_SNAPSHOTS_MAX)
-        caches.delete([...caches].reduce((a, b) => (a[1].visits < b[1].visits ? a : b))[0]);
-      caches.set(snapshot, new SnapshotCache(snapshot, this.#positionAfter(snapshot)));
-    }
-    return caches.get(snapshot)!;
+    const known = caches.get(snapshot);
+    if (known === undefined) this.#dropClosed(caches);
+    if (!caches.delete(snapshot) && caches.size === CACHED_SNAPSHOTS_MAX)
+      caches.delete(caches.keys().next().value!);
+    const cache = known ?? new SnapshotCache(snapshot, this.#positionAfter(snapshot));
+    caches.set(snapshot, cache);
+    return cache;
+  }
+
+  /** Only index entries take enough memory to be worth a list of the open snapshots. */
+  #dropClosed(caches: Map<number, SnapshotCache>): void {
+    for (const [snapshot, { hasEntries }] of caches)
+      if (hasEntries && this.#owner?.openSnapshots()?.timestamps.includes(snapshot) === false)
+        caches.delete(snapshot);
   }
 
   /** It searches from the end: most snapshots are recent, and old records are not in the CPU cache. */

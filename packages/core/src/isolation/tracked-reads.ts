@@ -45,8 +45,18 @@ export class TrackedReads<V> {
    */
   track(transaction: ActiveTransaction<V>, version: Version<V>, isLookup = false): void {
     if (!transaction.isTracked) return;
-    const reads = readSetOf(transaction);
     if (transaction.isReadCommitted) this.noteReadTime(transaction, version.key, isLookup);
+    this.#add(transaction, version);
+  }
+
+  /** Records a read of the visible version of a key, on which no later write is based (RW-21). */
+  trackWithoutBaseline(transaction: ActiveTransaction<V>, key: string): void {
+    if (transaction.isTracked)
+      this.#add(transaction, this.visible(transaction, this.#store.obtain(key).newest));
+  }
+
+  #add(transaction: ActiveTransaction<V>, version: Version<V>): void {
+    const reads = readSetOf(transaction);
     if (reads.add(version) && version.value === undefined) {
       version.chain.pins++;
       reads.absent ??= [];

@@ -40,6 +40,7 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
   keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
   head(): MaybePromise<TableMetadata | undefined>;
+  noteHeadRead(): void;
   /** @param isLookup as for `TableAccess.find`, also in `select` and `readAll` */
   find(
     keyColumn: string,
@@ -137,6 +138,11 @@ export class BatchTable {
   /** It does not count as a read of the rows. */
   async head(): Promise<TableMetadata | undefined> {
     return this.#access.head();
+  }
+
+  /** Makes the result of `head` count as a read, unless the transaction has ended (RW-21). */
+  noteHeadRead(): void {
+    this.#access.noteHeadRead();
   }
 
   /**

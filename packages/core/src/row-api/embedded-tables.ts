@@ -9,6 +9,7 @@ import type { SomeRowType } from "../row-codec/row-type.ts";
 import {
   definingValue,
   noteDefinitionRead,
+  noteDependency,
   noteRefusal,
   readCommitted,
   readContents,
@@ -87,6 +88,9 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     isWritten: () => state.entry(name) !== undefined,
     keepsInferredKeys: () => true,
     head: () => readHead(state, name),
+    noteHeadRead: () => {
+      if (state.status === "open") noteDependency(state, name);
+    },
     find: (keyColumn, keys, isLookup) => {
       const reader = open(keyColumn);
       return batchOfFound(

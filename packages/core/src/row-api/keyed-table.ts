@@ -158,7 +158,8 @@ export class KeyedTable<
         PRIMARY_KEY,
         describeKey(table.schema, table.keyColumns, pending.key!),
       );
-    if (binding.missingField !== undefined) throw columnMismatch(this.#name, binding.missingField, undefined);
+    if (binding.missingField !== undefined)
+      throw open.noteRefusal(columnMismatch(this.#name, binding.missingField, undefined));
     checkUnique(open, pending.key!, pending.cells!, undefined);
     pending.origin = "insert";
     open.write(pending, this.#policy);
@@ -186,7 +187,7 @@ export class KeyedTable<
       !open.mayHave(pending.key!) &&
       open.find(pending.key!) === undefined
     )
-      throw columnMismatch(this.#name, binding.missingField, undefined);
+      throw open.noteRefusal(columnMismatch(this.#name, binding.missingField, undefined));
     if (binding.extraFields !== undefined) pending.nullFields = binding.extraFields;
     open.write(pending, this.#policy);
   }

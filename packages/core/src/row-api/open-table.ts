@@ -26,7 +26,13 @@ import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../tab
 import { hasUncertainBaselines, noteRowRead, noteRowWrite, readTimesOf } from "../transaction/baselines.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import { definingValue, noteRefusal, readCommitted, tableReadsOf } from "../transaction/reads.ts";
+import {
+  definingValue,
+  noteDefinitionRead,
+  noteRefusal,
+  readCommitted,
+  tableReadsOf,
+} from "../transaction/reads.ts";
 import { conflictingRows, pastReplacements } from "../transaction/replaced-rows.ts";
 import { BufferedRows, type TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
@@ -98,7 +104,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     try {
       this.useWholeValue(name, schema);
     } catch (error) {
-      throw noteRefusal(this.state, name, error, buffer !== undefined);
+      throw noteRefusal(this.state, name, error, operation !== undefined);
     }
   }
 
@@ -163,7 +169,8 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const { entry, state } = this;
     const { name } = this.table;
     const kind = entry?.operation.kind;
-    if (kind !== "put" && kind !== "delete") readCommitted(state, name, true);
+    if (kind === "put") noteDefinitionRead(state, name);
+    else if (kind !== "delete") readCommitted(state, name, true);
     if (entry !== undefined && kind !== "ensure") entry.isReadBack = true;
   }
 

@@ -112,7 +112,10 @@ export function timestampOf(
 export function readOwn(state: TransactionState, entry: Entry, isLookup = false): Contents | undefined {
   entry.isReadBack = true;
   const { operation } = entry;
-  if (operation.kind === "put") return contentsOf(operation.value, state.snapshot);
+  if (operation.kind === "put") {
+    if (state.host.hasDefinitions) noteDefinitionRead(state, entry.key);
+    return contentsOf(operation.value, state.snapshot);
+  }
   if (operation.kind === "delete") return undefined;
   // Own rows hide committed ones from this read. After a rollback it is no longer known which (RW-11).
   if (state.active.isReadCommitted && !isLookup && state.writes.savepoints > 0)
@@ -163,7 +166,7 @@ export function noteDefinitionRead(state: TransactionState, key: string): boolea
 
 /**
  * RW-21: a program that catches an error has learned something about the committed value, and may wait for a
- * change. This records that as a lookup, and returns the error.
+ * change. This records that as a read, and returns the error.
  *
  * @param hasCheckedRows whether the call has examined the rows, and not only the columns and the definition
  */
@@ -173,13 +176,21 @@ export function noteRefusal(
   error: unknown,
   hasCheckedRows = false,
 ): unknown {
-  if (!isRefusal(error)) return error;
+  if (isRefusal(error)) noteDependency(state, key, hasCheckedRows);
+  return error;
+}
+
+/** The read of `noteRefusal`. It moves no baseline, since the program has not seen the value (RW-11). */
+export function noteDependency(state: TransactionState, key: string, hasCheckedRows = false): void {
   const entry = state.entry(key);
   const kind = entry?.operation.kind;
-  if (kind === "delete" || (kind === "put" && entry!.inheritsFrom === null)) return error;
-  // Earlier steps are checked against the committed rows when a later call needs their result.
-  if (kind === "merge" || (hasCheckedRows && kind !== "put")) readCommitted(state, key, true);
-  else if (!noteDefinitionRead(state, key)) readVersion(state, key, true);
-  if (kind === "merge" || kind === "put" || (hasCheckedRows && kind === "rows")) entry!.isReadBack = true;
-  return error;
+  if (kind === "delete" || (kind === "put" && entry!.inheritsFrom === null)) return;
+  const version = state.visible(key);
+  const isTable = version?.value instanceof Table;
+  if (isTable) tableReadsOf(state, version);
+  else state.host.manager.reads.trackWithoutBaseline(state.active, key);
+  // To find its own definition, the transaction applies the steps before that to the committed rows.
+  if (kind === "put" || !(hasCheckedRows || entry?.ownsDefinition === true)) return;
+  if (isTable) noteAllRows(state, version);
+  if (kind === "merge" || kind === "rows") entry!.isReadBack = true;
 }

@@ -1,5 +1,7 @@
 /** What a statement needs to know of a table before it reads rows: columns, key and indexes. */
+import type { TransactionContext } from "@khonsu/core";
 import {
+  type BatchTable,
   batchTableOf,
   type IndexDefinition,
   isInferredKey,
@@ -24,11 +26,22 @@ export interface TableShape {
   readonly constraints: readonly IndexDefinition[];
 }
 
+/** By transaction and key, the tables whose shapes its statements have used. */
+const seenTables = new WeakMap<TransactionContext, Map<string, BatchTable>>();
+
+/** RW-21: a statement may have failed for a shape before it read any row, and the program may continue. */
+export function noteShapesRead(tx: TransactionContext): void {
+  for (const table of seenTables.get(tx)?.values() ?? []) table.noteHeadRead();
+  seenTables.delete(tx);
+}
+
 /** Undefined if the table is absent. It does not count as a read of the rows of a single key. */
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
   snapshot.reads?.push(ref);
   const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
   const head = await table?.head();
+  if (head !== undefined && snapshot.isImplicit !== true)
+    seenTables.set(snapshot.tx, (seenTables.get(snapshot.tx) ?? new Map()).set(ref.key, table));
   if (head !== undefined) return cachedShapeOf(head);
   const schema = ref.isList ? catalogSchema(ref.view) : (await readValue(snapshot, ref))?.schema;
   return schema && { schemaOfRows: schema, columns: columnsOf(schema), head, constraints: [] };

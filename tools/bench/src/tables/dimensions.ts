@@ -89,7 +89,7 @@ function oldReader(measured: "writer" | "reader"): Dimension["open"] {
   };
 }
 
-/** Each commit has moved the first row in an index, and changed another row. A writer's log keeps all that. */
+/** Each commit has moved the first row in an index, and changed another row. A writer's log keeps both. */
 async function oldRanges(db: Khonsu, commits: number, scale: number): Promise<Scenario> {
   const rows = Math.ceil(ROWS * scale);
   await load(db, rows);

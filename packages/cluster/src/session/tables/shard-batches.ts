@@ -24,6 +24,9 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
         async () => ownHead(state, key),
         (head) => head,
       ),
+    noteHeadRead: () => {
+      if (state.status === "open") state.tables.noteDefinitionRead(key);
+    },
     find: async (keyColumn, keys, isLookup) => {
       const reads = keys.map((row) =>
         operations.read(async () => findRow(state, key, keyColumn, schemaOf(), row, isLookup)),
