@@ -159,6 +159,12 @@ export class CellBinding {
     return cells;
   }
 
+  /** The `extraFields` that an `update` assigns; undefined if there are none. */
+  extraFieldsIn(changes: object): readonly Field[] | undefined {
+    const assigned = this.extraFields?.filter(({ name }) => (changes as Row)[name] === null);
+    return assigned?.length === 0 ? undefined : assigned;
+  }
+
   /** `cells`, with the other columns of the row type taken from a row. */
   completed(cells: Cells, row: CellRow): Cells {
     const complete = cells.slice();

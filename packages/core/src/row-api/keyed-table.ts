@@ -222,7 +222,7 @@ export class KeyedTable<
     const mayReplace = onConflict === "replace" || onConflict === "append" || open.writesWholeRows;
     const written = mayReplace ? binding.completed(cells, cellsOf(open.table, found)) : cells;
     const pending = new PendingRow(wanted, written, open.rowIdOf(found), onConflict);
-    if (mayReplace && binding.extraFields !== undefined) pending.nullFields = binding.extraFields;
+    if (binding.extraFields !== undefined) pending.nullFields = binding.extraFieldsIn(changes);
     open.write(pending, this.#policy);
     return true;
   }

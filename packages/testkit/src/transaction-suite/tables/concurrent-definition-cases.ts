@@ -172,6 +172,21 @@ export const CONCURRENT_DEFINITION_CASES: Cases = {
       }
   },
 
+  "TB-4: an update keeps a column that it does not name, and that was renamed meanwhile": async (stores) => {
+    const WithCost = rowType({ ...COLUMNS, cost: optional(new Int32()) }, { key: "id" });
+    await run(stores, async (tx) => {
+      await tx.defineTable("items", WithCost);
+      await tx.table("items", WithCost).insert({ id: 1, code: 1, cost: 42 });
+    });
+    await interleave(stores, {
+      before: async (tx) => void (await priced(tx).update(1, { code: 2 })),
+      other: (tx) => tx.alterTable("items", { rename: { cost: "price" } }),
+      after: () => {},
+      options: { isolation: "repeatable-read", onConflict: "replace" },
+    });
+    assert.deepEqual(await run(stores, (tx) => priced(tx).get(1)), { id: 1, code: 2, price: 42 });
+  },
+
   "TB-3: a null replaces the value of a column that was added meanwhile": async (stores) => {
     for (const isolation of ["read-committed", "repeatable-read", "serializable"] as const)
       for (const [i, write] of NULL_WRITES.entries()) {
