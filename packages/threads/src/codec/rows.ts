@@ -13,12 +13,13 @@ import {
 } from "@khonsu/core/internal";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
+import { type Field, Schema } from "apache-arrow";
 import { readBatch, readBatches, readColumns, writeBatch, writeBatches, writeColumns } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
 const Flag = { keyColumn: 1, ordered: 2, wide: 4 } as const;
 /** All that `resolveChanges` reads of a row besides its key and cells. */
-const Pending = { hasCells: 1, isAppended: 2, isNew: 4, isMoved: 8 } as const;
+const Pending = { hasCells: 1, isAppended: 2, isNew: 4, isMoved: 8, hasNullFields: 16 } as const;
 
 export function writeRecord(writer: Writer, { table, keyColumn, ordered, changes, wide }: TableWrite): void {
   const hasNewKeyName = keyColumn !== table.keyColumn;
@@ -45,13 +46,37 @@ export function writeBuffer(writer: Writer, { keyColumn, schema, sources, finalR
   writeBatch(writer, emptyBatchOf(schema));
   writeBatches(writer, sources);
   writer.varint(finalRows.length);
-  for (const { key, cells, origin, isNew, isMoved } of finalRows) {
+  const fields = new Map<Field, number>();
+  for (const { key, cells, origin, isNew, isMoved, nullFields } of finalRows) {
     const hasCells = cells === undefined ? 0 : Pending.hasCells;
     const isAppended = cells !== undefined && origin === "append" ? Pending.isAppended : 0;
-    writer.byte(hasCells | isAppended | (isNew ? Pending.isNew : 0) | (isMoved ? Pending.isMoved : 0));
+    const hasNullFields = nullFields === undefined ? 0 : Pending.hasNullFields;
+    writer.byte(
+      hasCells | isAppended | hasNullFields | (isNew ? Pending.isNew : 0) | (isMoved ? Pending.isMoved : 0),
+    );
     writer.cell(key);
     if (cells !== undefined) encodeCells(writer, cells);
+    if (nullFields !== undefined) writeFields(writer, nullFields, fields);
   }
+}
+
+/** Each field is a number, followed at its first use by a schema. */
+function writeFields(writer: Writer, fields: readonly Field[], numbers: Map<Field, number>): void {
+  writer.varint(fields.length);
+  for (const field of fields) {
+    writer.varint(numbers.get(field) ?? numbers.size);
+    if (numbers.has(field)) continue;
+    numbers.set(field, numbers.size);
+    writeBatch(writer, emptyBatchOf(new Schema([field])));
+  }
+}
+
+function readFields(reader: Reader, known: Field[]): Field[] {
+  return Array.from({ length: reader.varint() }, () => {
+    const number = reader.varint();
+    known[number] ??= readBatch(reader).schema.fields[0]!;
+    return known[number];
+  });
 }
 
 export function readBuffer(reader: Reader, name: string): RowBuffer {
@@ -59,6 +84,7 @@ export function readBuffer(reader: Reader, name: string): RowBuffer {
   const table = new Table(name, new RowStore(readBatch(reader)), keyColumn, undefined);
   const buffer = new RowBuffer(table, keyColumn);
   for (const source of readBatches(reader)) buffer.addSource(source, NO_SAVEPOINTS);
+  const fields: Field[] = [];
   for (let left = reader.varint(); left > 0; left--) {
     const flags = reader.byte();
     const key = reader.cell() as KeyValue | null;
@@ -68,6 +94,7 @@ export function readBuffer(reader: Reader, name: string): RowBuffer {
     if ((flags & Pending.isAppended) !== 0) row.origin = "append";
     row.isNew = (flags & Pending.isNew) !== 0;
     row.isMoved = (flags & Pending.isMoved) !== 0;
+    if ((flags & Pending.hasNullFields) !== 0) row.nullFields = readFields(reader, fields);
     buffer.write(row, NO_SAVEPOINTS);
   }
   return buffer;

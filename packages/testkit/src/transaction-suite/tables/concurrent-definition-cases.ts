@@ -200,11 +200,12 @@ export const CONCURRENT_DEFINITION_CASES: Cases = {
           after: () => {},
           options: { isolation, onConflict: "replace" },
         });
-        assert.deepEqual(
-          await run(stores, (tx) => priced(tx).get(1)),
-          NULL_PRICE,
-          `${isolation}, write ${i}`,
-        );
+        for (const store of [stores.first, stores.second])
+          assert.deepEqual(
+            await stores.settle(store.transact((tx) => priced(tx).get(1))),
+            NULL_PRICE,
+            `${isolation}, write ${i}`,
+          );
       }
   },
 };
