@@ -26,9 +26,9 @@ function newUnclearedBytes(length: number): Uint8Array {
 }
 
 /** A new buffer with rows of `width` bytes each, from the buffer that `bufferOf` returns for each source. */
-export function copyBytes(
-  { sources, ranges }: Pick<SourceRows, "sources" | "ranges">,
-  bufferOf: (source: Data) => ArrayBufferView | undefined,
+export function copyBytes<S = Data>(
+  { sources, ranges }: { readonly sources: readonly S[]; readonly ranges: readonly RowRange[] },
+  bufferOf: (source: S) => ArrayBufferView | undefined,
   width: number,
 ): Uint8Array {
   const target = newUnclearedBytes(countRows(ranges) * width);

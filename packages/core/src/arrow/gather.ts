@@ -71,6 +71,18 @@ export function copyColumns(type: DataType, sources: readonly Data[]): Data {
   return gatherColumn(type, sources, wholeRanges(sources), "keep");
 }
 
+/** Like `gatherColumn`, for numbers without nulls. Many sources are cheaper as arrays than as columns. */
+export function gatherNumbers(
+  type: DataType,
+  sources: readonly BufferArray[],
+  ranges: readonly RowRange[],
+): Data {
+  const { ArrayType } = type;
+  const { buffer } = copyBytes({ sources, ranges }, (source) => source, ArrayType.BYTES_PER_ELEMENT);
+  const values: BufferArray = new ArrayType(buffer);
+  return build(type, values.length, 0, { values });
+}
+
 function gather(
   type: DataType,
   sources: readonly Data[],

@@ -3,6 +3,7 @@
  * columns. Slots equal offsets until a row is deleted.
  */
 import { type Data, DataType, type RecordBatch } from "apache-arrow";
+import type { BufferArray } from "../../arrow/build-data.ts";
 import { gatherColumn } from "../../arrow/gather.ts";
 import { someType } from "../../arrow/layout.ts";
 import { allRowsOf, flattenRanges, pushRange, type RowRange, type SourceRows } from "../../arrow/ranges.ts";
@@ -275,6 +276,12 @@ export class Chunk {
     // A wide column is replaced at once, so that its cells are not in memory three times.
     const isWide = sizeOfCell(column.get(0)) >= WIDE_BYTES_MIN;
     return allRowsOf([isWide ? this.arrowColumn(position) : column.toArrow(size)]);
+  }
+
+  /** Like `sourceRows`, for `Column.numbers`. */
+  numbersAt(position: number): BufferArray | undefined {
+    this.#prefersArrow = true;
+    return this.columns[position]!.numbers;
   }
 
   /**

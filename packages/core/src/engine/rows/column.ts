@@ -49,6 +49,11 @@ export abstract class Column {
     return 0;
   }
 
+  /** The number in each slot, if that is all that the Arrow form consists of. */
+  get numbers(): BufferArray | undefined {
+    return undefined;
+  }
+
   /** The cell of a text column as text. */
   text(slot: number): string | null {
     const cell = this.get(slot);
@@ -193,6 +198,10 @@ abstract class FixedColumn<A extends BufferArray> extends Column {
   constructor(type: CellType, values: A) {
     super(type, values.length);
     this.values = values;
+  }
+
+  override get numbers(): BufferArray | undefined {
+    return this.validity === undefined && !DataType.isBool(this.type.type) ? this.values : undefined;
   }
 
   protected empty(capacity: number): Column {

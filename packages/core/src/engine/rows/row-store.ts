@@ -7,7 +7,7 @@ import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow
 import { batchOfColumns } from "../../arrow/batch-of-columns.ts";
 import { batchOf, gatherAll, type Model } from "../../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../../arrow/dictionaries/index-types.ts";
-import { gatherColumn, gatherColumns } from "../../arrow/gather.ts";
+import { gatherColumn, gatherColumns, gatherNumbers } from "../../arrow/gather.ts";
 import { someType } from "../../arrow/layout.ts";
 import { memoize } from "../../arrow/memoize.ts";
 import { nullColumn } from "../../arrow/null-column.ts";
@@ -506,16 +506,20 @@ export class RowStore implements Model {
     if (chunks.length === 1 && chunks[0]!.isCompact && !this.hasDictionaries)
       return positions.map((position) => standalone(chunks[0]!.arrowColumn(position)));
     const ranges: RowRange[] = [];
-    for (const [i, chunk] of chunks.entries()) chunk.addRanges(ranges, i);
+    for (let i = 0; i < chunks.length; i++) chunks[i]!.addRanges(ranges, i);
     const coupled = positions.filter((position) => this.#hasDictionaryAt(position));
     const fields = coupled.map((position) => this.schema.fields[position]!);
     const sources = coupled.map((position) => chunks.map((chunk) => chunk.arrowColumn(position)));
     const { columns } = gatherColumns(fields, sources, ranges, "used", ordered?.dictionaries);
     return positions.map((position) => {
       if (this.#hasDictionaryAt(position)) return columns.shift()!;
+      const { type } = this.types[position]!;
+      const numbers = chunks.map((chunk) => chunk.numbersAt(position));
+      if (chunks.length > 0 && numbers.every((each) => each !== undefined))
+        return gatherNumbers(type, numbers, ranges);
       const parts = chunks.map((chunk) => chunk.sourceRows(position));
       const rows = flattenRanges(parts, ranges);
-      return gatherColumn(this.types[position]!.type, rows.sources, rows.ranges, "keep");
+      return gatherColumn(type, rows.sources, rows.ranges, "keep");
     });
   }
 
