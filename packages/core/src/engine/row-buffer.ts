@@ -644,7 +644,7 @@ function batchOfWritten(store: RowStore, rows: readonly PendingRow[]): RecordBat
 export function convertRows(rows: readonly PendingRow[], from: Table, to: Table): PendingRow[] {
   const all = rows.map(({ cells }) => cells);
   const converted = doRowsFit(to.schema, from.schema) ? all : convertCells(all, from, to);
-  const dropped = fieldsNotIn(to.schema, from.schema.fields);
+  const dropped = converted === all ? undefined : fieldsNotIn(to.schema, from.schema.fields);
   return rows.map((row, i) => {
     const copy = row.copyWith({
       cells: row.isNew ? converted[i] && withNulls(converted[i], to) : converted[i],

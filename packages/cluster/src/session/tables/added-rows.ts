@@ -73,11 +73,7 @@ export function addRows(
   givenKey: string | undefined,
   policy: ConflictPolicy,
 ): void {
-  try {
-    addToWrite(state, key, batch, givenKey, policy);
-  } catch (error) {
-    throw state.tables.noteRefusal(key, error);
-  }
+  state.tables.checking(key, () => addToWrite(state, key, batch, givenKey, policy));
 }
 
 function addToWrite(
