@@ -3,7 +3,7 @@
  * definition, large loads, and the first change by a key column. It works on a private copy, which shares the
  * columns of the original until it writes them, and which is dropped if the transaction does not commit.
  */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { gatherRows } from "../arrow/concat.ts";
@@ -76,7 +76,7 @@ export class Draft {
     const [before, own] = [this.value, this.#own];
     if (before === undefined && buffer.rows.every(({ cells, isIgnored }) => cells === undefined || isIgnored))
       return;
-    this.value ??= emptyBatchOf(buffer.schema);
+    this.value ??= emptyBatchOf(buffer.isForNewTable ? buffer.schema : writtenColumnsOf(buffer));
     const keyColumn = own?.keyColumn;
     if (this.#apply(this.#tableBy(buffer.keyColumn, buffer.rows.length), buffer)) return;
     [this.value, this.#own] = [before, own];
@@ -211,6 +211,16 @@ export class Draft {
     this.value = this.#own = table;
     return table;
   }
+}
+
+/** A table that was dropped meanwhile must not bring back the columns that no row has written (TB-3). */
+function writtenColumnsOf({ table, schema, finalRows }: RowBuffer): Schema {
+  const positions = [...schema.fields.keys()].filter(
+    (position) =>
+      table.primary.layout.positions.includes(position) ||
+      finalRows.some(({ cells }) => cells?.[position] !== undefined),
+  );
+  return positions.length === schema.fields.length ? schema : schema.selectAt(positions);
 }
 
 function noteChanges(table: Table, changed: readonly OldRow[], hasNewOrder: boolean): void {

@@ -5,6 +5,7 @@
 import type { Field, RecordBatch, Schema } from "apache-arrow";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
+import { memoize } from "../arrow/memoize.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { columnMismatch, doRowsFit, fieldsNotIn } from "../arrow/schema.ts";
 import { batchForIpc } from "../ipc/ipc-input.ts";
@@ -135,6 +136,8 @@ export class RowBuffer {
   /** Whether the resolution of a conflict has dropped one of the rows. */
   declare hasIgnored: boolean;
   declare mayHaveMoved: boolean;
+  /** Set if the key was absent, so that `table` has the columns of the first write. */
+  declare isForNewTable?: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */
   declare entries: (BufferIndex | undefined)[] | undefined;
   /** The writes since the last source. Undefined before the first. */
@@ -645,12 +648,13 @@ export function convertRows(rows: readonly PendingRow[], from: Table, to: Table)
   const all = rows.map(({ cells }) => cells);
   const converted = doRowsFit(to.schema, from.schema) ? all : convertCells(all, from, to);
   const dropped = converted === all ? undefined : fieldsNotIn(to.schema, from.schema.fields);
+  const positionOf = memoize((field: Field) => positionForNull(to, field));
   return rows.map((row, i) => {
     const copy = row.copyWith({
       cells: row.isNew ? converted[i] && withNulls(converted[i], to) : converted[i],
       seenRowId: -1,
     });
-    if (copy.nullFields !== undefined) fillNullFields(copy, to);
+    if (copy.nullFields !== undefined) fillNullFields(copy, to, positionOf);
     if (dropped !== undefined)
       addNullFields(
         copy,
@@ -661,14 +665,17 @@ export function convertRows(rows: readonly PendingRow[], from: Table, to: Table)
 }
 
 /** Turns the `nullFields` that a table has into cells. */
-function fillNullFields(row: PendingRow, { name, schema }: Table): void {
-  for (const field of row.nullFields!) {
-    const position = schema.fields.findIndex((each) => each.name === field.name);
-    if (position < 0) continue;
-    conformColumn(schema.fields[position]!, field, nullColumn(field.type, 1), name);
-    row.cells = row.cells!.with(position, null);
-  }
+function fillNullFields(row: PendingRow, { schema }: Table, positionOf: (field: Field) => number): void {
+  for (const position of row.nullFields!.map(positionOf))
+    if (position >= 0) row.cells = row.cells!.with(position, null);
   row.nullFields = fieldsNotIn(schema, row.nullFields!);
+}
+
+/** -1 if the table lacks the column. @throws KhonsuError if its column cannot take a null of this field */
+function positionForNull({ name, schema }: Table, field: Field): number {
+  const position = schema.names.indexOf(field.name);
+  if (position >= 0) conformColumn(schema.fields[position]!, field, nullColumn(field.type, 1), name);
+  return position;
 }
 
 function withNulls(cells: Cells, { name, schema }: Table): Cells {

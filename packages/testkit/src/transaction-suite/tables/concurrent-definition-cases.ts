@@ -172,6 +172,38 @@ export const CONCURRENT_DEFINITION_CASES: Cases = {
       }
   },
 
+  "TB-3: rows that create a dropped table again give it only their own columns": async (stores) => {
+    const Plain = rowType(COLUMNS, { key: "id" });
+    const row = { id: 2, code: 3 };
+    const writes: readonly Call[] = [
+      (tx) => tx.table("items", Plain).upsert(row),
+      (tx) => tx.upsert("items", Plain.toBatch([row])),
+    ];
+    for (const options of [{ onConflict: "replace" }, { isolation: "read-committed" }] as const)
+      for (const price of [new Int32(), optional(new Int32())])
+        for (const write of writes) {
+          const Wide = rowType({ price, ...COLUMNS }, { key: "id" });
+          await run(stores, drop);
+          await run(stores, async (tx) => {
+            await tx.defineTable("items", Wide);
+            await tx.table("items", Wide).insert(PRICED);
+          });
+          await interleave(stores, { before: (tx) => void write(tx), other: drop, after: () => {}, options });
+          for (const store of [stores.first, stores.second])
+            assert.deepEqual(await stores.settle(store.transact((tx) => tx.table("items").get(2))), row);
+        }
+  },
+
+  "TB-3: a new table keeps the columns of a first row that is deleted again": async (stores) => {
+    await run(stores, async (tx) => {
+      await priced(tx).insert(PRICED);
+      await tx.table("items", rowType(COLUMNS, { key: "id" })).insert({ id: 1, code: 4 });
+      await priced(tx).delete(2);
+    });
+    for (const store of [stores.first, stores.second])
+      assert.deepEqual(await stores.settle(store.transact((tx) => tx.table("items").get(1))), NULL_PRICE);
+  },
+
   "TB-4: an update keeps a column that it does not name, and that was renamed meanwhile": async (stores) => {
     const WithCost = rowType({ ...COLUMNS, cost: optional(new Int32()) }, { key: "id" });
     await run(stores, async (tx) => {
