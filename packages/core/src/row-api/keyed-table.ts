@@ -329,9 +329,7 @@ export class KeyedTable<
     try {
       return bindTable(this.#type, open.table);
     } catch (error) {
-      // The caller may wait for another definition.
-      open.noteRead();
-      throw error;
+      throw open.noteRefusal(error);
     }
   }
 

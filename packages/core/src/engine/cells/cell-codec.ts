@@ -2,6 +2,7 @@
  * Cells and keys as bytes: a tag, and then the value. Change records use this encoding, and so do columns of
  * nested values. docs/internals/spec/change-record.md has the format.
  */
+import { writeVarint } from "../../varint.ts";
 import { byteString, type Cell, copyByteString } from "./cell.ts";
 
 const Tag = {
@@ -48,12 +49,8 @@ export class ByteWriter {
   }
 
   #longVarint(value: number): void {
-    let at = this.reserve(VARINT_BYTES_MAX);
-    const { bytes } = this;
-    let rest = value;
-    for (; rest > 127; rest >>>= 7) bytes[at++] = rest | 128;
-    bytes[at] = rest;
-    this.length = at + 1;
+    const at = this.reserve(VARINT_BYTES_MAX);
+    this.length = writeVarint(this.bytes, at, value);
   }
 
   float(value: number): void {
