@@ -130,8 +130,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
-  /** The tables whose null columns a shard has refused (`null-columns.ts`). */
-  keysWithoutNulls: Set<string> | undefined = undefined;
+  /** The tables whose nulls a shard has refused, with their version if they are absent (`null-columns.ts`). */
+  absences: Map<string, CommitTimestamp | undefined> | undefined = undefined;
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
   readonly #options: ClusterStateOptions;
@@ -557,20 +557,21 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The newest committed version of a key, for a resolver function. */
   readNewest(key: string): Promise<SeenKey> {
     return this.#atOwner(key, async (part) => {
-      const { entries } = await this.#readNewest(part, { keys: [key], ranges: [] });
+      const { entries } = await this.#readNewest(part, { keys: [key], ranges: [] }, "newest");
       return toSeen(part.shard, entries[0]!);
     });
   }
 
-  /** Like `fetchRows` for the newest version, without taking the snapshot. */
-  async fetchNewestRows(read: RowsRead): Promise<FoundRows> {
-    const request = { keys: [], ranges: [], rows: [read] };
-    const response = await this.#atOwner(read.key, (part) => this.#readNewest(part, request));
-    return response.rows![0]!;
+  /** It takes no snapshot. A "newest" read could miss a prepared transaction that commits before `at`. */
+  async fetchNewestHead(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }> {
+    const request = { keys: [], ranges: [], rows: [{ key, keyColumn: "", rows: [], query: "" }] };
+    const { at, rows } = await this.#atOwner(key, (part) => this.#readNewest(part, request, "at-least"));
+    return { ...rows![0]!, at };
   }
 
-  async #readNewest({ epoch, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
-    const time: ReadTime = { kind: "newest", timestamp: this.observed };
+  async #readNewest(part: Part, request: ReadRequest, kind: ReadTime["kind"]): Promise<ReadResponse> {
+    const { epoch, shard } = part;
+    const time: ReadTime = { kind, timestamp: this.observed };
     const sent = { kind: "read", time, isFresh: true, request, epoch } as const;
     return this.#expect("read", await this.host.shards.ask(shard, sent));
   }

@@ -50,7 +50,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
 import type { RescueReport } from "./rescue-report.ts";
-import { addRows, queueUpsert } from "./tables/added-rows.ts";
+import { queueRows } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
 import { ownHead, ownValue } from "./tables/own-head.ts";
 import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
@@ -231,8 +231,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const policy = mergePolicy(this.#state.policy, options);
-    const batch = toRecordBatch(rows);
-    this.#state.operations.write(() => addRows(this.#state, key, batch, undefined, policy));
+    queueRows(this.#state, key, toRecordBatch(rows), policy);
   }
 
   /**
@@ -247,7 +246,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const policy = upsertPolicy(this.#state.policy, options);
-    queueUpsert(this.#state, key, toRecordBatch(rows), policy);
+    queueRows(this.#state, key, toRecordBatch(rows), policy, policy.keyColumn);
   }
 
   /**

@@ -162,7 +162,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
     if (refusal?.kind === "unmergeable") {
       const { code, index, key, value } = refusal;
-      if (code === "KHONSU_SCHEMA_MISMATCH" && omitNullColumns(tx, key)) continue;
+      if (code === "KHONSU_SCHEMA_MISMATCH" && (await omitNullColumns(tx, key))) continue;
       const hasUncheckedLookups = tx.isolation !== "serializable" && index !== undefined;
       if (requests.size > 1 || hasUncheckedLookups) await confirmRefusal(tx, refusal);
       if (index !== undefined) {

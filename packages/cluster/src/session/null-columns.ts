@@ -1,54 +1,58 @@
 /**
  * TB-3: a null for a column that the table lacks has to replace the value that a concurrent commit gives it.
- *
- * A shard ignores such columns, unless it creates the table from them. So an empty step with the original
- * columns comes first. If the table has been dropped, a merge then takes those columns, and a change of rows
- * is refused and sent again without the nulls.
+ * A shard ignores such columns, unless it creates the table from them. So the original columns come first.
  */
-import type { PendingRow } from "@khonsu/core/internal";
+import type { AddedRows, PendingRow } from "@khonsu/core/internal";
 import { ClientRows, emptyBatchOf } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
-import type { KeyOperation } from "../shard/transaction.ts";
+import type { RowsOperation } from "../shard/row-conflicts.ts";
+import type { RowsStep } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { type MergeStep, stepsOf } from "./write-intent.ts";
+import { groupsOf } from "./operations.ts";
+import { type MergeStep, onlyRowsOf } from "./write-intent.ts";
 
-/** The step as a shard has to get it. Usually that is the same object. */
-export function withNullColumns<S extends MergeStep>(tx: ClusterState, key: string, step: S): S | ClientRows {
-  if (!(step instanceof ClientRows) || !step.rows.some(hasNullFields)) return step;
-  const exists = (tx.tables.known(key) ?? tx.reads.get(key)?.value) !== undefined;
-  if (!exists || !tx.supportsTables(key) || tx.keysWithoutNulls?.has(key) === true) return step;
-  return step.withNullColumns((row) => mayOverwrite(row, tx.isolation === "read-committed"));
+type RowStep = AddedRows | ClientRows;
+type Encode = (step: RowStep) => RowsOperation;
+
+/** Whether the row has nulls, and can be committed after an unseen change of the definition. */
+function needsNulls({ isolation }: ClusterState, { baselines, nullFields, onConflict }: PendingRow): boolean {
+  if (nullFields === undefined) return false;
+  if (onConflict === "ignore") return isolation === "read-committed" && baselines === undefined;
+  return isolation === "read-committed" || onConflict !== "fail";
 }
 
-const hasNullFields = (row: PendingRow): boolean => row.nullFields !== undefined;
-
-/** Whether the row can be committed after a change of the definition that the transaction has not seen. */
-function mayOverwrite({ baselines, onConflict }: PendingRow, isReadCommitted: boolean): boolean {
-  if (onConflict === "ignore") return isReadCommitted && baselines === undefined;
-  return isReadCommitted || onConflict !== "fail";
+/** A merge repeats the rows that have nulls, so that they do not split their step. */
+export function mergeWithNulls(tx: ClusterState, key: string, step: MergeStep): MergeStep[] {
+  if (!(step instanceof ClientRows) || !tx.supportsTables(key)) return [step];
+  const wide = step.withNullColumns((row) => needsNulls(tx, row));
+  if (wide === step) return [step];
+  wide.fill(groupsOf(wide).flatMap((rows) => rows.filter((row) => row.key !== null && needsNulls(tx, row))));
+  return [step, wide];
 }
 
-/** @param sent the result of `withNullColumns` for `first`, the first step of the operation */
-export function withOriginalColumns(
-  operation: KeyOperation,
-  first: MergeStep,
-  sent: MergeStep,
-): KeyOperation {
-  if (sent === first || !(first instanceof ClientRows)) return operation;
-  const { schema } = first.project([first.rows.find(({ cells }) => cells !== undefined)!]);
-  const rows = encodeBatches([emptyBatchOf(schema)]);
-  if (operation.kind === "merge")
-    return { ...operation, steps: [{ ...operation.steps[0]!, rows }, ...operation.steps] };
-  if (operation.kind !== "rows") return operation;
-  const empty = { ...operation.steps[0]!, put: rows, deleted: undefined, baseline: undefined };
-  return { ...operation, steps: [empty, ...operation.steps] };
+/** A change of rows cannot repeat any, so an empty step makes it fail if the table is absent. */
+export function rowsWithNulls(tx: ClusterState, key: string, step: RowStep, encode: Encode): RowsOperation {
+  if (!(step instanceof ClientRows) || !tx.supportsTables(key)) return encode(step);
+  const wide = step.withNullColumns((row) => needsNulls(tx, row));
+  if (wide === step) return encode(step);
+  const baseline = tx.absences?.get(key);
+  const operation = encode(baseline === undefined ? wide : step);
+  const { steps } = operation;
+  // Rows without their nulls must not be written to a table that has been created since.
+  const guard = (each: RowsStep): RowsStep => {
+    const mayOverwrite = each.baseline === undefined || ["replace", "append"].includes(each.onConflict);
+    return mayOverwrite ? { ...each, baseline, onConflict: "fail" } : each;
+  };
+  if (baseline !== undefined) return { ...operation, steps: steps.map(guard) };
+  const put = encodeBatches([emptyBatchOf(step.project([step.rows.find(({ cells }) => cells)!]).schema)]);
+  return { ...operation, steps: [{ ...steps[0]!, put, deleted: undefined, baseline: undefined }, ...steps] };
 }
 
-/** Leaves the nulls out of the next request. Returns whether the last one had any. */
-export function omitNullColumns(tx: ClusterState, key: string): boolean {
-  const hadNulls = stepsOf(tx.writes.get(key)?.intent).some(
-    (step) => withNullColumns(tx, key, step) !== step,
-  );
-  if (hadNulls) tx.keysWithoutNulls = (tx.keysWithoutNulls ?? new Set()).add(key);
-  return hadNulls;
+/** After a schema mismatch: leaves the nulls out if the table is absent. Returns whether to send again. */
+export async function omitNullColumns(tx: ClusterState, key: string): Promise<boolean> {
+  const hasNulls = onlyRowsOf(tx.writes.get(key)?.intent)?.rows.some((row) => needsNulls(tx, row));
+  if (!hasNulls || !tx.supportsTables(key) || tx.absences?.has(key)) return false;
+  const { found, version } = await tx.fetchNewestHead(key);
+  tx.absences = (tx.absences ?? new Map()).set(key, found === undefined ? version : undefined);
+  return true;
 }

@@ -4,6 +4,7 @@ import type { ConflictResolution } from "@khonsu/core";
 import type { AddedRows, PendingRow } from "@khonsu/core/internal";
 import { batchOfProjected, ClientRows, emptyBatchOf, encodeTableChange, RowList } from "@khonsu/core/tables";
 import { checkRows, decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
+import type { RowsOperation } from "../shard/row-conflicts.ts";
 import {
   type Baseline,
   type KeyOperation,
@@ -35,7 +36,7 @@ export function toRowsOperation(
   step: AddedRows | ClientRows,
   baseline: Baseline,
   version: number,
-): KeyOperation {
+): RowsOperation {
   if (!(step instanceof ClientRows)) {
     const onConflict = namedResolution(policy.onConflict);
     const steps = [{ put: encode(step.rows), deleted: undefined, onConflict, baseline, isReadBack }];
@@ -64,7 +65,7 @@ export function toRowsOperation(
   return { kind: "rows", keyColumn: step.keyColumn, steps };
 }
 
-function groupsOf(buffer: ClientRows): PendingRow[][] {
+export function groupsOf(buffer: ClientRows): PendingRow[][] {
   const runs = runsOf(buffer, conflictAlike);
   // Naming a group costs more than encoding a row, and most buffers have one run.
   if (runs.length === 1) return runs;

@@ -14,7 +14,7 @@ import {
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion } from "./feature-versions.ts";
-import { withNullColumns, withOriginalColumns } from "./null-columns.ts";
+import { mergeWithNulls, rowsWithNulls } from "./null-columns.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
 import {
   applyIntent,
@@ -76,7 +76,7 @@ export async function shardTransactions(
     const isPlain = !namesViolations && rows === undefined && writes.every(isOfWholeValue);
     requests.set(shard, {
       isolation: tx.isolation,
-      snapshot,
+      snapshot: isSerializable ? tx.reads.earliestIn(shard, snapshot) : snapshot,
       proposed,
       observed: tx.observed,
       reads: isSerializable ? tx.reads.readsOf(shard) : [],
@@ -163,22 +163,16 @@ function toMergeWrite(
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
     return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
       const version = reportedVersion(tx.host.shards, shard);
-      const sent = withNullColumns(tx, key, step);
-      const operation = toRowsOperation(given, sent, baseline, version);
-      return writeOf(given, withOriginalColumns(operation, step, sent), undefined);
+      const operation = rowsWithNulls(tx, key, step, (all) => toRowsOperation(given, all, baseline, version));
+      return writeOf(given, operation, undefined);
     });
   }
   // Rows come here only beside an `ensure`, whose conflict their policy does not resolve.
   const write = step === undefined && isResolvable(given) ? given : failing(given);
-  const steps = stepsOf(intent);
-  const sent = steps.map((each) => withNullColumns(tx, key, each));
-  const operation = toMerge(
-    sent,
-    tx.supportsTables(key),
-    given.isEnsured === true && given.uploaded === undefined,
-  );
-  if (operation !== undefined)
-    return withBaseline(tx, write, withOriginalColumns(operation, steps[0]!, sent[0]!), shard);
+  const steps = stepsOf(intent).flatMap((each) => mergeWithNulls(tx, key, each));
+  const isWhole = given.isEnsured === true && given.uploaded === undefined;
+  const operation = toMerge(steps, tx.supportsTables(key), isWhole);
+  if (operation !== undefined) return withBaseline(tx, write, operation, shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
   // The value has all rows that were read, which must not replace the changes of another transaction.

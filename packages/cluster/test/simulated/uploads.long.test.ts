@@ -2,7 +2,7 @@
 
 import { ClusterSession, type ShardAccess } from "@khonsu/cluster";
 import { KeyMap, type ShardStateMachine, shardsOf } from "@khonsu/cluster/internal";
-import { rowType } from "@khonsu/core";
+import { optional, rowType } from "@khonsu/core";
 import { transferOf } from "@khonsu/core/tables";
 import { chunksOf } from "@khonsu/core/values";
 import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
@@ -435,4 +435,17 @@ test("a large table that replaces another is indexed by its shard, and only a sm
     expect(await replace(100, 7)).toEqual([false, duplicate]);
     expect(await replace(20_000, 7)).toEqual([true, duplicate]);
     expect(await replace(20_000, -1)).toEqual([true, undefined]);
+  }));
+
+test("TB-3: uploaded rows create a table without the columns of later nulls", () =>
+  withUploads({}, async (cluster) => {
+    const columns = { id: new Int32(), text: new Utf8() };
+    const Wide = rowType({ ...columns, extra: optional(new Int32()) }, { key: "id" });
+    await using tx = sessionOf(cluster).begin({ onConflict: "replace" });
+    await cluster.runtime.settle(tx.describeTable("t"));
+    tx.table("t", rowType(columns, { key: "id" })).upsert(ROWS[0]!);
+    for (const row of ROWS.slice(1)) tx.table("t", Wide).upsert({ ...row, extra: null });
+    await cluster.runtime.settle(tx.commit());
+    const table = await cluster.runtime.settle(sessionOf(cluster).transact((last) => last.read("t")));
+    expect([table!.numRows, table!.numCols]).toEqual([ROWS.length, 2]);
   }));

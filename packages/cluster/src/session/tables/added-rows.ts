@@ -27,16 +27,18 @@ import { ownIntent, seenOwnHead } from "./own-head.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
-/** Adds an upsert to the transaction, after the operations that were called before it. */
-export function queueUpsert(
+/** Adds rows to the transaction, after the operations that were called before. */
+export function queueRows(
   state: ClusterState,
   key: string,
   batch: RecordBatch,
   policy: ConflictPolicy,
+  givenKey?: string,
 ): void {
-  const add = (): void => addRows(state, key, batch, policy.keyColumn, policy);
+  const add = (): void => state.tables.checking(key, () => addRows(state, key, batch, givenKey, policy));
   const needsHead = (): boolean => dependsOnHead(state, key, batch, policy);
-  if (policy.isKeyColumnRequired || (state.operations.isIdle && !needsHead())) state.operations.write(add);
+  const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
+  if (!isDefaultKey || (state.operations.isIdle && !needsHead())) state.operations.write(add);
   else void state.operations.modify(async () => needsHead() && state.tables.peek(key), add);
 }
 
@@ -66,17 +68,7 @@ function dependsOnHead(
 }
 
 /** @param givenKey the column by which rows replace others; undefined to append */
-export function addRows(
-  state: ClusterState,
-  key: string,
-  batch: RecordBatch,
-  givenKey: string | undefined,
-  policy: ConflictPolicy,
-): void {
-  state.tables.checking(key, () => addToWrite(state, key, batch, givenKey, policy));
-}
-
-function addToWrite(
+function addRows(
   state: ClusterState,
   key: string,
   batch: RecordBatch,

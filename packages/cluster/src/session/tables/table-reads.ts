@@ -3,6 +3,7 @@
 import type { IsolationLevel, MaybePromise } from "@khonsu/core";
 import type { CellRow } from "@khonsu/core/internal";
 import { andThen, isRefusal } from "@khonsu/core/internal";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   decodeDefinition,
   doRowsFit,
@@ -40,13 +41,12 @@ interface ReadingState {
   readonly isolation: IsolationLevel;
   readonly reads: ReadLog;
   readonly writes: { get(key: string): WriteIntent | undefined };
-  readonly snapshot: number | undefined;
   readonly host: ShardClient;
   supportsTables(key: string): boolean;
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
-  fetchNewestRows(read: RowsRead): Promise<FoundRows>;
+  fetchNewestHead(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }>;
 }
 
 /** How often a table is read while other transactions keep changing its columns. */
@@ -58,7 +58,7 @@ export class TableReads {
   readonly #heads = new Map<string, TableMetadata | undefined>();
 
   /** The results of `peek`. They may be newer than the snapshot, so no read uses them. */
-  readonly #peeked = new Map<string, TableMetadata | undefined>();
+  readonly #peeked = new Map<string, { head: TableMetadata | undefined; at: CommitTimestamp } | undefined>();
 
   readonly #rowCounts = new Map<string, number>();
 
@@ -90,16 +90,16 @@ export class TableReads {
 
   /** Like `known`, or else the result of `peek`. */
   seen(key: string): TableMetadata | undefined {
-    return this.#heads.has(key) ? this.#heads.get(key) : this.#peeked.get(key);
+    return this.#heads.has(key) ? this.#heads.get(key) : this.#peeked.get(key)?.head;
   }
 
   /** Fetches the head for `seen`. It takes no snapshot, so a blind write still conflicts with nothing. */
   async peek(key: string): Promise<void> {
     if (this.hasSeen(key)) return;
-    const response = (await this.hasVersion(key, TABLES_VERSION, false))
-      ? await this.#state.fetchNewestRows({ key, keyColumn: "", rows: [], query: "" })
-      : undefined;
-    this.#peeked.set(key, response?.found && headIn(response, decodeRows(response.found).schema));
+    const hasHeads = await this.hasVersion(key, TABLES_VERSION, false);
+    const response = hasHeads ? await this.#state.fetchNewestHead(key) : undefined;
+    const head = response?.found && headIn(response, decodeRows(response.found).schema);
+    this.#peeked.set(key, response && { head, at: response.at });
   }
 
   /** The number of rows when `head` last asked the shard, or else 0. */
@@ -132,12 +132,10 @@ export class TableReads {
     const state = this.#state;
     const write = state.writes.get(key);
     if (write?.ownsDefinition === true && write.inheritsDefinition !== true) return;
-    // An absent table has been read as a key, and so has any table in a shard of an earlier release. A shard
-    // can check the result of `peek` only against a snapshot.
-    const isNeeded = this.isKnown(key)
-      ? this.known(key) !== undefined
-      : this.hasSeen(key) && state.snapshot !== undefined;
-    if (isNeeded && state.supportsTables(key))
+    const peeked = this.isKnown(key) ? undefined : this.#peeked.get(key);
+    if (peeked !== undefined) state.reads.peekedAt = (state.reads.peekedAt ?? new Map()).set(key, peeked.at);
+    // An absent table has been read as a key, and so has any table in a shard of an earlier release.
+    if ((peeked ?? this.known(key)) !== undefined && state.supportsTables(key))
       state.reads.rows.addQuery(key, this.seen(key)?.keyColumn ?? "", "");
   }
 
