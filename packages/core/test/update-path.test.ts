@@ -1,0 +1,38 @@
+/** A reader who follows one row update has to open these files. The list should not grow unnoticed. */
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+test("the source files that one row update passes through", () => {
+  const output = execFileSync(process.execPath, [join(import.meta.dirname, "update-path.ts")]);
+  const counts: Record<string, number> = JSON.parse(String(output));
+  const files = Object.keys(counts).sort();
+  expect(Object.groupBy(files, (file) => (counts[file] === 1 ? "oneFunction" : "several"))).toEqual({
+    several: [
+      "engine/cell-binding.ts",
+      "engine/indexes/row-index.ts",
+      "engine/row-buffer.ts",
+      "engine/rows/column.ts",
+      "engine/rows/row-store.ts",
+      "engine/table-history.ts",
+      "engine/table.ts",
+      "isolation/open-transactions.ts",
+      "isolation/transaction-manager.ts",
+      "isolation/write-set.ts",
+      "row-api/keyed-table.ts",
+      "row-api/open-table.ts",
+      "store/publication.ts",
+      "store/store.ts",
+      "store/transaction.ts",
+      "transaction/transact.ts",
+      "transaction/transaction-state.ts",
+    ],
+    oneFunction: [
+      "engine/rows/chunk.ts",
+      "isolation/growing-list.ts",
+      "isolation/timestamp.ts",
+      "key.ts",
+      "transaction/options.ts",
+    ],
+  });
+});
