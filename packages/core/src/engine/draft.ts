@@ -213,7 +213,7 @@ export class Draft {
   }
 }
 
-/** A table that was dropped meanwhile must not bring back the columns that no row has written (TB-3). */
+/** A table that was dropped meanwhile must not bring back the columns that no row has written. */
 function writtenColumnsOf({ table, schema, finalRows }: RowBuffer): Schema {
   const positions = [...schema.fields.keys()].filter(
     (position) =>

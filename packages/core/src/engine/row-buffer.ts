@@ -3,6 +3,7 @@
  * into a `TableWrite`. Only then does the table change.
  */
 import type { Field, RecordBatch, Schema } from "apache-arrow";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
@@ -631,10 +632,23 @@ function vacatedRows({ layout }: RowIndex, rows: readonly PendingRow[]): Set<num
 function newOrderOf(store: RowStore, rows: readonly PendingRow[], buffer: RowBuffer): NewOrder | undefined {
   const written = batchOfWritten(store, rows);
   if (written === undefined) return undefined;
-  const sources = hasColumnsOf(buffer, store) ? buffer.sources : [];
-  const batches = [...sources, written];
+  const batches = [...sourcesFor(store, buffer), written];
   const values = store.orderedWith(batches)!;
   return values === store.ordered ? undefined : { values, batches };
+}
+
+/** The sources without the columns that the store lacks. None if their columns differ in any other way. */
+function sourcesFor(store: RowStore, buffer: RowBuffer): readonly RecordBatch[] {
+  const { schema, sources } = buffer;
+  if (hasColumnsOf(buffer, store)) return sources;
+  const positions = store.schema.names.map((name) => schema.names.indexOf(name));
+  if (positions.includes(-1) || !doRowsFit(store.schema, schema.selectAt(positions))) return [];
+  return sources.map(({ data }) =>
+    batchOfColumns(
+      store.schema,
+      positions.map((at) => data.children[at]!),
+    ),
+  );
 }
 
 /** Undefined if all rows are deletions. */

@@ -34,7 +34,7 @@ type Reasons = Readonly<Record<string, (facts: Facts) => boolean>>;
 const IN_ANY_STEP: Reasons = {
   "a key that is deleted and written again keeps its position (RW-8)": ({ previous, current, step, has }) =>
     inAnyOrder(previous) === inAnyOrder(current) && !step.includes(" page ") && has(/ delete/),
-  "a table that is created again keeps the columns of all row types that wrote to it": ({
+  "a table that is created again has those of its former columns that the rows have written": ({
     previous,
     current,
     has,

@@ -194,6 +194,23 @@ export const CONCURRENT_DEFINITION_CASES: Cases = {
         }
   },
 
+  "AV-24: rows that create a dropped table again keep the order of their dictionary": async (stores) => {
+    const levels = ["low", "middle", "high"];
+    const columns = { id: new Int32(), level: new Dictionary(new Utf8(), new Int32(), 7, true) };
+    const Narrow = rowType(columns, { key: "id" });
+    const Wide = rowType({ price: optional(new Int32()), ...columns }, { key: "id" });
+    await run(stores, (tx) => tx.defineTable("items", Wide));
+    const before = (tx: TransactionContext) => {
+      tx.table("items", Narrow).upsert({ id: 9, level: "low" });
+      tx.upsert("items", Narrow.toBatch(levels.map((level, id) => ({ id, level }))).slice(2));
+    };
+    await interleave(stores, { before, other: drop, after: () => {}, options: { onConflict: "replace" } });
+    for (const store of [stores.first, stores.second]) {
+      const batch = await stores.settle(store.transact((tx) => tx.read("items")));
+      assert.deepEqual([...batch!.getChild("level")!.data[0]!.dictionary!], levels);
+    }
+  },
+
   "TB-3: a new table keeps the columns of a first row that is deleted again": async (stores) => {
     await run(stores, async (tx) => {
       await priced(tx).insert(PRICED);
