@@ -40,10 +40,19 @@ export interface Range {
 
 export type BatchMode = "write" | "append" | "upsert";
 
+/** They need the column `extra`, which the tables lack. Only a declared table gets the last two. */
+const REFUSED_CALLS = ["insert", "update", "define", "alter"] as const;
+
+/** Their rows have the column `extra`. All but the last set it to null. */
+const NULL_CALLS = ["put", "update", "upsert", "index and put", "update others"] as const;
+
 export type Step = { readonly table: TableName } & (
   | { readonly kind: "get" | "delete"; readonly id: number }
   | { readonly kind: "insert" | "put"; readonly row: Row }
   | { readonly kind: "update"; readonly id: number; readonly changes: Partial<Omit<WholeRow, "id">> }
+  | { readonly kind: "refused"; readonly call: (typeof REFUSED_CALLS)[number]; readonly row: Row }
+  /** Changes `n` of an existing row, whose other values are those of `row`. */
+  | { readonly kind: "null"; readonly call: (typeof NULL_CALLS)[number]; readonly row: WholeRow }
   | { readonly kind: "find"; readonly u: string }
   /** A page, and the one after its cursor. */
   | { readonly kind: "pages"; readonly range: Range; readonly reverse: boolean; readonly limit: number }
@@ -71,6 +80,18 @@ export type Action =
       readonly first: Step;
       readonly second: Step;
       readonly onConflict: "fail" | "ignore" | "replace";
+    }
+  /** An open transaction for each step catches its refusal. Then a commit removes the cause (RW-21). */
+  | { readonly kind: "refusals"; readonly refused: readonly Step[]; readonly remedy: Step }
+  /** The same with a commit that adds and fills `extra`. Open writers commit after it (TB-3). */
+  | {
+      readonly kind: "column race";
+      readonly table: TableName;
+      readonly refused: readonly Step[];
+      readonly writers: readonly {
+        readonly steps: readonly Step[];
+        readonly isolation: "repeatable-read" | "read-committed";
+      }[];
     }
   /** Follows a range with a live query and with `retry`, in place of the last one, or only ends that. */
   | { readonly kind: "live"; readonly step: Step | undefined }
@@ -103,7 +124,7 @@ const NS = 8;
 const MANY = { firstId: 10_000, batches: 2, rows: 2500, actions: 12 };
 
 export interface ProgramOptions {
-  /** The number of actions, without the schema changes. */
+  /** The number of actions, without the schema changes and the others that each program has. */
   readonly length: number;
   /** They are at even distances. Ten in a row cover each change and table. */
   readonly schemaChanges: number;
@@ -239,11 +260,54 @@ export function generateProgram(
   const first = random.below(10);
   for (let i = schemaChanges; i > 0; i--)
     actions.splice(Math.floor((i * length) / (schemaChanges + 1)), 0, alter(first + i));
-  return [...fill, ...withWideBatches(random, hasManyRows ? withManyRows(random, actions) : actions)];
+  const all = withWideBatches(random, hasManyRows ? withManyRows(random, actions) : actions);
+  return [...fill, ...withRefusalsAndNulls(random, all)];
 }
 
 function alone(step: Step): Action {
   return { kind: "transaction", steps: [step], isolation: "repeatable-read", isAborted: false };
+}
+
+function withRefusalsAndNulls(random: Random, actions: readonly Action[]): Action[] {
+  const refusals = (table: TableName) =>
+    REFUSED_CALLS.slice(0, table === "t/plain" ? 2 : undefined).map(
+      (call): Step => ({ table, kind: "refused", call, row: { id: random.below(IDS), n: NS, u: null } }),
+    );
+  const races = (table: TableName): Action[] => {
+    const ids = random.shuffle([...Array(IDS).keys()]);
+    // No other row has such a `u`, so the batch is never refused.
+    const rows = NULL_CALLS.map((_, i) => ({ id: ids[i]!, n: NS, u: `x${ids[i]}`, stamp: i }));
+    // A table without a definition has no indexes, and refuses a batch with other columns than its own.
+    const calls = NULL_CALLS.filter(
+      (call) => table === "t/declared" || (call !== "upsert" && call !== "index and put"),
+    );
+    const writers = calls.map((call, i) => {
+      const row = { ...rows[i]!, n: random.below(NS) };
+      const steps: Step[] = [{ table, kind: "null", call, row }];
+      // A later change of the row has to inherit the null.
+      if (random.chance())
+        steps.push({ table, kind: "update", id: row.id, changes: { n: random.below(NS) } });
+      return { steps, isolation: random.pick(["repeatable-read", "read-committed"] as const) };
+    });
+    const { id, n, u } = rows[0]!;
+    const refused: Step[] = [{ table, kind: "insert", row: { id, n, u: null } }];
+    if (table === "t/declared") refused.push({ table, kind: "update", id: rows[1]!.id, changes: { u } });
+    return [
+      alone({ table, kind: "upsert", rows }),
+      { kind: "column race", table, refused: refusals(table), writers },
+      { kind: "refusals", refused, remedy: { table, kind: "delete", id } },
+    ];
+  };
+  const result = actions.map((action) => {
+    if ((action.kind !== "transaction" && action.kind !== "snapshot") || !random.chance(3)) return action;
+    const refused = random.pick(refusals(action.steps[0]!.table));
+    return { ...action, steps: action.steps.toSpliced(random.below(action.steps.length + 1), 0, refused) };
+  });
+  // Each table has its own half, so that nothing comes between the actions of a race.
+  const half = actions.length >> 1;
+  for (const [i, table] of TABLES.entries())
+    result.splice((1 - i) * half + random.below(half), 0, ...races(table));
+  return result;
 }
 
 /** Batches that are just large enough to keep their long text as Arrow (RW-20). */

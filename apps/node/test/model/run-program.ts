@@ -22,10 +22,11 @@ import { type Results, retriedResults } from "./retried-results.ts";
 import { Steps, violation } from "./run-step.ts";
 import { ABORTED, type Expectation, SqliteModel, VIOLATED } from "./sqlite-model.ts";
 import type { Commit, Events, Subject } from "./subjects.ts";
-import { TableValues } from "./table-values.ts";
+import { EXTRA, TableValues, withExtra, withoutExtra } from "./table-values.ts";
 
 /** It shares the shard of the tables, since a watch orders only the commits of one shard. */
 const MARKER = "t/marker";
+const FILLED = 7;
 const MOVED = "t/moved";
 /** A whole read gives the columns another form, so most actions must follow one without it. */
 const ACTIONS_PER_WHOLE_READ = 6;
@@ -104,6 +105,8 @@ class Run {
     if (action.kind === "transaction") await this.#transaction(action);
     else if (action.kind === "snapshot") await this.#takeSnapshot(action);
     else if (action.kind === "race") await this.#race(action);
+    else if (action.kind === "refusals") await this.#refusals(action);
+    else if (action.kind === "column race") await this.#columnRace(action);
     else if (action.kind === "live") await this.#replaceLive(action.step);
     else if (action.kind === "sql") await this.#statement(action.text);
     else if (action.kind === "load") await this.#load(action.step);
@@ -192,6 +195,76 @@ class Run {
     this.#model.transaction(onConflict === "replace" ? [first, second] : [first], false);
   }
 
+  async #refusals({ refused, remedy }: Extract<Action, { kind: "refusals" }>): Promise<void> {
+    await this.#commitAfterRefusals(refused, (tx) => this.#steps.run(tx, remedy));
+    this.#model.transaction([remedy], false);
+  }
+
+  /**
+   * Each refused transaction writes a key that the remedy has read. No serial order explains both commits,
+   * and the refusal is the only read from which a store can know that.
+   */
+  async #commitAfterRefusals(
+    refused: readonly Step[],
+    remedy: (tx: TransactionContext) => unknown,
+  ): Promise<void> {
+    const subject = this.#subject;
+    const open = refused.map((step, i) => ({
+      step,
+      key: `t/refused${i}`,
+      tx: subject.store.begin({ isolation: "serializable" }),
+    }));
+    for (const { step, tx } of open)
+      await subject.settle(this.#steps.compare(tx, this.#model.transaction([step], true)));
+    await this.#transact(
+      async (tx) => {
+        await Promise.all(open.map(({ key }) => tx.read(key)));
+        await remedy(tx);
+      },
+      { isolation: "serializable" },
+    );
+    for (const { step, key, tx } of open) {
+      tx.write(key, this.#values.narrow["t/plain"].toBatch([]));
+      await assert.rejects(
+        subject.settle(tx.commit()),
+        { code: "KHONSU_SERIALIZATION_FAILURE" },
+        `The refusal of ${JSON.stringify(step)} must count as a read`,
+      );
+    }
+  }
+
+  async #columnRace({ table, refused, writers }: Extract<Action, { kind: "column race" }>): Promise<void> {
+    const subject = this.#subject;
+    const isDeclared = table === "t/declared";
+    const open = [];
+    for (const { steps, isolation } of writers) {
+      const options = { isolation, onConflict: "replace" };
+      const tx = subject.store.begin(options);
+      for (const step of steps) await subject.settle(this.#steps.run(tx, step));
+      open.push(tx);
+    }
+    await this.#commitAfterRefusals(refused, async (tx) => {
+      const filled = withExtra((await tx.read(table))!, FILLED);
+      const definition = { schema: new Schema([EXTRA]), key: KEYS[this.#values.keyKind] };
+      if (isDeclared) await tx.defineTable(table, definition, { reuseNames: true });
+      tx.write(table, filled);
+    });
+    for (const tx of open) await subject.settle(tx.commit());
+    const steps = writers.flatMap((writer) => writer.steps);
+    const expected = this.#model.extrasAfter(table, FILLED, steps);
+    // Each replica of a shared store converts the rows itself, and three turns reach both.
+    for (const store of new Set([subject.store, subject.store, subject.store])) {
+      const reading = store.transact((tx) => tx.table(table, this.#values.extended[table]).page(), {});
+      const extras = (await subject.settle(reading)).rows.map(({ id, extra }) => ({ id, extra }));
+      assert.deepEqual(extras, expected);
+    }
+    await this.#transact(async (tx) =>
+      isDeclared
+        ? tx.alterTable(table, { drop: [EXTRA.name], dropIndexes: ["byK"] })
+        : tx.write(table, withoutExtra((await tx.read(table))!)),
+    );
+  }
+
   async #replaceLive(step: Step | undefined): Promise<void> {
     for (const { query } of this.#live) await this.#subject.settle(query.return());
     this.#live = [];
@@ -239,8 +312,7 @@ class Run {
     await subject.restart();
     const changed = (await this.#transact((tx) => tx.read(change === "rename table" ? MOVED : table)))!;
     const { name, nullable } = changed.schema.fields[1]!;
-    const others = changed.select(changed.schema.names.filter((each) => each !== "extra"));
-    assert.deepEqual(this.#values.check(others), this.#model.rows(table));
+    assert.deepEqual(this.#values.check(withoutExtra(changed)), this.#model.rows(table));
     assert.equal(name, change === "rename column" ? "m" : "n");
     if (change === "nullability") assert.equal(nullable, true);
     if (change === "add column")
@@ -303,7 +375,7 @@ class Run {
         const table = this.#watched.get(key)!;
         const put = rows === undefined ? change.batch : rows.put;
         if (put !== undefined && put.numRows > 0)
-          for (const row of this.#values.check(put)) table.set(row.id, row);
+          for (const row of this.#values.check(withoutExtra(put))) table.set(row.id, row);
         for (const deleted of rows?.deletedKeys ?? []) {
           const isDeleted = (id: number) =>
             isDeepStrictEqual(this.#values.keyOf(key as TableName, id), [deleted].flat());

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import type { MergeOptions, TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
-import type { Range, Step, WholeRow } from "./program.ts";
-import { ABORTED, type Expectation, VIOLATED } from "./sqlite-model.ts";
+import { KEYS, type Range, type Step, type WholeRow } from "./program.ts";
+import { ABORTED, type Expectation, REFUSED, VIOLATED } from "./sqlite-model.ts";
 import type { Subject } from "./subjects.ts";
-import type { TableValues } from "./table-values.ts";
+import { type TableValues, withExtra } from "./table-values.ts";
 
 export class Steps {
   readonly #subject: Subject;
@@ -28,11 +28,13 @@ export class Steps {
   async run(tx: TransactionContext, step: Step, options?: MergeOptions): Promise<unknown> {
     const values = this.#values;
     const table = tx.table(step.table, values.narrow[step.table], options);
+    const key = KEYS[values.keyKind];
+    const extended = () => tx.table(step.table, values.extended[step.table]);
     const indexOf = ({ index }: Range) => (index === undefined ? table : table.by(index));
     const plain = (row: Record<string, unknown> | undefined) => row && values.rowOf(row);
     const keyOf = (id: number) => {
-      const key = values.keyOf(step.table, id);
-      return key.length === 1 ? key[0] : key;
+      const parts = values.keyOf(step.table, id);
+      return parts.length === 1 ? parts[0] : parts;
     };
     const boundsOf = ({ index, from, to }: Range) => {
       if (index === undefined)
@@ -55,6 +57,31 @@ export class Steps {
         return tx
           .table(step.table, values.wide[step.table])
           .update(keyOf(step.id), values.changesOf(step.id, step.changes.stamp!) as never);
+      case "refused": {
+        // Each call also has a valid part, which must not take effect.
+        const indexes = { oneN: { on: ["n"], unique: true }, byExtra: { on: ["extra"] } };
+        const call = {
+          insert: () => extended().insert({ ...values.stored(step.row), extra: 1 }),
+          update: () => extended().update(keyOf(step.row.id), { n: step.row.n, extra: 1 } as never),
+          // Without the option, an index on a dropped column is skipped (TB-12).
+          define: () => tx.defineTable(step.table, { key, indexes }, { reuseNames: true }),
+          alter: () => tx.alterTable(step.table, { rename: { n: "m", extra: "other" } }),
+        }[step.call];
+        const code = /SCHEMA_MISMATCH|INVALID_OPTION|KEY_COLUMN_MISSING/;
+        await assert.rejects(async () => call(), { code, message: /extra/ });
+        return REFUSED;
+      }
+      case "null": {
+        const { call, row } = step;
+        if (call === "index and put")
+          await tx.defineTable(step.table, { key, indexes: { byK: { on: ["k"] } } });
+        if (call.endsWith("put")) return extended().upsert({ ...values.stored(row), extra: null });
+        if (call === "upsert") return tx.upsert(step.table, withExtra(values.batch([row]), null));
+        return extended().update(keyOf(row.id), {
+          n: row.n,
+          ...(call === "update" && { extra: null }),
+        } as never);
+      }
       case "pages": {
         const { range, reverse, limit } = step;
         const query = { ...boundsOf(range), reverse, limit };

@@ -3,6 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import type { Range, Row, Step, TableName, WholeRow } from "./program.ts";
 
 export const VIOLATED = "KHONSU_CONSTRAINT_VIOLATED";
+export const REFUSED = "refused for the column extra";
 export const ABORTED = "aborted by the program";
 
 /** The steps to run, and their results. */
@@ -24,6 +25,15 @@ export class SqliteModel {
 
   rows(table: TableName): WholeRow[] {
     return this.#all(`select id, n, u, stamp from "${table}" order by id`);
+  }
+
+  /** The column `extra` in key order, if it is added with one value before the steps. It is dropped again. */
+  extrasAfter(table: TableName, value: number, steps: readonly Step[]): unknown[] {
+    this.#run(`alter table "${table}" add column extra integer default ${value}`);
+    this.transaction(steps, false);
+    const rows = this.#all(`select id, extra from "${table}" order by id`);
+    this.#run(`alter table "${table}" drop column extra`);
+    return rows;
   }
 
   /** The rows of a query, the number of changed rows, or the code of an error. */
@@ -62,6 +72,12 @@ export class SqliteModel {
       case "update": {
         const [[column, value]] = Object.entries(step.changes) as [[string, number | string | null]];
         return this.#run(`update ${table} set ${column} = ? where id = ?`, value, step.id) === 1;
+      }
+      case "refused":
+        return REFUSED;
+      case "null": {
+        const extra = step.call === "update others" ? "extra" : "null";
+        return this.#run(`update ${table} set n = ?, extra = ${extra} where id = ?`, step.row.n, step.row.id);
       }
       case "pages": {
         const columns = { "": ["id"], byN: ["n", "id"], byNU: ["n", "u is null", "u", "id"] };

@@ -11,6 +11,7 @@ type AnyType = RowType<AnyRow, string, unknown>;
 
 const NARROW = { id: new Int32(), n: new Int32(), u: optional(new Utf8()), k: new Utf8() };
 const LONG_TEXT = new Field("long_text", new Utf8(), true);
+export const EXTRA = new Field("extra", new Int32(), true);
 const STAMP = Object.keys(NARROW).length;
 /** A null of a union is a null of one of its members. */
 const NULL = /^\[(\d+:)*null\]$/;
@@ -25,6 +26,8 @@ export class TableValues {
   readonly narrow: Readonly<Record<TableName, AnyType>>;
   /** For each table, a row type with all columns. */
   readonly wide: Readonly<Record<TableName, AnyType>>;
+  /** For each table, a row type with `NARROW` and `EXTRA`, which the table usually lacks. */
+  readonly extended: Readonly<Record<TableName, AnyType>>;
   /** For each generated column, a row type with only that and `id`. */
   readonly #single: readonly AnyType[];
   readonly #descriptions = new Map<string, readonly string[]>();
@@ -41,6 +44,7 @@ export class TableValues {
       "t/plain": typeOf(all, ["id"]),
     });
     this.narrow = typesOf(NARROW);
+    this.extended = typesOf({ ...NARROW, extra: optional(EXTRA.type) });
     this.wide = typesOf({ ...NARROW, ...Object.fromEntries(columns) });
     this.#single = columns
       .slice(1)
@@ -133,6 +137,18 @@ export class TableValues {
     this.#descriptions.set(`${id} ${stamp}`, columns.flat());
     return columns.flat();
   }
+}
+
+export function withExtra({ schema, data, numRows }: RecordBatch, value: number | null): RecordBatch {
+  const extra = vectorFromArray(Array(numRows).fill(value), EXTRA.type);
+  return batchOf([...schema.fields, EXTRA], [...data.children, ...extra.data]);
+}
+
+export function withoutExtra(batch: RecordBatch): RecordBatch {
+  const { fields } = batch.schema;
+  return fields.at(-1)!.name === EXTRA.name
+    ? batchOf(fields.slice(0, -1), batch.data.children.slice(0, -1))
+    : batch;
 }
 
 /** For each column from a position on, the descriptions of its values. */
