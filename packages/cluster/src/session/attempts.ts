@@ -241,12 +241,16 @@ export class ClusterAttempts
    */
   async #change(state: ClusterState): Promise<void> {
     const { shards, runtime } = this.host;
-    const validations = Array.from(state.validations(), async ([shard, validation]) => {
-      return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_TIMEOUT_MS);
-    });
-    // Later responses are ignored.
-    for (const response of validations) response.catch(() => {});
     try {
+      if (state.reads.peeked !== undefined && !(await state.arePeeksCurrent())) {
+        this.host.observe(state.observed);
+        return;
+      }
+      const validations = Array.from(state.validations(), async ([shard, validation]) => {
+        return shards.ask(shard, { kind: "awaitChange", validation }, WATCH_TIMEOUT_MS);
+      });
+      // Later responses are ignored.
+      for (const response of validations) response.catch(() => {});
       const response = await Promise.race(validations);
       if (response.kind === "outdated") this.host.observe(response.clock);
     } catch {

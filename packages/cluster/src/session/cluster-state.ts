@@ -115,6 +115,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly reads: ReadLog;
   readonly writes = new WriteSet<WriteIntent>();
   snapshot: CommitTimestamp | undefined = undefined;
+  /** Whether the commit took the snapshot only to check `reads.peeked`, so that no write is based on it. */
+  isBlind = false;
   /** The largest timestamp that the transaction has seen. */
   observed: CommitTimestamp;
   /** Whether the only request to a shard was served after a read index. */
@@ -130,11 +132,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
-  /** The tables whose nulls a shard has refused, with their version if they are absent (`null-columns.ts`). */
+  /** The tables whose nulls a shard has refused, with their version if absent (`null-columns.ts`). */
   absences: Map<string, CommitTimestamp | undefined> | undefined = undefined;
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
-  readonly #options: ClusterStateOptions;
+  #options: ClusterStateOptions;
   /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
   /** The stale snapshot of an "available" transaction, which its first read takes. */
@@ -274,8 +276,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
    *
    * @throws KeysMoved if the part has to be split according to the key map, which has then been updated
    */
-  async fetch(part: Part, request: ReadRequest): Promise<ReadResponse> {
-    this.#checkAlive();
+  async fetch(part: Part, request: ReadRequest, mayHaveEnded = false): Promise<ReadResponse> {
+    if (!mayHaveEnded) this.#checkAlive();
     if (this.consistency === "available") return this.#fetchStale(part, request);
     this.#noteRead();
     if (this.snapshot !== undefined || this.isolation === "read-committed") return this.#call(part, request);
@@ -557,21 +559,33 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The newest committed version of a key, for a resolver function. */
   readNewest(key: string): Promise<SeenKey> {
     return this.#atOwner(key, async (part) => {
-      const { entries } = await this.#readNewest(part, { keys: [key], ranges: [] }, "newest");
+      const { entries } = await this.#readNewest(part, { keys: [key], ranges: [] });
       return toSeen(part.shard, entries[0]!);
     });
   }
 
-  /** It takes no snapshot. A "newest" read could miss a prepared transaction that commits before `at`. */
+  /** It takes no snapshot, and does not wait for prepared transactions. */
   async fetchNewestHead(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }> {
-    const request = { keys: [], ranges: [], rows: [{ key, keyColumn: "", rows: [], query: "" }] };
-    const { at, rows } = await this.#atOwner(key, (part) => this.#readNewest(part, request, "at-least"));
+    const { at, rows } = await this.#atOwner(key, (part) => this.#readNewest(part, headRequest(key)));
     return { ...rows![0]!, at };
   }
 
-  async #readNewest(part: Part, request: ReadRequest, kind: ReadTime["kind"]): Promise<ReadResponse> {
-    const { epoch, shard } = part;
-    const time: ReadTime = { kind, timestamp: this.observed };
+  /** Whether the heads in `reads.peeked` are those of the snapshot, from which on shards check them. */
+  async arePeeksCurrent(): Promise<boolean> {
+    // The clock of an idle shard would give a snapshot that is too old for the others.
+    this.#options = { ...this.#options, since: this.host.clock.before(0) };
+    const checks = Array.from(this.reads.peeked ?? [], async ([key, peekedAt]) => {
+      // A replica that lags would otherwise show this attempt and the next an earlier head.
+      this.observe(peekedAt);
+      // A transaction that waits for a change has been rolled back.
+      const { rows } = await this.#atOwner(key, (part) => this.fetch(part, headRequest(key), true));
+      return this.tables.matchesPeek(rows![0]!);
+    });
+    return (await Promise.all(checks)).every(Boolean);
+  }
+
+  async #readNewest({ epoch, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
+    const time: ReadTime = { kind: "newest", timestamp: this.observed };
     const sent = { kind: "read", time, isFresh: true, request, epoch } as const;
     return this.#expect("read", await this.host.shards.ask(shard, sent));
   }
@@ -664,6 +678,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
     // Every replica can serve a past timestamp without contacting the leader.
     return { kind: this.consistency === "snapshot" ? "exact" : "at-least", timestamp };
   }
+}
+
+function headRequest(key: string): ReadRequest {
+  return { keys: [], ranges: [], rows: [{ key, keyColumn: "", rows: [], query: "" }] };
 }
 
 export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {

@@ -26,7 +26,7 @@ import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { omitNullColumns } from "./null-columns.ts";
+import { omitNullColumns, restoreNullColumns } from "./null-columns.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
@@ -41,6 +41,8 @@ const HELD_MAX_MS = 2 * CLAIM_MAX_MS;
 const NO_LEADER_MS = 500;
 /** After this time the client abandons a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;
+/** How often rows are resent with their nulls for each table that others keep creating and dropping. */
+const CREATIONS_MAX = 8;
 
 /** The progress of a commit. */
 export interface CommitAttempt {
@@ -56,6 +58,7 @@ export interface CommitAttempt {
 export async function commitReadOnly(tx: ClusterState): Promise<void> {
   const { reads } = tx;
   if (tx.consistency !== "strict") return;
+  if (reads.peeked !== undefined && reads.requests + reads.peeked.size > 1) return validateReads(tx);
   tx.followKeys();
   const isExempt = reads.requests <= 1 && (tx.isFresh || reads.requests === 0);
   if (!isExempt) await validateReads(tx);
@@ -63,7 +66,15 @@ export async function commitReadOnly(tx: ClusterState): Promise<void> {
 
 /** @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if something that was read has changed */
 export async function validateReads(tx: ClusterState): Promise<void> {
-  if (tx.isolation === "serializable") await validateSome(tx, (all) => all);
+  if (tx.isolation !== "serializable") return;
+  if (tx.reads.peeked !== undefined) await validatePeeks(tx);
+  await validateSome(tx, (all) => all);
+}
+
+async function validatePeeks(tx: ClusterState): Promise<void> {
+  if (await tx.arePeeksCurrent()) return;
+  const message = "Cannot commit: the definition of a table that refused a call has changed";
+  throw new ClusterError("KHONSU_SERIALIZATION_FAILURE", message, { retryable: true });
 }
 
 async function validateSome(tx: ClusterState, select: (all: Validation) => Validation): Promise<void> {
@@ -99,6 +110,11 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   const { runtime } = tx.host;
   let deadline: number | undefined;
   let namesViolations = false;
+  let creations = 0;
+  if (tx.reads.peeked !== undefined && tx.isolation === "serializable") {
+    tx.isBlind = tx.snapshot === undefined;
+    await validatePeeks(tx);
+  }
   for (;;) {
     let requests: ReadonlyMap<number, ShardTransaction>;
     try {
@@ -146,7 +162,11 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     }
     const refusal = refusalIn(result);
     if (refusal?.kind === "upload-missing") attempt.uploads?.end();
-    if (refusal?.kind === "conflict") tx.observe(refusal.clock);
+    if (refusal?.kind === "conflict") {
+      tx.observe(refusal.clock);
+      if (restoreNullColumns(tx, refusal.key) && ++creations <= CREATIONS_MAX * tx.writes.entries.length)
+        continue;
+    }
     if (refusal?.kind === "moved" && runtime.now() < deadline) {
       await tx.refreshKeys(requests.keys());
       await pause(runtime, jittered(runtime, MOVING_MS));

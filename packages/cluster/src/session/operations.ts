@@ -65,7 +65,7 @@ export function toRowsOperation(
   return { kind: "rows", keyColumn: step.keyColumn, steps };
 }
 
-export function groupsOf(buffer: ClientRows): PendingRow[][] {
+function groupsOf(buffer: ClientRows): PendingRow[][] {
   const runs = runsOf(buffer, conflictAlike);
   // Naming a group costs more than encoding a row, and most buffers have one run.
   if (runs.length === 1) return runs;

@@ -26,8 +26,8 @@ export class ReadLog {
   /** The ranges that were read by lists of tables. They say nothing about the version of a key. */
   #listed: Set<KeyRange> | undefined = undefined;
   readonly rows = new RowReads();
-  /** When definitions were read without the snapshot, by table (RW-21). */
-  peekedAt: Map<string, CommitTimestamp> | undefined = undefined;
+  /** The tables for which a refusal has rested on `peek`, with the time of that lookup (RW-21). */
+  peeked: Map<string, CommitTimestamp> | undefined = undefined;
   /** For advisory locks (TX-33). */
   readonly lockable = new ReadRanges();
   readonly #placement: Pick<KeyTable, "shardOf">;
@@ -127,17 +127,10 @@ export class ReadLog {
     return this.rows.of((key) => this.#shardOf(key) === shard);
   }
 
-  /** The timestamp from which the shard has to check the reads. */
-  earliestIn(shard: number, snapshot: CommitTimestamp): CommitTimestamp {
-    let first = snapshot;
-    for (const [key, at] of this.peekedAt ?? []) if (at < first && this.#shardOf(key) === shard) first = at;
-    return first;
-  }
-
   validationOf(shard: number, snapshot: CommitTimestamp): Validation {
     const epoch = this.#table?.epochOf(shard);
     const [reads, ranges, rows] = [this.readsOf(shard), this.rangesOf(shard), this.rowsOf(shard)];
-    return { snapshot: this.earliestIn(shard, snapshot), reads, ranges, rows, epoch };
+    return { snapshot, reads, ranges, rows, epoch };
   }
 
   #shardOf(key: string): number {

@@ -15,7 +15,7 @@ import {
 import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion } from "./feature-versions.ts";
 import { mergeWithNulls, rowsWithNulls } from "./null-columns.ts";
-import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
+import { deletesRows, namedResolution, toPut, toRowsOperation } from "./operations.ts";
 import {
   applyIntent,
   defaultKeyStep,
@@ -76,7 +76,7 @@ export async function shardTransactions(
     const isPlain = !namesViolations && rows === undefined && writes.every(isOfWholeValue);
     requests.set(shard, {
       isolation: tx.isolation,
-      snapshot: isSerializable ? tx.reads.earliestIn(shard, snapshot) : snapshot,
+      snapshot,
       proposed,
       observed: tx.observed,
       reads: isSerializable ? tx.reads.readsOf(shard) : [],
@@ -169,9 +169,8 @@ function toMergeWrite(
   }
   // Rows come here only beside an `ensure`, whose conflict their policy does not resolve.
   const write = step === undefined && isResolvable(given) ? given : failing(given);
-  const steps = stepsOf(intent).flatMap((each) => mergeWithNulls(tx, key, each));
   const isWhole = given.isEnsured === true && given.uploaded === undefined;
-  const operation = toMerge(steps, tx.supportsTables(key), isWhole);
+  const operation = mergeWithNulls(tx, key, stepsOf(intent), isWhole);
   if (operation !== undefined) return withBaseline(tx, write, operation, shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
@@ -272,7 +271,7 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
   const { key, intent, policy } = write;
   const basis = write.basis ?? tx.reads.basisOf(shard, key);
   if (typeof basis === "number") return basis;
-  if (tx.snapshot !== undefined) return "snapshot";
+  if (tx.snapshot !== undefined && !tx.isBlind) return "snapshot";
   if (basis === "not found") return identityOfAbsence(tx, key);
   const isMerged = intent.kind === "merge" && intent.onlyRows === undefined;
   if (isMerged || tx.isolation === "read-committed") return undefined;

@@ -102,6 +102,19 @@ export class TableReads {
     this.#peeked.set(key, response && { head, at: response.at });
   }
 
+  /** Whether the response has the head that `peek` gave. */
+  matchesPeek(response: FoundRows): boolean {
+    const { head } = this.#peeked.get(response.key)!;
+    const schema = response.found && decodeRows(response.found).schema;
+    if (head === undefined || schema === undefined) return head === schema;
+    return (
+      head.keyColumn === response.keyColumn &&
+      (head.definition && encodeDefinition(head.definition)) === response.definition &&
+      doRowsFit(head.schema, schema) &&
+      doRowsFit(schema, head.schema)
+    );
+  }
+
   /** The number of rows when `head` last asked the shard, or else 0. */
   knownRowCount(key: string): number {
     return this.#rowCounts.get(key) ?? 0;
@@ -133,7 +146,7 @@ export class TableReads {
     const write = state.writes.get(key);
     if (write?.ownsDefinition === true && write.inheritsDefinition !== true) return;
     const peeked = this.isKnown(key) ? undefined : this.#peeked.get(key);
-    if (peeked !== undefined) state.reads.peekedAt = (state.reads.peekedAt ?? new Map()).set(key, peeked.at);
+    if (peeked !== undefined) state.reads.peeked = (state.reads.peeked ?? new Map()).set(key, peeked.at);
     // An absent table has been read as a key, and so has any table in a shard of an earlier release.
     if ((peeked ?? this.known(key)) !== undefined && state.supportsTables(key))
       state.reads.rows.addQuery(key, this.seen(key)?.keyColumn ?? "", "");
