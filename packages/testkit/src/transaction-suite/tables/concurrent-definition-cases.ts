@@ -216,6 +216,7 @@ export const CONCURRENT_DEFINITION_CASES: Cases = {
       await priced(tx).insert(PRICED);
       await tx.table("items", rowType(COLUMNS, { key: "id" })).insert({ id: 1, code: 4 });
       await priced(tx).delete(2);
+      assert.deepEqual((await tx.read("items"))!.schema.names, ["id", "code", "price"]);
     });
     for (const store of [stores.first, stores.second])
       assert.deepEqual(await stores.settle(store.transact((tx) => tx.table("items").get(1))), NULL_PRICE);
