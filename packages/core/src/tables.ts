@@ -78,7 +78,7 @@ export {
 export { type Overwritten, writeWatchOf } from "./transaction/write-watch.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
 export type { ChangePart } from "./values/change-part.ts";
-export { batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";
+export { areInterchangeable, batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";
 export { changingInSteps, mergeInSteps } from "./values/merge-in-steps.ts";
 export { RowList } from "./values/row-list.ts";
 export type { AddedRows } from "./values/rows.ts";

@@ -14,6 +14,7 @@ const PREPARED_ROWS = inShard("rows.test.ts", "prepared rows are visible");
 const AGREEMENT = inShard("tables/tables.test.ts", "TX-41");
 const CHUNK_SIZES = inShard("tables/tables.test.ts", "TX-42");
 const CHUNK_LIST = inShard("values/chunk-list.test.ts");
+const MIXED_ROWS = inShard("tables/mixed-rows.test.ts");
 const RECORDS = inShard("records.test.ts");
 const IN_PLACE = inShard("values/table-version.test.ts", "no verdict, hash or read shows the difference");
 
@@ -201,6 +202,22 @@ const mutants: readonly Mutant[] = [
     file: shard("changes.ts"),
     search: "?.map(inArrow)",
     replace: "",
+  },
+  {
+    name: "tx-58-steps-apart",
+    trial: MIXED_ROWS,
+    description: "Unique indexes are checked between the rows of two row types.",
+    file: shard("tables/table-writes.ts"),
+    search: "steps[next]?.isContinued === true",
+    replace: "next < 0",
+  },
+  {
+    name: "tx-58-columns-of-rows",
+    trial: MIXED_ROWS,
+    description: "A new table gets the columns of its first step.",
+    file: shard("tables/table-writes.ts"),
+    search: "put: given.columns,",
+    replace: "put: steps[0]!.put,",
   },
   {
     name: "tx-53-later-changes-again",

@@ -40,7 +40,7 @@ import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./stale-snapshot.ts";
 import { ownValue } from "./tables/own-head.ts";
-import { TableReads } from "./tables/table-reads.ts";
+import { headRead, TableReads } from "./tables/table-reads.ts";
 import type { UploadHost } from "./uploads/uploader.ts";
 import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";
 
@@ -106,6 +106,9 @@ interface SetWriteOptions {
   readonly isContinued?: boolean;
 }
 
+/** How far the timestamps of other clients are assumed to be behind the clock of this one. */
+const CLOCK_SKEW_MS = 1000;
+
 export class ClusterState extends ScopedState<ClusterHost> {
   readonly id: string;
   readonly isolation: IsolationLevel;
@@ -115,6 +118,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly reads: ReadLog;
   readonly writes = new WriteSet<WriteIntent>();
   snapshot: CommitTimestamp | undefined = undefined;
+  /** Commits up to here preceded the transaction. An idle shard gives a snapshot that is much older. */
+  readonly beforeStart: CommitTimestamp;
   /** Whether the commit took the snapshot only to check `reads.peeked`, so that no write is based on it. */
   isBlind = false;
   /** The largest timestamp that the transaction has seen. */
@@ -132,8 +137,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
-  /** The tables whose nulls a shard has refused, with their version if absent (`null-columns.ts`). */
-  absences: Map<string, CommitTimestamp | undefined> | undefined = undefined;
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
   #options: ClusterStateOptions;
@@ -160,6 +163,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.reads = new ReadLog(host.shards.placement);
     this.#options = options;
     this.id = options.id;
+    this.beforeStart = host.clock.before(CLOCK_SKEW_MS);
     this.isolation = options.isolation;
     this.consistency = options.consistency;
     this.isReadOnly = options.isReadOnly;
@@ -681,7 +685,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 }
 
 function headRequest(key: string): ReadRequest {
-  return { keys: [], ranges: [], rows: [{ key, keyColumn: "", rows: [], query: "" }] };
+  return { keys: [], ranges: [], rows: [headRead(key)] };
 }
 
 export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {

@@ -26,7 +26,6 @@ import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { omitNullColumns, restoreNullColumns } from "./null-columns.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
@@ -41,8 +40,6 @@ const HELD_MAX_MS = 2 * CLAIM_MAX_MS;
 const NO_LEADER_MS = 500;
 /** After this time the client abandons a transaction whose keys are moving, in milliseconds. */
 const MOVED_MS = 10_000;
-/** How often rows are resent with their nulls for each table that others keep creating and dropping. */
-const CREATIONS_MAX = 8;
 
 /** The progress of a commit. */
 export interface CommitAttempt {
@@ -110,7 +107,6 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   const { runtime } = tx.host;
   let deadline: number | undefined;
   let namesViolations = false;
-  let creations = 0;
   if (tx.reads.peeked !== undefined && tx.isolation === "serializable") {
     tx.isBlind = tx.snapshot === undefined;
     await validatePeeks(tx);
@@ -162,11 +158,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     }
     const refusal = refusalIn(result);
     if (refusal?.kind === "upload-missing") attempt.uploads?.end();
-    if (refusal?.kind === "conflict") {
-      tx.observe(refusal.clock);
-      if (restoreNullColumns(tx, refusal.key) && ++creations <= CREATIONS_MAX * tx.writes.entries.length)
-        continue;
-    }
+    if (refusal?.kind === "conflict") tx.observe(refusal.clock);
     if (refusal?.kind === "moved" && runtime.now() < deadline) {
       await tx.refreshKeys(requests.keys());
       await pause(runtime, jittered(runtime, MOVING_MS));
@@ -182,7 +174,6 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
     if (refusal?.kind === "unmergeable") {
       const { code, index, key, value } = refusal;
-      if (code === "KHONSU_SCHEMA_MISMATCH" && (await omitNullColumns(tx, key))) continue;
       const hasUncheckedLookups = tx.isolation !== "serializable" && index !== undefined;
       if (requests.size > 1 || hasUncheckedLookups) await confirmRefusal(tx, refusal);
       if (index !== undefined) {

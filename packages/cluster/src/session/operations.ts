@@ -8,6 +8,7 @@ import type { RowsOperation } from "../shard/row-conflicts.ts";
 import {
   type Baseline,
   type KeyOperation,
+  MIXED_ROWS_VERSION,
   type NamedResolution,
   RECORDS_VERSION,
   type RowsStep,
@@ -109,12 +110,15 @@ export function deletesRows(step: MergeStep, supportsTables: boolean): boolean {
  * Undefined if a step deletes rows, which only the client can apply, on the whole value.
  *
  * @param isWhole whether concurrent writers of other rows have to conflict with it
+ * @param columns an empty batch, from which an absent table is created
  */
 export function toMerge(
   steps: readonly MergeStep[],
-  supportsTables: boolean,
+  version: number,
   isWhole: boolean,
+  columns: Uint8Array | undefined,
 ): KeyOperation | undefined {
+  const supportsTables = version >= TABLES_VERSION;
   if (steps.some((step) => deletesRows(step, supportsTables))) return undefined;
   const sent = steps.flatMap((step, i): SentStep | SentStep[] => {
     const { keyColumn } = step;
@@ -126,12 +130,14 @@ export function toMerge(
         isDefaultKey: (i === 0 && step.isDefaultKey) || undefined,
       };
     const isPartial = supportsTables || undefined;
-    return runsOf(step).map((run) => ({
+    return runsOf(step).map((run, number) => ({
       rows: encode(batchOfProjected(step.project(run))),
       keyColumn,
       isPartial,
+      isContinued: (number > 0 && version >= MIXED_ROWS_VERSION) || undefined,
     }));
   });
+  if (columns !== undefined) sent.unshift({ ...sent[0]!, rows: columns });
   // A shard turns a single small step into changes of rows, so an empty one follows it.
   if (isWhole && sent.length === 1 && sent[0]!.change === undefined) {
     const { schema } = decodeBatches(sent[0]!.rows)[0]!;

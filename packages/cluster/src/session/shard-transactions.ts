@@ -7,6 +7,7 @@ import {
   type Baseline,
   byCodeUnits,
   type KeyOperation,
+  MIXED_ROWS_VERSION,
   OWN_KEY_VERSION,
   type ShardTransaction,
   TABLES_VERSION,
@@ -14,8 +15,8 @@ import {
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion } from "./feature-versions.ts";
-import { mergeWithNulls, rowsWithNulls } from "./null-columns.ts";
-import { deletesRows, namedResolution, toPut, toRowsOperation } from "./operations.ts";
+import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
+import { newTableColumns, withNulls } from "./sent-columns.ts";
 import {
   applyIntent,
   defaultKeyStep,
@@ -158,19 +159,29 @@ function toMergeWrite(
   const step = takesRows ? rowStepOf(given) : undefined;
   if (step !== undefined && given.isEnsured === true && !tx.tables.hasSeen(key))
     return tx.tables.peek(key).then(() => toMergeWrite(tx, given, shard, takesRows));
-  if (step !== undefined && !(given.isEnsured === true && keepsKeyAsWhole(tx.tables.seen(key), step))) {
+  const version = reportedVersion(tx.host.shards, shard);
+  const first = step ?? stepsOf(intent)[0]!;
+  const sent = withNulls(tx, key, first);
+  const columns = newTableColumns(tx, key, first, sent);
+  const takesColumns = version >= MIXED_ROWS_VERSION;
+  const isByRow =
+    step !== undefined &&
+    !(given.isEnsured === true && keepsKeyAsWhole(tx.tables.seen(key), step)) &&
+    // An earlier shard can create a table from such rows only in a merge.
+    (columns === undefined || takesColumns || tx.tables.known(key) !== undefined);
+  if (isByRow) {
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
     return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
-      const version = reportedVersion(tx.host.shards, shard);
-      const operation = rowsWithNulls(tx, key, step, (all) => toRowsOperation(given, all, baseline, version));
-      return writeOf(given, operation, undefined);
+      const operation = toRowsOperation(given, sent as typeof step, baseline, version);
+      return writeOf(given, columns && takesColumns ? { ...operation, columns } : operation, undefined);
     });
   }
-  // Rows come here only beside an `ensure`, whose conflict their policy does not resolve.
+  // The policies of single rows do not resolve a conflict of the whole table.
   const write = step === undefined && isResolvable(given) ? given : failing(given);
   const isWhole = given.isEnsured === true && given.uploaded === undefined;
-  const operation = mergeWithNulls(tx, key, stepsOf(intent), isWhole);
+  const steps = stepsOf(intent).map((each, i) => (i === 0 ? sent : withNulls(tx, key, each)));
+  const operation = toMerge(steps, version, isWhole, columns);
   if (operation !== undefined) return withBaseline(tx, write, operation, shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
@@ -271,12 +282,31 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
   const { key, intent, policy } = write;
   const basis = write.basis ?? tx.reads.basisOf(shard, key);
   if (typeof basis === "number") return basis;
-  if (tx.snapshot !== undefined && !tx.isBlind) return "snapshot";
+  if (tx.snapshot !== undefined && !tx.isBlind) return baselineAtStart(tx, write, shard);
   if (basis === "not found") return identityOfAbsence(tx, key);
   const isMerged = intent.kind === "merge" && intent.onlyRows === undefined;
   if (isMerged || tx.isolation === "read-committed") return undefined;
   const isIndifferent = policy.onConflict === "fail" || policy.onConflict === "replace";
   return isIndifferent ? undefined : tx.newestIdentity(key);
+}
+
+/**
+ * TX-25: a snapshot from another shard can lack commits that had long ended when the transaction began, and
+ * these must not drop or alter its write. Since its reads are certified, any later snapshot is as good.
+ */
+function baselineAtStart(
+  tx: ClusterState,
+  { key, intent, policy }: WriteIntent,
+  shard: number,
+): Baseline | Promise<Baseline> {
+  const { isolation, reads, snapshot, beforeStart } = tx;
+  const mayAlter = altersWrite(policy, intent.kind) || onlyRowsOf(intent)?.mayIgnore === true;
+  if (!mayAlter || isolation !== "serializable" || beforeStart <= snapshot!) return "snapshot";
+  if (reads.shards().every((each) => each === shard)) return "snapshot";
+  return tx.newestIdentity(key).then((version) => {
+    if (version <= snapshot!) return "snapshot";
+    return Math.min(version, beforeStart) as Baseline;
+  });
 }
 
 /**

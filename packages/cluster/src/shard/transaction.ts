@@ -53,6 +53,8 @@ export interface MergeStep {
   readonly isPartial?: boolean | undefined;
   /** From `OWN_KEY_VERSION` on: `keyColumn` applies only if the table has no key of its own (TX-44). */
   readonly isDefaultKey?: boolean | undefined;
+  /** From `MIXED_ROWS_VERSION` on: the rows belong to the previous step, but have other columns (TX-58). */
+  readonly isContinued?: boolean | undefined;
 }
 
 /** Rows of a table that are changed in one way. Their conflicts are resolved row by row. */
@@ -82,6 +84,8 @@ export type KeyOperation =
       readonly steps: readonly RowsStep[];
       /** As in `MergeStep`. */
       readonly isDefaultKey?: boolean | undefined;
+      /** From `MIXED_ROWS_VERSION` on: an empty batch with the columns that an absent table gets (TX-58). */
+      readonly columns?: Uint8Array | undefined;
     };
 
 /** The resolutions that a shard applies itself. The client calls resolver functions. */
@@ -171,8 +175,11 @@ export const VALUE_FILES_VERSION = SHORT_SCHEMA_VERSION;
 /** A node that knows this version returns rows with an advisory lock. */
 export const LOCK_READS_VERSION = SHORT_SCHEMA_VERSION;
 
+/** The feature version from which rows with different columns can be one change of any table. */
+export const MIXED_ROWS_VERSION = 7;
+
 /** The highest feature version that this code knows. @internal */
-export const LATEST_VERSION = SHORT_SCHEMA_VERSION;
+export const LATEST_VERSION = MIXED_ROWS_VERSION;
 
 /** The rules by which rows are combined. */
 export interface ChangeMode {
@@ -207,6 +214,7 @@ export function changesDefinition({ operation }: Write): boolean {
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
   const { writes } = transaction;
+  if (writes.some(hasMixedRows)) return MIXED_ROWS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.hasShortSchema))) return SHORT_SCHEMA_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isRecord))) return RECORDS_VERSION;
   if (writes.some(hasStrictChange)) return NULLABILITY_VERSION;
@@ -219,6 +227,11 @@ export function hasRows({ operation }: Write, test: (bytes: Uint8Array) => boole
     operation.kind === "rows" &&
     operation.steps.some(({ deleted, put }) => (put && test(put)) || (deleted && test(deleted)))
   );
+}
+
+function hasMixedRows({ operation }: Write): boolean {
+  if (operation.kind === "merge") return operation.steps.some(({ isContinued }) => isContinued === true);
+  return operation.kind === "rows" && operation.columns !== undefined;
 }
 
 function hasDefaultKey({ mergeBy, operation }: Write): boolean {

@@ -49,6 +49,8 @@ describe.each([REPLACING, { ...REPLACING, isolation: "read-committed" }] as cons
         look,
         (tx) => tx.table("t", Priced).update(1, { price: null }),
       ],
+      "a batch and mixed rows": [look, addBatch, addItem, addNull],
+      "a definition and mixed rows": [(tx) => tx.defineTable("t", Item), addItem, addNull],
       "a definition": [(tx) => tx.defineTable("t", Item), addNull],
     };
 
@@ -71,12 +73,11 @@ describe.each([REPLACING, { ...REPLACING, isolation: "read-committed" }] as cons
       }),
     );
 
-    test("a null applies to a table that is created between two requests of the commit", () =>
+    test("a null applies to a table that is created while the commit is in flight", () =>
       inSession(async (store, coordinator) => {
         const commit = coordinator.commit.bind(coordinator);
         using _ = vi
           .spyOn(coordinator, "commit")
-          .mockImplementationOnce(commit)
           .mockImplementationOnce((...request) => store.transact(fill).then(() => commit(...request)));
         await store.transact(async (tx) => {
           for (const call of programs.rows!) await call(tx);

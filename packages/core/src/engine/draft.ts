@@ -76,7 +76,7 @@ export class Draft {
     const [before, own] = [this.value, this.#own];
     if (before === undefined && buffer.rows.every(({ cells, isIgnored }) => cells === undefined || isIgnored))
       return;
-    this.value ??= emptyBatchOf(buffer.isForNewTable ? buffer.schema : writtenColumnsOf(buffer));
+    this.value ??= emptyBatchOf(buffer.newTableSchema ?? writtenColumnsOf(buffer));
     const keyColumn = own?.keyColumn;
     if (this.#apply(this.#tableBy(buffer.keyColumn, buffer.rows.length), buffer)) return;
     [this.value, this.#own] = [before, own];
@@ -214,7 +214,7 @@ export class Draft {
 }
 
 /** A table that was dropped meanwhile must not bring back the columns that no row has written. */
-function writtenColumnsOf({ table, schema, finalRows }: RowBuffer): Schema {
+export function writtenColumnsOf({ table, schema, finalRows }: RowBuffer): Schema {
   const positions = [...schema.fields.keys()].filter(
     (position) =>
       table.primary.layout.positions.includes(position) ||

@@ -137,8 +137,8 @@ export class RowBuffer {
   /** Whether the resolution of a conflict has dropped one of the rows. */
   declare hasIgnored: boolean;
   declare mayHaveMoved: boolean;
-  /** Set if the key was absent, so that `table` has the columns of the first write. */
-  declare isForNewTable?: boolean;
+  /** The columns of the first row that was put, unless the transaction had found the table by then. */
+  declare newTableSchema?: Schema | undefined;
   /** The entries of the rows by index, once ranges are read among many rows. */
   declare entries: (BufferIndex | undefined)[] | undefined;
   /** The writes since the last source. Undefined before the first. */

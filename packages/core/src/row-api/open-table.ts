@@ -339,7 +339,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (below !== table && below instanceof Table && below.definition !== undefined)
       throw this.noteRefusal(keyMismatch(table.name, below.definition.key, columnsOfKey(this.keyColumn)));
     const buffer = new BufferedRows(table, this.keyColumn);
-    if (below === undefined) buffer.isForNewTable = true;
+    if (below === undefined) buffer.newTableSchema = table.schema;
     this.buffer = buffer;
     this.setOperation(this.version === undefined ? this.stepsWith(buffer) : buffer, policy);
     return buffer;

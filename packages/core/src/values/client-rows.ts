@@ -1,6 +1,6 @@
 /**
  * The write buffer of a transaction whose table is in a shard. Its cells have the positions of an empty table
- * with the same columns, or with those of a row type while the client has not seen the table.
+ * with the same columns, or with those of its row types while the client has not seen the table.
  */
 import { DataType, type Field, Precision, type RecordBatch, Schema, util } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
@@ -10,6 +10,7 @@ import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import type { Cell, CellRow } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import { writtenColumnsOf } from "../engine/draft.ts";
 import { convertRows, type PendingRow, RowBuffer, type Savepoints } from "../engine/row-buffer.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
@@ -40,7 +41,18 @@ export class ClientRows extends RowBuffer {
 
   /** Whether these rows and those of a table can be taken for each other. */
   hasColumnsOf({ schema }: Table): boolean {
-    return schema === this.schema || (doRowsFit(schema, this.schema) && doRowsFit(this.schema, schema));
+    return areInterchangeable(schema, this.schema);
+  }
+
+  /** Columns that hold these rows and those of another row type; undefined if they have to stay apart. */
+  schemaWith(other: Schema): Schema | undefined {
+    // The order of a source's dictionaries would not survive a conversion.
+    return this.sources.length > 0 ? undefined : unionsOf(this.table)(other).schema;
+  }
+
+  /** The columns that an absent table gets. @param wasFound whether the transaction has seen a table */
+  columnsIfAbsent(wasFound: boolean): Schema {
+    return (wasFound ? undefined : this.newTableSchema) ?? writtenColumnsOf(this);
   }
 
   /** A copy for a table with other columns. @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` */
@@ -48,6 +60,8 @@ export class ClientRows extends RowBuffer {
     const copy = new ClientRows(table, this.keyColumn);
     copy.fill(convertRows(this.rows, this.table, table));
     copy.inserts = this.inserts;
+    copy.mayIgnore = this.mayIgnore;
+    copy.newTableSchema = this.newTableSchema;
     copy.isPartial = copy.rows.some(({ cells }) => cells?.includes(undefined));
     if (doRowsFit(table.schema, this.schema)) copy.sources = this.sources.slice();
     return copy;
@@ -68,7 +82,12 @@ export class ClientRows extends RowBuffer {
     const nullsOf = (row: PendingRow) => (row.nullFields && isSelected(row) ? row.nullFields : undefined);
     if (!this.rows.some(nullsOf)) return this;
     const fields = this.rows.flatMap((row) => nullsOf(row) ?? []);
-    const table = widened(this.table, new Set(fields));
+    const table = emptyTable(
+      this.table.name,
+      widened(this.table, new Set(fields)),
+      undefined,
+      this.keyColumn,
+    );
     const added = table.schema.fields.slice(this.schema.fields.length);
     const copy = new ClientRows(table, this.keyColumn);
     const cellsOf = (row: PendingRow) =>
@@ -116,7 +135,7 @@ export class ClientRows extends RowBuffer {
 }
 
 /** Adds columns as a definition does, which skips known names and gives dictionaries their own ids. */
-function widened({ name, schema, keyColumn }: Table, fields: Iterable<Field>): Table {
+function widened({ name, schema, keyColumn }: Table, fields: Iterable<Field>): Schema {
   const key = columnsOfKey(keyColumn);
   let wide = schema;
   for (const field of fields) {
@@ -124,7 +143,28 @@ function widened({ name, schema, keyColumn }: Table, fields: Iterable<Field>): T
     const change = { kind: "define", schema: new Schema([field]), key, indexes: [] } as const;
     if (!wide.names.includes(field.name)) wide = planTableChange(facts, change, name)!.schema;
   }
-  return emptyTable(name, wide, undefined, keyColumn);
+  return wide;
+}
+
+/** Whether rows with these columns can be taken for each other. @internal */
+export function areInterchangeable(a: Schema, b: Schema): boolean {
+  return a === b || (doRowsFit(a, b) && doRowsFit(b, a));
+}
+
+const unionsOf = memoize((table: Table) => memoize((other: Schema) => ({ schema: unionOf(table, other) })));
+
+/** A column is required only if both sides require it. Undefined if one has two types. */
+function unionOf(table: Table, other: Schema): Schema | undefined {
+  const { schema } = table;
+  const theirs = new Map(other.fields.map((field) => [field.name, field]));
+  const optional = (field: Field) => (field.nullable ? field : field.clone({ nullable: true }));
+  const shared = schema.fields.filter(({ name }) => theirs.has(name));
+  const counterparts = shared.map(({ name }) => optional(theirs.get(name)!));
+  if (!areInterchangeable(new Schema(shared.map(optional)), new Schema(counterparts))) return undefined;
+  const fields = widened(table, other.fields.map(optional)).fields.map((field) =>
+    theirs.get(field.name)?.nullable === false ? field : optional(field),
+  );
+  return fields.every((field, i) => field === schema.fields[i]) ? schema : new Schema(fields);
 }
 
 /** @internal */

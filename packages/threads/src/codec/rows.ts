@@ -42,10 +42,10 @@ export function readRecord(reader: Reader, table: Table): TableWrite {
 
 /** Rows by key, for a table that the commit itself creates or copies, so that they have no ids yet. */
 export function writeBuffer(writer: Writer, buffer: RowBuffer): void {
-  const { keyColumn, schema, isForNewTable, sources, finalRows } = buffer;
+  const { keyColumn, schema, newTableSchema, sources, finalRows } = buffer;
   writer.text(keyColumn);
   writeBatch(writer, emptyBatchOf(schema));
-  writer.byte(isForNewTable ? 1 : 0);
+  writer.byte(newTableSchema === undefined ? 0 : 1);
   writeBatches(writer, sources);
   writer.varint(finalRows.length);
   const fields = new Map<Field, number>();
@@ -85,7 +85,7 @@ export function readBuffer(reader: Reader, name: string): RowBuffer {
   const keyColumn = reader.text();
   const table = new Table(name, new RowStore(readBatch(reader)), keyColumn, undefined);
   const buffer = new RowBuffer(table, keyColumn);
-  buffer.isForNewTable = reader.byte() === 1;
+  if (reader.byte() === 1) buffer.newTableSchema = buffer.schema;
   for (const source of readBatches(reader)) buffer.addSource(source, NO_SAVEPOINTS);
   const fields: Field[] = [];
   for (let left = reader.varint(); left > 0; left--) {

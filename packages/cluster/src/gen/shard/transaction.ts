@@ -344,6 +344,7 @@ export type MergeStep = {
   readonly change?: string | undefined;
   readonly isPartial?: boolean | undefined;
   readonly isDefaultKey?: boolean | undefined;
+  readonly isContinued?: boolean | undefined;
 };
 export const MergeStep: wire.Codec<MergeStep> = {
   write(writer, value) {
@@ -352,6 +353,7 @@ export const MergeStep: wire.Codec<MergeStep> = {
     if (value.change !== undefined) wire.writeText(writer, 3, value.change);
     if (value.isPartial) writer.presentUint(4, value.isPartial ? 1 : 0);
     if (value.isDefaultKey) writer.presentUint(5, value.isDefaultKey ? 1 : 0);
+    if (value.isContinued) writer.presentUint(6, value.isContinued ? 1 : 0);
   },
   read(reader) {
     let $rows: MergeStep["rows"] = wire.NO_BYTES;
@@ -359,6 +361,7 @@ export const MergeStep: wire.Codec<MergeStep> = {
     let $change: MergeStep["change"] | undefined;
     let $isPartial: MergeStep["isPartial"] | undefined;
     let $isDefaultKey: MergeStep["isDefaultKey"] | undefined;
+    let $isContinued: MergeStep["isContinued"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -367,10 +370,11 @@ export const MergeStep: wire.Codec<MergeStep> = {
         case 3: seen = wire.once(reader, seen, 4, "MergeStep.change"); $change = reader.string(); break;
         case 4: seen = wire.once(reader, seen, 8, "MergeStep.isPartial"); $isPartial = (reader.bool()) || undefined; break;
         case 5: seen = wire.once(reader, seen, 16, "MergeStep.isDefaultKey"); $isDefaultKey = (reader.bool()) || undefined; break;
+        case 6: seen = wire.once(reader, seen, 32, "MergeStep.isContinued"); $isContinued = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`MergeStep has field ${field}`);
       }
     }
-    const value: wire.Mutable<MergeStep> = { rows: $rows, keyColumn: $keyColumn, change: $change, isPartial: $isPartial, isDefaultKey: $isDefaultKey };
+    const value: wire.Mutable<MergeStep> = { rows: $rows, keyColumn: $keyColumn, change: $change, isPartial: $isPartial, isDefaultKey: $isDefaultKey, isContinued: $isContinued };
     return value;
   },
 };
@@ -380,29 +384,33 @@ export type ChangeRows = {
   readonly keyColumn: string;
   readonly steps: readonly RowsStep[];
   readonly isDefaultKey?: boolean | undefined;
+  readonly columns?: Uint8Array | undefined;
 };
 export const ChangeRows: wire.Codec<ChangeRows> = {
   write(writer, value) {
     wire.writeText(writer, 1, value.keyColumn);
     for (const item of value.steps) wire.writeNested(writer, 2, RowsStep, item);
     if (value.isDefaultKey) writer.presentUint(3, value.isDefaultKey ? 1 : 0);
+    if (value.columns !== undefined) writer.presentBytes(4, value.columns);
   },
   read(reader) {
     let $keyColumn: ChangeRows["keyColumn"] | undefined;
     let $steps: ChangeRows["steps"] = wire.NO_ITEMS;
     let $isDefaultKey: ChangeRows["isDefaultKey"] | undefined;
+    let $columns: ChangeRows["columns"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: seen = wire.once(reader, seen, 1, "ChangeRows.keyColumn"); $keyColumn = reader.string(); break;
         case 2: $steps = wire.append($steps, reader.nested(RowsStep.read)); break;
         case 3: seen = wire.once(reader, seen, 4, "ChangeRows.isDefaultKey"); $isDefaultKey = (reader.bool()) || undefined; break;
+        case 4: seen = wire.once(reader, seen, 8, "ChangeRows.columns"); $columns = reader.bytes(); break;
         default: throw reader.unsupported(`ChangeRows has field ${field}`);
       }
     }
     if ($keyColumn === undefined) throw reader.malformed("ChangeRows has no keyColumn");
     if ($steps.length === 0) throw reader.malformed("ChangeRows.steps is empty");
-    const value: wire.Mutable<ChangeRows> = { kind: "rows", keyColumn: $keyColumn, steps: $steps, isDefaultKey: $isDefaultKey };
+    const value: wire.Mutable<ChangeRows> = { kind: "rows", keyColumn: $keyColumn, steps: $steps, isDefaultKey: $isDefaultKey, columns: $columns };
     return value;
   },
 };

@@ -99,16 +99,17 @@ function headAfterStep(
   key: string,
 ): TableMetadata | undefined {
   if (before !== undefined && !("change" in step)) return before;
+  if (step instanceof ClientRows) {
+    // Deletions create no table, so the columns of their row type do not count.
+    const schema = step.newTableSchema ?? (step.rows.findLast(({ cells }) => cells) && step.schema);
+    return schema && { schema, definition: undefined, keyColumn: step.keyColumn };
+  }
   const known = headsOfStep.get(step);
   if (known !== undefined && known[0] === before) return known[1];
   const after =
     "change" in step
       ? headOf(applyTableChange(before && emptyTableOf(before, key), step.change, key))
-      : {
-          schema: step instanceof ClientRows ? step.schema : step.rows.schema,
-          definition: undefined,
-          keyColumn: step.keyColumn,
-        };
+      : { schema: step.rows.schema, definition: undefined, keyColumn: step.keyColumn };
   headsOfStep.set(step, [before, after]);
   return after;
 }

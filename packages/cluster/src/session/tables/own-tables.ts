@@ -86,6 +86,8 @@ export function writeToContinue(state: ClusterState, key: string, { keyColumn }:
   const buffer = new ClientRows(emptyTable(key, batch.schema, undefined, keyColumn), keyColumn);
   const { rows, source } = rowsOfBatch(buffer.table, batch, { onConflict: "ignore" });
   buffer.fill(rows);
+  buffer.mayIgnore = true;
+  buffer.newTableSchema = batch.schema;
   if (source !== undefined) buffer.sources = [source];
   // A rollback returns to the batch, and what was read of its copy stays read (IS-5).
   if (state.writes.savepoints > 0)

@@ -26,7 +26,7 @@ import type { Schema } from "apache-arrow";
 
 import { type IndexRead, IndexRows } from "../../locks/read-ranges.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { isByRow, lastRowsOf, onlyRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
+import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
 import { certainOwnHead, ownHead } from "./own-head.ts";
 import { prepareDefinition, writeToContinue } from "./own-tables.ts";
@@ -63,15 +63,22 @@ export class ShardTable implements TableAccess {
   /** Whether `table` has the columns of the table, and not just those that the caller expects. */
   readonly #isKnown: boolean;
   readonly #wasAbsent: boolean;
+  /** Whether the rows that other row types have written can be converted to the columns of `table`. */
+  readonly #holdsEarlierRows: boolean;
+  /** The columns that the caller expects, unless the table is known to exist. */
+  readonly #newTableSchema: Schema | undefined;
   #written: WriteIntent | undefined;
 
   constructor(operation: TableOperation, name: string, keyColumn: string, schema: Schema) {
     const { state } = operation;
-    const head = isStillAbsent(state, name) ? undefined : certainOwnHead(state, name);
+    const head = certainOwnHead(state, name);
     const actual = operation.schema;
+    this.#written = state.writes.get(name);
+    this.buffer = lastRowsOf(this.#written?.intent, keyColumn);
+    const union = head === null ? this.buffer?.schemaWith(schema) : undefined;
     const isExpected = actual === undefined || (head !== null && head?.schema === actual);
     this.table = isExpected
-      ? emptyTable(name, head?.schema ?? schema, head?.definition, keyColumn)
+      ? emptyTable(name, head?.schema ?? union ?? schema, head?.definition, keyColumn)
       : emptyTable(name, actual, undefined, keyColumn);
     this.#wasAbsent = head === undefined;
     this.#operation = operation;
@@ -79,8 +86,8 @@ export class ShardTable implements TableAccess {
     this.heap = state.host;
     this.#name = name;
     this.#isKnown = head !== null || actual !== undefined;
-    this.#written = state.writes.get(name);
-    this.buffer = lastRowsOf(this.#written?.intent, keyColumn);
+    this.#holdsEarlierRows = this.#isKnown || union !== undefined;
+    this.#newTableSchema = head ? undefined : schema;
   }
 
   get exists(): boolean {
@@ -180,9 +187,12 @@ export class ShardTable implements TableAccess {
       row.baselines = buffer.find(row.key)?.baselines ?? state.takeRowBaseline(name, keyColumn, row.key);
     if (row.onConflict === "ignore" && state.hasUnknownChanges(name)) row.onConflict = "fail";
     buffer.write(row, state.writes);
+    if (row.cells === undefined || this.#newTableSchema === undefined || buffer.newTableSchema) return;
+    buffer.newTableSchema = this.#newTableSchema;
+    if (state.writes.savepoints > 0) state.writes.onRollback(() => (buffer.newTableSchema = undefined));
   }
 
-  /** Earlier rows with other columns are converted if the table's are known, and else stay a step apart. */
+  /** Earlier rows with other columns are converted if that is possible, and else stay a step apart. */
   #startBuffer(policy: ConflictPolicy): void {
     const { table } = this;
     const head = certainOwnHead(this.#state, this.#name);
@@ -190,7 +200,11 @@ export class ShardTable implements TableAccess {
       throw keyMismatch(this.#name, head.definition.key, columnsOfKey(table.keyColumn));
     const former = writeToContinue(this.#state, this.#name, table);
     const last = lastRowsOf(former, table.keyColumn);
-    const continued = last?.hasColumnsOf(table) ? last : this.#isKnown ? last?.convertedTo(table) : undefined;
+    const continued = last?.hasColumnsOf(table)
+      ? last
+      : this.#holdsEarlierRows
+        ? last?.convertedTo(table)
+        : undefined;
     const { writes } = this.#state;
     if (continued !== undefined && continued !== last && writes.savepoints > 0) {
       // A rollback returns to the originals, and what was read of their copies stays read (IS-5).
@@ -285,11 +299,4 @@ export function awaitDefinition(operation: TableOperation, key: string): void {
     // A read of an absent key would give a blind write a baseline.
     if (isDeclared()) await tables.head(key);
   });
-}
-
-/** Deletions create no table, so the columns of their row type do not count. */
-function isStillAbsent({ tables, writes }: ClusterState, name: string): boolean {
-  const buffer = onlyRowsOf(writes.get(name)?.intent);
-  if (buffer === undefined || !tables.isKnown(name) || tables.known(name) !== undefined) return false;
-  return buffer.rows.findLast(({ cells }) => cells !== undefined) === undefined;
 }

@@ -5,6 +5,7 @@ import type { CellRow } from "@khonsu/core/internal";
 import { andThen, isRefusal } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
+  areInterchangeable,
   decodeDefinition,
   doRowsFit,
   encodeDefinition,
@@ -110,8 +111,7 @@ export class TableReads {
     return (
       head.keyColumn === response.keyColumn &&
       (head.definition && encodeDefinition(head.definition)) === response.definition &&
-      doRowsFit(head.schema, schema) &&
-      doRowsFit(schema, head.schema)
+      areInterchangeable(head.schema, schema)
     );
   }
 
@@ -129,9 +129,7 @@ export class TableReads {
 
   /** Like `head`, but always asks the shard. */
   async fetchHead(key: string): Promise<TableMetadata | undefined> {
-    const found = (await this.keepsDefinitions(key))
-      ? await this.#state.fetchRows({ key, keyColumn: "", rows: [], query: "" })
-      : undefined;
+    const found = (await this.keepsDefinitions(key)) ? await this.#state.fetchRows(headRead(key)) : undefined;
     this.#rowCounts.set(key, found?.count ?? 0);
     if (found?.found !== undefined) return this.note(found, decodeRows(found.found).schema);
     const { value } = await this.#state.committed(key, true);
@@ -280,6 +278,11 @@ export class TableReads {
       retryable: true,
     });
   }
+}
+
+/** Asks for the columns and the definition of a table. */
+export function headRead(key: string): RowsRead {
+  return { key, keyColumn: "", rows: [], query: "" };
 }
 
 /** Later reads need the same object, for which the results of the transaction's writes are cached. */

@@ -107,7 +107,8 @@ export function* merged(
   mode: WriteMode,
 ): Steps<ShardValue | undefined> {
   let value = base;
-  for (const step of steps) {
+  for (let next = 0; next < steps.length; ) {
+    const step = steps[next++]!;
     const { change, isPartial, rows } = step;
     if (change !== undefined) {
       value = yield* redefined(value, step, key);
@@ -117,7 +118,14 @@ export function* merged(
     const given = step.isDefaultKey === true ? (ownKeyOf(value) ?? step.keyColumn) : step.keyColumn;
     const keyColumn = given !== undefined && isDefault ? keyOf(value, given) : given;
     const by = keyColumn === undefined ? undefined : { keyColumn, isRequired: true };
-    value = yield* withRows(value, rows, by, key, mode, { isPartial, isOnlyStep: steps.length === 1 });
+    const further: Uint8Array[] = [];
+    // An absent table has no index to violate, and takes its columns from the first rows.
+    while (value !== undefined && steps[next]?.isContinued === true) further.push(steps[next++]!.rows);
+    value = yield* withRows(value, rows, by, key, mode, {
+      isPartial,
+      isOnlyStep: steps.length === 1,
+      further,
+    });
   }
   return value;
 }
@@ -127,6 +135,12 @@ export function keyOf(table: ShardValue | undefined, defaultColumn: string): str
   return table?.definition === undefined ? defaultColumn : table.keyColumn!;
 }
 
+interface RowsOptions extends Pick<MergeStep, "isPartial"> {
+  readonly isOnlyStep?: boolean;
+  /** The rows of the steps that continue this one. */
+  readonly further?: readonly Uint8Array[];
+}
+
 /** `base` with rows added, or merged by a key column. @throws RowError */
 export function* withRows(
   base: ShardValue | undefined,
@@ -134,10 +148,7 @@ export function* withRows(
   by: MergeBy | undefined,
   key: string,
   mode: WriteMode,
-  {
-    isPartial,
-    isOnlyStep = true,
-  }: { readonly isPartial?: boolean | undefined; readonly isOnlyStep?: boolean } = {},
+  { isPartial, isOnlyStep = true, further = NO_ITEMS }: RowsOptions = {},
 ): Steps<ShardValue> {
   // Only a row-level write may be a change record.
   if (base === undefined || mode.version < TABLES_VERSION || RowList.isRecord(bytes))
@@ -145,8 +156,14 @@ export function* withRows(
   if (mode.supportsTables) yield* base.decoding();
   const isDeclared = base.definition !== undefined;
   const keyColumn = by?.isRequired === true ? by.keyColumn : undefined;
-  const rows = fitting(base, bytes, keyColumn, key, mode, { isPartial });
-  const origin = rows === bytes || keyColumn === undefined ? undefined : originOf([bytes], rows);
+  const sent = [bytes, ...further];
+  const parts: Uint8Array[] = [];
+  for (const part of sent) {
+    if (parts.length > 0) yield;
+    parts.push(fitting(base, part, keyColumn, key, mode, { isPartial }));
+  }
+  const rows = concatenated(parts);
+  const origin = rows === bytes || keyColumn === undefined ? undefined : originOf(sent, rows);
   yield;
   if (isDeclared && isOnlyStep) {
     const batch = wrapRowErrors(() => changedRows(rows));
@@ -179,12 +196,18 @@ export function* withRows(
  */
 export function fittingChanges(
   base: ShardValue | undefined,
-  { key, mergeBy }: Write,
+  write: Write,
   given: RowsOperation,
   dropped: readonly DroppedRows[],
   mode: WriteMode,
 ): readonly RowsChange[] {
+  const { key, mergeBy } = write;
   const steps = keptSteps(key, given, dropped);
+  if (base === undefined && given.columns !== undefined && steps.some(({ put }) => put !== undefined)) {
+    const creation = { keyColumn: given.keyColumn, put: given.columns, deleted: undefined };
+    const empty = ShardValue.change(undefined, [creation], key, mode)!;
+    return [creation, ...fittingChanges(empty, write, given, dropped, mode)];
+  }
   if (base === undefined || (base.definition === undefined && !mode.supportsTables))
     return steps.map(({ put, deleted }) => ({ keyColumn: given.keyColumn, put, deleted }));
   const isDefault = mergeBy?.isRequired === false && given.steps.every(({ isPartial }) => isPartial !== true);
@@ -208,10 +231,7 @@ export function fittingChanges(
   }
   wrapRowErrors(() => checkKeyColumn(base.decode(), keyColumn, key));
   if (puts.length === 0) return changes;
-  const put =
-    puts.length === 1
-      ? puts[0]!
-      : wrapRowErrors(() => encodeBatches([concatWidening(puts.map(changedRows))]));
+  const put = concatenated(puts);
   const sent = isAsSent ? undefined : steps.flatMap((step) => step.put ?? []);
   return append(changes, { keyColumn, put, deleted: undefined, origin: sent && originOf(sent, put) });
 }
@@ -241,6 +261,11 @@ export function* precomputingRows(
     return rows;
   };
   yield* precomputing(changes, before, steps());
+}
+
+function concatenated(parts: readonly Uint8Array[]): Uint8Array {
+  if (parts.length === 1) return parts[0]!;
+  return wrapRowErrors(() => encodeBatches([concatWidening(parts.map(changedRows))]));
 }
 
 function originOf(sent: readonly Uint8Array[], completed: Uint8Array): Origin {
