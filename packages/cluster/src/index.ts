@@ -279,7 +279,8 @@ export {
   type SessionTimeouts,
 } from "./replica/index.ts";
 export { IndexBuilds } from "./replica/index-builds.ts";
-export type { MemoryBudget, MemoryEstimate } from "./replica/memory-estimate.ts";
+export type { MemoryBudget } from "./replica/memory-budget.ts";
+export type { MemoryEstimate } from "./replica/memory-estimate.ts";
 export {
   type ClusterChange,
   type ClusterCommitEvent,

@@ -123,10 +123,12 @@ export class ClaimClient {
     return isStarving && !isFutile && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
   }
 
-  /** Called for an attempt that has lost to a committed transaction, before `end`. */
-  noteConflict(attemptMs: number): void {
+  /** Called for an attempt that has lost to another transaction, before `end`. */
+  noteConflict(attemptMs: number, refusal: ClusterState["refusal"] = "conflict"): void {
     this.#conflicts++;
-    this.#attemptMs = attemptMs;
+    // An attempt that meets a lock ends early, and does not show how long a complete one takes.
+    const isEarly = refusal === "busy" && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
+    this.#attemptMs = isEarly ? Math.max(this.#attemptMs, attemptMs) : attemptMs;
     if (this.#current === undefined) return;
     if (attemptMs >= this.#current.holdMs) this.#outlastedClaims++;
     else this.#failedClaims++;
@@ -157,9 +159,9 @@ function claimsOf(state: ClusterState, claimsTables: boolean): Map<number, Claim
   for (const [shard, { reads, ranges, rows = [] }] of certifiedReads)
     used.set(shard, { keys: reads.map(({ key }) => key), ranges, rows: [...rows] });
   for (const { key, intent, policy } of state.writes.entries) {
-    // A shard nearly always resolves the conflicts of the other policies.
+    // A shard nearly always resolves the conflicts of the other policies, but none gets past a lock.
     const mayConflict = policy.onConflict === "fail" || typeof policy.onConflict === "function";
-    if (!mayConflict && !claimsTables) continue;
+    if (!mayConflict && !claimsTables && state.refusal !== "busy") continue;
     const shard = placement.shardOf(key);
     if (!used.has(shard)) used.set(shard, { keys: [], ranges: [], rows: [] });
     const { keys, rows } = used.get(shard)!;

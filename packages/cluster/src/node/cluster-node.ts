@@ -14,7 +14,8 @@ import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { Transport } from "../ports/transport.ts";
 import { ClockHistory } from "../replica/clock-history.ts";
-import { MemoryBudget, type MemoryEstimate } from "../replica/memory-estimate.ts";
+import { MemoryBudget } from "../replica/memory-budget.ts";
+import type { MemoryEstimate } from "../replica/memory-estimate.ts";
 import { ShardLog } from "../replica/shard-log.ts";
 import { DEFAULT_TIMEOUTS, type SessionTimeouts, ShardReplica } from "../replica/shard-replica.ts";
 import {
@@ -234,6 +235,10 @@ export class ClusterNode {
       (timestamp) => this.clock.merge(timestamp),
       (layout) => this.#onLayout(shard, layout),
       runtime,
+      () => {
+        const consensus = this.#hosted.get(shard)?.replica.consensus;
+        return consensus === undefined || consensus.status().isReplaying === true;
+      },
     );
     const consensus = await openConsensus(shard, log, how);
     const replica = new ShardReplica({

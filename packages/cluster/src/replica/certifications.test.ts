@@ -10,7 +10,7 @@ import type { Command } from "../shard/command.ts";
 import type { ShardTransaction, Write } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { type Certification, Certifications } from "./certifications.ts";
-import { MemoryBudget } from "./memory-estimate.ts";
+import { MemoryBudget } from "./memory-budget.ts";
 import { ShardLog } from "./shard-log.ts";
 
 const LOCK_MS = 100;

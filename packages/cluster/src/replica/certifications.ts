@@ -15,7 +15,9 @@ import type { AdvisoryLocks } from "../locks/advisory-locks.ts";
 import type { ClaimRequest } from "../locks/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
+import { unmergeable } from "../shard/certify.ts";
 import type { Refusal } from "../shard/refusal.ts";
+import { RowError } from "../shard/row-error.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
@@ -23,9 +25,10 @@ import { pause } from "../time/pause.ts";
 import { encodeChecked } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
-import { estimateMemory, type MemoryBudget } from "./memory-estimate.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
+import { estimateMemory } from "./memory-estimate.ts";
 import { RequestedClaims } from "./requested-claims.ts";
-import type { ShardLog } from "./shard-log.ts";
+import type { AppliedEntry, ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
 /** A request that the shard certifies when its entry is applied. @internal */
@@ -143,9 +146,20 @@ export class Certifications {
     if (writes.length === 0 || log.machine.statusOf(request.id).kind !== "unknown")
       return this.#admit(request);
     const announced = writes.map((write) => consensus.propose(encodeChecked({ kind: "build", write })));
-    return Promise.all(announced)
-      .then(() => log.builds?.offerTo(writes))
-      .then(() => this.#admit(request));
+    return Promise.all(announced).then(async (entries) => {
+      await log.builds?.offerTo(writes);
+      return this.#refuseViolation(request, entries) ?? this.#admit(request);
+    });
+  }
+
+  /** Its entry would build the index again to find the duplicate, while all later entries wait. */
+  #refuseViolation({ id, request }: Certification, entries: readonly unknown[]): Applied | undefined {
+    const { builds, machine } = this.#options.log;
+    const started = entries.map((entry) => (entry as AppliedEntry | undefined)?.build);
+    const write = request.writes.find((each) => builds?.violationOf(each, started) !== undefined);
+    if (write === undefined || machine.statusOf(id).kind !== "unknown" || !machine.isUpToDate(request))
+      return undefined;
+    return refused(unmergeable(write.key, new RowError(builds!.violationOf(write, started)!), true));
   }
 
   #admit(request: Certification): Promise<unknown> {

@@ -13,6 +13,7 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 import { type KeyOperation, LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { IndexBuilds, writesToBuild } from "./index-builds.ts";
 import { estimateMemory } from "./memory-estimate.ts";
+import { ShardLog } from "./shard-log.ts";
 
 const Seat = rowType({ id: new Int32(), seat: new Int32() }, { key: "id" });
 const seats = Seat.toBatch(range(0, 30_000).map((id) => ({ id, seat: id })));
@@ -62,7 +63,7 @@ test.each([
   const transaction = transactionOf(defineOf(options));
   expect(estimateMemory(transaction, false, shard)).toBeDefined();
   const [write] = writesToBuild(transaction, machine);
-  builds.start(write!, machine.versions);
+  builds.start(write!, machine);
   await runtime.pass(0);
   expect(estimateMemory(transaction, false, shard)).toBeUndefined();
   await builds.offerTo(transaction.writes);
@@ -80,7 +81,7 @@ test.each(["aborted", "committed"] as const)(
       ShardTransaction,
     ];
     const [write] = writesToBuild(first, machine);
-    builds.start(write!, machine.versions);
+    builds.start(write!, machine);
     await runtime.pass(0);
     await builds.offerTo(first.writes);
     const id = { birth: 50, random: 0, home: 1 };
@@ -113,7 +114,7 @@ async function indexedAfter(meanwhile: KeyOperation) {
   const { builds, machine, runtime, commit } = loaded();
   commit(transactionOf(defineOf({ key: "id" })));
   const transaction = transactionOf(defineOf(BY_SEAT));
-  builds.start(writesToBuild(transaction, machine)[0]!, machine.versions);
+  builds.start(writesToBuild(transaction, machine)[0]!, machine);
   await runtime.pass(0);
   expect(commit({ ...transaction, snapshot: machine.clock, writes: [writeOf(meanwhile)] })).toBe("committed");
   await builds.offerTo(transaction.writes);
@@ -164,9 +165,45 @@ test("a build that finds nothing missing leaves the indexes to the table that sn
   const read = machine.versions.newest("table")!.value!.decode() as Rows;
   const transaction = define();
   const [write] = writesToBuild(transaction, machine);
-  builds.start(write!, machine.versions);
+  builds.start(write!, machine);
   await runtime.pass(0);
   expect(commit(transactionOf(alterOf({ dropIndexes: ["bySeat"] })))).toBe("committed");
   await builds.offerTo(transaction.writes);
   expect([commit(transaction), read.isIndexed]).toEqual(["committed", true]);
 });
+
+test("a replay starts no builds", () => {
+  const source = new TableLog(LATEST_VERSION);
+  source.commit(put(seats));
+  source.apply({ kind: "build", write: transactionOf(defineOf(BY_SEAT)).writes[0]! });
+  for (const isReplaying of [true, false]) {
+    const log = new ShardLog(
+      0,
+      () => {},
+      undefined,
+      new ManualRuntime(),
+      () => isReplaying,
+    );
+    for (const entry of source.entries) log.apply(0, entry);
+    expect(log.builds!.isBuilding).toBe(!isReplaying);
+  }
+});
+
+test.each([true, false])(
+  "a duplicate counts only for its own build, without a prepared writer: %s",
+  async (isLocked) => {
+    const [runtime, log] = [new ManualRuntime(), new TableLog(LATEST_VERSION)];
+    log.commit(put(seats));
+    log.commit(change(Seat.toBatch([{ id: 1, seat: 2 }])));
+    if (isLocked) log.prepare(change(undefined, [1]));
+    const indexes = { bySeat: { on: ["seat"], unique: true } };
+    const [write] = transactionOf(defineOf({ key: "id", indexes })).writes;
+    const builds = new IndexBuilds(runtime);
+    const started = [0, 1].map(() => builds.start(write!, log.machine));
+    await runtime.pass(0);
+    expect(started.map((build) => builds.violationOf(write!, [build]) !== undefined)).toEqual([
+      !isLocked,
+      false,
+    ]);
+  },
+);

@@ -4,7 +4,7 @@
  * commit then only corrects the entries of the rows that have changed. No build is part of the state.
  */
 import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
-import type { Runtime } from "@khonsu/core";
+import { isKhonsuError, type KhonsuError, type Runtime } from "@khonsu/core";
 import {
   applyTableChange,
   combiningForTable,
@@ -23,13 +23,14 @@ import {
   type ShardTransaction,
   type Write,
 } from "../shard/transaction.ts";
-import type { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 
 /** How long a finished build is kept for its commit, in milliseconds. */
 const KEPT_MS = 60_000;
 /** A long build is kept for this multiple of its duration, since other shards may build as long. */
 const KEPT_DURATIONS = 10;
+
+const NO_LOCKS = { reads: [], writes: [], ranges: [], rowReads: [], rowWrites: [] };
 
 /** Its table is undefined before the end, and if the change is refused or has no effect. */
 interface Build extends BuiltIndexes {
@@ -39,6 +40,8 @@ interface Build extends BuiltIndexes {
   idleSince: number | undefined;
   /** The prepared transaction that has its table. */
   holder: TransactionId | undefined;
+  /** A duplicate in rows that included every commit acknowledged before the build. */
+  violation?: KhonsuError;
 }
 
 /**
@@ -72,8 +75,9 @@ export class IndexBuilds {
     return known !== undefined && (known.idleSince === undefined || known.table?.isIndexed === true);
   }
 
-  start(write: Write, versions: Versions): void {
-    if (this.has(write)) return;
+  /** The result resolves at the end of the build. Undefined: there is one already. */
+  start(write: Write, { locks, versions }: ShardStateMachine): Promise<void> | undefined {
+    if (this.has(write)) return undefined;
     const newest = () => versions.newest(write.key)?.value;
     function* building(): Steps<void> {
       const base = newest();
@@ -97,10 +101,16 @@ export class IndexBuilds {
       build.idleSince = this.#runtime.now();
       build.keptMs = Math.max(KEPT_MS, KEPT_DURATIONS * (build.idleSince - begun));
     };
-    // The commit meets the same error, and records it.
-    const done = inSlices(this.#runtime, building()).then(end, end);
+    const isCurrent = locks.obstacleTo({ ...NO_LOCKS, reads: [write.key] }) === undefined;
+    // The commit meets any other error again, and records it.
+    const fail = (error: unknown) => {
+      if (isCurrent && isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) build.violation = error;
+      end();
+    };
+    const done = inSlices(this.#runtime, building()).then(end, fail);
     const build: Build = { done, table: undefined, keptMs: KEPT_MS, idleSince: undefined, holder: undefined };
     this.#builds.set(nameOf(write), build);
+    return done;
   }
 
   /** Resolves once the builds for these writes have ended and are offered to them. Undefined: none. */
@@ -112,6 +122,18 @@ export class IndexBuilds {
       return build.done.then(() => build.holder === undefined && offerIndexes(changesIn(write), build));
     });
     return offers.length === 0 ? undefined : Promise.all(offers);
+  }
+
+  /**
+   * What a build has found, unless the write also changes rows and so may remove the duplicate.
+   *
+   * @param started results of `start`. Any other build may have rows from before the request.
+   */
+  violationOf(write: Write, started: readonly unknown[]): KhonsuError | undefined {
+    const { operation } = write;
+    if (operation.kind !== "merge" || changesIn(write).length < operation.steps.length) return undefined;
+    const build = this.#builds.get(nameOf(write));
+    return build !== undefined && started.includes(build.done) ? build.violation : undefined;
   }
 
   /** Called after `command` was applied. A commit keeps the indexes; an abort leaves them to the retry. */

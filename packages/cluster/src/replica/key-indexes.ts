@@ -111,10 +111,15 @@ export function keyedStepOf(
   return steps.find(({ keyColumn }) => keyColumn !== undefined);
 }
 
-/** The column by which `operation` first finds rows of an undeclared table, unless that has its index. */
-export function unindexedKeyOf(operation: KeyOperation, value: ShardValue): string | undefined {
+/** The column by which `operation` first finds rows of an undeclared table. */
+export function lookupKeyOf(operation: KeyOperation, value: ShardValue): string | undefined {
   const keyed = keyedStepOf(operation);
-  const keyColumn = (keyed?.isDefaultKey === true ? ownKeyOf(value) : undefined) ?? keyed?.keyColumn;
+  return (keyed?.isDefaultKey === true ? ownKeyOf(value) : undefined) ?? keyed?.keyColumn;
+}
+
+/** Like `lookupKeyOf`, unless that column has its index. */
+export function unindexedKeyOf(operation: KeyOperation, value: ShardValue): string | undefined {
+  const keyColumn = lookupKeyOf(operation, value);
   if (keyColumn === undefined || !value.isDecoded || isCopiedForTable(value.decode())) return keyColumn;
   try {
     return tableBy(value.decode(), keyColumn, "").hasKeyIndex ? undefined : keyColumn;

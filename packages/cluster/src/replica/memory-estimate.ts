@@ -10,15 +10,29 @@ import {
   isBulk,
   isHeavy,
   RowList,
+  tableBy,
 } from "@khonsu/core/tables";
-import { decodeBatches, hasDictionaries, nullRowBytes, rowCount } from "@khonsu/core/values";
+import {
+  decodeBatches,
+  hasDictionaries,
+  type KeyValue,
+  keysIn,
+  nullRowBytes,
+  rowCount,
+} from "@khonsu/core/values";
 import { DataType, type Field, type RecordBatch } from "apache-arrow";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
-import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
+import {
+  changesDefinition,
+  type KeyOperation,
+  type ShardTransaction,
+  type Write,
+} from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 import { NO_ITEMS } from "../wire/codec.ts";
-import { keyedStepOf, unindexedKeyOf } from "./key-indexes.ts";
+import { keyedStepOf, lookupKeyOf, unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 /** The additional memory that a replica needs while it applies an entry, in bytes. */
@@ -41,39 +55,9 @@ const ENTRY_BYTES = 40;
 const NULL_ROWS_MIN = 4096;
 /** The nulls that complete rows are made, gathered and encoded. */
 const NULL_COPIES = 3;
+const KEYS_AT_ONCE = 4096;
 /** Less is never refused, so that a full node can still delete rows. */
 export const ESTIMATED_BYTES_MIN = 2 ** 22;
-
-/** The memory that the entries of all shards of a node need between their proposal and their application. */
-export class MemoryBudget {
-  readonly #hasMemoryFor: (estimate: MemoryEstimate) => boolean;
-  /** Each promise resolves once its reservation has been removed. */
-  readonly #reserved = new Map<Promise<unknown>, MemoryEstimate>();
-
-  constructor(hasMemoryFor: (estimate: MemoryEstimate) => boolean) {
-    this.#hasMemoryFor = hasMemoryFor;
-  }
-
-  /**
-   * Reserves the memory while `propose` runs. An entry that does not fit beside the others waits for them.
-   *
-   * @param refuse is called instead if the entry does not fit alone
-   */
-  async spend<T>(estimate: MemoryEstimate, propose: () => Promise<T>, refuse: () => T): Promise<T> {
-    while (!this.#hasMemoryFor([...this.#reserved.values()].reduce(sumOf, estimate))) {
-      if (this.#reserved.size === 0) return refuse();
-      await Promise.race(this.#reserved.keys());
-    }
-    const result = propose();
-    const ended: Promise<unknown> = Promise.allSettled([result]).then(() => this.#reserved.delete(ended));
-    this.#reserved.set(ended, estimate);
-    return result;
-  }
-}
-
-function sumOf(a: MemoryEstimate, b: MemoryEstimate): MemoryEstimate {
-  return { heapBytes: a.heapBytes + b.heapBytes, bufferBytes: a.bufferBytes + b.bufferBytes };
-}
 
 /**
  * @param takesLocks whether the transaction is going to be prepared here
@@ -120,8 +104,9 @@ function estimateWrite(
   const bytes = payloads.reduce((sum, { length }) => sum + length, 0);
   // TB-16: the first change of a row indexes the key of an undeclared table.
   const lacksKeyIndex = table && definition === "" && unindexedKeyOf(operation, base!) !== undefined;
-  // Most writes are not worth decoding: a row has at least one byte.
-  if (!isRedefined && bytes * (ROW_BYTES + oldRowBytes + nullRowBytes(fields)) < ESTIMATED_BYTES_MIN)
+  // Most writes are not worth a batch: a row has at least one byte.
+  const isSmall = bytes * (ROW_BYTES + oldRowBytes + nullRowBytes(fields)) < ESTIMATED_BYTES_MIN;
+  if (!isRedefined && isSmall && replacedBytes(base, operation, payloads) < ESTIMATED_BYTES_MIN)
     return lacksKeyIndex ? { heapBytes: 0, bufferBytes: tableRows * ENTRY_BYTES } : undefined;
   const batches = payloads
     .filter(({ length }) => length > 0)
@@ -152,7 +137,46 @@ function estimateWrite(
   const isSliced = mayIgnore && batches.some(({ schema }) => hasDictionaries(schema));
   const sliceBytes = isSliced ? SLICE_BYTES + columns * SLICED_CELL_BYTES : 0;
   const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES + sliceBytes;
-  return { heapBytes: bytes + rows * rowBytes + oldBytes, bufferBytes };
+  const oldCellBytes = Math.max(oldBytes, replacedBytes(base, operation, payloads));
+  return { heapBytes: bytes + rows * rowBytes + oldCellBytes, bufferBytes };
+}
+
+/**
+ * The old cells of the rows that a write names, which may be far larger than the table's average. 0 if they
+ * cannot be large, or if finding them would build an index.
+ */
+function replacedBytes(
+  base: ShardValue | undefined,
+  operation: KeyOperation,
+  payloads: readonly Uint8Array[],
+): number {
+  if (base === undefined || base.byteLength < ESTIMATED_BYTES_MIN) return 0;
+  const given = lookupKeyOf(operation, base);
+  const isDeclared = base.definition !== undefined;
+  if (given === undefined || (!isDeclared && unindexedKeyOf(operation, base) !== undefined)) return 0;
+  const table = tableBy(base.decode(), isDeclared ? base.keyColumn! : given, "");
+  const store = table.store();
+  if (store.sizedPositions.length === 0) return 0;
+  let bytes = 0;
+  for (const payload of payloads)
+    for (const key of keysOf(payload, table.keyColumn)) {
+      const rowId = key === null ? -1 : table.find(key, "");
+      if (rowId >= 0) bytes += store.heapBytesOf(rowId);
+    }
+  return bytes;
+}
+
+/** All keys at once might not fit into the heap. None if the column is missing, as in a definition. */
+function* keysOf(payload: Uint8Array, keyColumn: string): Generator<KeyValue | null> {
+  const list = new RowList(payload);
+  try {
+    if (RowList.isRecord(payload)) return yield* list.keys(keyColumn, "");
+    const { batch } = list;
+    for (let row = 0; row < batch.numRows; row += KEYS_AT_ONCE)
+      yield* keysIn(batch.slice(row, row + KEYS_AT_ONCE), keyColumn, "");
+  } catch (error) {
+    if (!isKhonsuError(error)) throw error;
+  }
 }
 
 /**

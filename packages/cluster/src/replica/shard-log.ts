@@ -32,6 +32,12 @@ const FRAME_BYTES = 64 * 1024;
 const RECORD_BYTES = 32;
 
 /** @internal */
+export interface AppliedEntry extends Applied {
+  /** The index build that the entry has started on this replica. */
+  readonly build?: Promise<void>;
+}
+
+/** @internal */
 export class ShardLog implements LogApplication {
   readonly shard: number;
   readonly loadSampler = new LoadSampler();
@@ -41,6 +47,7 @@ export class ShardLog implements LogApplication {
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   readonly #runtime: Runtime | undefined;
+  readonly #isReplaying: () => boolean;
   /** The command that `prepare` has decoded for the next `apply`. */
   #nextBytes: Uint8Array | undefined = undefined;
   #next: Command | undefined = undefined;
@@ -62,13 +69,16 @@ export class ShardLog implements LogApplication {
    * if that is higher. A transaction's start timestamp must be above both.
    * @param onLayout receives the key layout after a migration from or to this shard
    * @param runtime for the pauses between slices of expensive work. Default: nothing is done in slices.
+   * @param isReplaying whether the entries are old ones, for which no writer waits
    */
   constructor(
     shard: number,
     onTimestamp: (timestamp: CommitTimestamp) => void,
     onLayout: (layout: KeyLayout) => void = () => {},
     runtime?: Runtime,
+    isReplaying: () => boolean = () => false,
   ) {
+    this.#isReplaying = isReplaying;
     this.#runtime = runtime;
     this.builds = runtime && new IndexBuilds(runtime);
     this.keyIndexes = runtime && new KeyIndexes(runtime);
@@ -143,7 +153,7 @@ export class ShardLog implements LogApplication {
     return this.#preparations;
   }
 
-  apply(_index: number, command: Uint8Array): Applied {
+  apply(_index: number, command: Uint8Array): AppliedEntry {
     const wasPrepared = command === this.#nextBytes;
     const decoded = wasPrepared ? this.#next! : decodeCommand(command);
     this.#next = this.#nextBytes = undefined;
@@ -159,7 +169,9 @@ export class ShardLog implements LogApplication {
       const commits = ownCommits ?? versions.recentCommits();
       this.#previousEpoch = new PreviousEpoch(epoch, commits, this.#machine.watermark);
     }
-    if (decoded.kind === "build") this.builds?.start(decoded.write, versions);
+    // A replay would run builds at once that were hours apart, and that may never have been committed.
+    const isBuilt = decoded.kind === "build" && !this.#isReplaying();
+    const build = isBuilt ? this.builds?.start(decoded.write, this.#machine) : undefined;
     if ("id" in decoded && applied.status !== undefined) this.builds?.note(decoded, applied.status);
     if (decoded.kind === "receive" && migration.state !== before) {
       this.#lastPiece = xxHash32(command, 0);
@@ -172,7 +184,7 @@ export class ShardLog implements LogApplication {
       this.#shared.note(timestamp, others);
     }
     this.#changed();
-    return applied;
+    return build === undefined ? applied : { ...applied, build };
   }
 
   /** SH-22: in a merge this shard has keys of its own, and their entries must not wait for the indexes. */

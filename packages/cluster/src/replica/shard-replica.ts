@@ -35,7 +35,7 @@ import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { ChangeWaits, isChange } from "./change-waits.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
-import type { MemoryBudget } from "./memory-estimate.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
 import { StaleReads } from "./stale-reads.ts";

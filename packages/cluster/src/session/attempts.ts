@@ -215,9 +215,12 @@ export class ClusterAttempts
   noteRetry(): void {
     this.#restarts++;
     // A reader makes nobody wait for long, because it can read a snapshot instead.
-    if (this.#last?.refusal === "conflict" && this.#last.writes.entries.length > 0) {
+    if (this.#last?.refusal !== undefined && this.#last.writes.entries.length > 0) {
       this.#claim ??= new ClaimClient(this.host);
-      this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - this.#last.heldMs);
+      this.#claim.noteConflict(
+        this.runtime.now() - this.#bodyBegunAt - this.#last.heldMs,
+        this.#last.refusal,
+      );
     }
     this.#claim?.end();
   }

@@ -107,7 +107,7 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
 }
 
 /** Checks TX-5 and TX-6. */
-function resolveConflicts(transaction: ShardTransaction, context: CertifyContext): Resolved | Refusal {
+export function resolveConflicts(transaction: ShardTransaction, context: CertifyContext): Resolved | Refusal {
   const outdated = transaction.isolation === "serializable" ? outdatedRead(transaction, context) : undefined;
   if (outdated !== undefined) return outdated;
   const conflicts: string[] = [];
@@ -353,7 +353,7 @@ export function resolveWrites(
 /**
  * The refusal for an error in rows, which is the same on every replica. Any other error stops the replica.
  */
-function unmergeable(
+export function unmergeable(
   key: string,
   error: unknown,
   supportsTables = false,

@@ -28,6 +28,7 @@ import {
   isExpensive,
   precomputeVote,
   precomputeWrites,
+  resolveConflicts,
   resolveWrites,
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
@@ -275,6 +276,12 @@ export class ShardStateMachine {
   obstacleTo(transaction: ShardTransaction): Obstacle | undefined {
     if (this.locks.isEmpty) return undefined;
     return this.locks.obstacleTo(estimatedFootprint(transaction, this.versions));
+  }
+
+  /** Whether nothing but its rows or a lock could refuse the transaction now. @internal */
+  isUpToDate(transaction: ShardTransaction): boolean {
+    if (!this.migration.serves(transaction) || transaction.snapshot < this.versions.gcThreshold) return false;
+    return !("kind" in resolveConflicts(transaction, this.#context()));
   }
 
   /** Whether a prepared transaction refers to the upload. */

@@ -260,3 +260,45 @@ test("rows with a dictionary need more memory if `ignore` may drop some of them"
       code: "KHONSU_STORAGE_FULL",
     });
   }));
+
+test("a duplicate refuses a unique index without a second build, unless the transaction may not have seen it", () =>
+  inCluster({}, async (cluster) => {
+    const session = await loaded(cluster);
+    const seat = (tx: ClusterTransaction, value: number) =>
+      tx.table(EVEN, Seat).upsert({ id: 1, seat: value });
+    const run = async () => {
+      await using reader = session.begin();
+      await reader.table(EVEN, Seat).get(1);
+      await index(reader);
+      await session.transact((tx) => seat(tx, 2));
+      await expect(reader.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+      await cluster.runtime.sleep(500);
+      cluster.prepareMs = 3000;
+      const begun = cluster.runtime.now();
+      const violation = { code: "KHONSU_CONSTRAINT_VIOLATED", index: "bySeat", value: "2" };
+      await expect(session.transact(index)).rejects.toMatchObject(violation);
+      expect(cluster.runtime.now() - begun).toBeLessThan(1000);
+      cluster.prepareMs = 0;
+      await session.transact(async (tx) => [seat(tx, 1), await index(tx)]);
+    };
+    await cluster.runtime.settle(run());
+  }));
+
+test("a slow change of two shards that keeps meeting locks gets a claim", () =>
+  inCluster({ isOnTime: true, checkpointEntries: 50_000 }, async (cluster) => {
+    const { runtime } = cluster;
+    await loaded(cluster, ODD);
+    const session = await loaded(cluster);
+    [cluster.buildStepMs, cluster.prepareMs] = [50, 600];
+    let isOver = false;
+    const writers = Array.from({ length: 12 }, async (_, id) => {
+      const keys = id % 2 === 0 ? [ODD, EVEN] : [EVEN, ODD];
+      while (!isOver)
+        await session.transact((tx) => keys.map((key) => tx.table(key, Seat).upsert({ id, seat: id })));
+    });
+    await runtime.elapse(100);
+    const built = session.transact((tx) => index(tx).then(() => index(tx, ODD)), { maxRetries: 3 });
+    await expect(runtime.settle(built)).resolves.toBeUndefined();
+    isOver = true;
+    await runtime.settle(Promise.all(writers));
+  }));

@@ -3,31 +3,36 @@ import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
 import { optional, rowType } from "@khonsu/core";
 import { encodeTableChange } from "@khonsu/core/tables";
-import { encodeBatches } from "@khonsu/core/values";
-import { Int32 } from "apache-arrow";
+import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { Int32, type RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
 import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCheckpoint } from "../../wire/checkpoint-codec.ts";
+import type { RowsOperation } from "../row-conflicts.ts";
 import { stateHash } from "../state-hash.ts";
 import { ShardStateMachine } from "../state-machine.ts";
-import { MIXED_ROWS_VERSION, requiredVersion } from "../transaction.ts";
+import { type MergeStep, MIXED_ROWS_VERSION, requiredVersion } from "../transaction.ts";
 
 const COLUMNS = { id: new Int32(), code: new Int32() };
 const Item = rowType(COLUMNS, { key: "id" });
 const Priced = rowType({ ...COLUMNS, price: optional(new Int32()) }, { key: "id" });
-const SWAPPED = [Item.toBatch([{ id: 1, code: 2 }]), Priced.toBatch([{ id: 2, code: 1, price: 8 }])];
+const SWAPPED = [Item.toBatch([{ id: 1, code: 2 }]), Priced.toBatch([{ id: 2, code: 1, price: 8 }])] as const;
 
-const creation = {
-  ...change(SWAPPED[0]),
-  steps: SWAPPED.map((rows) => ({ ...change(rows).steps[0], isPartial: true })),
+const creation: RowsOperation = {
+  kind: "rows",
+  keyColumn: "id",
+  steps: SWAPPED.map((rows) => ({ ...(change(rows) as RowsOperation).steps[0]!, isPartial: true })),
   columns: encodeBatches([Priced.toBatch([])]),
 };
-const step = (rows) => ({ rows: encodeBatches([rows]), keyColumn: "id", isPartial: true });
+const step = (rows: RecordBatch) => ({ rows: encodeBatches([rows]), keyColumn: "id", isPartial: true });
 const indexes = [{ name: "byCode", on: ["code"], unique: true }];
-const swap = {
+const swap: { kind: "merge"; steps: MergeStep[] } = {
   kind: "merge",
   steps: [
-    encodeTableChange({ kind: "define", schema: Priced.schema, key: ["id"], indexes }),
+    {
+      ...encodeTableChange({ kind: "define", schema: Priced.schema, key: ["id"], indexes }),
+      keyColumn: undefined,
+    },
     step(Priced.toBatch([1, 2].map((id) => ({ id, code: id, price: 7 })))),
     step(SWAPPED[0]),
     { ...step(SWAPPED[1]), isContinued: true },
@@ -36,9 +41,11 @@ const swap = {
 const writes = [writeOf(creation, "a"), writeOf(swap, "b")];
 
 const newLog = () => new TableLog(MIXED_ROWS_VERSION, { supportsTables: true });
-const shown = ({ versions }) =>
+const shown = ({ versions }: ShardStateMachine) =>
   ["a", "b"].map((key) =>
-    Priced.rows(versions.newest(key).value.decode().toBatch()).map(Object.values).join(" "),
+    Priced.rows(toBatch(versions.newest(key)!.value!.decode()))
+      .map(Object.values)
+      .join(" "),
   );
 
 test("replicas agree on them, also if restored from a stored checkpoint of format 7", () => {
@@ -54,12 +61,12 @@ test("replicas agree on them, also if restored from a stored checkpoint of forma
 });
 
 test.each(writes)("they need feature version 7: $operation.kind", (write) => {
-  expect(requiredVersion({ writes: [write] })).toBe(7);
+  expect(requiredVersion({ writes: [write] } as never)).toBe(7);
 });
 
 test.each([0, 40])("%i bytes of nonsense are refused, and stop no replica", (length) => {
   const bytes = new Uint8Array(length).fill(7);
-  const steps = swap.steps.with(3, { ...swap.steps[3], rows: bytes });
+  const steps = swap.steps.with(3, { ...swap.steps[3]!, rows: bytes });
   expect(newLog().commit({ ...creation, columns: bytes })).toBe("KHONSU_STORAGE_CORRUPT");
   expect(newLog().commit({ ...swap, steps })).toBe("KHONSU_STORAGE_CORRUPT");
 });

@@ -8,7 +8,7 @@ import { copyBits, countZeros, newBitmap } from "../../arrow/bitmap.ts";
 import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
 import { copyColumns } from "../../arrow/gather.ts";
 import { integerKey } from "../../arrow/key-value.ts";
-import { type Cell, textOfCell } from "../cells/cell.ts";
+import { type Cell, estimatedHeapBytes, textOfCell } from "../cells/cell.ts";
 import type { CellType } from "../cells/cell-types.ts";
 import { type FloatArray, readNaN, writeNaN } from "../cells/flat-cells.ts";
 
@@ -58,6 +58,11 @@ export abstract class Column {
   text(slot: number): string | null {
     const cell = this.get(slot);
     return cell === null ? null : textOfCell(cell as string);
+  }
+
+  /** About how much memory the result of `get` takes. */
+  heapBytesOf(slot: number): number {
+    return estimatedHeapBytes([this.borrow(slot)]);
   }
 
   /** Whether a slot is known to have the same cell as one in another column of the same type. */

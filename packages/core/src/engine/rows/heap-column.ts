@@ -61,6 +61,11 @@ export class HeapColumn extends Column {
     return Math.min(PATCHES_MAX, HEAP_PATCHES_MIN + Math.floor(bytes / HEAP_BYTES_PER_PATCH));
   }
 
+  override heapBytesOf(slot: number): number {
+    const start = this.#start(slot);
+    return start === LARGE ? (this.#large!.get(slot)?.length ?? 0) : this.#end(slot) - start;
+  }
+
   override hasCellOf(slot: number, other: Column, otherSlot: number): boolean {
     if (!(#heap in other) || this.isNull(slot) || other.isNull(otherSlot))
       return super.hasCellOf(slot, other, otherSlot);

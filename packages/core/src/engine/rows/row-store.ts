@@ -173,6 +173,13 @@ export class RowStore implements Model {
     return row;
   }
 
+  /** About how much memory the cells of an existing row take, apart from its numbers. */
+  heapBytesOf(rowId: number): number {
+    const chunk = this.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    return this.sizedPositions.reduce((sum, position) => sum + chunk.columns[position]!.heapBytesOf(slot), 0);
+  }
+
   /** An upper bound on the bytes or items that the cells add to any buffer with offsets. */
   sizeOf(cells: Cells): number {
     const positions = this.sizedPositions;

@@ -1,0 +1,46 @@
+import type { MemoryEstimate } from "./memory-estimate.ts";
+
+/** The memory that the entries of all shards of a node need between their proposal and their application. */
+export class MemoryBudget {
+  readonly #hasMemoryFor: (estimate: MemoryEstimate) => boolean;
+  /** Each promise resolves once its reservation has been removed. */
+  readonly #reserved = new Map<Promise<unknown>, MemoryEstimate>();
+  /** Resolves once the last entry that has arrived is proposed or refused. */
+  #lastTurn: Promise<unknown> = Promise.resolve();
+
+  constructor(hasMemoryFor: (estimate: MemoryEstimate) => boolean) {
+    this.#hasMemoryFor = hasMemoryFor;
+  }
+
+  /**
+   * Reserves the memory while `propose` runs. An entry that does not fit beside the others waits for them,
+   * and holds back later ones, which would otherwise starve it.
+   *
+   * @param refuse is called instead if the entry does not fit alone
+   */
+  async spend<T>(estimate: MemoryEstimate, propose: () => Promise<T>, refuse: () => T): Promise<T> {
+    const turn = this.#lastTurn.then(() => this.#admit(estimate, propose, refuse));
+    this.#lastTurn = Promise.allSettled([turn]).then(() => {});
+    return (await turn).result;
+  }
+
+  /** The result is wrapped, so that the next entry does not wait for it. */
+  async #admit<T>(
+    estimate: MemoryEstimate,
+    propose: () => Promise<T>,
+    refuse: () => T,
+  ): Promise<{ readonly result: T | Promise<T> }> {
+    while (!this.#hasMemoryFor([...this.#reserved.values()].reduce(sumOf, estimate))) {
+      if (this.#reserved.size === 0) return { result: refuse() };
+      await Promise.race(this.#reserved.keys());
+    }
+    const result = propose();
+    const ended: Promise<unknown> = Promise.allSettled([result]).then(() => this.#reserved.delete(ended));
+    this.#reserved.set(ended, estimate);
+    return { result };
+  }
+}
+
+function sumOf(a: MemoryEstimate, b: MemoryEstimate): MemoryEstimate {
+  return { heapBytes: a.heapBytes + b.heapBytes, bufferBytes: a.bufferBytes + b.bufferBytes };
+}
