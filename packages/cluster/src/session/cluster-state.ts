@@ -85,6 +85,8 @@ export interface ClusterStateOptions {
   readonly observed: CommitTimestamp;
   /** The snapshot is at or above this reading of the clock as well. */
   readonly since: CommitTimestamp;
+  /** Commits up to here preceded the transaction, unless a clock is wrong. */
+  readonly beforeStart: CommitTimestamp;
   /** Whether `transact` runs the transaction, and runs the body again after a retry. */
   readonly isManaged: boolean;
   /** Whether shards certify the reads at the commit even if nothing is written. */
@@ -106,9 +108,6 @@ interface SetWriteOptions {
   readonly isContinued?: boolean;
 }
 
-/** How far the timestamps of other clients are assumed to be behind the clock of this one. */
-const CLOCK_SKEW_MS = 1000;
-
 export class ClusterState extends ScopedState<ClusterHost> {
   readonly id: string;
   readonly isolation: IsolationLevel;
@@ -118,7 +117,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly reads: ReadLog;
   readonly writes = new WriteSet<WriteIntent>();
   snapshot: CommitTimestamp | undefined = undefined;
-  /** Commits up to here preceded the transaction. An idle shard gives a snapshot that is much older. */
   readonly beforeStart: CommitTimestamp;
   /** Whether the commit took the snapshot only to check `reads.peeked`, so that no write is based on it. */
   isBlind = false;
@@ -163,7 +161,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.reads = new ReadLog(host.shards.placement);
     this.#options = options;
     this.id = options.id;
-    this.beforeStart = host.clock.before(CLOCK_SKEW_MS);
+    this.beforeStart = options.beforeStart;
     this.isolation = options.isolation;
     this.consistency = options.consistency;
     this.isReadOnly = options.isReadOnly;

@@ -18,6 +18,9 @@ import {
 } from "../shard/transaction.ts";
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
 
+/** Each run of a merge costs an Arrow stream. More are grouped, which changes the order of new rows. */
+const RUNS_MAX = 64;
+
 export function toPut(value: StoredValue | undefined): KeyOperation {
   if (value === undefined) return { kind: "delete" };
   const batch = toBatch(value);
@@ -130,7 +133,8 @@ export function toMerge(
         isDefaultKey: (i === 0 && step.isDefaultKey) || undefined,
       };
     const isPartial = supportsTables || undefined;
-    return runsOf(step).map((run, number) => ({
+    const runs = runsOf(step);
+    return (runs.length > RUNS_MAX ? groupsOf(step) : runs).map((run, number) => ({
       rows: encode(batchOfProjected(step.project(run))),
       keyColumn,
       isPartial,

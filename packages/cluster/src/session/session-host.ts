@@ -127,6 +127,7 @@ export class SessionHost implements ClusterHost {
     checkIsolation(isolation);
     checkConsistency(consistency, options);
     const isSnapshot = consistency === "snapshot";
+    const beforeStart = this.clock.before(SNAPSHOT_AGE_MS);
     return new ClusterState(this, {
       id: `${this.#name}-${++this.#transactions}`,
       isolation,
@@ -136,7 +137,8 @@ export class SessionHost implements ClusterHost {
       isReadOnly: readOnly || consistency !== "strict",
       policy: mergePolicy(DEFAULT_POLICY, options),
       observed: this.observed,
-      since: isSnapshot || former.wasTooOld ? this.clock.before(SNAPSHOT_AGE_MS) : BEFORE_ANY,
+      since: isSnapshot || former.wasTooOld ? beforeStart : BEFORE_ANY,
+      beforeStart,
       isManaged,
       certifiesReads: former.restarts >= VALIDATIONS_MAX,
     });

@@ -3,6 +3,7 @@ import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
+import { ClusterError } from "../errors.ts";
 import {
   type Baseline,
   byCodeUnits,
@@ -14,7 +15,7 @@ import {
   type Write,
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { reportedVersion } from "./feature-versions.ts";
+import { reportedVersion, versionOfShard } from "./feature-versions.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import {
@@ -164,6 +165,9 @@ function toMergeWrite(
   const sent = withNulls(tx, key, first);
   const columns = newTableColumns(tx, key, first, sent);
   const takesColumns = version >= MIXED_ROWS_VERSION;
+  // For later commits, since the cluster may have been upgraded. This one does not wait for the response.
+  if (!takesColumns && (columns !== undefined || step === undefined))
+    void versionOfShard(tx.host, shard, { wanted: MIXED_ROWS_VERSION, mayCall: true });
   const isByRow =
     step !== undefined &&
     !(given.isEnsured === true && keepsKeyAsWhole(tx.tables.seen(key), step)) &&
@@ -177,8 +181,10 @@ function toMergeWrite(
       return writeOf(given, columns && takesColumns ? { ...operation, columns } : operation, undefined);
     });
   }
-  // The policies of single rows do not resolve a conflict of the whole table.
-  const write = step === undefined && isResolvable(given) ? given : failing(given);
+  // The policies of single rows resolve no conflict of an `ensure`, or of other rows.
+  const replacesAll = () =>
+    given.isEnsured !== true && onlyRowsOf(intent)?.rows.every(({ onConflict }) => onConflict === "replace");
+  const write = (step === undefined || replacesAll()) && isResolvable(given) ? given : failing(given);
   const isWhole = given.isEnsured === true && given.uploaded === undefined;
   const steps = stepsOf(intent).map((each, i) => (i === 0 ? sent : withNulls(tx, key, each)));
   const operation = toMerge(steps, version, isWhole, columns);
@@ -282,7 +288,7 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
   const { key, intent, policy } = write;
   const basis = write.basis ?? tx.reads.basisOf(shard, key);
   if (typeof basis === "number") return basis;
-  if (tx.snapshot !== undefined && !tx.isBlind) return baselineAtStart(tx, write, shard);
+  if (tx.snapshot !== undefined && !tx.isBlind) return snapshotBaseline(tx, write, shard);
   if (basis === "not found") return identityOfAbsence(tx, key);
   const isMerged = intent.kind === "merge" && intent.onlyRows === undefined;
   if (isMerged || tx.isolation === "read-committed") return undefined;
@@ -291,21 +297,25 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
 }
 
 /**
- * TX-25: a snapshot from another shard can lack commits that had long ended when the transaction began, and
- * these must not drop or alter its write. Since its reads are certified, any later snapshot is as good.
+ * TX-25: the snapshot of an idle shard lacks commits that had long ended when the transaction began. These
+ * must not drop or merge its write. A clock may be wrong, so it only causes a retry.
  */
-function baselineAtStart(
+function snapshotBaseline(
   tx: ClusterState,
   { key, intent, policy }: WriteIntent,
   shard: number,
 ): Baseline | Promise<Baseline> {
-  const { isolation, reads, snapshot, beforeStart } = tx;
+  const { beforeStart, isManaged, reads, snapshot } = tx;
   const mayAlter = altersWrite(policy, intent.kind) || onlyRowsOf(intent)?.mayIgnore === true;
-  if (!mayAlter || isolation !== "serializable" || beforeStart <= snapshot!) return "snapshot";
-  if (reads.shards().every((each) => each === shard)) return "snapshot";
+  if (!mayAlter || beforeStart <= snapshot! || reads.shards().every((each) => each === shard))
+    return "snapshot";
   return tx.newestIdentity(key).then((version) => {
-    if (version <= snapshot!) return "snapshot";
-    return Math.min(version, beforeStart) as Baseline;
+    // A recent commit of other rows may hide an old one. Only `transact` retries on that suspicion.
+    const mayBeOld = version <= beforeStart || (isManaged && intent.kind === "merge");
+    if (version <= snapshot! || !mayBeOld) return "snapshot";
+    tx.observe(version);
+    const message = `Cannot commit: the snapshot lacks an earlier commit of ${JSON.stringify(key)}`;
+    throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
   });
 }
 

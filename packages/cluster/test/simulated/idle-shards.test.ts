@@ -1,47 +1,85 @@
 /** TX-25: the snapshot of a transaction comes from an idle shard, whose clock is behind. */
+import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 
 const Item = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
-const write = (tx, id, n, onConflict) => tx.write(ODD, Item.toBatch([{ id, n }]), { onConflict });
-const upsert = (tx, id, n, onConflict) => tx.table(ODD, Item, { onConflict }).upsert({ id, n });
 
-/** The values after a commit of row 1, a pause, and a transaction of another session that writes `n: 2`. */
-async function valuesAfter(pause, body, concurrent = (_) => {}) {
-  let values = [];
-  await inCluster({}, (cluster) => {
-    const run = async (first, second) => {
-      await first.transact((tx) => upsert(tx, 1, 1, "fail"));
-      await pause(cluster, second);
-      await using tx = second.begin();
-      await tx.read(EVEN);
-      await first.transact(concurrent);
-      body(tx);
-      await tx.commit();
-      values = Item.rows(await first.transact((last) => last.read(ODD))).map(({ n }) => n);
-    };
-    return cluster.runtime.settle(run(cluster.node(1).session(), cluster.node(2).session()));
+type Body = (tx: ClusterTransaction) => unknown;
+type Resolution = "fail" | "ignore" | "append";
+
+const write =
+  (id: number, n: number, onConflict: Resolution): Body =>
+  (tx) =>
+    tx.write(ODD, Item.toBatch([{ id, n }]), { onConflict });
+const upsert =
+  (id: number, n: number, onConflict: Resolution = "fail"): Body =>
+  (tx) =>
+    tx.table(ODD, Item, { onConflict }).upsert({ id, n });
+
+/** One session commits row 1, and `run` starts after a pause. Returns the values at its end. */
+async function valuesAfter(
+  pauseMs: number,
+  run: (own: ClusterSession, other: ClusterSession) => Promise<unknown>,
+) {
+  let values: number[] = [];
+  await inCluster({}, async (cluster) => {
+    const { runtime } = cluster;
+    const other = cluster.node(1).session();
+    // A shard follows the clock of another only if it is over a second behind.
+    await runtime.settle(other.transact((tx) => tx.delete(EVEN)));
+    await runtime.settle(other.transact(upsert(1, 1)));
+    await runtime.elapse(pauseMs);
+    await runtime.settle(run(cluster.node(2).session(), other));
+    values = Item.rows((await runtime.settle(other.transact((tx) => tx.read(ODD))))!).map(({ n }) => n);
   });
   return values;
 }
 
+async function commitOnce(session: ClusterSession, body: Body, meanwhile?: () => unknown) {
+  await using tx = session.begin();
+  await tx.read(EVEN);
+  await meanwhile?.();
+  body(tx);
+  await tx.commit();
+}
+
 describe.each([
-  ["two seconds", (cluster) => cluster.runtime.sleep(2000)],
-  ["catchUp", (_, session) => session.catchUp()],
-])("after %s", (_, pause) => {
-  test.each([
-    ["a value under ignore", (tx) => write(tx, 1, 2, "ignore"), [3]],
-    ["a value under append", (tx) => write(tx, 2, 2, "append"), [3, 2]],
-    ["a row under ignore", (tx) => upsert(tx, 1, 2, "ignore"), [3]],
-  ])("only a concurrent commit affects %s", async (_, body, resolved) => {
-    expect(await valuesAfter(pause, body)).toEqual([2]);
-    expect(await valuesAfter(pause, body, (tx) => upsert(tx, 1, 3, "fail"))).toEqual(resolved);
+  ["a value under ignore", write(1, 2, "ignore"), [3]],
+  ["a value under append", write(2, 2, "append"), [3, 2]],
+  ["a row under ignore", upsert(1, 2, "ignore"), [3]],
+])("%s", (_, body, resolved) => {
+  test.each(["serializable", "repeatable-read"] as const)("replaces an old commit: %s", async (isolation) => {
+    const all: Body = (tx) => tx.read(EVEN).then(() => body(tx));
+    expect(await valuesAfter(4000, (own) => own.transact(all, { isolation }))).toEqual([2]);
   });
 
-  test("a concurrent commit of another row drops nothing", async () => {
-    const body = (tx) => [upsert(tx, 1, 2, "ignore"), upsert(tx, 6, 2, "fail")];
-    expect(await valuesAfter(pause, body, (tx) => upsert(tx, 5, 3, "fail"))).toEqual([2, 3, 2]);
+  test("has to be retried outside transact", async () => {
+    const values = await valuesAfter(4000, async (own) => {
+      await expect(commitOnce(own, body)).rejects.toMatchObject({ code: "KHONSU_SNAPSHOT_TOO_OLD" });
+      await commitOnce(own, body);
+    });
+    expect(values).toEqual([2]);
   });
+
+  test("replaces any commit before catchUp", async () => {
+    expect(await valuesAfter(0, (own) => own.catchUp().then(() => commitOnce(own, body)))).toEqual([2]);
+  });
+
+  test("yields to a concurrent commit", async () => {
+    const values = valuesAfter(4000, (own, other) =>
+      commitOnce(own, body, () => other.transact(upsert(1, 3))),
+    );
+    expect(await values).toEqual(resolved);
+  });
+});
+
+test("a recent commit of another row does not hide an old one", async () => {
+  const values = await valuesAfter(4000, async (own, other) => {
+    await other.transact(upsert(5, 3));
+    await own.transact((tx) => tx.read(EVEN).then(() => upsert(1, 2, "ignore")(tx)));
+  });
+  expect(values).toEqual([2, 3]);
 });

@@ -31,6 +31,8 @@ export interface ProjectedRows {
 export class ClientRows extends RowBuffer {
   /** Whether a row may lack cells, which it then takes from the committed row. */
   isPartial = false;
+  /** Whether a rollback has discarded a conversion, which would otherwise be repeated after each. */
+  wasRestored = false;
   /** The last result of `copyFor`, which has the revision that it was made from. */
   #copy: ClientRows | undefined = undefined;
 
@@ -47,7 +49,7 @@ export class ClientRows extends RowBuffer {
   /** Columns that hold these rows and those of another row type; undefined if they have to stay apart. */
   schemaWith(other: Schema): Schema | undefined {
     // The order of a source's dictionaries would not survive a conversion.
-    return this.sources.length > 0 ? undefined : unionsOf(this.table)(other).schema;
+    return this.sources.length > 0 || this.wasRestored ? undefined : unionsOf(this.table)(other).schema;
   }
 
   /** The columns that an absent table gets. @param wasFound whether the transaction has seen a table */

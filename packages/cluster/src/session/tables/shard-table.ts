@@ -209,6 +209,7 @@ export class ShardTable implements TableAccess {
     if (continued !== undefined && continued !== last && writes.savepoints > 0) {
       // A rollback returns to the originals, and what was read of their copies stays read (IS-5).
       writes.onRollback(() => {
+        last!.wasRestored = true;
         for (const [i, row] of last!.rows.entries()) row.isReadBack ||= continued.rows[i]!.isReadBack;
       });
     }
