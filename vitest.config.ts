@@ -7,7 +7,10 @@ export default mergeConfig(
   defineConfig({
     test: {
       exclude: [...configDefaults.exclude, "**/*.long.test.ts"],
+      // With glibc, large buffers get huge pages, which saves most of their page faults.
+      env: { GLIBC_TUNABLES: "glibc.malloc.hugetlb=1" },
       globalSetup: ["./tools/properties/src/memory-directory.ts"],
+      setupFiles: ["./tools/properties/src/quick-setup.ts"],
     },
   }),
 );

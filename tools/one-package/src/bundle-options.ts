@@ -6,7 +6,7 @@ import { ROOT } from "./packages.ts";
 
 export const NODE = join(ROOT, "apps/node");
 /** These packages load files from their own directory, so they cannot be bundled. */
-const EXTERNAL = ["classic-level", "etcd3", "lmdb", "parquet-wasm", "@khonsu/sql"];
+const EXTERNAL = ["classic-level", "etcd3", "lmdb", "parquet-wasm", "@duckdb/node-bindings", "@khonsu/sql"];
 
 /**
  * An `import` of `node:http` reads all of its properties, and with `WebSocket` Node loads its client for
