@@ -1,6 +1,6 @@
 // Bugs in the rules of declared tables (docs/internals/spec/tables.md).
 
-import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
+import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mutants/mutant.ts";
 
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
@@ -134,6 +134,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-changes-missed",
+    trial: testTrial("core", "test/declared-tables.test.ts", "TB-13"),
     description: "A new index misses the rows that were changed during its build.",
     file: core("transaction/merge-operation.ts"),
     search: "index.copyFrom(copy.indexes[i]!, changed);",
@@ -141,6 +142,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-built-at-apply",
+    trial: testTrial("cluster", "src/replica/sliced-apply.long.test.ts"),
     description: "A shard builds an index again when it applies the entry.",
     file: cluster("shard/tables/precomputed.ts"),
     search: "known.base !== base",
@@ -148,6 +150,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-duplicate-across-steps",
+    trial: testTrial("cluster", "src/replica/sliced-apply.long.test.ts"),
     description: "A large upsert may name a key twice, in different steps.",
     file: core("values/merge-in-steps.ts"),
     search: "if (isUpsert) yield* checkingDistinct(table, rows, key);",
@@ -155,6 +158,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-timeout-during-build",
+    trial: testTrial("cluster", "test/simulated/definition-changes.test.ts", "a long index build"),
     description: "A coordinator gives up while a participant builds an index.",
     file: cluster("coordination/coordinator-driver.ts"),
     search: "!participants.some((shard) => isPreparing(shard, requests.get(shard)))",
@@ -162,6 +166,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-16-key-indexed-by-read",
+    trial: testTrial("cluster", "test/simulated/key-indexes.test.ts"),
     description: "The first read of an undeclared table indexes its key in one step.",
     file: cluster("replica/shard-replica.ts"),
     search: "if (indexed !== undefined) await indexed;",
@@ -169,6 +174,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-16-key-indexed-by-entry",
+    trial: testTrial("cluster", "src/replica/sliced-apply.long.test.ts", "TB-16: the key of an undeclared"),
     description: "The first change of an undeclared table indexes its key in one step.",
     file: cluster("replica/key-indexes.ts"),
     search: "yield* indexingKeys(rows, keyColumn);",

@@ -28,3 +28,24 @@ test("a renewal keeps the end of a claim that had to wait for earlier writers", 
     { keys: ["k"], holdMs: 500 },
   ]);
 });
+
+test.each([
+  ["conflict", ["t"]],
+  ["busy", []],
+] as const)("claims that end in %s lead to a claim of the tables %j", async (refusal, keys) => {
+  const requests: ClaimRequest[] = [];
+  const ask = async (_: number, { request }: { request: ClaimRequest }) => requests.push(request);
+  const host = { runtime: new ManualRuntime(), clock: { next: () => 1 }, randomId: () => 7, shards: { ask } };
+  const former = {
+    isolation: "serializable",
+    followKeys: () => ({}),
+    validations: () => [[0, { reads: [], ranges: [], rows: [{ key: "t", keyColumn: "id", rows: [1] }] }]],
+    writes: { entries: [] },
+  };
+  const client = new ClaimClient(host as never);
+  for (let attempt = 0; attempt < 4; attempt++) {
+    client.noteConflict(10, refusal);
+    await client.take(former as never);
+  }
+  expect(requests.at(-1)!.keys).toEqual(keys);
+});

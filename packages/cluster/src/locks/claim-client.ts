@@ -131,7 +131,8 @@ export class ClaimClient {
     this.#attemptMs = isEarly ? Math.max(this.#attemptMs, attemptMs) : attemptMs;
     if (this.#current === undefined) return;
     if (attemptMs >= this.#current.holdMs) this.#outlastedClaims++;
-    else this.#failedClaims++;
+    // A wider claim would not remove a lock that is already there.
+    else if (refusal !== "busy") this.#failedClaims++;
   }
 
   /** Resolves once the writers that came earlier have ended, and the host has seen their commits. */

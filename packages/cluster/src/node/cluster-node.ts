@@ -235,10 +235,7 @@ export class ClusterNode {
       (timestamp) => this.clock.merge(timestamp),
       (layout) => this.#onLayout(shard, layout),
       runtime,
-      () => {
-        const consensus = this.#hosted.get(shard)?.replica.consensus;
-        return consensus === undefined || consensus.status().isReplaying === true;
-      },
+      () => this.#hosted.get(shard)?.replica.consensus.status().isLeader === true,
     );
     const consensus = await openConsensus(shard, log, how);
     const replica = new ShardReplica({

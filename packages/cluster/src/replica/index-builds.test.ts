@@ -172,21 +172,21 @@ test("a build that finds nothing missing leaves the indexes to the table that sn
   expect([commit(transaction), read.isIndexed]).toEqual(["committed", true]);
 });
 
-test("a replay starts no builds", () => {
-  const source = new TableLog(LATEST_VERSION);
+test.each([true, false])("only a leader runs two builds of one table: %s", async (isLeader) => {
+  const [runtime, source] = [new ManualRuntime(), new TableLog(LATEST_VERSION)];
   source.commit(put(seats));
-  source.apply({ kind: "build", write: transactionOf(defineOf(BY_SEAT)).writes[0]! });
-  for (const isReplaying of [true, false]) {
-    const log = new ShardLog(
-      0,
-      () => {},
-      undefined,
-      new ManualRuntime(),
-      () => isReplaying,
-    );
-    for (const entry of source.entries) log.apply(0, entry);
-    expect(log.builds!.isBuilding).toBe(!isReplaying);
-  }
+  const writes = [BY_SEAT, { key: "id" }].map((options) => transactionOf(defineOf(options)).writes[0]!);
+  for (const write of writes) source.apply({ kind: "build", write });
+  const log = new ShardLog(
+    0,
+    () => {},
+    undefined,
+    runtime,
+    () => isLeader,
+  );
+  for (const entry of source.entries) log.apply(0, entry);
+  await runtime.pass(0);
+  expect(writes.map((write) => log.builds!.has(write))).toEqual([isLeader, true]);
 });
 
 test.each([true, false])(

@@ -34,7 +34,8 @@ const NO_LOCKS = { reads: [], writes: [], ranges: [], rowReads: [], rowWrites: [
 
 /** Its table is undefined before the end, and if the change is refused or has no effect. */
 interface Build extends BuiltIndexes {
-  readonly done: Promise<void>;
+  readonly key: string;
+  done: Promise<void>;
   keptMs: number;
   /** When it ended, or when the last transaction that had its table was aborted. */
   idleSince: number | undefined;
@@ -76,8 +77,9 @@ export class IndexBuilds {
   }
 
   /** The result resolves at the end of the build. Undefined: there is one already. */
-  start(write: Write, { locks, versions }: ShardStateMachine): Promise<void> | undefined {
+  start(write: Write, { locks, versions }: ShardStateMachine, isLeader = true): Promise<void> | undefined {
     if (this.has(write)) return undefined;
+    if (!isLeader) this.#cancelAllOf(write.key);
     const newest = () => versions.newest(write.key)?.value;
     function* building(): Steps<void> {
       const base = newest();
@@ -107,10 +109,30 @@ export class IndexBuilds {
       if (isCurrent && isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) build.violation = error;
       end();
     };
-    const done = inSlices(this.#runtime, building()).then(end, fail);
-    const build: Build = { done, table: undefined, keptMs: KEPT_MS, idleSince: undefined, holder: undefined };
+    const build: Build = {
+      key: write.key,
+      done: Promise.resolve(),
+      table: undefined,
+      keptMs: KEPT_MS,
+      idleSince: undefined,
+      holder: undefined,
+    };
     this.#builds.set(nameOf(write), build);
-    return done;
+    build.done = inSlices(this.#runtime, this.#whileListed(nameOf(write), build, building())).then(end, fail);
+    return build.done;
+  }
+
+  /** A replica that catches up would otherwise hold builds at once that were hours apart (TX-54). */
+  #cancelAllOf(table: string): void {
+    for (const [name, { holder, key }] of this.#builds)
+      if (key === table && holder === undefined) this.#builds.delete(name);
+  }
+
+  *#whileListed(name: string, build: Build, steps: Steps<void>): Steps<void> {
+    for (const _ of steps) {
+      yield;
+      if (this.#builds.get(name) !== build) return;
+    }
   }
 
   /** Resolves once the builds for these writes have ended and are offered to them. Undefined: none. */

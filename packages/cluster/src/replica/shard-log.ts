@@ -47,7 +47,7 @@ export class ShardLog implements LogApplication {
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   readonly #runtime: Runtime | undefined;
-  readonly #isReplaying: () => boolean;
+  readonly #isLeader: () => boolean;
   /** The command that `prepare` has decoded for the next `apply`. */
   #nextBytes: Uint8Array | undefined = undefined;
   #next: Command | undefined = undefined;
@@ -69,16 +69,15 @@ export class ShardLog implements LogApplication {
    * if that is higher. A transaction's start timestamp must be above both.
    * @param onLayout receives the key layout after a migration from or to this shard
    * @param runtime for the pauses between slices of expensive work. Default: nothing is done in slices.
-   * @param isReplaying whether the entries are old ones, for which no writer waits
    */
   constructor(
     shard: number,
     onTimestamp: (timestamp: CommitTimestamp) => void,
     onLayout: (layout: KeyLayout) => void = () => {},
     runtime?: Runtime,
-    isReplaying: () => boolean = () => false,
+    isLeader: () => boolean = () => true,
   ) {
-    this.#isReplaying = isReplaying;
+    this.#isLeader = isLeader;
     this.#runtime = runtime;
     this.builds = runtime && new IndexBuilds(runtime);
     this.keyIndexes = runtime && new KeyIndexes(runtime);
@@ -169,9 +168,10 @@ export class ShardLog implements LogApplication {
       const commits = ownCommits ?? versions.recentCommits();
       this.#previousEpoch = new PreviousEpoch(epoch, commits, this.#machine.watermark);
     }
-    // A replay would run builds at once that were hours apart, and that may never have been committed.
-    const isBuilt = decoded.kind === "build" && !this.#isReplaying();
-    const build = isBuilt ? this.builds?.start(decoded.write, this.#machine) : undefined;
+    const build =
+      decoded.kind === "build"
+        ? this.builds?.start(decoded.write, this.#machine, this.#isLeader())
+        : undefined;
     if ("id" in decoded && applied.status !== undefined) this.builds?.note(decoded, applied.status);
     if (decoded.kind === "receive" && migration.state !== before) {
       this.#lastPiece = xxHash32(command, 0);

@@ -3,7 +3,6 @@ import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
-import { ClusterError } from "../errors.ts";
 import {
   type Baseline,
   byCodeUnits,
@@ -18,6 +17,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion, versionOfShard } from "./feature-versions.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
+import { snapshotBaseline } from "./snapshot-baseline.ts";
 import {
   applyIntent,
   defaultKeyStep,
@@ -294,29 +294,6 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
   if (isMerged || tx.isolation === "read-committed") return undefined;
   const isIndifferent = policy.onConflict === "fail" || policy.onConflict === "replace";
   return isIndifferent ? undefined : tx.newestIdentity(key);
-}
-
-/**
- * TX-25: the snapshot of an idle shard lacks commits that had long ended when the transaction began. These
- * must not drop or merge its write. A clock may be wrong, so it only causes a retry.
- */
-function snapshotBaseline(
-  tx: ClusterState,
-  { key, intent, policy }: WriteIntent,
-  shard: number,
-): Baseline | Promise<Baseline> {
-  const { beforeStart, isManaged, reads, snapshot } = tx;
-  const mayAlter = altersWrite(policy, intent.kind) || onlyRowsOf(intent)?.mayIgnore === true;
-  if (!mayAlter || beforeStart <= snapshot! || reads.shards().every((each) => each === shard))
-    return "snapshot";
-  return tx.newestIdentity(key).then((version) => {
-    // A recent commit of other rows may hide an old one. Only `transact` retries on that suspicion.
-    const mayBeOld = version <= beforeStart || (isManaged && intent.kind === "merge");
-    if (version <= snapshot! || !mayBeOld) return "snapshot";
-    tx.observe(version);
-    const message = `Cannot commit: the snapshot lacks an earlier commit of ${JSON.stringify(key)}`;
-    throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
-  });
 }
 
 /**

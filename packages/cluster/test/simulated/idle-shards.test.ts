@@ -28,6 +28,7 @@ async function valuesAfter(
   await inCluster({}, async (cluster) => {
     const { runtime } = cluster;
     const other = cluster.node(1).session();
+    await runtime.settle(other.transact(upsert(1, 0)));
     // A shard follows the clock of another only if it is over a second behind.
     await runtime.settle(other.transact((tx) => tx.delete(EVEN)));
     await runtime.settle(other.transact(upsert(1, 1)));
@@ -82,4 +83,11 @@ test("a recent commit of another row does not hide an old one", async () => {
     await own.transact((tx) => tx.read(EVEN).then(() => upsert(1, 2, "ignore")(tx)));
   });
   expect(values).toEqual([2, 3]);
+});
+
+test.each<Body>([
+  upsert(5, 2, "ignore"),
+  (tx) => tx.upsert(ODD, Item.toBatch([{ id: 5, n: 2 }]), { onConflict: "ignore" }),
+])("an old commit of another row causes no retry: %#", async (body) => {
+  expect(await valuesAfter(4000, (own) => commitOnce(own, body))).toEqual([1, 2]);
 });
