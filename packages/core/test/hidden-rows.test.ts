@@ -1,7 +1,7 @@
 /** Tests range reads over many rows that the transaction, or later commits, have changed. */
 import { Int32 } from "apache-arrow";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { UndoLog } from "../src/engine/undo-log.ts";
+import { UndoLog } from "../src/engine/undo/undo-log.ts";
 import { Khonsu, rowType } from "../src/index.ts";
 
 const Job = rowType(

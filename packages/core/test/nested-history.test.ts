@@ -1,7 +1,7 @@
 /** The history of a table keeps large nested cells as bytes, and views still read them (RW-16). */
 import { Float64, Int32 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { HistorySegment } from "../src/engine/table-history.ts";
+import { HistorySegment } from "../src/engine/undo/table-history.ts";
 import { Khonsu, list, rowType, struct } from "../src/index.ts";
 
 const Track = rowType({ id: new Int32(), points: list(struct({ x: new Float64() })) }, { key: "id" });

@@ -6,7 +6,7 @@ import { BTree } from "../src/engine/indexes/btree.ts";
 import { RowIndex } from "../src/engine/indexes/row-index.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import { Table } from "../src/engine/table.ts";
-import { HistorySegment } from "../src/engine/table-history.ts";
+import { HistorySegment } from "../src/engine/undo/table-history.ts";
 import { TableWaiters } from "../src/engine/waiters.ts";
 import { Khonsu, rowType, type Transaction } from "../src/index.ts";
 

@@ -10,7 +10,7 @@ import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { ByteReader } from "../src/engine/cells/cell-codec.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
-import { UndoLog } from "../src/engine/undo-log.ts";
+import { UndoLog } from "../src/engine/undo/undo-log.ts";
 import { isKhonsuError, list, optional, RowCodec, rowType, struct } from "../src/index.ts";
 import { FIRST, firstWith, type IndexQuery, isInRange, LAST } from "../src/table/index-range.ts";
 import { comparePrefixes } from "../src/table/sort-value.ts";

@@ -2,7 +2,7 @@
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
-import { HistorySegment } from "../src/engine/table-history.ts";
+import { HistorySegment } from "../src/engine/undo/table-history.ts";
 import { type CommitTimestamp, Khonsu, optional, rowType } from "../src/index.ts";
 
 const Note = rowType(

@@ -5,8 +5,8 @@ import { Int32, Utf8 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
-import { UndoLog } from "../src/engine/undo-log.ts";
-import { UndoRecord } from "../src/engine/undo-record.ts";
+import { UndoLog } from "../src/engine/undo/undo-log.ts";
+import { UndoRecord } from "../src/engine/undo/undo-record.ts";
 import {
   Khonsu,
   optional,

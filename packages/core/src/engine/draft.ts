@@ -24,7 +24,7 @@ import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
 import { NO_SAVEPOINTS, RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { isTableBy, Table } from "./table.ts";
-import type { Derivation, OldRow } from "./table-history.ts";
+import type { Derivation, OldRow } from "./undo/table-history.ts";
 import {
   batchesOfContents,
   batchOfContents,

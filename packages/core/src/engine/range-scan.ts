@@ -10,7 +10,7 @@ import type { CellRow } from "./cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";
 import { entryOf, type Found, keyOf, type TableReader } from "./table-reader.ts";
-import type { UndoRecord } from "./undo-record.ts";
+import type { UndoRecord } from "./undo/undo-record.ts";
 
 /**
  * The rows of a query in order.

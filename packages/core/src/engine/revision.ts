@@ -14,17 +14,17 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { finish, type Steps } from "../table/steps.ts";
-import { ChainWeight } from "./chain-weight.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "./hidden-runs.ts";
 import { firstFailing } from "./indexes/entry-list.ts";
-import { RecordPacker } from "./packed-records.ts";
 import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import type { TableReader } from "./table-reader.ts";
-import type { LogOwner } from "./undo-log.ts";
-import type { UndoRecord } from "./undo-record.ts";
+import { ChainWeight } from "./undo/chain-weight.ts";
+import { RecordPacker } from "./undo/packed-records.ts";
+import type { LogOwner } from "./undo/undo-log.ts";
+import type { UndoRecord } from "./undo/undo-record.ts";
 
 const NO_RECORDS: readonly UndoRecord[] = [];
 

@@ -23,8 +23,8 @@ import type { ChangeRecord, NewOrder, RowChange, WideColumns } from "./change-re
 import type { RowIndex } from "./indexes/row-index.ts";
 import { PREFETCHED_ROWS_MAX, ROW_IDS_MAX, type RowStore } from "./rows/row-store.ts";
 import type { Table } from "./table.ts";
-import type { HistorySegment } from "./table-history.ts";
 import type { TableReads } from "./table-reads.ts";
+import type { HistorySegment } from "./undo/table-history.ts";
 import type { Value } from "./value.ts";
 import { type BatchRow, completeChanges, gatherWide, sizeOfWide } from "./wide-columns.ts";
 

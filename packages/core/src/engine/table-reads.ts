@@ -9,7 +9,7 @@ import type { OverwriterVisitor, RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import type { IndexRange } from "../table/index-range.ts";
 import type { Table } from "./table.ts";
-import type { UndoRecord } from "./undo-record.ts";
+import type { UndoRecord } from "./undo/undo-record.ts";
 import { TableWaiters } from "./waiters.ts";
 
 const DEDUPLICATED_KEYS_MIN = 1024;

@@ -8,11 +8,11 @@ import { encodeDefinition } from "../table/definition.ts";
 import { keysReader, positionsOf } from "../table/key-column.ts";
 import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
 import { type CellRow, withMissingCells } from "./cells/cell.ts";
-import { LaterChanges } from "./later-changes.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import { sampledRowBytes } from "./rows/row-bytes.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import type { TableCommit } from "./table-history.ts";
+import { LaterChanges } from "./undo/later-changes.ts";
+import type { TableCommit } from "./undo/table-history.ts";
 
 /** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
 const STORED_CHUNK_BYTES = 2 ** 17;

@@ -24,10 +24,10 @@ import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import { type Derivation, type HistorySegment, TableHistory } from "./table-history.ts";
 import { tableLayoutOf } from "./table-layout.ts";
-import { type LogOwner, UndoLog } from "./undo-log.ts";
-import { CommitStamp, UndoRecord } from "./undo-record.ts";
+import { type Derivation, type HistorySegment, TableHistory } from "./undo/table-history.ts";
+import { type LogOwner, UndoLog } from "./undo/undo-log.ts";
+import { CommitStamp, UndoRecord } from "./undo/undo-record.ts";
 import type { TableWaiters } from "./waiters.ts";
 import { WideRun } from "./wide-run.ts";
 

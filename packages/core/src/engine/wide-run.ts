@@ -8,7 +8,7 @@ import { CHUNK_BITS, CHUNK_ROWS, type Chunk, OFFSET_MASK } from "./rows/chunk.ts
 import type { Column } from "./rows/column.ts";
 import { columnOver } from "./rows/columns.ts";
 import type { RowStore } from "./rows/row-store.ts";
-import type { HistorySegment } from "./table-history.ts";
+import type { HistorySegment } from "./undo/table-history.ts";
 import { completeCells, WIDE_ROWS_MIN } from "./wide-columns.ts";
 
 /** A smaller part of a batch or of a buffer is copied, or it would keep the whole in memory. */

@@ -6,7 +6,7 @@
 
 import type { TableWrite } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
-import { HistorySegment, TableCommit } from "../engine/table-history.ts";
+import { HistorySegment, TableCommit } from "../engine/undo/table-history.ts";
 import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import { BEFORE_ANY, type CommitTimestamp, next } from "../isolation/timestamp.ts";

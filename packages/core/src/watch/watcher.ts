@@ -5,8 +5,8 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
-import { TableCommit } from "../engine/table-history.ts";
 import { TableView } from "../engine/table-view.ts";
+import { TableCommit } from "../engine/undo/table-history.ts";
 import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";

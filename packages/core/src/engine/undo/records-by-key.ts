@@ -3,8 +3,8 @@
  * whose keys come and go rehashes often, and V8 links each old table to the next. Once one of them is in the
  * old generation, all later ones and their records survive the young collections.
  */
-import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
-import { hashOf } from "./indexes/hash-index.ts";
+import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
+import { hashOf } from "../indexes/hash-index.ts";
 
 export interface KeyedRecord<R> {
   readonly key: KeyValue | null;

@@ -2,8 +2,8 @@
  * Weighs the changes that a reader of an old state keeps in memory, against the table itself. Once they weigh
  * more, a copy of the table costs less (RW-16).
  */
-import { sampledRowBytes } from "./rows/row-bytes.ts";
-import type { RowStore } from "./rows/row-store.ts";
+import { sampledRowBytes } from "../rows/row-bytes.ts";
+import type { RowStore } from "../rows/row-store.ts";
 
 /** A chain is not cut before it has this many rows and commits. */
 const WEIGHT_MIN = 4096;

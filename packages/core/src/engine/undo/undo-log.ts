@@ -8,14 +8,14 @@
  * The records give the net difference from each open snapshot. Code that needs a state in between must also
  * ask `summaryAfter`, since rows that have come and gone may have no record (RW-19).
  */
-import type { KeyValue } from "../arrow/key-value.ts";
-import type { ExpiringLog, OpenSnapshots, RowTracker } from "../isolation/row-tracker.ts";
-import type { IndexRange } from "../table/index-range.ts";
-import { type Cell, type Cells, estimatedHeapBytes } from "./cells/cell.ts";
-import { EntryList } from "./indexes/entry-list.ts";
-import type { IndexLayout } from "./indexes/index-layout.ts";
+import type { KeyValue } from "../../arrow/key-value.ts";
+import type { ExpiringLog, OpenSnapshots, RowTracker } from "../../isolation/row-tracker.ts";
+import type { IndexRange } from "../../table/index-range.ts";
+import { type Cell, type Cells, estimatedHeapBytes } from "../cells/cell.ts";
+import { EntryList } from "../indexes/entry-list.ts";
+import type { IndexLayout } from "../indexes/index-layout.ts";
+import type { RowStore } from "../rows/row-store.ts";
 import { RecordsByKey } from "./records-by-key.ts";
-import type { RowStore } from "./rows/row-store.ts";
 import { type ChangedEntries, SnapshotCache } from "./snapshot-cache.ts";
 import { mayBePruned, prunedRecords } from "./undo-pruning.ts";
 import type { CommitStamp, UndoRecord } from "./undo-record.ts";

@@ -2,10 +2,10 @@
  * What the reads of one old snapshot have found in an undo log, so that each does not pass the same records
  * again (RW-22). It is filled only once such passes have cost as much, which is rare.
  */
-import type { KeyValue } from "../arrow/key-value.ts";
-import type { Cells } from "./cells/cell.ts";
-import { EntryList } from "./indexes/entry-list.ts";
-import type { IndexLayout } from "./indexes/index-layout.ts";
+import type { KeyValue } from "../../arrow/key-value.ts";
+import type { Cells } from "../cells/cell.ts";
+import { EntryList } from "../indexes/entry-list.ts";
+import type { IndexLayout } from "../indexes/index-layout.ts";
 import type { UndoRecord } from "./undo-record.ts";
 
 /** Sorting a record into the lists costs about as much as visiting so many. */

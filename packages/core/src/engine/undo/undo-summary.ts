@@ -2,8 +2,8 @@
  * What remains of the undo records that no snapshot reads, once they are too many to keep for certification
  * (RW-19). It has a fixed size, and may report a change that did not happen, but misses none.
  */
-import type { KeyValue } from "../arrow/key-value.ts";
-import { hashOf } from "./indexes/hash-index.ts";
+import type { KeyValue } from "../../arrow/key-value.ts";
+import { hashOf } from "../indexes/hash-index.ts";
 import type { UndoRecord } from "./undo-record.ts";
 
 /** With four bits for each of a million keys, these 2 MiB are wrong about one other key in 500. */

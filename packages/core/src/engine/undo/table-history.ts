@@ -9,10 +9,10 @@
  */
 
 import type { Data, Schema } from "apache-arrow";
-import { columnSize } from "../arrow/logical-size.ts";
-import type { TableDefinition } from "../table/definition.ts";
-import type { KeyColumns } from "../table/key-column.ts";
-import type { OrderedValues } from "../table/ordered-values.ts";
+import { columnSize } from "../../arrow/logical-size.ts";
+import type { TableDefinition } from "../../table/definition.ts";
+import type { KeyColumns } from "../../table/key-column.ts";
+import type { OrderedValues } from "../../table/ordered-values.ts";
 import {
   byteString,
   bytesOfCell,
@@ -21,14 +21,14 @@ import {
   type Cells,
   cheapCopy,
   sizeOfCell,
-} from "./cells/cell.ts";
-import { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
+} from "../cells/cell.ts";
+import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
+import { type ChangeRecord, newCells } from "../change-record.ts";
+import { CHUNK_ROWS } from "../rows/chunk.ts";
+import type { OldCells } from "../rows/column.ts";
+import { SAVED_BYTES_MAX } from "../rows/heap-column.ts";
+import type { RowStore } from "../rows/row-store.ts";
 import { ChainWeight } from "./chain-weight.ts";
-import { type ChangeRecord, newCells } from "./change-record.ts";
-import { CHUNK_ROWS } from "./rows/chunk.ts";
-import type { OldCells } from "./rows/column.ts";
-import { SAVED_BYTES_MAX } from "./rows/heap-column.ts";
-import type { RowStore } from "./rows/row-store.ts";
 
 /** A row before a commit updated or deleted it. */
 export interface OldRow {
