@@ -258,7 +258,7 @@ const mutants: readonly Mutant[] = [
     trial: inCluster("src/replica/memory-budget.test.ts"),
     description: "Small entries overtake one that waits for memory.",
     file: cluster("replica/memory-budget.ts"),
-    search: "this.#lastTurn.then(",
+    search: "this.#lastAdmission.then(",
     replace: "Promise.resolve().then(",
   },
   {

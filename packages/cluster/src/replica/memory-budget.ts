@@ -6,7 +6,7 @@ export class MemoryBudget {
   /** Each promise resolves once its reservation has been removed. */
   readonly #reserved = new Map<Promise<unknown>, MemoryEstimate>();
   /** Resolves once the last entry that has arrived is proposed or refused. */
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  #lastAdmission: Promise<unknown> = Promise.resolve();
 
   constructor(hasMemoryFor: (estimate: MemoryEstimate) => boolean) {
     this.#hasMemoryFor = hasMemoryFor;
@@ -19,9 +19,9 @@ export class MemoryBudget {
    * @param refuse is called instead if the entry does not fit alone
    */
   async spend<T>(estimate: MemoryEstimate, propose: () => Promise<T>, refuse: () => T): Promise<T> {
-    const turn = this.#lastTurn.then(() => this.#admit(estimate, propose, refuse));
-    this.#lastTurn = Promise.allSettled([turn]).then(() => {});
-    return (await turn).result;
+    const admission = this.#lastAdmission.then(() => this.#admit(estimate, propose, refuse));
+    this.#lastAdmission = Promise.allSettled([admission]).then(() => {});
+    return (await admission).result;
   }
 
   /** The result is wrapped, so that the next entry does not wait for it. */
