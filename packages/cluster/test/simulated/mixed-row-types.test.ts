@@ -156,3 +156,11 @@ test("rollbacks of wider rows do not convert the others each time", () =>
     expect((await outcomeOf(store, "absent", calls)).rows).toBe("1,1 2,2 3,3");
     expect(converting).toHaveBeenCalledOnce();
   }));
+
+test("a new table that is declared after its first row is not planned again for each row", () =>
+  inSession(async (store) => {
+    using comparing = vi.spyOn(ClientRows.prototype, "hasColumnsOf");
+    await commit(store, [item(0, 0), ...STARTS.unique!, priced(3, 3, 7), priced(4, 4, 7)]);
+    const [last, beforeLast] = comparing.mock.calls.toReversed();
+    expect(last![0] === beforeLast![0]).toBe(true);
+  }));

@@ -99,12 +99,15 @@ function headAfterStep(
   key: string,
 ): TableMetadata | undefined {
   if (before !== undefined && !("change" in step)) return before;
+  const known = headsOfStep.get(step);
   if (step instanceof ClientRows) {
     // Deletions create no table, so the columns of their row type do not count.
     const schema = step.newTableSchema ?? (step.rows.findLast(({ cells }) => cells) && step.schema);
-    return schema && { schema, definition: undefined, keyColumn: step.keyColumn };
+    if (known?.[1]?.schema === schema && known?.[1]?.keyColumn === step.keyColumn) return known[1];
+    const head = schema && { schema, definition: undefined, keyColumn: step.keyColumn };
+    headsOfStep.set(step, [before, head]);
+    return head;
   }
-  const known = headsOfStep.get(step);
   if (known !== undefined && known[0] === before) return known[1];
   const after =
     "change" in step
