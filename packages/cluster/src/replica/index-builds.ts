@@ -14,6 +14,7 @@ import {
 } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { Command } from "../shard/command.ts";
+import { readFootprint } from "../shard/footprint.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { type BuiltIndexes, LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
 import {
@@ -29,8 +30,6 @@ import { inSlices } from "../time/slices.ts";
 const KEPT_MS = 60_000;
 /** A long build is kept for this multiple of its duration, since other shards may build as long. */
 const KEPT_DURATIONS = 10;
-
-const NO_LOCKS = { reads: [], writes: [], ranges: [], rowReads: [], rowWrites: [] };
 
 /** Its table is undefined before the end, and if the change is refused or has no effect. */
 interface Build extends BuiltIndexes {
@@ -103,7 +102,8 @@ export class IndexBuilds {
       build.idleSince = this.#runtime.now();
       build.keptMs = Math.max(KEPT_MS, KEPT_DURATIONS * (build.idleSince - begun));
     };
-    const isCurrent = locks.obstacleTo({ ...NO_LOCKS, reads: [write.key] }) === undefined;
+    const reads = [{ key: write.key, version: versions.identity(write.key) }];
+    const isCurrent = locks.obstacleTo(readFootprint({ reads, ranges: [] }, versions)) === undefined;
     // The commit meets any other error again, and records it.
     const fail = (error: unknown) => {
       if (isCurrent && isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) build.violation = error;

@@ -23,6 +23,7 @@ import {
 import { DataType, type Field, type RecordBatch } from "apache-arrow";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
+import { keyOf } from "../shard/tables/table-writes.ts";
 import {
   changesDefinition,
   type KeyOperation,
@@ -50,7 +51,7 @@ const [ROW_BYTES, CELL_BYTES, LOCK_BYTES] = [400, 40, 500];
 /** A batch of one row, and each of its columns. `keptSteps` makes these if there are dictionaries. */
 const [SLICE_BYTES, SLICED_CELL_BYTES] = [3000, 450];
 /** An entry of an index, or a row while it is sorted. */
-const ENTRY_BYTES = 40;
+export const ENTRY_BYTES = 40;
 /** A new column gets nulls for at least this many rows. */
 const NULL_ROWS_MIN = 4096;
 /** The nulls that complete rows are made, gathered and encoded. */
@@ -154,7 +155,7 @@ function replacedBytes(
   const given = lookupKeyOf(operation, base);
   const isDeclared = base.definition !== undefined;
   if (given === undefined || (!isDeclared && unindexedKeyOf(operation, base) !== undefined)) return 0;
-  const table = tableBy(base.decode(), isDeclared ? base.keyColumn! : given, "");
+  const table = tableBy(base.decode(), keyOf(base, given), "");
   const store = table.store();
   if (store.sizedPositions.length === 0) return 0;
   let bytes = 0;

@@ -30,11 +30,13 @@ export function snapshotBaseline(
 
 async function refuseOldConflict(tx: ClusterState, write: WriteIntent, shard: number): Promise<void> {
   const version = await tx.newestIdentity(write.key);
+  if (version <= tx.snapshot!) return;
+  const rows = tx.supportsTables(write.key) ? ignorableRows(write) : undefined;
   const hasChanged = async (since: CommitTimestamp): Promise<boolean> => {
-    const rows = version > since && tx.supportsTables(write.key) ? ignorableRows(write) : undefined;
-    if (rows === undefined) return version > since;
-    if (rows.rows.length === 0) return false;
+    if (version <= since || rows?.rows.length === 0) return false;
+    if (rows === undefined) return true;
     const validation = { ...tx.reads.validationOf(shard, since), reads: [], ranges: [], rows: [rows] };
+    // After `moved` the commit is refused too, and the check is repeated at the new owner.
     return (await tx.host.shards.ask(shard, { kind: "validate", validation })).kind !== "valid";
   };
   if (!(await hasChanged(tx.snapshot!)) || (await hasChanged(tx.beforeStart))) return;

@@ -280,7 +280,7 @@ export class ShardStateMachine {
 
   /** Whether nothing but its rows or a lock could refuse the transaction now. @internal */
   isUpToDate(transaction: ShardTransaction): boolean {
-    if (!this.migration.serves(transaction) || transaction.snapshot < this.versions.gcThreshold) return false;
+    if (this.#refuseOutdated(transaction) !== undefined) return false;
     return !("kind" in resolveConflicts(transaction, this.#context()));
   }
 
@@ -585,10 +585,8 @@ export class ShardStateMachine {
    */
   #certify(transaction: ShardTransaction, votes: Commitment | undefined): Vote<Commitment, Refusal> {
     // SH-2: the outcome table has already looked up the id, so a resent commit keeps its outcome.
-    if (!this.migration.serves(transaction)) return { kind: "no", reason: { kind: "moved" } };
-    if (transaction.snapshot < this.versions.gcThreshold) {
-      return { kind: "no", reason: { kind: "snapshot-too-old", floor: this.versions.gcThreshold } };
-    }
+    const reason = this.#refuseOutdated(transaction);
+    if (reason !== undefined) return { kind: "no", reason };
     const timestamp = assignTimestamp(transaction, this.#clock);
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
     const resolved = this.uploads.resolve(transaction);
@@ -603,6 +601,14 @@ export class ShardStateMachine {
     const value = votes === undefined ? own : mergeCommitments(own, votes);
     this.#raiseClock(value.timestamp);
     return { kind: "yes", value };
+  }
+
+  #refuseOutdated(transaction: ShardTransaction): Refusal | undefined {
+    if (!this.migration.serves(transaction)) return { kind: "moved" };
+    if (transaction.snapshot < this.versions.gcThreshold) {
+      return { kind: "snapshot-too-old", floor: this.versions.gcThreshold };
+    }
+    return undefined;
   }
 
   #context(): CertifyContext {
