@@ -18,6 +18,7 @@ const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
 const SLOW = "test/simulated/slow-transactions.long.test.ts";
 const STARVATION = "test/simulated/starvation.long.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
+const COPY_MEMORY = inCluster("test/simulated/migration-memory.test.ts");
 const TAKEOVER = inCluster("src/replica/sliced-apply.long.test.ts", "TB-15: a commit takes over the index");
 
 const mutants: readonly Mutant[] = [
@@ -252,6 +253,22 @@ const mutants: readonly Mutant[] = [
     file: cluster("session/attempts.ts"),
     search: "this.#last?.refusal !== undefined && this.#last.writes",
     replace: 'this.#last?.refusal === "conflict" && this.#last.writes',
+  },
+  {
+    name: "sh-24-one-replica",
+    trial: COPY_MEMORY,
+    description: "A migration checks the memory of only one replica.",
+    file: cluster("node/router.ts"),
+    search: "const nodes = this.#options.placement.replicasOf(shard);",
+    replace: "const nodes = this.#options.placement.replicasOf(shard).slice(-1);",
+  },
+  {
+    name: "sh-24-counted-again",
+    trial: COPY_MEMORY,
+    description: "A migration waits for the memory that its own copy has taken.",
+    file: cluster("migration/copy-keys.ts"),
+    search: "!hasBegun && ",
+    replace: "",
   },
   {
     name: "tx-54-overtaken",

@@ -17,12 +17,14 @@ import { isWithin } from "../placement/span-table.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
+import { ESTIMATED_BYTES_MIN } from "../replica/memory-estimate.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import type { MigrationCommand, ReceivedVersion } from "../shard/command.ts";
 import { LAST_ROUND, migrationOf, type ShardMigrationState } from "../shard/shard-migration.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import { pause } from "../time/pause.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
+import { estimateCopy } from "./copy-estimate.ts";
 import { digestOf } from "./digest.ts";
 import type { MigrationStep } from "./migration-progress.ts";
 import { assertWithin, isOversized, PIECE_BYTES, type Piece, toFragments, toPieces } from "./pieces.ts";
@@ -34,6 +36,8 @@ export interface CopyOptions {
   /** The layout after the migration, which is the last one in it. */
   readonly layout: KeyLayout;
   readonly shards: Pick<ShardAccess, "ask">;
+  /** Sends a request to each replica of a shard. Without it, their memory is not checked. */
+  readonly callEach?: (shard: number, request: ShardRequest) => Promise<ReadonlyMap<number, ShardResponse>>;
   readonly runtime: Runtime;
   /** Whether to stop, because this replica is no longer the leader or the migration is cancelled. */
   readonly isOver: () => boolean;
@@ -68,6 +72,8 @@ const CLOSING_MS = 2000;
 const IN_DOUBT_MS = 10_000;
 /** The pause after a withdrawn handover attempt, in milliseconds. */
 const WITHDRAWN_MS = 1000;
+/** While memory is short: the shortest pause in milliseconds, and the share of the time for new estimates. */
+const [FULL_MS, ESTIMATING_SHARE] = [5000, 0.05];
 /** The timeout of one request for the target shard's digest, in milliseconds, and the number of attempts. */
 const DIGEST_MS = 10_000;
 const DIGEST_REQUESTS = 6;
@@ -126,6 +132,9 @@ class Copy {
       this.#options.onProgress?.({ stage: "taken", after: 0, piece: 0 });
       return this.#finish();
     }
+    const { incoming } = target.state;
+    const hasBegun = incoming !== undefined && migrationOf(incoming).number === number;
+    if (!hasBegun && !(await this.#hasMemory())) return false;
     const { machine } = source.log;
     const isGiven = machine.migration.epoch >= number;
     const begun = runtime.now();
@@ -143,6 +152,32 @@ class Copy {
     const limitMs = Math.min(LONG_PASS_MS, SHORT_PASS_MS * 2 ** Math.max(0, this.#doublings));
     if (sent.now <= FEW_PIECES || runtime.now() - begun < limitMs) await this.#give();
     else if (this.#doublings > 0) this.#options.onRetry?.(new Error(OUTPACED));
+    return false;
+  }
+
+  /** SH-24: a node that has both shards holds the keys twice. It pauses before it resolves with false. */
+  async #hasMemory(): Promise<boolean> {
+    const { callEach, onRetry, runtime, source } = this.#options;
+    const begun = runtime.now();
+    const memory = await estimateCopy(source.log.machine.versions, this.#isWanted, runtime);
+    const estimatedMs = runtime.now() - begun;
+    const bytes = memory.heapBytes + memory.bufferBytes;
+    if (bytes < ESTIMATED_BYTES_MIN || callEach === undefined) return true;
+    const responses = await callEach(this.#migration.target, {
+      kind: "migration",
+      command: undefined,
+      memory,
+    });
+    const [full] =
+      [...responses].find(([, each]) => each.kind === "migrationState" && each.lacksMemory) ?? [];
+    if (full === undefined) return true;
+    const [all, heap] = [bytes, memory.heapBytes].map((each) => Math.ceil(each / 2 ** 20));
+    onRetry?.(
+      new Error(`node ${full} lacks the memory for a copy of the keys (${all} MiB, ${heap} in the heap)`),
+    );
+    const retryAt = runtime.now() + estimatedMs / ESTIMATING_SHARE;
+    do await pause(runtime, FULL_MS);
+    while (runtime.now() < retryAt && !this.#options.isOver());
     return false;
   }
 

@@ -4,7 +4,7 @@ import { xxHash32 } from "@khonsu/core/values";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 
 /** The number of keys processed per event loop turn. */
-const KEYS_PER_SLICE = 1000;
+export const KEYS_PER_SLICE = 1000;
 
 /**
  * Digests the keys for which `isWanted` is true as of `at`, which must not be below the GC threshold. The

@@ -130,7 +130,7 @@ export class MigrationRunner {
     const isOver = () => this.#timer.isClosed || !this.#isLeading(migration) || isCancelled();
     const { pieceBytes } = this.#options;
     const options = { source: replica, layout, shards: node.router, runtime, pieceBytes, isOver, ...reports };
-    if (await copyKeys(options)) {
+    if (await copyKeys({ ...options, callEach: node.router.callEach.bind(node.router) })) {
       await directory.change({ kind: "endMigration", migrationNumber: number, isDone: true });
     } else if (isCancelled() && this.#isLeading(migration)) await this.#withdraw(migration, isGiven);
   }

@@ -138,6 +138,15 @@ export class Router implements ShardAccess {
     }
   }
 
+  /** Sends a request once to each replica. Resolves with the responses by node. @internal */
+  async callEach(shard: number, request: ShardRequest): Promise<Map<number, ShardResponse>> {
+    const nodes = this.#options.placement.replicasOf(shard);
+    const responses = await Promise.all(
+      nodes.map((node) => this.#callNode(node, shard, request, this.#callMs)),
+    );
+    return new Map(nodes.map((node, index) => [node, responses[index]!]));
+  }
+
   /** Sends a request to a participant of a transaction. @param mayRetry as for `ask` */
   async callParticipant(
     shard: number,

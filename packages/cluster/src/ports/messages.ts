@@ -3,6 +3,7 @@ import type { Request, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { AdvisoryLockRequest } from "../locks/advisory-locks.ts";
 import type { ClaimRequest } from "../locks/claim-request.ts";
+import type { MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { ChangesResult } from "../shard/changes.ts";
 import type { MigrationCommand } from "../shard/command.ts";
 import type { ReadRequest, ReadResult } from "../shard/read.ts";
@@ -181,6 +182,8 @@ export type ShardRequest =
       readonly kind: "migration";
       readonly command: MigrationCommand | undefined;
       readonly digest?: DigestRequest | undefined;
+      /** Asks whether the node of this replica has that much memory free (SH-24). */
+      readonly memory?: MemoryEstimate | undefined;
     };
 
 /**
@@ -248,6 +251,7 @@ export type ShardResponse =
        * last piece that took effect, if the replica knows it.
        */
       readonly digest?: number | undefined;
+      readonly lacksMemory?: boolean | undefined;
     }
   | { readonly kind: "featureVersion"; readonly version: number }
   | {

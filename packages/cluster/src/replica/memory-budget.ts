@@ -12,6 +12,11 @@ export class MemoryBudget {
     this.#hasMemoryFor = hasMemoryFor;
   }
 
+  /** Whether there is room for `estimate` beside the reservations. */
+  fits(estimate: MemoryEstimate): boolean {
+    return this.#hasMemoryFor([...this.#reserved.values()].reduce(sumOf, estimate));
+  }
+
   /**
    * Reserves the memory while `propose` runs. An entry that does not fit beside the others waits for them,
    * and holds back later ones, which would otherwise starve it.
@@ -30,7 +35,7 @@ export class MemoryBudget {
     propose: () => Promise<T>,
     refuse: () => T,
   ): Promise<{ readonly result: T | Promise<T> }> {
-    while (!this.#hasMemoryFor([...this.#reserved.values()].reduce(sumOf, estimate))) {
+    while (!this.fits(estimate)) {
       if (this.#reserved.size === 0) return { result: refuse() };
       await Promise.race(this.#reserved.keys());
     }

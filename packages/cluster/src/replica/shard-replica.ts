@@ -298,6 +298,7 @@ export class ShardReplica {
   async #migration({
     command,
     digest,
+    memory,
   }: Extract<ShardRequest, { kind: "migration" }>): Promise<ShardResponse> {
     const { consensus, log } = this.#options;
     if (command === undefined) await consensus.readBarrier();
@@ -314,6 +315,7 @@ export class ShardReplica {
       epoch,
       state,
       digest: digest && (await this.#digest.of(log.machine, digest.migrationNumber)),
+      lacksMemory: memory && this.#options.memory?.fits(memory) === false,
     };
   }
 

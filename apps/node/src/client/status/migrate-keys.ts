@@ -30,9 +30,19 @@ export async function migrateKeys(
     command.kind === "split" ? { ...command, edition: source.edition } : command,
   );
   if (seconds === undefined || source.keyShare === 0) return;
+  let wasStalled = false;
+  const reportStall = (responses: readonly StatusResponse[]) => {
+    const cause = responses
+      .map(({ status }) => status && sourceIn(status)?.here?.stalledMigration?.cause)
+      .find(Boolean);
+    if (cause && !wasStalled) process.stderr.write(`the key migration makes no progress: ${cause}\n`);
+    wasStalled = Boolean(cause);
+  };
   // The node that received the command may die before the others have learned of the migration.
-  const isOver = (responses: readonly StatusResponse[]) =>
-    newestOf(responses).placement.version > before.placement.version && responses.every(isSettled);
+  const isOver = (responses: readonly StatusResponse[]) => {
+    reportStall(responses);
+    return newestOf(responses).placement.version > before.placement.version && responses.every(isSettled);
+  };
   const after = await waitFor(connection, isOver, `the keys of shard ${command.shard} have moved`, seconds);
   if (sourceIn(newestOf(after))?.keyShare !== source.keyShare) return;
   const message = `Shard ${command.shard} keeps its keys: the key migration was cancelled`;

@@ -94,6 +94,7 @@ type MigrationRequestMessage = {
   readonly kind: "migration";
   readonly command: Entry | undefined;
   readonly digest?: DigestRequest | undefined;
+  readonly memory?: MemoryEstimate | undefined;
 };
 export type MigrationRequest = ReturnType<typeof hooks.checkMigrationRequest>;
 export const MigrationRequest: wire.Codec<MigrationRequest> = {
@@ -101,20 +102,49 @@ export const MigrationRequest: wire.Codec<MigrationRequest> = {
     const value: MigrationRequestMessage = given;
     if (value.command !== undefined) wire.writeNested(writer, 1, Entry, value.command);
     if (value.digest !== undefined) wire.writeNested(writer, 2, DigestRequest, value.digest);
+    if (value.memory !== undefined) wire.writeNested(writer, 3, MemoryEstimate, value.memory);
   },
   read(reader) {
     let $command: MigrationRequestMessage["command"] | undefined;
     let $digest: MigrationRequestMessage["digest"] | undefined;
+    let $memory: MigrationRequestMessage["memory"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: seen = wire.once(reader, seen, 1, "MigrationRequest.command"); $command = reader.nested(Entry.read); break;
         case 2: seen = wire.once(reader, seen, 2, "MigrationRequest.digest"); $digest = reader.nested(DigestRequest.read); break;
+        case 3: seen = wire.once(reader, seen, 4, "MigrationRequest.memory"); $memory = reader.nested(MemoryEstimate.read); break;
         default: throw reader.unsupported(`MigrationRequest has field ${field}`);
       }
     }
     const value: wire.Mutable<MigrationRequestMessage> = { kind: "migration", command: $command, digest: $digest };
+    if ($memory !== undefined) value.memory = $memory;
     return hooks.checkMigrationRequest(value);
+  },
+};
+
+export type MemoryEstimate = {
+  readonly heapBytes: number;
+  readonly bufferBytes: number;
+};
+export const MemoryEstimate: wire.Codec<MemoryEstimate> = {
+  write(writer, value) {
+    if (value.heapBytes !== 0) writer.presentUint(1, value.heapBytes);
+    if (value.bufferBytes !== 0) writer.presentUint(2, value.bufferBytes);
+  },
+  read(reader) {
+    let $heapBytes: MemoryEstimate["heapBytes"] = 0;
+    let $bufferBytes: MemoryEstimate["bufferBytes"] = 0;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "MemoryEstimate.heapBytes"); $heapBytes = reader.uint(); break;
+        case 2: seen = wire.once(reader, seen, 2, "MemoryEstimate.bufferBytes"); $bufferBytes = reader.uint(); break;
+        default: throw reader.unsupported(`MemoryEstimate has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<MemoryEstimate> = { heapBytes: $heapBytes, bufferBytes: $bufferBytes };
+    return value;
   },
 };
 
@@ -632,28 +662,33 @@ export type MigrationResponse = {
   readonly epoch: number;
   readonly state: MigrationState;
   readonly digest?: number | undefined;
+  readonly lacksMemory?: boolean | undefined;
 };
 export const MigrationResponse: wire.Codec<MigrationResponse> = {
   write(writer, value) {
     if (value.epoch !== 0) writer.presentUint(1, value.epoch);
     wire.writeNested(writer, 2, MigrationState, value.state);
     if (value.digest !== undefined) writer.presentUint(3, value.digest);
+    if (value.lacksMemory) writer.presentUint(4, value.lacksMemory ? 1 : 0);
   },
   read(reader) {
     let $epoch: MigrationResponse["epoch"] = 0;
     let $state: MigrationResponse["state"] | undefined;
     let $digest: MigrationResponse["digest"] | undefined;
+    let $lacksMemory: MigrationResponse["lacksMemory"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: seen = wire.once(reader, seen, 1, "MigrationResponse.epoch"); $epoch = reader.uint32(); break;
         case 2: seen = wire.once(reader, seen, 2, "MigrationResponse.state"); $state = reader.nested(MigrationState.read); break;
         case 3: seen = wire.once(reader, seen, 4, "MigrationResponse.digest"); $digest = reader.uint32(); break;
+        case 4: seen = wire.once(reader, seen, 8, "MigrationResponse.lacksMemory"); $lacksMemory = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`MigrationResponse has field ${field}`);
       }
     }
     if ($state === undefined) throw reader.malformed("MigrationResponse has no state");
     const value: wire.Mutable<MigrationResponse> = { kind: "migrationState", epoch: $epoch, state: $state, digest: $digest };
+    if ($lacksMemory !== undefined) value.lacksMemory = $lacksMemory;
     return value;
   },
 };

@@ -71,7 +71,7 @@ export interface TestClusterOptions {
   /** The largest entry of a log, in bytes. The run fails if a node proposes a larger one. Default 1 MiB. */
   readonly messageBytes?: number;
   readonly uploads?: ClusterNodeOptions["uploads"];
-  readonly hasMemoryFor?: (estimate: MemoryEstimate) => boolean;
+  readonly hasMemoryFor?: (estimate: MemoryEstimate, node: number) => boolean;
   /** The probability that a replica pauses before an entry, until `settleDown`. Default 0. */
   readonly slowApplies?: number | undefined;
   /** How many of the last lines of the trace are kept. Default 0. */
@@ -313,7 +313,7 @@ export class TestCluster {
       runtime: process,
       pieceBytes: this.#messageBytes / 4,
       uploads: { pieceBytesMax: this.#messageBytes - 1024, ...this.#options.uploads },
-      hasMemoryFor: this.#options.hasMemoryFor ?? (() => true),
+      hasMemoryFor: (estimate) => this.#options.hasMemoryFor?.(estimate, id) ?? true,
       ...(retention === undefined ? {} : { retention }),
       ...(featureVersionOf === undefined ? {} : { featureVersion: featureVersionOf(id) }),
       ...(tickMs === undefined ? {} : { tickMs }),
