@@ -212,3 +212,13 @@ export function fieldsNotIn({ names }: Schema, fields: readonly Field[]): readon
   const missing = fields.filter(({ name }) => !names.includes(name));
   return missing.length === 0 ? undefined : missing;
 }
+
+/** The position of the first field of each name. Searching for every column would take quadratic time. */
+export function positionsByName(
+  fields: readonly Field[],
+  nameOf = (field: Field): string => field.name,
+): ReadonlyMap<string, number> {
+  const positions = new Map<string, number>();
+  for (let i = fields.length - 1; i >= 0; i--) positions.set(nameOf(fields[i]!), i);
+  return positions;
+}

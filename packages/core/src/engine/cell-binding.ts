@@ -2,7 +2,13 @@
 import { DataType, DateUnit, Field, Precision, type Schema, TimeUnit } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
-import { columnMismatch, doesTypeFit, fieldsNotIn, sharedSchemaOf } from "../arrow/schema.ts";
+import {
+  columnMismatch,
+  doesTypeFit,
+  fieldsNotIn,
+  positionsByName,
+  sharedSchemaOf,
+} from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
@@ -81,7 +87,8 @@ export class CellBinding {
     this.extraFields = fieldsNotIn(schema, type.schema.fields);
     this.#names = names;
     this.#numberOfName = new Map(names.map((name, i) => [name, i]));
-    this.#positions = names.map((name) => fields.findIndex((field) => field.name === name));
+    const positions = positionsByName(fields);
+    this.#positions = names.map((name) => positions.get(name) ?? -1);
     this.#converters = this.#positions.map((position, i) => converterOf(type, i, fields[position]));
     this.#keyNumbers = type.keyColumns.map((name) => names.indexOf(name));
     this.#isKey = names.map((_, i) => this.#keyNumbers.includes(i));

@@ -1,6 +1,7 @@
 /** Matches the columns of a row type with those of a table, by name (TB-3). */
 import type { Field, Schema } from "apache-arrow";
 import { sameSchema } from "../arrow/same-schema.ts";
+import { positionsByName } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { type ColumnType, fromStored } from "./column-types.ts";
 import { haveSameValues } from "./recode.ts";
@@ -30,7 +31,8 @@ export class RowBinding {
    */
   constructor(own: RowFormat, types: readonly (ColumnType | undefined)[], schema: Schema) {
     const { fields } = own.schema;
-    const theirs = fields.map(({ name }) => schema.fields.find((field) => field.name === name));
+    const positions = positionsByName(schema.fields);
+    const theirs = fields.map(({ name }) => schema.fields[positions.get(name) ?? -1]);
     for (const [i, field] of fields.entries()) checkColumn(field, theirs[i]);
     const isSame = schema === own.schema || sameSchema(schema, own.schema);
     this.schema = schema;

@@ -2,6 +2,7 @@
 import { Field, type RecordBatch, type Schema } from "apache-arrow";
 import { withChildFields, withFields } from "../arrow/dictionaries/index-types.ts";
 import { childFields } from "../arrow/layout.ts";
+import { positionsByName } from "../arrow/schema.ts";
 import { hasForbiddenNull } from "../row-codec/recode.ts";
 
 /**
@@ -11,8 +12,9 @@ import { hasForbiddenNull } from "../row-codec/recode.ts";
  * @param declared its columns have the same values as the stored columns of the same names
  */
 export function withNullability(stored: Schema, declared: Schema, key: readonly string[]): Schema {
+  const positions = positionsByName(declared.fields);
   const fields = stored.fields.map((field) => {
-    const wanted = declared.fields.find(({ name }) => name === field.name);
+    const wanted = declared.fields[positions.get(field.name) ?? -1];
     return wanted === undefined || key.includes(field.name) ? field : withFlagsOf(wanted, field);
   });
   return withFields(stored, fields);

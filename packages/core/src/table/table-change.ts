@@ -5,7 +5,7 @@ import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkSchema } from "../arrow/checks/check-batch.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { withChildFields } from "../arrow/dictionaries/index-types.ts";
-import { storedName } from "../arrow/schema.ts";
+import { positionsByName, storedName } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
@@ -236,8 +236,9 @@ function emptyTable(schema: Schema, name: string): TableFacts {
 }
 
 function addedFields(table: TableFacts, schema: Schema, name: string): Field[] {
+  const positions = positionsByName(table.schema.fields, storedName);
   return schema.fields.filter((field) => {
-    const present = table.schema.fields.find((each) => storedName(each) === storedName(field));
+    const present = table.schema.fields[positions.get(storedName(field)) ?? -1];
     if (present !== undefined && !haveSameValues(present.type, field.type))
       throw refusal(
         name,
