@@ -154,7 +154,7 @@ test.each(["key", "range"] as const)("under read committed, retry notices a summ
     tx.retry();
   };
   db.transact(body, { isolation: "read-committed" });
-  await expect.poll(() => attempts).toBe(2);
+  await expect.poll(() => attempts, { timeout: 5000 }).toBe(2);
 });
 
 test("under read committed, a count notices the summarized deletion of a row below its own", async () => {

@@ -10,6 +10,7 @@ const REVISIONS = inCore("test/revisions.test.ts", "index entries (seed 0)");
 const LATE_CHANGES = inCore("test/revisions.test.ts", "no revision that existed (seed 0)");
 const SERIAL_ORDER = inCore("test/row-schedules.test.ts", "a serial order");
 const TURNOVER = inCore("test/row-turnover.test.ts", "match a model, with the seed 1");
+const SNAPSHOTS = inCore("test/undo-log.test.ts", "snapshots of 40 rows");
 const REPLAY = inCore("test/table-history.test.ts", "a watch replays the last 1 commits");
 
 const mutants: readonly Mutant[] = [
@@ -375,7 +376,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-18-never-pruned",
-    trial: inCore("test/undo-log.test.ts"),
+    trial: inCore("test/undo-log.test.ts", "does not keep each update of a row"),
     description: "An idle reader keeps every undo record.",
     file: source("engine/undo/undo-log.ts"),
     search: "if (this.size >= this.#prunedAt)",
@@ -383,7 +384,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-18-pruned-across-snapshot",
-    trial: inCore("test/undo-log.test.ts"),
+    trial: SNAPSHOTS,
     description: "Undo records are merged although a snapshot separates them.",
     file: source("engine/undo/undo-pruning.ts"),
     search: "timestamps[i + 1] ??",
@@ -391,7 +392,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-18-pruning-loses-cells",
-    trial: inCore("test/undo-log.test.ts"),
+    trial: SNAPSHOTS,
     description: "A merged undo record lacks the old cells of the later change.",
     file: source("engine/undo/undo-pruning.ts"),
     search: "older.before = older.before && withMissingCells(older.before, record.before!);",
@@ -591,7 +592,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-22-cache-outlives-pruning",
-    trial: inCore("test/undo-log.test.ts"),
+    trial: SNAPSHOTS,
     description: "The cache of a snapshot keeps its positions in a log that was shortened.",
     file: source("engine/undo/undo-log.ts"),
     search: "this.#caches = this.restored",
@@ -599,7 +600,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-22-moved-entry-counted-twice",
-    trial: inCore("test/undo-log.test.ts"),
+    trial: SNAPSHOTS,
     description: "The cache of a snapshot keeps each entry that a row has had.",
     file: source("engine/undo/snapshot-cache.ts"),
     search: "else entries.newest.remove(layout.entryOf(before));",
@@ -607,7 +608,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-22-cache-outlives-late-decision",
-    trial: inCore("test/revisions.test.ts"),
+    trial: inCore("test/revisions.test.ts", "what an old revision has cached"),
     description: "The caches of snapshots stay when a late decision renumbers the commits.",
     file: source("engine/undo/undo-log.ts"),
     search: "    this.#caches = undefined;\n",

@@ -101,7 +101,11 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-40-prepared-rows-not-counted",
-    trial: inShard("tables/tables.test.ts", "TX-40"),
+    trial: vitestTrial(2, {
+      root: "cluster",
+      args: "src/shard/tables/tables.test.ts -t 32-bit",
+      isLong: true,
+    }),
     description: "A vote does not keep room for the rows of prepared transactions.",
     file: shard("certify.ts"),
     search: "  if (locks.isEmpty || featureVersion < WIDENING_VERSION) return undefined;",

@@ -16,8 +16,8 @@ export class SkipReporter implements Reporter {
 function hasMissedTests({ children, moduleId, project }: TestModule): boolean {
   const { env, testNamePattern } = project.config;
   const skipped = [...children.allTests("skipped")].map((test) => test.result());
+  if (skipped.some((result) => result.state === "skipped" && result.note !== undefined)) return true;
   if (skipped.length === 0 || testNamePattern !== undefined) return false;
   // In its small size a file leaves some tests to the large one, and gives no reason.
-  const isSmall = env.KHONSU_LONG !== "1" && hasTwoSizes(moduleId);
-  return !isSmall || skipped.some((result) => result.state === "skipped" && result.note !== undefined);
+  return env.KHONSU_LONG === "1" || !hasTwoSizes(moduleId);
 }

@@ -2,7 +2,7 @@
  * Tests that a shard's votes are honoured, depend only on its log, and keep chunks small (TX-40 to TX-43).
  */
 import { decodeBatches, toBatch } from "@khonsu/core/values";
-import { howMany } from "@khonsu/properties/how-many";
+import { howMany, isLong } from "@khonsu/properties/how-many";
 import {
   BinaryView,
   Int32,
@@ -53,23 +53,27 @@ describe("TX-40: a prepared change is applied", () => {
     },
   );
 
-  test("because rows that may exceed 32-bit offsets together with prepared ones are refused as busy", () => {
-    // Views that overlap reach the limit with little memory.
-    const views = (ids: readonly number[], bytes: number): RecordBatch => {
-      const headers = new Int32Array(4 * ids.length).map((_, at) => (at % 4 === 0 ? bytes : 0));
-      const parts = { views: new Uint8Array(headers.buffer), variadicBuffers: [new Uint8Array(bytes)] };
-      const view = makeVector(makeData({ type: new BinaryView(), length: ids.length, ...parts }));
-      return new Table({ id: vectorFromArray([...ids], new Int32()), view }).batches[0]!;
-    };
-    const log = new TableLog(WIDENING_VERSION);
-    log.commit(change(views([0], 20)));
-    const [first, second] = [1, 200].map((from) => change(views(range(from, from + 100), 11e6)));
-    const { id } = log.prepare(first!);
-    expect([log.prepare(second!).verdict, log.commit(second!)]).toEqual(["busy", "busy"]);
-    expect(log.commit(change(views([0], 30)))).toBe("committed");
-    log.apply({ kind: "decide", id, outcome: { kind: "aborted", reason: { kind: "recovery" } } });
-    expect(log.prepare(second!).verdict).toBe("prepared");
-  });
+  // It copies over 2 GB.
+  test.runIf(isLong)(
+    "because rows that may exceed 32-bit offsets together with prepared ones are refused as busy",
+    () => {
+      // Views that overlap reach the limit with little memory.
+      const views = (ids: readonly number[], bytes: number): RecordBatch => {
+        const headers = new Int32Array(4 * ids.length).map((_, at) => (at % 4 === 0 ? bytes : 0));
+        const parts = { views: new Uint8Array(headers.buffer), variadicBuffers: [new Uint8Array(bytes)] };
+        const view = makeVector(makeData({ type: new BinaryView(), length: ids.length, ...parts }));
+        return new Table({ id: vectorFromArray([...ids], new Int32()), view }).batches[0]!;
+      };
+      const log = new TableLog(WIDENING_VERSION);
+      log.commit(change(views([0], 20)));
+      const [first, second] = [1, 200].map((from) => change(views(range(from, from + 100), 11e6)));
+      const { id } = log.prepare(first!);
+      expect([log.prepare(second!).verdict, log.commit(second!)]).toEqual(["busy", "busy"]);
+      expect(log.commit(change(views([0], 30)))).toBe("committed");
+      log.apply({ kind: "decide", id, outcome: { kind: "aborted", reason: { kind: "recovery" } } });
+      expect(log.prepare(second!).verdict).toBe("prepared");
+    },
+  );
 
   test("when it names a row twice", () => {
     const log = new TableLog(WIDENING_VERSION);
