@@ -1,11 +1,14 @@
 // Tests when shards switch their feature version, and that key migrations carry it (TX-38, TX-42, TX-43).
 
+import { ClusterSession } from "@khonsu/cluster";
 import { KeyMap, LATEST_VERSION, type ShardChange } from "@khonsu/cluster/internal";
-import { rowType } from "@khonsu/core";
+import { optional, rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import { reportedVersion } from "../../src/session/feature-versions.ts";
+import { MIXED_ROWS_VERSION } from "../../src/shard/transaction.ts";
 
 const SPLIT: ShardChange = { kind: "split", shard: 0 };
 /** A key that the first split of a single shard moves. */
@@ -93,3 +96,31 @@ test("a value that fills a message moves in fragments, while replicas restart fr
     const found = await cluster.runtime.settle(session.transact((tx) => tx.read(MOVED)));
     expect([Note.rows(found!), cluster.failure, cluster.problems]).toEqual([notes, undefined, []]);
   }));
+
+test("a connected client learns that its shard has begun to take rows of mixed types", () => {
+  let version = MIXED_ROWS_VERSION - 1;
+  return inCluster(
+    { shards: 1, featureVersionOf: (node) => (node === 3 ? version : MIXED_ROWS_VERSION) },
+    async (cluster) => {
+      const Rated = rowType(
+        { id: new Int32(), text: new Utf8(), stars: optional(new Int32()) },
+        { key: "id" },
+      );
+      const { clock, coordinators: coordinator, router: shards } = cluster.node(1);
+      const session = new ClusterSession({ shards, coordinator, clock, runtime: cluster.runtime });
+      const versionAfterWrite = async () => {
+        const written = session.transact((tx) => {
+          tx.table("t", Rated).upsert({ id: 1, text: "a", stars: 5 });
+          tx.table("t", Note).upsert({ id: 2, text: "b" });
+        });
+        await cluster.runtime.settle(written);
+        await cluster.runtime.elapse(1000);
+        return reportedVersion(shards, 0);
+      };
+      expect(await versionAfterWrite()).toBe(MIXED_ROWS_VERSION - 1);
+      version = MIXED_ROWS_VERSION;
+      await restart(cluster, 3);
+      expect(await versionAfterWrite()).toBe(MIXED_ROWS_VERSION);
+    },
+  );
+});
