@@ -1,6 +1,6 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
-import { MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/internal";
+import { MergeOperation, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
   checkUniqueKeys,
   doRowsFit,
@@ -11,7 +11,7 @@ import {
   writeRows,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
-import { appendRows } from "@khonsu/core/values";
+import { appendRows, keysIn } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import {
@@ -92,7 +92,11 @@ function addRows(
     const rows = lastRowsOf(former, keyColumn);
     const isJoined =
       rows !== undefined && (state.tables.isKnown(key) || doRowsFit(rows.schema, batch.schema));
-    if (isJoined || state.hasRowBaselines(key)) {
+    // TB-3: the buffer would fill the required columns of a deleted row with nulls. A step is refused.
+    const isIncomplete =
+      head?.schema.fields.some(({ name, nullable }) => !nullable && !batch.schema.names.includes(name)) &&
+      keysIn(batch, keyColumn, key).some((row) => row !== null && isDeletion(rows?.find(row)));
+    if (!isIncomplete && (isJoined || state.hasRowBaselines(key))) {
       const { schema } = rows === undefined || state.tables.isKnown(key) ? batch : rows;
       const table = new ShardTable(new TableOperation(state), key, keyColumn, schema);
       const changes = { deleted: [], puts: batch, isPartial: isDeclared, isInsert: () => false };
@@ -102,6 +106,10 @@ function addRows(
   }
   const added = { rows: batch, keyColumn, isDefaultKey };
   state.setWrite(key, MergeOperation.adding(key, mergeOf(former), added, isDeclared, true), policy);
+}
+
+function isDeletion(row: PendingRow | undefined): boolean {
+  return row !== undefined && row.cells === undefined;
 }
 
 /** The key of the table after the transaction's own writes, as far as it is known. */
