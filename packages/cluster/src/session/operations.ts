@@ -18,7 +18,7 @@ import {
 } from "../shard/transaction.ts";
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
 
-/** Each run of a merge costs an Arrow stream. More are grouped, which changes the order of new rows. */
+/** Each run may cost an Arrow stream. More are grouped, which changes the order of new rows. */
 const RUNS_MAX = 64;
 
 export function toPut(value: StoredValue | undefined): KeyOperation {
@@ -77,16 +77,33 @@ function groupsOf(buffer: ClientRows): PendingRow[][] {
     [
       row.onConflict,
       row.baselines?.row,
-      row.isReadBack,
+      hasDecisiveRead(row),
       row.cells && row.isNew,
       buffer.columnsNameOf(row),
     ].join();
-  return Array.from(Map.groupBy(runs, ([row]) => nameOf(row!)).values(), (alike) => alike.flat());
+  // RW-8: new rows keep their order if only deletions come between the runs of a group.
+  let [lastPut, putGroups] = ["", 0];
+  const inOrder = Map.groupBy(runs, ([row]) => {
+    const name = nameOf(row!);
+    if (row!.cells === undefined || putGroups > RUNS_MAX) return name;
+    if (name !== lastPut) putGroups++;
+    lastPut = name;
+    return putGroups;
+  });
+  const groups = putGroups > RUNS_MAX ? Map.groupBy(runs, ([row]) => nameOf(row!)) : inOrder;
+  return Array.from(groups.values(), (alike) => alike.flat());
+}
+
+/** Whether the row was read back, and that can keep a conflict from being resolved. */
+function hasDecisiveRead({ isReadBack, onConflict }: PendingRow): boolean {
+  return isReadBack && onConflict !== "fail";
 }
 
 function conflictAlike(a: PendingRow, b: PendingRow): boolean {
   const isSame = a.onConflict === b.onConflict && a.baselines?.row === b.baselines?.row;
-  return isSame && a.isReadBack === b.isReadBack && (a.cells === undefined || a.isNew === b.isNew);
+  return (
+    isSame && hasDecisiveRead(a) === hasDecisiveRead(b) && (a.cells === undefined || a.isNew === b.isNew)
+  );
 }
 
 /** Neighbouring rows that are alike and have the same columns. */
