@@ -50,6 +50,6 @@ test("SH-24: a split waits until its copy fits into the heap, and says so", asyn
     const { stdout } = await runKhonsu("shards", "list", "--json", "--address", address);
     return JSON.parse(stdout).shards.map(({ keyShare }: { keyShare: number }) => keyShare);
   };
-  await expect.poll(shares, { interval: 1000 }).toEqual([0.5, 0.5]);
+  await expect.poll(shares, { interval: 5000, timeout: 300_000 }).toEqual([0.5, 0.5]);
   expect(await client.transact((tx) => tx.has(keysOf(rounds - 1)[0]!))).toBe(true);
 });

@@ -18,7 +18,7 @@ const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
 const SLOW = "test/simulated/slow-transactions.long.test.ts";
 const STARVATION = "test/simulated/starvation.long.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
-const COPY_MEMORY = inCluster("test/simulated/migration-memory.test.ts");
+const COPY_MEMORY = "test/simulated/migration-memory.test.ts";
 const TAKEOVER = inCluster("src/replica/sliced-apply.long.test.ts", "TB-15: a commit takes over the index");
 
 const mutants: readonly Mutant[] = [
@@ -256,7 +256,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-24-one-replica",
-    trial: COPY_MEMORY,
+    trial: inCluster(COPY_MEMORY, "on node 1"),
     description: "A migration checks the memory of only one replica.",
     file: cluster("node/router.ts"),
     search: "const nodes = this.#options.placement.replicasOf(shard);",
@@ -264,7 +264,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "sh-24-counted-again",
-    trial: COPY_MEMORY,
+    trial: inCluster(COPY_MEMORY, "not counted again"),
     description: "A migration waits for the memory that its own copy has taken.",
     file: cluster("migration/copy-keys.ts"),
     search: "!hasBegun && ",

@@ -85,3 +85,16 @@ test("UP-5: an upload is rejected once its pieces or its commit would not fit, w
   expect(roomOf(90).uploadRefusal(MIB, 30 * MIB)).toMatch(/30 MiB of rows needs 61 MiB .* 40 MiB of 100 MiB/);
   expect(roomOf(50).uploadRefusal(11 * MIB, 11 * MIB)).toContain("limits.memoryPercent is 50");
 });
+
+test("SH-24: memory that is retained has to stay below the percentage at which writes are refused", () => {
+  const memory = () => ({ usedBytes: 80 * MIB, limitBytes: 100 * MIB });
+  const room = new ResourceGuard({
+    memoryPercent: 90,
+    memory,
+    disk: { refusal: () => undefined },
+    now: () => 0,
+  });
+  const fits = (mebibytes: number, isRetained: boolean) =>
+    room.hasMemoryFor({ heapBytes: 0, bufferBytes: mebibytes * MIB, isRetained });
+  expect([fits(15, false), fits(15, true), fits(5, true)]).toEqual([true, false, true]);
+});

@@ -114,11 +114,12 @@ export class ResourceGuard {
   }
 
   /** TX-54: whether applying an entry leaves both the heap and the whole memory below their limits. */
-  hasMemoryFor({ bufferBytes, heapBytes }: MemoryEstimate): boolean {
+  hasMemoryFor({ bufferBytes, heapBytes, isRetained }: MemoryEstimate): boolean {
+    const share = isRetained === true ? this.#options.memoryPercent / 100 : 1;
     const fits = (): boolean => {
       const { limitBytes, usedBytes } = (this.#options.memory ?? wholeMemory)();
-      const isHeapEnough = heapBytes === 0 || usedHeapBytes() + heapBytes <= usableHeapBytes();
-      return isHeapEnough && usedBytes + heapBytes + bufferBytes <= limitBytes;
+      const isHeapEnough = heapBytes === 0 || usedHeapBytes() + heapBytes <= share * usableHeapBytes();
+      return isHeapEnough && usedBytes + heapBytes + bufferBytes <= share * limitBytes;
     };
     return fits() || (collectGarbage() && fits());
   }

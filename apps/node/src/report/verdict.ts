@@ -149,7 +149,7 @@ function migrationPoints(shards: readonly ShardReport[]): string[] {
   );
   if (stalled.length === 0) return [];
   return [
-    `The split or merge of ${shardList(stalled)} makes no progress. If clients write as fast as it copies, slow them down until it ends. If a node lacks memory, delete data or add nodes. \`khonsu shards cancel\` gives it up.`,
+    `The split or merge of ${shardList(stalled)} makes no progress. If clients write as fast as it copies, slow them down until it ends. If a node lacks memory, give it more or delete data. \`khonsu shards cancel\` gives it up.`,
   ];
 }
 

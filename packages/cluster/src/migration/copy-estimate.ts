@@ -3,10 +3,12 @@
  * constants are rounded up from measurements.
  */
 import type { Runtime } from "@khonsu/core";
+import { BEFORE_ANY, type Version } from "@khonsu/core/isolation";
 import { decodeDefinition } from "@khonsu/core/tables";
 import { rowCount } from "@khonsu/core/values";
 import { ENTRY_BYTES, type MemoryEstimate } from "../replica/memory-estimate.ts";
-import { earlierCommitsOf } from "../shard/values/table-version.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
+import { commitAt } from "../shard/values/table-version.ts";
 import type { Versions } from "../shard/versions.ts";
 import { pause } from "../time/pause.ts";
 import { KEYS_PER_SLICE } from "./digest.ts";
@@ -23,19 +25,21 @@ export async function estimateCopy(
   isWanted: (key: string) => boolean,
   runtime: Runtime,
 ): Promise<MemoryEstimate> {
-  let [keys, heapBytes, bufferBytes, buildBytes, allOld, wantedOld] = [0, 0, 0, 0, 0, 0];
-  for (const key of versions.allKeys()) {
-    if (++keys % KEYS_PER_SLICE === 0) await pause(runtime, 0);
-    const newest = versions.newest(key);
-    if (newest === undefined) continue;
-    let old = earlierCommitsOf(newest);
-    for (let at = newest.older; at !== undefined; at = at.older) old += 1 + earlierCommitsOf(at);
-    allOld += old;
+  let [steps, heapBytes, bufferBytes, buildBytes] = [0, 0, 0, 0];
+  for (const [key, bytes] of versions.supersededSizes()) {
+    if (++steps % KEYS_PER_SLICE === 0) await pause(runtime, 0);
     if (!isWanted(key)) continue;
-    wantedOld += old;
-    heapBytes += stringBytes(key) + (1 + old) * VERSION_BYTES;
+    heapBytes += VERSION_BYTES;
+    bufferBytes += bytes;
+  }
+  for (const key of versions.allKeys()) {
+    if (++steps % KEYS_PER_SLICE === 0) await pause(runtime, 0);
+    const newest = isWanted(key) ? versions.newest(key) : undefined;
+    if (newest === undefined) continue;
+    heapBytes += stringBytes(key) + VERSION_BYTES;
     if (newest.value === undefined) continue;
-    const { byteLength, definition, isTable, table } = newest.value;
+    const { definition, isTable } = newest.value;
+    const { byteLength, table = newest.value.table } = largestOf(newest);
     heapBytes += isTable ? TABLE_BYTES : (newest.value.chunkCount - 1) * CHUNK_BYTES;
     bufferBytes += byteLength;
     if (table === undefined) continue;
@@ -44,9 +48,18 @@ export async function estimateCopy(
     // SH-22: the target decodes and sorts one table at a time.
     buildBytes = Math.max(buildBytes, byteLength + rowCount(table) * ENTRY_BYTES);
   }
-  // Only the whole shard knows the size of its old versions.
-  const oldBytes = Math.ceil((versions.supersededBytes * wantedOld) / Math.max(1, allOld));
-  return { heapBytes, bufferBytes: Math.ceil(bufferBytes + buildBytes) + oldBytes };
+  return { heapBytes, bufferBytes: Math.ceil(bufferBytes + buildBytes) };
+}
+
+/** Deleted rows are copied too, until they are purged. */
+function largestOf(newest: Version<ShardValue>): ShardValue {
+  let largest = newest.value!;
+  for (let at: Version<ShardValue> | undefined = newest; at?.value !== undefined; at = at.older) {
+    const first = commitAt(at, BEFORE_ANY).value!;
+    if (first.byteLength > largest.byteLength) largest = first;
+    if (!first.isTable) break;
+  }
+  return largest;
 }
 
 /** V8 stores Latin-1 with one byte for each character. */

@@ -28,6 +28,7 @@ import { estimateCopy } from "./copy-estimate.ts";
 import { digestOf } from "./digest.ts";
 import type { MigrationStep } from "./migration-progress.ts";
 import { assertWithin, isOversized, PIECE_BYTES, type Piece, toFragments, toPieces } from "./pieces.ts";
+import type { TargetMemory } from "./target-memory.ts";
 import { TargetVersion } from "./target-version.ts";
 
 export interface CopyOptions {
@@ -36,8 +37,8 @@ export interface CopyOptions {
   /** The layout after the migration, which is the last one in it. */
   readonly layout: KeyLayout;
   readonly shards: Pick<ShardAccess, "ask">;
-  /** Sends a request to each replica of a shard. Without it, their memory is not checked. */
-  readonly callEach?: (shard: number, request: ShardRequest) => Promise<ReadonlyMap<number, ShardResponse>>;
+  /** Without it, the memory of the target's replicas is not checked. */
+  readonly targetMemory?: TargetMemory | undefined;
   readonly runtime: Runtime;
   /** Whether to stop, because this replica is no longer the leader or the migration is cancelled. */
   readonly isOver: () => boolean;
@@ -72,8 +73,8 @@ const CLOSING_MS = 2000;
 const IN_DOUBT_MS = 10_000;
 /** The pause after a withdrawn handover attempt, in milliseconds. */
 const WITHDRAWN_MS = 1000;
-/** While memory is short: the shortest pause in milliseconds, and the share of the time for new estimates. */
-const [FULL_MS, ESTIMATING_SHARE] = [5000, 0.05];
+/** While memory is short: the limits of a pause in milliseconds, and the share of the time for estimates. */
+const [FULL_MS_MIN, FULL_MS_MAX, ESTIMATING_SHARE] = [5000, 60_000, 0.1];
 /** The timeout of one request for the target shard's digest, in milliseconds, and the number of attempts. */
 const DIGEST_MS = 10_000;
 const DIGEST_REQUESTS = 6;
@@ -157,26 +158,19 @@ class Copy {
 
   /** SH-24: a node that has both shards holds the keys twice. It pauses before it resolves with false. */
   async #hasMemory(): Promise<boolean> {
-    const { callEach, onRetry, runtime, source } = this.#options;
+    const { onRetry, runtime, source, targetMemory } = this.#options;
     const begun = runtime.now();
     const memory = await estimateCopy(source.log.machine.versions, this.#isWanted, runtime);
     const estimatedMs = runtime.now() - begun;
     const bytes = memory.heapBytes + memory.bufferBytes;
-    if (bytes < ESTIMATED_BYTES_MIN || callEach === undefined) return true;
-    const responses = await callEach(this.#migration.target, {
-      kind: "migration",
-      command: undefined,
-      memory,
-    });
-    const [full] =
-      [...responses].find(([, each]) => each.kind === "migrationState" && each.lacksMemory) ?? [];
+    const full = bytes < ESTIMATED_BYTES_MIN ? undefined : await targetMemory?.findFull(memory);
     if (full === undefined) return true;
     const [all, heap] = [bytes, memory.heapBytes].map((each) => Math.ceil(each / 2 ** 20));
     onRetry?.(
       new Error(`node ${full} lacks the memory for a copy of the keys (${all} MiB, ${heap} in the heap)`),
     );
-    const retryAt = runtime.now() + estimatedMs / ESTIMATING_SHARE;
-    do await pause(runtime, FULL_MS);
+    const retryAt = runtime.now() + Math.min(FULL_MS_MAX, estimatedMs / ESTIMATING_SHARE);
+    do await pause(runtime, FULL_MS_MIN);
     while (runtime.now() < retryAt && !this.#options.isOver());
     return false;
   }

@@ -13,6 +13,7 @@ import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered } from "../time/pause.ts";
 import { copyKeys } from "./copy-keys.ts";
 import { MigrationProgress, STALLED_MS, type StalledMigration } from "./migration-progress.ts";
+import { TargetMemory } from "./target-memory.ts";
 
 export interface MigrationRunnerOptions {
   readonly directory: Directory;
@@ -34,6 +35,8 @@ export class MigrationRunner {
   readonly #stallTimer: BackgroundTimer;
   /** Undefined unless this node has led the source shard since its last round. */
   #progress: MigrationProgress | undefined;
+  /** It is replaced with `#progress`, and so outlives failed rounds. */
+  #targetMemory: TargetMemory | undefined;
   #isRunning = false;
 
   constructor(options: MigrationRunnerOptions) {
@@ -58,7 +61,12 @@ export class MigrationRunner {
 
   #progressOf(migration: KeyMigration): MigrationProgress {
     if (this.#progress?.migration.number !== migration.number) {
-      this.#progress = new MigrationProgress(migration, this.#options.runtime);
+      const { node, runtime } = this.#options;
+      this.#progress = new MigrationProgress(migration, runtime);
+      this.#targetMemory = new TargetMemory(
+        (request) => node.router.callEach(migration.target, request),
+        runtime,
+      );
       this.#reportStalls();
     }
     return this.#progress;
@@ -130,7 +138,7 @@ export class MigrationRunner {
     const isOver = () => this.#timer.isClosed || !this.#isLeading(migration) || isCancelled();
     const { pieceBytes } = this.#options;
     const options = { source: replica, layout, shards: node.router, runtime, pieceBytes, isOver, ...reports };
-    if (await copyKeys({ ...options, callEach: node.router.callEach.bind(node.router) })) {
+    if (await copyKeys({ ...options, targetMemory: this.#targetMemory })) {
       await directory.change({ kind: "endMigration", migrationNumber: number, isDone: true });
     } else if (isCancelled() && this.#isLeading(migration)) await this.#withdraw(migration, isGiven);
   }

@@ -47,5 +47,5 @@ export class MemoryBudget {
 }
 
 function sumOf(a: MemoryEstimate, b: MemoryEstimate): MemoryEstimate {
-  return { heapBytes: a.heapBytes + b.heapBytes, bufferBytes: a.bufferBytes + b.bufferBytes };
+  return { ...a, heapBytes: a.heapBytes + b.heapBytes, bufferBytes: a.bufferBytes + b.bufferBytes };
 }

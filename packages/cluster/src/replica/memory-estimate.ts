@@ -42,6 +42,8 @@ export interface MemoryEstimate {
   readonly heapBytes: number;
   /** In typed arrays, without the entry itself. */
   readonly bufferBytes: number;
+  /** Whether the memory stays in use afterwards, like added data. */
+  readonly isRetained?: boolean;
 }
 
 type Shard = Pick<ShardLog, "builds" | "machine">;

@@ -315,7 +315,7 @@ export class ShardReplica {
       epoch,
       state,
       digest: digest && (await this.#digest.of(log.machine, digest.migrationNumber)),
-      lacksMemory: memory && this.#options.memory?.fits(memory) === false,
+      lacksMemory: memory && this.#options.memory?.fits({ ...memory, isRetained: true }) === false,
     };
   }
 

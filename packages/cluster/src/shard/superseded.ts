@@ -24,6 +24,12 @@ export class Superseded {
     return this.#byteLength;
   }
 
+  /** The parts of `byteLength` with their keys. Versions may be added and taken meanwhile. */
+  *sizes(): Generator<[key: string, bytes: number], void> {
+    const [versions, sizes, end] = [this.#versions, this.#sizes, this.#sizes.length];
+    for (let i = this.#next; i < end; i++) if (versions[i] !== undefined) yield [versions[i]!.key, sizes[i]!];
+  }
+
   /** @param value is superseded by `next` */
   add(version: Version<ShardValue>, value = version.value, next = version.newer?.value): void {
     const size = bytesUntil(value, next);

@@ -91,6 +91,11 @@ export class Versions {
     return this.#superseded.byteLength;
   }
 
+  /** The parts of `supersededBytes`. @internal */
+  supersededSizes(): Iterable<[key: string, bytes: number]> {
+    return this.#superseded.sizes();
+  }
+
   raiseThreshold(gcThreshold: CommitTimestamp): void {
     if (gcThreshold <= this.#threshold) return;
     this.#threshold = gcThreshold;

@@ -126,7 +126,7 @@ const vectors = new Schema([
 const addVectors = (tx: ClusterTransaction) => tx.defineTable(EVEN, { schema: vectors, key: "id" });
 const deleteAll = (tx: ClusterTransaction) => tx.table(EVEN, Seat).deleteRange({});
 
-test.each<[string, keyof MemoryEstimate, (tx: ClusterTransaction) => Promise<unknown>]>([
+test.each<[string, "heapBytes" | "bufferBytes", (tx: ClusterTransaction) => Promise<unknown>]>([
   ["an index", "bufferBytes", index],
   ["a new column of vectors", "bufferBytes", addVectors],
   ["the deletion of a range", "heapBytes", deleteAll],

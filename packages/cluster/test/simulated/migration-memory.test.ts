@@ -62,3 +62,31 @@ test("a copy that has begun is not counted again", () =>
     await cluster.runtime.elapse(5000);
     expect(migrations(cluster).done).toHaveLength(1);
   }));
+
+/** A node that does not run the migration. */
+const followerOf = (cluster: TestCluster) => (cluster.leaderOf(0)! % 3) + 1;
+
+test.each([
+  ["that has reported no room", 7000, 15_000],
+  ["that opens its replica late", 0, 3000],
+])("a split waits for a silent node %s", (_, crashMs, silentMs) =>
+  splitting(ODD, async (cluster, full) => {
+    full.add(1).add(2).add(3);
+    await cluster.runtime.elapse(crashMs);
+    const node = followerOf(cluster);
+    full.clear();
+    full.add(node);
+    cluster.crash(node);
+    await cluster.runtime.elapse(silentMs);
+    await cluster.runtime.settle(cluster.start(node));
+    await cluster.runtime.elapse(10_000);
+    expect(migrations(cluster).done).toHaveLength(0);
+  }),
+);
+
+test("a stopped node does not prevent a split", () =>
+  splitting(ODD, async (cluster) => {
+    cluster.crash(followerOf(cluster));
+    await cluster.runtime.elapse(15_000);
+    expect(migrations(cluster).done).toHaveLength(1);
+  }));
