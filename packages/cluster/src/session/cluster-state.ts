@@ -118,7 +118,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly writes = new WriteSet<WriteIntent>();
   snapshot: CommitTimestamp | undefined = undefined;
   readonly beforeStart: CommitTimestamp;
-  /** Whether the commit took the snapshot only for its own checks, so that no write is based on it. */
+  /** Whether the commit took the snapshot only to check `reads.peeked`, so that no write is based on it. */
   isBlind = false;
   /** The largest timestamp that the transaction has seen. */
   observed: CommitTimestamp;
@@ -510,7 +510,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const local =
       snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
     if (local === undefined) {
-      const prefetched = read.rows.length > 1 ? undefined : this.prefetch?.row(read);
+      const prefetched = this.prefetch?.row(read);
       if (prefetched !== undefined) this.#noteRead();
       const fetched = prefetched ?? this.fetchRows(this.withFormat(read, shard));
       return fetched.then((found) => withCells(found, this.host));

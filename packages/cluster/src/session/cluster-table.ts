@@ -24,7 +24,6 @@ import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
 import { findRow } from "./tables/find-row.ts";
-import { joinSteps, joinsBeforeRead } from "./tables/join-steps.ts";
 import { certainOwnHead, ownHead } from "./tables/own-head.ts";
 import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
@@ -134,10 +133,8 @@ export class ClusterTable<
     // Later operations do not wait for this read, so that several rows are fetched at once.
     const find = () =>
       findRow(state, name, keyColumn, certainOwnHead(state, name)?.schema ?? type.schema, wanted);
-    const start = () =>
-      joinsBeforeRead(state, name) ? state.operations.modify(() => joinSteps(state, name), find) : find();
     try {
-      const found = await (state.operations.isIdle ? start() : state.operations.read(async () => start()));
+      const found = await (state.operations.isIdle ? find() : state.operations.read(async () => find()));
       if (found === undefined) return undefined;
       const table = emptyTable(name, found.schema, undefined, keyColumn);
       const binding = bindTable(type, table);

@@ -26,13 +26,11 @@ import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { deletesRows } from "./operations.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
-import { joinSteps, mayJoin } from "./tables/join-steps.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
 import { uploadLost } from "./uploads/uploader.ts";
-import { applyIntent, stepsOf } from "./write-intent.ts";
+import { applyIntent } from "./write-intent.ts";
 
 /** The maximum delay before a transaction is repartitioned because its keys are moving, in milliseconds. */
 const MOVING_MS = 10;
@@ -112,12 +110,6 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   if (tx.reads.peeked !== undefined && tx.isolation === "serializable") {
     tx.isBlind = tx.snapshot === undefined;
     await validatePeeks(tx);
-  }
-  for (const write of tx.writes.entries) {
-    // A merge cannot delete rows, so the client would have to write the whole table.
-    if (!mayJoin(tx, write) || !stepsOf(write.intent).some((step) => deletesRows(step, true))) continue;
-    tx.isBlind ||= tx.snapshot === undefined && tx.isolation === "serializable";
-    await joinSteps(tx, write.key);
   }
   for (;;) {
     let requests: ReadonlyMap<number, ShardTransaction>;

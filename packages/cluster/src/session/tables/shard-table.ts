@@ -4,14 +4,7 @@
  * If the transaction has changed at most rows by that key, the shard supplies single rows and ranges.
  * Otherwise the client reads the whole value, and applies the transaction's writes to it.
  */
-import {
-  type CellRow,
-  keyMismatch,
-  type PendingRow,
-  ROW_WRITES_MAX,
-  type Table,
-  withOwnRows,
-} from "@khonsu/core/internal";
+import { type CellRow, keyMismatch, type PendingRow, type Table, withOwnRows } from "@khonsu/core/internal";
 import {
   ClientRows,
   columnsOfKey,
@@ -35,15 +28,12 @@ import { type IndexRead, IndexRows } from "../../locks/read-ranges.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
-import { joinSteps, joinsBeforeRead } from "./join-steps.ts";
 import { certainOwnHead, ownHead } from "./own-head.ts";
 import { prepareDefinition, writeToContinue } from "./own-tables.ts";
 import type { TableOperation } from "./table-operation.ts";
 
 /** The heap that this many rows take is not worth a count of their range. */
 const UNCOUNTED_ROWS_MAX = 4096;
-/** Fetching this many rows to count them costs less than a further request. */
-const COUNTED_BY_FETCH_MAX = 64;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
   open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
@@ -125,7 +115,6 @@ export class ShardTable implements TableAccess {
   /** An operation looks up one key only, so later attempts find its result under a fixed name. */
   find(key: KeyValue, isLookup = false): CellRow | undefined {
     const { keyColumn, schema } = this.table;
-    this.#joinSteps();
     // Only a committed row brings the constraints with it.
     if (isLookup && this.buffer?.find(key) !== undefined) awaitDefinition(this.#operation, this.#name);
     const found = this.#operation.awaited("row", () =>
@@ -147,7 +136,6 @@ export class ShardTable implements TableAccess {
   }
 
   select(index: number, query: IndexQuery, isLookup = false): readonly CellRow[] {
-    this.#joinSteps();
     const buffer = this.#fittingBuffer();
     const found = this.#selectAtShard(index, query, buffer, isLookup);
     if (found !== undefined) return found;
@@ -162,7 +150,6 @@ export class ShardTable implements TableAccess {
   }
 
   count(index: number, range: IndexRange): number {
-    this.#joinSteps();
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
     const count = this.#count(index, query);
     this.#noteRange({ query, range, found: [] });
@@ -180,35 +167,9 @@ export class ShardTable implements TableAccess {
         return found.count;
       }
     }
-    // Under read committed, two requests may see different versions.
-    const changes = buffer?.rows.length ?? 0;
-    const mayCorrect = state.isolation !== "read-committed" && changes > 0 && changes <= ROW_WRITES_MAX;
-    const limit = mayCorrect ? COUNTED_BY_FETCH_MAX + changes : query.limit;
-    const fetched = this.#selectAtShard(index, { ...query, limit }, buffer, true)?.length;
-    const count = fetched === limit ? this.#correctedCount(index, query, buffer!) : fetched;
-    return count ?? this.#wholeTable().count(query, name, buffer);
-  }
-
-  /** The shard's count, with the transaction's rows in place of the committed ones that have their keys. */
-  #correctedCount(index: number, query: IndexQuery, buffer: ClientRows): number | undefined {
-    const [state, key, { table }] = [this.#state, this.#name, this];
-    const { keyColumn, primary } = table;
-    const rows = buffer.rows.flatMap((row) => row.key ?? []);
-    const [committed, { found }] = this.#operation.awaited("corrected count", () =>
-      Promise.all([
-        state.tables.range(key, keyColumn, query, true),
-        state.fetchCells({ key, keyColumn, rows, query: "" }),
-      ]),
+    return (
+      this.#selectAtShard(index, query, buffer, true)?.length ?? this.#wholeTable().count(query, name, buffer)
     );
-    if (committed === undefined || found === undefined) return undefined;
-    state.reads.rows.addQuery(key, keyColumn, encodeQuery(query));
-    const own = withOwnRows({ table, snapshot: 0, buffer }, index, query, []);
-    for (const cells of own) {
-      const row = this.buffer!.find(primary.layout.keyOf(cells)!);
-      if (row !== undefined) row.isReadBack = true;
-    }
-    const replaced = found.rows.filter((cells) => table.indexes[index]!.layout.isInRange(query, cells));
-    return committed.count - replaced.length + own.length;
   }
 
   write(row: PendingRow, policy: ConflictPolicy): void {
@@ -297,11 +258,6 @@ export class ShardTable implements TableAccess {
         state.noteRow(name, keyColumn, key, { version, found: undefined }, isLookup);
     }
     return found;
-  }
-
-  #joinSteps(): void {
-    const [state, name] = [this.#state, this.#name];
-    if (joinsBeforeRead(state, name)) this.#operation.awaited("join", () => joinSteps(state, name));
   }
 
   #noteRange(read: IndexRead, buffer?: ClientRows): void {
