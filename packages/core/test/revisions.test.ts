@@ -18,6 +18,7 @@ import { finish } from "../src/table/steps.ts";
 import { mergeInSteps } from "../src/values/merge-in-steps.ts";
 import { RowList } from "../src/values/row-list.ts";
 import { Rows } from "../src/values/rows.ts";
+import { toBatch } from "../src/values.ts";
 import { deletionOf, encodeList, upsertOf } from "./row-changes.ts";
 
 const Item = rowType({ id: new Int32(), group: new Int32(), code: optional(new Utf8()) }, { key: "id" });
@@ -284,6 +285,23 @@ function heapUsed() {
   collectGarbage();
   return process.memoryUsage().heapUsed;
 }
+
+test.each([
+  ["few of them fill the heap", 200, 100],
+  ["their small table is copied again and again", 2, 200],
+])("very large old cells leave the heap if %s", (_, rows, changes) => {
+  const Page = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
+  const page = (id: number, round: number) => ({ id, text: String(round).padEnd(100_000) });
+  const load = () => Page.toBatch(Array.from({ length: rows }, (_, id) => page(id, 0)));
+  const before = heapUsed();
+  const revisions = [Rows.over(load(), 0)];
+  for (let round = 1; round <= changes; round++)
+    revisions.push(revisions.at(-1)!.apply([upsertOf(Page, page(0, round))], [], "t"));
+  // The old and new cells take at least 20 MB.
+  expect(heapUsed() - before).toBeLessThan(5e6);
+  for (const round of [0, 7, changes - 1, changes])
+    expect(Page.rows(toBatch(revisions[round]!).slice(0, 1))).toEqual([page(0, round)]);
+});
 
 test("the old cells of large rows leave the heap, and earlier revisions still have them", () => {
   const names = Array.from({ length: 60 }, (_, i) => `f${i}`);

@@ -10,6 +10,7 @@ import { UndoRecord } from "./undo-record.ts";
 const PACKED_BYTES_MIN = 512;
 /** Concurrent transactions scan the newest records again and again, so these stay as they are. */
 const UNPACKED_RECORDS = 128;
+const UNPACKED_BYTES_MAX = 2 ** 21;
 /** Larger cells get a buffer of their own. */
 const SHARED_BYTES_MAX = 2 ** 13;
 const BUFFER_BYTES_MAX = 2 ** 16;
@@ -40,6 +41,8 @@ class PackedCells {
 class LargeRecord extends UndoRecord {
   declare oldCells: Cells | PackedCells | undefined;
   declare newCells: Cells | PackedCells | undefined;
+  /** The size of its cells before they are packed. */
+  declare heapBytes: number;
 
   // TypeScript does not let a class override a field with an accessor.
   static {
@@ -75,6 +78,7 @@ class LargeRecord extends UndoRecord {
 export class RecordPacker {
   /** Oldest first. */
   readonly #unpacked: LargeRecord[] = [];
+  #unpackedBytes = 0;
   /** Records share a buffer, because each one costs about 200 bytes of heap. */
   #buffer: Uint8Array | undefined = undefined;
   #used = 0;
@@ -84,19 +88,36 @@ export class RecordPacker {
   /** Returns the record that the log keeps in place of a new one. */
   add(record: UndoRecord): UndoRecord {
     const { key, rowId, before, after, stamp } = record;
-    if (estimatedHeapBytes(before) + estimatedHeapBytes(after) < PACKED_BYTES_MIN) return record;
+    const bytes = estimatedHeapBytes(before) + estimatedHeapBytes(after);
+    if (bytes < PACKED_BYTES_MIN) return record;
     const large = new LargeRecord(key, rowId, before, after, stamp);
-    if (this.#unpacked.push(large) > UNPACKED_RECORDS) this.#packRecord(this.#unpacked.shift()!);
+    large.heapBytes = bytes;
+    while (this.#unpacked.length >= UNPACKED_RECORDS || this.#unpackedBytes > UNPACKED_BYTES_MAX)
+      this.#packOldest();
+    this.#unpacked.push(large);
+    this.#unpackedBytes += bytes;
     return large;
+  }
+
+  /** Called when no further records are expected, which would have displaced the newest ones. */
+  packAll(): void {
+    while (this.#unpacked.length > 0) this.#packOldest();
   }
 
   expire(timestamp: number): void {
     const unpacked = this.#unpacked;
-    while (unpacked.length > 0 && unpacked[0]!.stamp.timestamp <= timestamp) unpacked.shift();
+    while (unpacked.length > 0 && unpacked[0]!.stamp.timestamp <= timestamp) this.#takeOldest();
     if (unpacked.length === 0) this.#buffer = undefined;
   }
 
-  #packRecord(record: LargeRecord): void {
+  #takeOldest(): LargeRecord {
+    const record = this.#unpacked.shift()!;
+    this.#unpackedBytes -= record.heapBytes;
+    return record;
+  }
+
+  #packOldest(): void {
+    const record = this.#takeOldest();
     const { before, after } = record;
     record.oldCells = before && this.#pack(before);
     record.newCells = after && this.#pack(after);
