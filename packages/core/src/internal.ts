@@ -13,6 +13,7 @@ export {
 export type { BufferArray } from "./arrow/build-data.ts";
 export { nullColumn } from "./arrow/null-column.ts";
 export { bytesAt, decimalAt, entryAt, itemsAt, memberAt } from "./arrow/read-column.ts";
+export { fieldsNotIn } from "./arrow/schema.ts";
 export {
   canonicalUuid,
   holdsText,

@@ -24,8 +24,10 @@ test("a run ends with its result on a line of its own", () => {
 });
 
 test("no test starts after the time limit, and the run names the file of the skipped tests", () => {
-  const late = run({ KHONSU_PROPERTIES_UNTIL: "1" }, "--testNamePattern=fails");
+  const late = run({ KHONSU_PROPERTIES_UNTIL: "1" });
   expect(late).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
   expect(late.output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
   expect(fixed.output).not.toContain("SKIPPED");
+  const filtered = run({ KHONSU_PROPERTIES_UNTIL: "1" }, "--testNamePattern=fails");
+  expect(filtered.output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
 });

@@ -139,7 +139,7 @@ class Copy {
     const { machine } = source.log;
     const isGiven = machine.migration.epoch >= number;
     const begun = runtime.now();
-    const sent = await this.#pass(target.state, isGiven);
+    const sent = await this.#pass(hasBegun ? incoming : undefined, isGiven);
     if (sent === undefined) return false;
     if (isGiven) {
       const { clock, versions } = source.log.machine;
@@ -186,17 +186,17 @@ class Copy {
   /**
    * Sends the versions since the last pass.
    *
+   * @param known what the target shard has received of this migration
    * @returns the position of the target shard afterwards, and how many pieces were sent now; undefined if
    * another copier has sent something meanwhile
    */
   async #pass(
-    { incoming }: ShardMigrationState,
+    known: ShardMigrationState["incoming"],
     isGiven: boolean,
   ): Promise<{ attempt: number; pieces: number; now: number } | undefined> {
     const { source, layout, pieceMs = 30, runtime } = this.#options;
     const { machine } = source.log;
     const { number } = this.#migration;
-    const known = incoming !== undefined && migrationOf(incoming).number === number ? incoming : undefined;
     // SH-6: a deletion below the GC threshold is purged and would not be sent.
     const isContinued = known !== undefined && known.upTo > 0 && known.upTo >= machine.versions.gcThreshold;
     const after = isContinued ? known.upTo : undefined;

@@ -1,6 +1,6 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
-import { MergeOperation, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
+import { fieldsNotIn, MergeOperation, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
   checkUniqueKeys,
   doRowsFit,
@@ -94,7 +94,8 @@ function addRows(
       rows !== undefined && (state.tables.isKnown(key) || doRowsFit(rows.schema, batch.schema));
     // TB-3: the buffer would fill the required columns of a deleted row with nulls. A step is refused.
     const isIncomplete =
-      head?.schema.fields.some(({ name, nullable }) => !nullable && !batch.schema.names.includes(name)) &&
+      head !== undefined &&
+      fieldsNotIn(batch.schema, head.schema.fields)?.some(({ nullable }) => !nullable) &&
       keysIn(batch, keyColumn, key).some((row) => row !== null && isDeletion(rows?.find(row)));
     if (!isIncomplete && (isJoined || state.hasRowBaselines(key))) {
       const { schema } = rows === undefined || state.tables.isKnown(key) ? batch : rows;
