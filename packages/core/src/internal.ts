@@ -24,17 +24,9 @@ export {
 } from "./arrow/text-types.ts";
 export { ROW_WRITES_MAX, rowsOfBatch } from "./engine/batch-rows.ts";
 export { bindingOf, bindTable } from "./engine/cell-binding.ts";
-export {
-  byteString,
-  type Cell,
-  type CellRow,
-  type Cells,
-  copyByteString,
-  withMissingCells,
-} from "./engine/cells/cell.ts";
+export { byteString, type CellRow, copyByteString, withMissingCells } from "./engine/cells/cell.ts";
 export { ByteReader, ByteWriter } from "./engine/cells/cell-codec.ts";
 export {
-  type ChangeRecord,
   checkCells,
   decodeCells,
   decodeChanges,
@@ -51,7 +43,6 @@ export {
   NO_SAVEPOINTS,
   PendingRow,
   RowBuffer,
-  type Savepoints,
   TableWrite,
 } from "./engine/row-buffer.ts";
 export { RowStore } from "./engine/rows/row-store.ts";

@@ -13,8 +13,9 @@ import {
   TYPE_CASES,
 } from "../../testkit/src/values/index.ts";
 import { batchOfColumns } from "../src/arrow/batch-of-columns.ts";
+import type { Cell } from "../src/engine/cells/cell.ts";
 import { CHUNK_ROWS } from "../src/engine/rows/chunk.ts";
-import { ByteReader, ByteWriter, type Cell, RowStore } from "../src/internal.ts";
+import { ByteReader, ByteWriter, RowStore } from "../src/internal.ts";
 
 const SOURCE_ROWS = 24;
 const LONG_TEXTS = vectorFromArray(

@@ -38,12 +38,12 @@ export interface RouterOptions {
   readonly readLocally?: LocalRead;
   /** Called when a shard has rejected a timestamp as too far ahead. */
   readonly onClockSkew?: () => void;
-  /** The timeout for one node, in milliseconds. Default 2,000. */
-  readonly callMs?: number;
   /** How long all nodes together may take, in milliseconds. Default 10,000. */
   readonly totalMs?: number;
 }
 
+/** The timeout for one node, in milliseconds. */
+const CALL_MS = 2000;
 /** The interval at which pending requests are checked for a leader change or a timeout, in milliseconds. */
 const LEADER_POLL_MS = 50;
 /** The timeout for one node to report its safe timestamp, in milliseconds. */
@@ -72,7 +72,6 @@ interface PendingCall {
 export class Router implements ShardAccess {
   readonly readLocally: LocalRead | undefined;
   readonly #options: RouterOptions;
-  readonly #callMs: number;
   readonly #totalMs: number;
   /** The node that responded last, by shard. */
   readonly #preferred = new Map<number, number>();
@@ -87,7 +86,6 @@ export class Router implements ShardAccess {
     this.readLocally = options.readLocally;
     this.#options = options;
     this.#timer = new EarliestTimer(options.runtime, (now) => this.#giveUp(now));
-    this.#callMs = options.callMs ?? 2000;
     this.#totalMs = options.totalMs ?? 10_000;
   }
 
@@ -98,14 +96,14 @@ export class Router implements ShardAccess {
   /**
    * Sends a request to a shard.
    *
-   * @param timeoutMs the timeout of one attempt, in milliseconds. Default: `callMs`
+   * @param timeoutMs the timeout of one attempt, in milliseconds. Default: 2,000
    * @param mayRetry is called each time that no replica has served the request. Default: always true
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
   async ask(
     shard: number,
     request: ShardRequest,
-    timeoutMs = this.#callMs,
+    timeoutMs = CALL_MS,
     mayRetry?: () => boolean,
   ): Promise<ServedResponse> {
     const { runtime } = this.#options;
@@ -129,7 +127,7 @@ export class Router implements ShardAccess {
         this.#preferred.delete(shard);
         const found = this.#found.get(shard);
         if (found?.leader === node) found.leader = undefined;
-        this.#avoided.set(shard, { node, until: runtime.now() + this.#callMs });
+        this.#avoided.set(shard, { node, until: runtime.now() + CALL_MS });
         if (!isOnce && runtime.now() > deadline) throw unavailable(shard, reasons);
       }
       if (isOnce || mayRetry?.() === false) throw unavailable(shard, reasons);
@@ -141,9 +139,7 @@ export class Router implements ShardAccess {
   /** Sends a request once to each replica. Resolves with the responses by node. @internal */
   async callEach(shard: number, request: ShardRequest): Promise<Map<number, ShardResponse>> {
     const nodes = this.#options.placement.replicasOf(shard);
-    const responses = await Promise.all(
-      nodes.map((node) => this.#callNode(node, shard, request, this.#callMs)),
-    );
+    const responses = await Promise.all(nodes.map((node) => this.#callNode(node, shard, request, CALL_MS)));
     return new Map(nodes.map((node, index) => [node, responses[index]!]));
   }
 
@@ -155,7 +151,7 @@ export class Router implements ShardAccess {
   ): Promise<ShardStatus> {
     const hasTransaction = request.kind === "prepare" || request.kind === "commit";
     if (hasTransaction) this.#searchLeaderIfDue(shard);
-    const timeoutMs = this.#callMs + (hasTransaction ? transferMs(request.request) : 0);
+    const timeoutMs = CALL_MS + (hasTransaction ? transferMs(request.request) : 0);
     const response = await this.ask(shard, { kind: "commit", request }, timeoutMs, mayRetry);
     if (response.kind !== "status")
       throw new Error(`Invariant: a commit request is answered with a status, not ${response.kind}`);
@@ -178,7 +174,7 @@ export class Router implements ShardAccess {
 
   async #searchLeader(shard: number): Promise<number | undefined> {
     for (const node of this.#candidates(shard, FOR_LEADER))
-      if ((await this.#callNode(node, shard, FOR_LEADER, this.#callMs)).kind === "valid") return node;
+      if ((await this.#callNode(node, shard, FOR_LEADER, CALL_MS)).kind === "valid") return node;
     return undefined;
   }
 
