@@ -35,6 +35,7 @@ export {
   type RowChange,
 } from "./engine/change-record.ts";
 export { declaredTable } from "./engine/draft.ts";
+export { firstFailing } from "./engine/indexes/entry-list.ts";
 export { withOwnRows } from "./engine/range-scan.ts";
 export { restoreRows, rowsOfTable, viewOfRows } from "./engine/restore-table.ts";
 export {
@@ -51,6 +52,7 @@ export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
 export type { PlainValue, Value } from "./engine/value.ts";
 export { columnsWithLostTypes } from "./ipc/lost-types.ts";
 export { pooledCopy, unpooled } from "./ipc/pooled-bytes.ts";
+export { joinParts } from "./ipc/stream-writer.ts";
 export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
 export type { TableMutation } from "./storage/mutation.ts";

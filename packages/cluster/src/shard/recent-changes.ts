@@ -2,6 +2,7 @@
  * The versions that a shard has recently installed, in timestamp order. A watch checks for new versions after
  * each log entry, and must not scan all keys for that.
  */
+import { firstFailing } from "@khonsu/core/internal";
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./values/shard-value.ts";
 import { commitAt } from "./values/table-version.ts";
@@ -98,14 +99,7 @@ export class RecentChanges {
 
   /** The position of the first version above `timestamp`. */
   #position(timestamp: CommitTimestamp): number {
-    let low = this.#first;
-    let high = this.#versions.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#timestamps[middle]! > timestamp) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstFailing(this.#first, this.#versions.length, (at) => this.#timestamps[at]! <= timestamp);
   }
 }
 

@@ -33,7 +33,7 @@ class PartList extends AsyncByteQueue {
 
 /** A stream of the batches, which must be results of `batchForIpc` with one schema. @internal */
 export function writeStream(batches: readonly RecordBatch[], schema = batches[0]!.schema): Uint8Array {
-  return joinParts(streamParts(batches, schema), (bytes) => new Uint8Array(bytes));
+  return joinParts(streamParts(batches, schema));
 }
 
 /** Like `writeStream`. The parts share the buffers of the batches. */
@@ -46,7 +46,10 @@ export function streamParts(batches: readonly RecordBatch[], schema = batches[0]
 }
 
 /** @param allocate returns an array of at least that size */
-export function joinParts(parts: readonly Uint8Array[], allocate: (bytes: number) => Uint8Array): Uint8Array {
+export function joinParts(
+  parts: readonly Uint8Array[],
+  allocate = (bytes: number): Uint8Array => new Uint8Array(bytes),
+): Uint8Array {
   const stream = allocate(parts.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
   for (const part of parts) {

@@ -2,6 +2,7 @@
  * The leading bytes of a chunk that is too large for one piece of a key migration (TX-42). The target shard
  * collects them until the piece with the rest of the chunk arrives. Checkpoints hold them.
  */
+import { joinParts } from "@khonsu/core/internal";
 import type { MigrationCommand, ReceivedVersion } from "../command.ts";
 
 type Receive = Extract<MigrationCommand, { kind: "receive" }>;
@@ -28,7 +29,7 @@ export class Fragments {
     this.#parts = fragment === undefined ? [] : [...parts, fragment];
     const [first, ...others] = versions;
     if (parts.length === 0 || first?.chunks === undefined) return versions;
-    const chunks = first.chunks.map((chunk, i) => (i === 0 ? joined([...parts, chunk]) : chunk));
+    const chunks = first.chunks.map((chunk, i) => (i === 0 ? joinParts([...parts, chunk]) : chunk));
     return [{ ...first, chunks }, ...others];
   }
 
@@ -39,14 +40,4 @@ export class Fragments {
 
 function lengthOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(lengthOf(parts));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
 }
