@@ -71,10 +71,9 @@ export class ReleasedValues<V extends Value> {
     return this.#following(undefined, encodeBatches([merged]));
   }
 
-  /** Follows a change of single rows that has led to `value`. @throws RowError as `merged` */
+  /** Follows the change that has led to `value`, if `countsDictionaries`. @throws RowError as `merged` */
   changed(base: V, value: V, change: RowsChange, key: string, { isVote, version }: ChangeMode): void {
-    const earlier = this.#dictionariesOf(base, version);
-    if (earlier === undefined) return;
+    const earlier = this.#dictionariesOf(base, version)!;
     const before = base.decode();
     wrapRowErrors(() => {
       const released = releasedAfterChange(earlier, before, change);

@@ -42,7 +42,6 @@ import {
   LATEST_VERSION,
   type MergeBy,
   ROWS_VERSION,
-  WIDENING_VERSION,
 } from "../transaction.ts";
 import { ChunkList } from "./chunk-list.ts";
 import { type OnRows, plainDefinition, withChanges, withChunks } from "./decode-chunks.ts";
@@ -376,7 +375,7 @@ export class ShardValue {
         chunk,
       );
     }
-    if (base !== undefined && mode.version < WIDENING_VERSION)
+    if (base !== undefined && released.countsDictionaries(base, mode))
       released.changed(base, value!, changes[0]!, key, mode);
     return value;
   }
