@@ -11,6 +11,7 @@ export {
   uncheckedBatch,
 } from "./arrow/build-column.ts";
 export type { BufferArray } from "./arrow/build-data.ts";
+export { memoize } from "./arrow/memoize.ts";
 export { nullColumn } from "./arrow/null-column.ts";
 export { bytesAt, decimalAt, entryAt, itemsAt, memberAt } from "./arrow/read-column.ts";
 export { fieldsNotIn } from "./arrow/schema.ts";

@@ -110,7 +110,8 @@ export class ClusterAttempts
     }
     const state = this.#begin(options);
     this.#bodyBegunAt = this.runtime.now();
-    state.prefetch = new Prefetch(state, former.reads.keys(), rows, response?.prefetched);
+    const keys = [...former.reads.keys()].filter((key) => former.reads.getWhole(key) !== undefined);
+    state.prefetch = new Prefetch(state, keys, rows, response?.prefetched);
     return state;
   }
 

@@ -20,6 +20,7 @@ import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
 import {
+  OMITTED_VALUES_VERSION,
   type PointRead,
   RECORDS_VERSION,
   ROWS_VERSION,
@@ -29,11 +30,11 @@ import {
 } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { reportedVersion, versionOfOwner } from "./feature-versions.ts";
+import { probeVersion, reportedVersion, versionOfOwner } from "./feature-versions.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
 import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
-import { type Basis, ReadLog, type SeenKey } from "./read-log.ts";
+import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./rescue-snapshot.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
@@ -97,7 +98,6 @@ export interface ClusterStateOptions {
 export interface PrefetchedReads {
   readonly hasRows: boolean;
   key(key: string): Promise<SeenKey> | undefined;
-  /** @param read of at most one row */
   row(read: RowsRead): Promise<FoundRows> | undefined;
 }
 
@@ -187,6 +187,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return this.applied(written.intent, key, isLookup);
   }
 
+  /** Whether `value` would give one. */
+  async has(key: string): Promise<boolean> {
+    const kind = this.writes.get(key)?.intent.kind;
+    if (kind === undefined || kind === "ensure") return isPresent(await this.committedVersion(key, true));
+    return (await this.value(key, true)) !== undefined;
+  }
+
   /** The value of `key` after the transaction's own write. */
   async applied(given: Intent | undefined, key: string, isLookup = false): Promise<StoredValue | undefined> {
     this.refuseUploaded(key);
@@ -217,19 +224,27 @@ export class ClusterState extends ScopedState<ClusterHost> {
    * @param isLookup whether the program does not get the value. Under read committed a later write is then
    *   still based on an earlier read, if there is one (RW-11).
    */
-  async committed(key: string, isLookup = false): Promise<SeenKey> {
+  committed(key: string, isLookup = false): Promise<SeenKey> {
+    return this.#readKey(key, isLookup, true);
+  }
+
+  /** Like `committed`, and with the same conflicts, but a large value may be omitted. */
+  committedVersion(key: string, isLookup = false): Promise<SeenKey> {
+    return this.#readKey(key, isLookup, false);
+  }
+
+  async #readKey(key: string, isLookup: boolean, needsValue: boolean): Promise<SeenKey> {
     checkKey(key);
     const known = this.isolation === "read-committed" ? undefined : this.reads.get(key);
-    if (known !== undefined) return known;
+    if (known !== undefined && !(needsValue && known.isOmitted)) return known;
     const prefetched = this.prefetch?.key(key);
     if (prefetched !== undefined) this.#noteRead();
-    const seen = await (prefetched ?? this.fetchKey(key));
+    const seen = await (prefetched ?? this.fetchKey(key, needsValue));
     this.followKeys();
+    // A concurrent read has brought the value, for which the results of own writes are cached.
+    if (seen.isOmitted && this.isolation !== "read-committed" && this.reads.get(key)) return seen;
     const earlier = isLookup && this.isolation === "read-committed" ? this.#lastReadOf(key) : "unread";
-    if (
-      earlier !== "unread" &&
-      (earlier === "not found" ? seen.value !== undefined : earlier !== seen.version)
-    )
+    if (earlier !== "unread" && (earlier === "not found" ? isPresent(seen) : earlier !== seen.version))
       this.#noteOutdated(key);
     this.reads.addKey(key, seen);
     this.reads.restoreBasis(key, earlier);
@@ -249,9 +264,17 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** Unlike `committed`, it does not add the key to the read set. */
-  fetchKey(key: string): Promise<SeenKey> {
+  fetchKey(key: string, needsValue = true): Promise<SeenKey> {
     return this.#atOwner(key, async (part) => {
-      const { entries } = await this.fetch(part, { keys: [key], ranges: [] });
+      const mayOmit = () => reportedVersion(this.host.shards, part.shard) >= OMITTED_VALUES_VERSION;
+      // A probe needs a quorum, which weaker reads do without.
+      const probe =
+        needsValue || mayOmit() || this.consistency !== "strict"
+          ? undefined
+          : probeVersion(this.host, part.shard);
+      if (probe !== undefined) await probe;
+      const omitsLargeValues = (!needsValue && mayOmit()) || undefined;
+      const { entries } = await this.fetch(part, { keys: [key], ranges: [], omitsLargeValues });
       return toSeen(part.shard, entries[0]!);
     });
   }
@@ -465,7 +488,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   ): MaybePromise<SeenRow | undefined> {
     const isNewest = this.isolation === "read-committed";
     const known = isNewest ? undefined : this.reads.rows.get(table, keyColumn, row);
-    if (known !== undefined || (!isNewest && this.reads.get(table) !== undefined)) return known;
+    if (known !== undefined || (!isNewest && this.reads.getWhole(table) !== undefined)) return known;
     if (this.supportsTables(table)) return this.#fetchRow(table, keyColumn, row, isLookup);
     return this.takesRows(table).then((takesRows) =>
       takesRows ? this.#fetchRow(table, keyColumn, row, isLookup) : undefined,
@@ -686,8 +709,8 @@ function headRequest(key: string): ReadRequest {
   return { keys: [], ranges: [], rows: [headRead(key)] };
 }
 
-export function toSeen(shard: number, { version, value }: ReadEntry): SeenKey {
-  return { shard, version, value: value?.borrow() };
+export function toSeen(shard: number, { isOmitted, value, version }: ReadEntry): SeenKey {
+  return { shard, version, value: value?.borrow(), isOmitted };
 }
 
 function withCells(

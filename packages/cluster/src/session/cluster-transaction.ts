@@ -49,6 +49,7 @@ import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
+import { isPresent } from "./read-log.ts";
 import type { RescueReport } from "./rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
@@ -151,7 +152,12 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * ```
    */
   has(key: string): Promise<boolean> {
-    return silence(this.#read(key, (value) => value !== undefined, true));
+    return silence(this.#has(key));
+  }
+
+  async #has(key: string): Promise<boolean> {
+    this.#state.checkUsable(this.#scope);
+    return this.#state.operations.read(() => this.#state.has(key));
   }
 
   /**
@@ -170,8 +176,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
 
   async #version(key: string): Promise<CommitTimestamp | undefined> {
     this.#state.checkUsable(this.#scope);
-    const seen = await this.#state.committed(key);
-    return seen.value === undefined ? undefined : seen.version;
+    const seen = await this.#state.committedVersion(key);
+    return isPresent(seen) ? seen.version : undefined;
   }
 
   /**
@@ -479,7 +485,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       const write = state.writes.get(key);
       return write?.isEnsured === true || write?.uploaded !== undefined || replacesValue(write?.intent);
     };
-    const read = async () => isProtected() || state.committed(key, true);
+    const read = async () => isProtected() || state.committedVersion(key, true);
     const apply = () => {
       state.checkUsable(state.scope);
       if (isProtected()) return;
@@ -588,8 +594,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     });
   }
 
-  async #read<T>(key: string, convert: (value: StoredValue | undefined) => T, isLookup = false): Promise<T> {
+  async #read<T>(key: string, convert: (value: StoredValue | undefined) => T): Promise<T> {
     this.#state.checkUsable(this.#scope);
-    return convert(await this.#state.operations.read(() => this.#state.value(key, isLookup)));
+    return convert(await this.#state.operations.read(() => this.#state.value(key)));
   }
 }

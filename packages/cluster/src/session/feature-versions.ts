@@ -3,15 +3,19 @@
  * row-level changes, and transactions change whole tables instead. Or it may not store table definitions.
  */
 import type { Runtime } from "@khonsu/core";
+import { memoize } from "@khonsu/core/internal";
 import { ClusterError } from "../errors.ts";
 import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
+import { within } from "../time/pause.ts";
 
 /** How long a client caches that a shard's version is older than the latest, in milliseconds. */
 const EARLIER_MS = 5000;
 /** The same if the shard could not be reached. */
 const UNKNOWN_MS = 200;
+/** How long a read waits for `probeVersion`, which it can do without. */
+const PROBE_MS = 250;
 
 interface Known {
   /** Undefined: the shard could not be reached. */
@@ -24,7 +28,9 @@ interface Known {
   reported: number;
 }
 
-const known = new WeakMap<ShardAccess, Map<number, Known>>();
+const knownOf = memoize((_: ShardAccess) => new Map<number, Known>());
+/** Undefined once the probe of a shard has ended. */
+const probesOf = memoize((_: ShardAccess) => new Map<number, Promise<void> | undefined>());
 
 export interface ShardClient {
   readonly shards: ShardAccess;
@@ -59,7 +65,7 @@ export async function versionOfOwner(
 
 /** The highest version that the shard has reported to this client. */
 export function reportedVersion(shards: ShardAccess, shard: number): number {
-  return known.get(shards)?.get(shard)?.reported ?? MERGE_VERSION;
+  return knownOf(shards).get(shard)?.reported ?? MERGE_VERSION;
 }
 
 export async function versionOfShard(
@@ -67,11 +73,7 @@ export async function versionOfShard(
   shard: number,
   { wanted, mayCall, isExact }: VersionRequest,
 ): Promise<number | undefined> {
-  let byShard = known.get(shards);
-  if (byShard === undefined) {
-    byShard = new Map();
-    known.set(shards, byShard);
-  }
+  const byShard = knownOf(shards);
   const epoch = shards.placement.keys?.epochOf(shard) ?? 0;
   const before = byShard.get(shard);
   if (before !== undefined && before.reported >= wanted) return before.reported;
@@ -91,6 +93,31 @@ export async function versionOfShard(
   current.reported = Math.max(current.reported, Math.min(version ?? 0, LATEST_VERSION));
   fetched.until = runtime.now() + (version === undefined ? UNKNOWN_MS : EARLIER_MS);
   return version;
+}
+
+/** Asks without making the shard switch, which keeps older nodes from rejoining. Undefined: it failed. */
+export function callPassively(shards: ShardAccess, shard: number): Promise<ServedResponse | undefined> {
+  return shards
+    .ask(shard, { kind: "featureVersion", isOfNode: false, isPassive: true })
+    .catch(() => undefined);
+}
+
+/** Learns, once for each client, whether a shard already has the latest version. Undefined: that is done. */
+export function probeVersion({ runtime, shards }: ShardClient, shard: number): Promise<void> | undefined {
+  const probes = probesOf(shards);
+  if (!probes.has(shard)) {
+    const learned = callPassively(shards, shard).then((response) => {
+      // An earlier version is not recorded, or else nothing might ever ask the shard to switch.
+      if (response?.kind !== "featureVersion" || response.version < LATEST_VERSION) return;
+      const version = Promise.resolve(LATEST_VERSION);
+      knownOf(shards).set(shard, { version, epoch: 0, until: 0, reported: LATEST_VERSION });
+    });
+    probes.set(
+      shard,
+      within(runtime, PROBE_MS, learned, () => {}).then(() => void probes.set(shard, undefined)),
+    );
+  }
+  return probes.get(shard);
 }
 
 async function fetchVersion(shards: ShardAccess, shard: number, epoch: number): Promise<number | undefined> {

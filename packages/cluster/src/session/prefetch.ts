@@ -51,6 +51,7 @@ export class Prefetch implements PrefetchedReads {
   }
 
   row(read: RowsRead): Promise<FoundRows> | undefined {
+    if (read.rows.length !== 1) return undefined;
     return this.#found.find((_, i) => isSameRow(this.#rows[i]!, read));
   }
 }

@@ -15,6 +15,12 @@ export interface SeenKey {
   readonly shard: number;
   readonly version: VersionIdentity;
   readonly value: StoredValue | undefined;
+  /** Whether the key is present, but its value was not fetched. */
+  readonly isOmitted?: boolean | undefined;
+}
+
+export function isPresent({ isOmitted, value }: SeenKey): boolean {
+  return value !== undefined || isOmitted === true;
 }
 
 /** The result of reading a key: a version, or the fact that a scan did not find the key. */
@@ -59,6 +65,12 @@ export class ReadLog {
 
   get(key: string): SeenKey | undefined {
     return this.#keys.get(key);
+  }
+
+  /** Like `get`, unless the value was omitted. */
+  getWhole(key: string): SeenKey | undefined {
+    const seen = this.#keys.get(key);
+    return seen?.isOmitted === true ? undefined : seen;
   }
 
   basisOf(shard: number, key: string): Basis {

@@ -31,7 +31,12 @@ export interface ReadRequest {
   readonly assumed?: readonly AssumedOutcome[] | undefined;
   /** SH-23: at an exact timestamp, reads the keys that the shard keeps for this migration, not its own. */
   readonly keptOf?: number | undefined;
+  /** From `OMITTED_VALUES_VERSION` on: the client needs only the versions of `keys`. */
+  readonly omitsLargeValues?: boolean | undefined;
 }
+
+/** Sending a smaller value costs less than the second request of a client that reads it after all. */
+const OMITTED_BYTES_MIN = 64 * 1024;
 
 /** Why a state cannot serve a request for keys (SH-1). */
 export type EpochRefusal = NonNullable<ReturnType<ShardMigration["refuse"]>>;
@@ -53,8 +58,10 @@ export interface RangeRequest {
 export interface ReadEntry {
   readonly key: string;
   readonly version: VersionIdentity;
-  /** Undefined if the key is absent. */
+  /** Undefined if the key is absent, or with `isOmitted`. */
   readonly value: ShardValue | undefined;
+  /** Only for `omitsLargeValues`: the key is present. */
+  readonly isOmitted?: boolean | undefined;
 }
 
 export interface RangeResult {
@@ -227,16 +234,22 @@ function refuseEpoch(
 function readVisible(
   shard: ShardStateMachine,
   at: CommitTimestamp,
-  { keys, keptOf, ranges, rows }: ReadRequest,
+  { keys, keptOf, omitsLargeValues, ranges, rows }: ReadRequest,
   counts: (prepared: Prepared) => boolean,
   assumed?: AssumedOutcomes,
 ): ReadResult {
   const read = ranges.map((range) => readRange(shard, range, at, assumed, keptOf !== undefined));
   const covered = read.map((result) => result.covered);
-  const entries = keys.map((key) => assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, at)));
+  const whole = keys.map((key) => assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, at)));
+  const entries = omitsLargeValues === true ? whole.map(withoutLargeValue) : whole;
   const holders = preparedOn(shard, { reads: entries, ranges: covered, rows }, counts);
   if (holders.length > 0) return { kind: "blocked", holders };
   return { kind: "read", at, entries, ranges: read, rows: rows?.map((each) => findIn(shard, each, at)) };
+}
+
+function withoutLargeValue(entry: ReadEntry): ReadEntry {
+  const isLarge = entry.value !== undefined && entry.value.byteLength >= OMITTED_BYTES_MIN;
+  return isLarge ? { ...entry, value: undefined, isOmitted: true } : entry;
 }
 
 /** Locks are checked after the scan, because a prepared transaction may write a key that is absent so far. */

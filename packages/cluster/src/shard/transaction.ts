@@ -178,6 +178,9 @@ export const LOCK_READS_VERSION = SHORT_SCHEMA_VERSION;
 /** The feature version from which rows with different columns can be one change of any table. */
 export const MIXED_ROWS_VERSION = 7;
 
+/** A node that knows this version leaves out large values if a read asks for that. */
+export const OMITTED_VALUES_VERSION = MIXED_ROWS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = MIXED_ROWS_VERSION;
 

@@ -206,6 +206,7 @@ type ReadRequestMessage = {
   readonly rows?: readonly RowsRead[] | undefined;
   readonly assumed?: readonly AssumedOutcome[] | undefined;
   readonly keptOf?: number | undefined;
+  readonly omitsLargeValues?: boolean | undefined;
 };
 export type ReadRequest = ReturnType<typeof hooks.toReadRequest>;
 export const ReadRequest: wire.Codec<ReadRequest> = {
@@ -220,6 +221,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     for (const item of value.rows ?? wire.NO_ITEMS) wire.writeNested(writer, 7, RowsRead, item);
     for (const item of value.assumed ?? wire.NO_ITEMS) wire.writeNested(writer, 8, AssumedOutcome, item);
     if (value.keptOf) writer.presentUint(9, value.keptOf);
+    if (value.omitsLargeValues) writer.presentUint(10, value.omitsLargeValues ? 1 : 0);
   },
   read(reader) {
     let $time: ReadRequestMessage["time"] | undefined;
@@ -231,6 +233,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     let $rows: ReadRequestMessage["rows"] | undefined;
     let $assumed: ReadRequestMessage["assumed"] | undefined;
     let $keptOf: ReadRequestMessage["keptOf"] | undefined;
+    let $omitsLargeValues: ReadRequestMessage["omitsLargeValues"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -243,11 +246,12 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
         case 7: $rows = wire.append($rows ?? wire.NO_ITEMS, reader.nested(RowsRead.read)); break;
         case 8: $assumed = wire.append($assumed ?? wire.NO_ITEMS, reader.nested(AssumedOutcome.read)); break;
         case 9: seen = wire.once(reader, seen, 256, "ReadRequest.keptOf"); $keptOf = (reader.uint32()) || undefined; break;
+        case 10: seen = wire.once(reader, seen, 512, "ReadRequest.omitsLargeValues"); $omitsLargeValues = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`ReadRequest has field ${field}`);
       }
     }
     if ($time === undefined) throw reader.malformed("ReadRequest has no time");
-    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed, keptOf: $keptOf };
+    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed, keptOf: $keptOf, omitsLargeValues: $omitsLargeValues };
     return hooks.toReadRequest(value);
   },
 };
@@ -1139,28 +1143,32 @@ export type ReadEntry = {
   readonly key: string;
   readonly version: wire.CommitTimestamp;
   readonly value: Value | undefined;
+  readonly isOmitted?: boolean | undefined;
 };
 export const ReadEntry: wire.Codec<ReadEntry> = {
   write(writer, value) {
     wire.writeText(writer, 1, value.key);
     if (value.version !== 0) writer.presentUint(2, value.version);
     if (value.value !== undefined) wire.writeNested(writer, 3, Value, value.value);
+    if (value.isOmitted) writer.presentUint(4, value.isOmitted ? 1 : 0);
   },
   read(reader) {
     let $key: ReadEntry["key"] | undefined;
     let $version: ReadEntry["version"] = 0 as wire.CommitTimestamp;
     let $value: ReadEntry["value"] | undefined;
+    let $isOmitted: ReadEntry["isOmitted"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: seen = wire.once(reader, seen, 1, "ReadEntry.key"); $key = wire.checkKey(reader.string()); break;
         case 2: seen = wire.once(reader, seen, 2, "ReadEntry.version"); $version = reader.uint() as wire.CommitTimestamp; break;
         case 3: seen = wire.once(reader, seen, 4, "ReadEntry.value"); $value = reader.nested(Value.read); break;
+        case 4: seen = wire.once(reader, seen, 8, "ReadEntry.isOmitted"); $isOmitted = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`ReadEntry has field ${field}`);
       }
     }
     if ($key === undefined) throw reader.malformed("ReadEntry has no key");
-    const value: wire.Mutable<ReadEntry> = { key: $key, version: $version, value: $value };
+    const value: wire.Mutable<ReadEntry> = { key: $key, version: $version, value: $value, isOmitted: $isOmitted };
     return value;
   },
 };

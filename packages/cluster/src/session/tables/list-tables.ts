@@ -16,7 +16,7 @@ import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
 import { ownKeys } from "../cluster-scan.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
-import { reportedVersion, versionOfShard } from "../feature-versions.ts";
+import { callPassively, reportedVersion, versionOfShard } from "../feature-versions.ts";
 import { holds, type Part, partsOf } from "../parts.ts";
 
 const PAGE_KEYS = 4096;
@@ -104,9 +104,7 @@ async function makesSummaries(state: ClusterState, part: Part): Promise<boolean>
   if (state.consistency === "available" || reportedVersion(shards, part.shard) >= TABLES_VERSION) return true;
   // The snapshot is taken first, so that it contains no table that was declared after the response.
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
-  // A list or a backup must not switch the feature version, which would prevent older nodes from rejoining.
-  const request = { kind: "featureVersion", isOfNode: false, isPassive: true } as const;
-  const response = await shards.ask(part.shard, request).catch(() => undefined);
+  const response = await callPassively(shards, part.shard);
   const version =
     response?.kind === "featureVersion"
       ? response.version

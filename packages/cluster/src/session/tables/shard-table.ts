@@ -34,6 +34,12 @@ import type { TableOperation } from "./table-operation.ts";
 
 /** The heap that this many rows take is not worth a count of their range. */
 const UNCOUNTED_ROWS_MAX = 4096;
+/** Fetching this many rows to count them costs less than a further request. */
+const COUNTED_BY_FETCH_MAX = 64;
+/** The same for each row that would have to be looked up by its key. */
+const ROWS_PER_LOOKUP = 4;
+/** A node accepts 1,024 keys in a request, which other reads may share. */
+const LOOKUP_KEYS_MAX = 512;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
   open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
@@ -167,9 +173,37 @@ export class ShardTable implements TableAccess {
         return found.count;
       }
     }
-    return (
-      this.#selectAtShard(index, query, buffer, true)?.length ?? this.#wholeTable().count(query, name, buffer)
-    );
+    // Under read committed, two requests may see different versions.
+    const mayCorrect = buffer !== undefined && state.isolation !== "read-committed";
+    const limit = mayCorrect ? COUNTED_BY_FETCH_MAX + ROWS_PER_LOOKUP * buffer.rows.length : query.limit;
+    const fetched = this.#selectAtShard(index, { ...query, limit }, buffer, true)?.length;
+    const count = fetched === limit ? this.#correctedCount(index, query, buffer!) : fetched;
+    return count ?? this.#wholeTable().count(query, name, buffer);
+  }
+
+  /** The shard's count, with the transaction's rows in place of the committed ones that have their keys. */
+  #correctedCount(index: number, query: IndexQuery, buffer: ClientRows): number | undefined {
+    const [state, key, { table }] = [this.#state, this.#name, this];
+    const { keyColumn, primary } = table;
+    const { layout } = table.indexes[index]!;
+    const unchanged = this.#operation.awaited("unchanged count", async () => {
+      let count = (await state.tables.range(key, keyColumn, query, true))?.count;
+      for (let first = 0; count !== undefined && first < buffer.rows.length; first += LOOKUP_KEYS_MAX) {
+        const rows = buffer.rows.slice(first, first + LOOKUP_KEYS_MAX).flatMap((row) => row.key ?? []);
+        // These rows are no reads of their own: they matter only as far as they are in the range.
+        const { found } = await state.fetchCells({ key, keyColumn, rows, query: "" });
+        count = found && count - found.rows.filter((cells) => layout.isInRange(query, cells)).length;
+      }
+      return count;
+    });
+    if (unchanged === undefined) return undefined;
+    state.reads.rows.addQuery(key, keyColumn, encodeQuery(query));
+    const own = withOwnRows({ table, snapshot: 0, buffer }, index, query, []);
+    for (const cells of own) {
+      const row = this.buffer!.find(primary.layout.keyOf(cells)!);
+      if (row !== undefined) row.isReadBack = true;
+    }
+    return unchanged + own.length;
   }
 
   write(row: PendingRow, policy: ConflictPolicy): void {

@@ -15,9 +15,21 @@ interface ReadMessage extends ReadRequest, Pick<Read, "kind" | "isFresh" | "epoc
 }
 
 export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): ReadMessage {
-  const { keys, ranges, rows, assumed, keptOf } = request;
+  const { keys, ranges, rows, assumed, keptOf, omitsLargeValues } = request;
   const { kind: timeKind, timestamp } = time;
-  return { kind, time: timeKind, timestamp, isFresh, keys, ranges, epoch, rows, assumed, keptOf };
+  return {
+    kind,
+    time: timeKind,
+    timestamp,
+    isFresh,
+    keys,
+    ranges,
+    epoch,
+    rows,
+    assumed,
+    keptOf,
+    omitsLargeValues,
+  };
 }
 
 export function toReadRequest(message: ReadMessage): Read {
@@ -28,7 +40,8 @@ export function toReadRequest(message: ReadMessage): Read {
     throw malformed("the keys of a migration can be read only at an exact timestamp, without a read index");
   const plain = rows === undefined ? { keys, ranges } : { keys, ranges, rows };
   const own = assumed === undefined ? plain : { keys, ranges, assumed };
-  const request = keptOf === undefined ? own : { ...plain, keptOf };
+  const whole = keptOf === undefined ? own : { ...plain, keptOf };
+  const request = message.omitsLargeValues ? { ...whole, omitsLargeValues: true } : whole;
   const read = { kind, time: { kind: time, timestamp }, isFresh, request };
   return epoch === undefined ? read : { ...read, epoch };
 }
