@@ -286,12 +286,13 @@ function heapUsed() {
   return process.memoryUsage().heapUsed;
 }
 
+const Page = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
+const page = (id: number, round: number) => ({ id, text: String(round).padEnd(100_000) });
+
 test.each([
   ["few of them fill the heap", 200, 100],
   ["their small table is copied again and again", 2, 200],
 ])("very large old cells leave the heap if %s", (_, rows, changes) => {
-  const Page = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
-  const page = (id: number, round: number) => ({ id, text: String(round).padEnd(100_000) });
   const load = () => Page.toBatch(Array.from({ length: rows }, (_, id) => page(id, 0)));
   const before = heapUsed();
   const revisions = [Rows.over(load(), 0)];
@@ -301,6 +302,29 @@ test.each([
   expect(heapUsed() - before).toBeLessThan(5e6);
   for (const round of [0, 7, changes - 1, changes])
     expect(Page.rows(toBatch(revisions[round]!).slice(0, 1))).toEqual([page(0, round)]);
+});
+
+test.each<[string, (table: Rows, round: number) => Rows]>([
+  ["many tables", () => Rows.over(Page.toBatch([page(0, 0)]), 0)],
+  ["copies for a load", (table, id) => finish(table.appendingCopy(Page.toBatch([{ id, text: "" }]), "t"))],
+  [
+    "copies for a second successor",
+    (table) => {
+      table.apply([deletionOf(0)], [], "t").count(ALL, "t");
+      return table;
+    },
+  ],
+])("the newest old cells of %s do not add up in the heap", (_, nextTable) => {
+  const before = heapUsed();
+  const revisions = [Rows.over(Page.toBatch([page(0, 0)]), 0)];
+  for (let round = 1; round <= 200; round++) {
+    const table = round % 5 === 0 ? nextTable(revisions.at(-1)!, round) : revisions.at(-1)!;
+    revisions.push(table.apply([upsertOf(Page, page(0, round))], [], "t"));
+    revisions[round]!.count(ALL, "t");
+  }
+  expect(heapUsed() - before).toBeLessThan(5e6);
+  for (const [round, table] of revisions.entries())
+    expect(Page.rows(table.lookUp([0], "t").rows)).toEqual([page(0, round)]);
 });
 
 test("the old cells of large rows leave the heap, and earlier revisions still have them", () => {

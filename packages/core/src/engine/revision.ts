@@ -65,10 +65,6 @@ class Chain implements LogOwner {
     return this.#packer.add(record);
   }
 
-  packAll(): void {
-    this.#packer.packAll();
-  }
-
   /** Called when the records after a stamp have moved to another array. */
   moved(records: readonly UndoRecord[], after: number): void {
     if (this.#marker !== undefined && this.#markedAt > after) this.#marker = new WeakRef(records);
@@ -221,10 +217,7 @@ export class Revision {
     for (let i = path.length - 1; i >= 0; i--) {
       const each = path[i]!;
       let parent = each.#parent!.#asHead();
-      if (parent.#chain.isHeldBack()) {
-        parent.#chain.packAll();
-        parent = Revision.of(parent.#copyTable());
-      }
+      if (parent.#chain.isHeldBack()) parent = Revision.of(parent.#copyTable());
       const change = each.#change;
       parent.#undo = parent.#chain.apply("changes" in change ? change : recordOf(parent.table, change));
       parent.#next = each;

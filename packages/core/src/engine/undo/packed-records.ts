@@ -10,6 +10,7 @@ import { UndoRecord } from "./undo-record.ts";
 const PACKED_BYTES_MIN = 512;
 /** Concurrent transactions scan the newest records again and again, so these stay as they are. */
 const UNPACKED_RECORDS = 128;
+/** For all logs together, since one that is idle or replaced gets no records that displace its newest. */
 const UNPACKED_BYTES_MAX = 2 ** 21;
 /** Larger cells get a buffer of their own. */
 const SHARED_BYTES_MAX = 2 ** 13;
@@ -19,6 +20,8 @@ const COMPARED_RECORDS = 8;
 const KNOWN_POSITIONS_MAX = 64;
 
 const writer = new ByteWriter();
+/** The packers that got records since all were last packed, and their size. A dropped log must be freed. */
+const recent = { packers: new Set<WeakRef<RecordPacker>>(), bytes: 0 };
 
 class PackedCells {
   /** A digit for each column, which tells whether it has a cell. */
@@ -41,8 +44,6 @@ class PackedCells {
 class LargeRecord extends UndoRecord {
   declare oldCells: Cells | PackedCells | undefined;
   declare newCells: Cells | PackedCells | undefined;
-  /** The size of its cells before they are packed. */
-  declare heapBytes: number;
 
   // TypeScript does not let a class override a field with an accessor.
   static {
@@ -78,7 +79,7 @@ class LargeRecord extends UndoRecord {
 export class RecordPacker {
   /** Oldest first. */
   readonly #unpacked: LargeRecord[] = [];
-  #unpackedBytes = 0;
+  #self: WeakRef<RecordPacker> | undefined = undefined;
   /** Records share a buffer, because each one costs about 200 bytes of heap. */
   #buffer: Uint8Array | undefined = undefined;
   #used = 0;
@@ -91,33 +92,31 @@ export class RecordPacker {
     const bytes = estimatedHeapBytes(before) + estimatedHeapBytes(after);
     if (bytes < PACKED_BYTES_MIN) return record;
     const large = new LargeRecord(key, rowId, before, after, stamp);
-    large.heapBytes = bytes;
-    while (this.#unpacked.length >= UNPACKED_RECORDS || this.#unpackedBytes > UNPACKED_BYTES_MAX)
-      this.#packOldest();
-    this.#unpacked.push(large);
-    this.#unpackedBytes += bytes;
+    if (recent.bytes > UNPACKED_BYTES_MAX) RecordPacker.#packAll();
+    if (this.#unpacked.push(large) > UNPACKED_RECORDS) this.#packOldest();
+    this.#self ??= new WeakRef(this);
+    recent.packers.add(this.#self);
+    recent.bytes += bytes;
     return large;
-  }
-
-  /** Called when no further records are expected, which would have displaced the newest ones. */
-  packAll(): void {
-    while (this.#unpacked.length > 0) this.#packOldest();
   }
 
   expire(timestamp: number): void {
     const unpacked = this.#unpacked;
-    while (unpacked.length > 0 && unpacked[0]!.stamp.timestamp <= timestamp) this.#takeOldest();
+    while (unpacked.length > 0 && unpacked[0]!.stamp.timestamp <= timestamp) unpacked.shift();
     if (unpacked.length === 0) this.#buffer = undefined;
   }
 
-  #takeOldest(): LargeRecord {
-    const record = this.#unpacked.shift()!;
-    this.#unpackedBytes -= record.heapBytes;
-    return record;
+  static #packAll(): void {
+    for (const reference of recent.packers) {
+      const packer = reference.deref();
+      while (packer !== undefined && packer.#unpacked.length > 0) packer.#packOldest();
+    }
+    recent.packers.clear();
+    recent.bytes = 0;
   }
 
   #packOldest(): void {
-    const record = this.#takeOldest();
+    const record = this.#unpacked.shift()!;
     const { before, after } = record;
     record.oldCells = before && this.#pack(before);
     record.newCells = after && this.#pack(after);
@@ -134,9 +133,8 @@ export class RecordPacker {
   #reserve(length: number): [bytes: Uint8Array, start: number] {
     if (length > SHARED_BYTES_MAX) return [new Uint8Array(length), 0];
     if (this.#buffer === undefined || this.#used + length > this.#buffer.length) {
-      this.#buffer = new Uint8Array(
-        Math.min(BUFFER_BYTES_MAX, 2 * (this.#buffer?.length ?? SHARED_BYTES_MAX)),
-      );
+      // It starts small, because each of many tables may have only one record.
+      this.#buffer = new Uint8Array(Math.min(BUFFER_BYTES_MAX, length + 2 * (this.#buffer?.length ?? 0)));
       this.#used = 0;
     }
     this.#used += length;
