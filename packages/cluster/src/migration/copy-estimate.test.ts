@@ -1,11 +1,12 @@
 /** Compares the estimate of a key's copy with the bytes that a first pass sends (SH-24). */
-import { rowType } from "@khonsu/core";
+import { type Runtime, rowType } from "@khonsu/core";
 import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { World } from "../../test/migration-world.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import { estimateCopy } from "./copy-estimate.ts";
+import { digestOf } from "./digest.ts";
 import { PIECE_BYTES, toPieces } from "./pieces.ts";
 
 const Note = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });
@@ -24,10 +25,16 @@ async function deleteMost(session: ClusterSession, world: World) {
   await session.transact((tx) => tx.table("moves", Note).deleteRange({ to: [450] }));
 }
 
+async function deleteMostAndDrop(session: ClusterSession, world: World) {
+  await deleteMost(session, world);
+  await session.transact((tx) => tx.delete("moves"));
+}
+
 test.each([
   ["large old versions that move", rewrite("moves", "stays")],
   ["large old versions that stay", rewrite("stays", "moves")],
   ["deleted rows that are still retained", deleteMost],
+  ["deleted rows of a dropped table", deleteMostAndDrop],
 ])("the estimate fits %s", (_, write) => {
   const world = new World(1);
   world.restores = 0;
@@ -41,5 +48,28 @@ test.each([
     const sent = parts.flatMap(({ chunks = [] }) => chunks).reduce((sum, { length }) => sum + length, 0);
     expect(bufferBytes).toBeGreaterThanOrEqual(sent);
     expect(bufferBytes).toBeLessThan(3 * sent);
+  });
+});
+
+test.each(["estimate", "digest"])("the %s of a few slow keys lets other work run", (kind) => {
+  const world = new World(1);
+  world.restores = 0;
+  return world.until(async () => {
+    await world.open();
+    for (let i = 0; i < 20; i++) await world.node.session().transact((tx) => tx.write(`key ${i}`, notes(1)));
+    const { machine } = world.node.replicaOf(0)!.log;
+    let [now, turns] = [0, 0];
+    const runtime: Runtime = {
+      ...world.runtime,
+      now: () => now,
+      schedule: (milliseconds, run) => {
+        turns++;
+        return world.runtime.schedule(milliseconds, run);
+      },
+    };
+    const takeMillisecond = () => ++now > 0;
+    if (kind === "estimate") await estimateCopy(machine.versions, takeMillisecond, runtime);
+    else await digestOf(machine, takeMillisecond, TIMESTAMP_MAX, runtime);
+    expect(turns).toBeGreaterThanOrEqual(4);
   });
 });

@@ -10,54 +10,57 @@ import { ENTRY_BYTES, type MemoryEstimate } from "../replica/memory-estimate.ts"
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import { commitAt } from "../shard/values/table-version.ts";
 import type { Versions } from "../shard/versions.ts";
-import { pause } from "../time/pause.ts";
-import { KEYS_PER_SLICE } from "./digest.ts";
+import { inSlices } from "../time/slices.ts";
 
 /** The objects of a version, of each further chunk, and of a table that is not decoded yet. */
 const [VERSION_BYTES, CHUNK_BYTES, TABLE_BYTES] = [500, 220, 800];
 /** The encoded schema of a column. */
 const COLUMN_BYTES = 300;
-/** An entry of a finished index. */
-const INDEXED_ROW_BYTES = 16;
+/** An entry of a finished index: 19 if it is unique, and otherwise 12. */
+const INDEXED_ROW_BYTES = 20;
 
 export async function estimateCopy(
   versions: Versions,
   isWanted: (key: string) => boolean,
   runtime: Runtime,
 ): Promise<MemoryEstimate> {
-  let [steps, heapBytes, bufferBytes, buildBytes] = [0, 0, 0, 0];
-  for (const [key, bytes] of versions.supersededSizes()) {
-    if (++steps % KEYS_PER_SLICE === 0) await pause(runtime, 0);
-    if (!isWanted(key)) continue;
-    heapBytes += VERSION_BYTES;
-    bufferBytes += bytes;
+  let [heapBytes, bufferBytes, buildBytes] = [0, 0, 0];
+  function* steps() {
+    for (const [key, bytes] of versions.supersededSizes()) {
+      yield;
+      if (!isWanted(key)) continue;
+      heapBytes += VERSION_BYTES;
+      bufferBytes += bytes;
+    }
+    for (const key of versions.allKeys()) {
+      yield;
+      const newest = isWanted(key) ? versions.newest(key) : undefined;
+      if (newest === undefined) continue;
+      heapBytes += stringBytes(key) + VERSION_BYTES;
+      const largest = largestOf(newest);
+      bufferBytes += largest?.byteLength ?? 0;
+      if (newest.value === undefined) continue;
+      const { definition, isTable } = newest.value;
+      const { byteLength, table = newest.value.table } = largest!;
+      heapBytes += isTable ? TABLE_BYTES : (newest.value.chunkCount - 1) * CHUNK_BYTES;
+      if (!isTable || table === undefined) continue;
+      const indexes = 1 + (definition === undefined ? 0 : decodeDefinition(definition).indexes.length);
+      bufferBytes +=
+        table.schema.fields.length * COLUMN_BYTES + rowCount(table) * indexes * INDEXED_ROW_BYTES;
+      // SH-22: the target decodes and sorts one table at a time.
+      buildBytes = Math.max(buildBytes, byteLength + rowCount(table) * ENTRY_BYTES);
+    }
   }
-  for (const key of versions.allKeys()) {
-    if (++steps % KEYS_PER_SLICE === 0) await pause(runtime, 0);
-    const newest = isWanted(key) ? versions.newest(key) : undefined;
-    if (newest === undefined) continue;
-    heapBytes += stringBytes(key) + VERSION_BYTES;
-    if (newest.value === undefined) continue;
-    const { definition, isTable } = newest.value;
-    const { byteLength, table = newest.value.table } = largestOf(newest);
-    heapBytes += isTable ? TABLE_BYTES : (newest.value.chunkCount - 1) * CHUNK_BYTES;
-    bufferBytes += byteLength;
-    if (table === undefined) continue;
-    const indexes = 1 + (definition === undefined ? 0 : decodeDefinition(definition).indexes.length);
-    bufferBytes += table.schema.fields.length * COLUMN_BYTES + rowCount(table) * indexes * INDEXED_ROW_BYTES;
-    // SH-22: the target decodes and sorts one table at a time.
-    buildBytes = Math.max(buildBytes, byteLength + rowCount(table) * ENTRY_BYTES);
-  }
+  await inSlices(runtime, steps());
   return { heapBytes, bufferBytes: Math.ceil(bufferBytes + buildBytes) };
 }
 
-/** Deleted rows are copied too, until they are purged. */
-function largestOf(newest: Version<ShardValue>): ShardValue {
-  let largest = newest.value!;
-  for (let at: Version<ShardValue> | undefined = newest; at?.value !== undefined; at = at.older) {
-    const first = commitAt(at, BEFORE_ANY).value!;
-    if (first.byteLength > largest.byteLength) largest = first;
-    if (!first.isTable) break;
+/** Deleted rows are copied too until they are purged, even if their table is gone. */
+function largestOf(newest: Version<ShardValue>): ShardValue | undefined {
+  let largest = newest.value;
+  for (let at: Version<ShardValue> | undefined = newest; at !== undefined; at = at.older) {
+    const first = commitAt(at, BEFORE_ANY).value;
+    if (first?.isTable === true && first.byteLength > (largest?.byteLength ?? 0)) largest = first;
   }
   return largest;
 }

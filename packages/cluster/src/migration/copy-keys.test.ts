@@ -250,9 +250,11 @@ test("a migration completes although the target shard's digest takes longer than
     });
     const { schedule } = world.runtime;
     // Each slice of the digest takes as long as a whole digest over millions of keys would.
-    world.runtime.schedule = (milliseconds, run) => schedule(milliseconds === 0 ? 4000 : milliseconds, run);
+    world.runtime.schedule = (milliseconds, run) => schedule(milliseconds === 0 ? 12_000 : milliseconds, run);
     for (const shard of [0, 1]) world.node.replicaOf(shard)!.raiseThresholds = async () => {};
+    const serve = vi.spyOn(world.node.replicaOf(1)!, "serve");
     expect(await world.copy(layout, () => false)).toBe(true);
+    expect(serve.mock.calls.filter(([request]) => "digest" in request).length).toBeGreaterThan(1);
   }));
 
 test("SH-12: a target shard that has passed keys on has no digest for a late copier", () =>

@@ -324,7 +324,7 @@ class Copy {
     if (isKept()) {
       // The target shard goes first, because its GC threshold keeps rising.
       const digest = await this.#digestOfTarget();
-      const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, () => pause(runtime, 0));
+      const mine = await digestOf(machine, this.#isWanted, TIMESTAMP_MAX, runtime);
       if (digest !== undefined && digest !== mine && isKept()) {
         const message = `SH-12 violated: shards ${source.log.shard} and ${target} differ in the keys of migration ${number}`;
         throw new ClusterError("KHONSU_INVARIANT_VIOLATED", message, { detail: { invariant: "SH-12" } });

@@ -7,7 +7,6 @@ import type { Runtime } from "@khonsu/core";
 import { KeyMap } from "../placement/key-map.ts";
 import { isWithin } from "../placement/span-table.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
-import { pause } from "../time/pause.ts";
 import { digestOf } from "./digest.ts";
 
 export class TakenDigest {
@@ -34,7 +33,7 @@ export class TakenDigest {
     const keys = new KeyMap(layout);
     const { spans } = layout.migrations.find(({ number }) => number === migration)!;
     const isWanted = (key: string) => isWithin(spans, keys.hashOf(key));
-    const digest = await digestOf(machine, isWanted, taken.clock, () => pause(this.#runtime, 0));
+    const digest = await digestOf(machine, isWanted, taken.clock, this.#runtime);
     return taken.clock < machine.versions.gcThreshold || machine.migration.epoch > migration
       ? undefined
       : digest;
