@@ -124,6 +124,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   observed: CommitTimestamp;
   /** Whether the only request to a shard was served after a read index. */
   isFresh = false;
+  /** The key of such a request, if its value was omitted. Later reads of it show the same version (TX-22). */
+  freshKey: string | undefined = undefined;
   ignoredKeys: readonly string[] = [];
   /** Set if it has lost to another transaction: one that had committed, or the holder of a lock or claim. */
   refusal: "conflict" | "busy" | undefined = undefined;
@@ -266,15 +268,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Unlike `committed`, it does not add the key to the read set. */
   fetchKey(key: string, needsValue = true): Promise<SeenKey> {
     return this.#atOwner(key, async (part) => {
-      const mayOmit = () => reportedVersion(this.host.shards, part.shard) >= OMITTED_VALUES_VERSION;
-      // A probe needs a quorum, which weaker reads do without.
-      const probe =
-        needsValue || mayOmit() || this.consistency !== "strict"
-          ? undefined
-          : probeVersion(this.host, part.shard);
-      if (probe !== undefined) await probe;
-      const omitsLargeValues = (!needsValue && mayOmit()) || undefined;
+      const { consistency, host, isolation } = this;
+      const probe = needsValue || consistency === "available" ? undefined : probeVersion(host, part.shard);
+      // Weaker reads must not wait for a quorum. Without a snapshot, later reads must not overtake this one.
+      if (probe !== undefined && consistency === "strict" && isolation !== "read-committed") await probe;
+      const omitsLargeValues =
+        (!needsValue && reportedVersion(host.shards, part.shard) >= OMITTED_VALUES_VERSION) || undefined;
       const { entries } = await this.fetch(part, { keys: [key], ranges: [], omitsLargeValues });
+      if (entries[0]!.isOmitted && this.isFresh && this.reads.requests === 1) this.freshKey = key;
       return toSeen(part.shard, entries[0]!);
     });
   }

@@ -56,6 +56,7 @@ import { listTables } from "./tables/list-tables.ts";
 import { ownHead, ownValue } from "./tables/own-head.ts";
 import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
 import { shardBatches } from "./tables/shard-batches.ts";
+import { ownRowCount } from "./tables/shard-table.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
 import { type Intent, mergeOf, replacesValue } from "./write-intent.ts";
@@ -416,7 +417,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       // Under read committed the count brings the newest head.
       const counted = state.writes.get(key) === undefined ? await state.tables.count(key) : undefined;
       const head = await ownHead(state, key);
-      const rowCount = counted ?? (await state.value(key, true))?.numRows;
+      const rowCount = counted ?? (await ownRowCount(state, key, head));
       return rowCount === undefined || head === undefined ? undefined : describeTable(head, rowCount);
     };
     return await state.operations.modify(describe, (description) => description);

@@ -58,7 +58,7 @@ export async function commitReadOnly(tx: ClusterState): Promise<void> {
   if (reads.peeked !== undefined && reads.requests + reads.peeked.size > 1) return validateReads(tx);
   tx.followKeys();
   const isExempt = reads.requests <= 1 && (tx.isFresh || reads.requests === 0);
-  if (!isExempt) await validateReads(tx);
+  if (!isExempt && !(tx.freshKey !== undefined && reads.areAllOf(tx.freshKey))) await validateReads(tx);
 }
 
 /** @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if something that was read has changed */

@@ -16,6 +16,13 @@ const EARLIER_MS = 5000;
 const UNKNOWN_MS = 200;
 /** How long a read waits for `probeVersion`, which it can do without. */
 const PROBE_MS = 250;
+/** Old nodes refuse a probe, after which a router avoids them briefly. */
+const PROBE_INTERVAL_MS = 60_000;
+
+interface Probe {
+  readonly nextAt: number;
+  first: Promise<void> | undefined;
+}
 
 interface Known {
   /** Undefined: the shard could not be reached. */
@@ -29,8 +36,7 @@ interface Known {
 }
 
 const knownOf = memoize((_: ShardAccess) => new Map<number, Known>());
-/** Undefined once the probe of a shard has ended. */
-const probesOf = memoize((_: ShardAccess) => new Map<number, Promise<void> | undefined>());
+const probesOf = memoize((_: ShardAccess) => new Map<number, Probe>());
 
 export interface ShardClient {
   readonly shards: ShardAccess;
@@ -102,22 +108,25 @@ export function callPassively(shards: ShardAccess, shard: number): Promise<Serve
     .catch(() => undefined);
 }
 
-/** Learns, once for each client, whether a shard already has the latest version. Undefined: that is done. */
+/**
+ * Learns whether a shard already has the latest version. Only a client's first probe is worth waiting for, so
+ * it returns a promise only while that one runs.
+ */
 export function probeVersion({ runtime, shards }: ShardClient, shard: number): Promise<void> | undefined {
-  const probes = probesOf(shards);
-  if (!probes.has(shard)) {
-    const learned = callPassively(shards, shard).then((response) => {
-      // An earlier version is not recorded, or else nothing might ever ask the shard to switch.
-      if (response?.kind !== "featureVersion" || response.version < LATEST_VERSION) return;
-      const version = Promise.resolve(LATEST_VERSION);
-      knownOf(shards).set(shard, { version, epoch: 0, until: 0, reported: LATEST_VERSION });
-    });
-    probes.set(
-      shard,
-      within(runtime, PROBE_MS, learned, () => {}).then(() => void probes.set(shard, undefined)),
-    );
-  }
-  return probes.get(shard);
+  if (reportedVersion(shards, shard) === LATEST_VERSION) return undefined;
+  const last = probesOf(shards).get(shard);
+  if (last !== undefined && runtime.now() < last.nextAt) return last.first;
+  const probe: Probe = { nextAt: runtime.now() + PROBE_INTERVAL_MS, first: undefined };
+  probesOf(shards).set(shard, probe);
+  const learned = callPassively(shards, shard).then((response) => {
+    // An earlier version is not recorded, or else nothing might ever ask the shard to switch.
+    if (response?.kind !== "featureVersion" || response.version < LATEST_VERSION) return;
+    const version = Promise.resolve(LATEST_VERSION);
+    knownOf(shards).set(shard, { version, epoch: 0, until: 0, reported: LATEST_VERSION });
+  });
+  if (last === undefined)
+    probe.first = within(runtime, PROBE_MS, learned, () => {}).finally(() => (probe.first = undefined));
+  return probe.first;
 }
 
 async function fetchVersion(shards: ShardAccess, shard: number, epoch: number): Promise<number | undefined> {

@@ -85,6 +85,11 @@ export class ReadLog {
     return this.#keys.keys();
   }
 
+  /** Whether nothing but this key and its rows were read. */
+  areAllOf(key: string): boolean {
+    return this.#ranges.size === 0 && [...this.keys(), ...this.rows.keys()].every((each) => each === key);
+  }
+
   addKey(key: string, seen: SeenKey): void {
     const table = this.#table;
     const hasMoved = table !== undefined && table.migrations.length > 0;

@@ -4,6 +4,7 @@ import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
+import { probeVersion } from "./feature-versions.ts";
 import { runsOf } from "./operations.ts";
 import { type Intent, stepsOf } from "./write-intent.ts";
 
@@ -40,6 +41,7 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
 
 /** Reads a single row if the write names one, because the table may be large. */
 async function committedSchema(tx: ClusterState, key: string, intent: Intent): Promise<Schema | undefined> {
+  await probeVersion(tx.host, tx.host.shards.placement.shardOf(key));
   if (tx.supportsTables(key)) return (await tx.tables.head(key))?.schema;
   const [step] = stepsOf(intent);
   if (step !== undefined && !("change" in step) && step.keyColumn !== undefined) {

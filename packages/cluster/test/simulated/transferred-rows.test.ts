@@ -1,11 +1,12 @@
 // Tests that calls which return no rows transfer few bytes of a large table, and keep their conflicts.
 
 import { ClusterSession } from "@khonsu/cluster";
-import { rowType } from "@khonsu/core";
+import { type Runtime, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { ServedResponse, ShardRequest } from "../../src/ports/messages.ts";
+import { pause } from "../../src/time/pause.ts";
 import {
   decodeShardRequest,
   decodeShardResponse,
@@ -17,14 +18,22 @@ const Item = rowType(
   { id: new Int32(), code: new Int32() },
   { key: "id", indexes: { byCode: { on: ["code"] } } },
 );
+const OnlyKey = rowType({ id: new Int32() }, { key: "id" });
 const ROWS = 20_000;
 const BATCH = Item.toBatch(Array.from({ length: ROWS }, (_, id) => ({ id, code: id })));
+
+const codeOf = (commit: Promise<unknown>) =>
+  commit.then(
+    () => undefined,
+    ({ code }) => code,
+  );
 
 interface Setting {
   /** It has sent no request yet. */
   readonly client: ClusterSession;
   /** Commits a change of a row through another client. */
   change(id: number): Promise<unknown>;
+  readonly runtime: Runtime;
   /** Of `client`, with the bytes of the responses. */
   readonly traffic: { requests: ShardRequest[]; bytes: number };
 }
@@ -58,7 +67,7 @@ function withTable(body: (setting: Setting) => Promise<void>, version?: number) 
           await tx.defineTable("t", Item);
         }),
       );
-      await runtime.settle(body({ client, change, traffic }));
+      await runtime.settle(body({ client, change, runtime, traffic }));
     },
   );
 }
@@ -72,6 +81,7 @@ describe.each(["has", "version", "ensure"] as const)("%s", (call) => {
       );
       await change(5);
       expect(await tx.table("t", Item).get(5)).toEqual({ id: 5, code: 5 });
+      expect(await tx.table("t", Item).count()).toBe(ROWS);
       expect(traffic.bytes).toBeLessThan(1000);
       expect(Item.rows((await tx.read("t"))!)[5]).toEqual({ id: 5, code: 5 });
     }));
@@ -80,6 +90,9 @@ describe.each(["has", "version", "ensure"] as const)("%s", (call) => {
     "is the basis of a write under %s, whose retry fetches no rows either",
     (isolation) =>
       withTable(async ({ change, client, traffic }) => {
+        // Read committed does not wait for the shard's feature version.
+        await client.transact((tx) => tx.has("small"));
+        traffic.bytes = 0;
         let attempts = 0;
         await client.transact(
           async (tx) => {
@@ -104,12 +117,15 @@ test("a small value comes with its version", () =>
     expect(traffic.requests.map(({ kind }) => kind)).toEqual(["featureVersion", "read"]);
   }));
 
-test("a shard of an earlier version is probed once, and gets the reads that it knows", () =>
-  withTable(async ({ client, traffic }) => {
+test("a shard of an earlier version is probed once a minute, and gets the reads that it knows", () =>
+  withTable(async ({ client, runtime, traffic }) => {
     for (let i = 0; i < 2; i++)
       expect(await client.transact((tx) => tx.has("t"), { readOnly: true })).toBe(true);
     const read = { request: { omitsLargeValues: undefined } };
     expect(traffic.requests).toMatchObject([{ isPassive: true }, read, read]);
+    await pause(runtime, 60_000);
+    await client.transact((tx) => tx.has("t"), { readOnly: true });
+    expect(traffic.requests.slice(3)).toMatchObject([{ isPassive: true }, read]);
   }, 6));
 
 test.each([6, 1500])("a count after %i changes includes them", (changes) =>
@@ -130,7 +146,7 @@ test.each([6, 1500])("a count after %i changes includes them", (changes) =>
     }
     const inRange = [...codes.values()].filter((code) => code >= 7000);
     expect(await table.by("byCode").count({ from: [7000] })).toBe(inRange.length);
-    expect(await table.count()).toBe(codes.size);
+    expect((await tx.describeTable("t"))?.rowCount).toBe(codes.size);
     expect(traffic.bytes).toBeLessThan(5000 + 130 * changes);
     // A node refuses more.
     const reads = traffic.requests.flatMap((each) => (each.kind === "read" && each.request.rows) || []);
@@ -148,11 +164,48 @@ test.each([
     await table.delete(100);
     expect(await table.count({ from: [10] })).toBe(ROWS - 11);
     await change(id);
-    expect(
-      await tx.commit().then(
-        () => undefined,
-        ({ code }) => code,
-      ),
-    ).toBe(expected);
+    expect(await codeOf(tx.commit())).toBe(expected);
   }),
 );
+
+test("under read committed, no read overtakes a client's first `version`", () =>
+  withTable(async ({ client, traffic }) => {
+    await using tx = client.begin({ isolation: "read-committed" });
+    await Promise.all([tx.version("t"), tx.read("small")]);
+    expect(traffic.requests.flatMap((each) => (each.kind === "read" ? each.request.keys : []))).toEqual([
+      "t",
+      "small",
+    ]);
+  }));
+
+test.each([
+  ["t", undefined],
+  ["small", "KHONSU_SERIALIZATION_FAILURE"],
+])("TX-22: a strict reader of a changing table's version, and then of %s: %s", (key, expected) =>
+  withTable(async ({ change, client }) => {
+    const tx = client.begin({ readOnly: true });
+    await tx.version("t");
+    await change(5);
+    await tx.table("t", Item).get(5);
+    await tx.read(key);
+    expect(await codeOf(tx.commit())).toBe(expected);
+  }),
+);
+
+test("a range has the rows of a row type that lacks the indexed column", () =>
+  withTable(async ({ client, traffic }) => {
+    await using tx = client.begin();
+    for (const id of [11, 500]) tx.table("t", OnlyKey).upsert({ id });
+    const byCode = tx.table("t", Item).by("byCode");
+    expect((await byCode.page({ from: [10], limit: 3 })).rows).toEqual(Item.rows(BATCH.slice(10, 13)));
+    expect(await byCode.count({ from: [100] })).toBe(ROWS - 100);
+    expect(traffic.bytes).toBeLessThan(5000);
+  }));
+
+test("a new client names the column of a refused write", () =>
+  withTable(async ({ client, traffic }) => {
+    await expect(client.transact((tx) => tx.write("t", OnlyKey.toBatch([{ id: 1 }])))).rejects.toThrow(
+      '"code"',
+    );
+    expect(traffic.bytes).toBeLessThan(1000);
+  }));

@@ -151,10 +151,10 @@ async function expectThat(
     if (version !== expectation.version) fail(version === undefined ? "it is absent" : `it is ${version}`);
     return;
   }
-  const rows = await tx.read(key);
-  if (expectation.kind === "absent" && rows !== undefined) fail("it exists");
-  if (expectation.kind === "exists" && rows === undefined) fail("it is absent");
+  if (expectation.kind === "absent" && (await tx.has(key))) fail("it exists");
+  if (expectation.kind === "exists" && !(await tx.has(key))) fail("it is absent");
   if (expectation.kind !== "rows") return;
+  const rows = await tx.read(key);
   if (rows === undefined) fail("it is absent");
   else if (rowsJson(rows) !== rowsJson(expectation.rows)) fail(`they are ${shorten(rowsJson(rows))}`);
 }

@@ -17,6 +17,7 @@ import {
   type IndexRange,
   rangeRead,
   type TableAccess,
+  type TableMetadata,
   type TableSource,
   tableBy,
 } from "@khonsu/core/tables";
@@ -25,12 +26,13 @@ import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { Schema } from "apache-arrow";
 
 import { type IndexRead, IndexRows } from "../../locks/read-ranges.ts";
+import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
 import { certainOwnHead, ownHead } from "./own-head.ts";
 import { prepareDefinition, writeToContinue } from "./own-tables.ts";
-import type { TableOperation } from "./table-operation.ts";
+import { TableOperation } from "./table-operation.ts";
 
 /** The heap that this many rows take is not worth a count of their range. */
 const UNCOUNTED_ROWS_MAX = 4096;
@@ -40,6 +42,8 @@ const COUNTED_BY_FETCH_MAX = 64;
 const ROWS_PER_LOOKUP = 4;
 /** A node accepts 1,024 keys in a request, which other reads may share. */
 const LOOKUP_KEYS_MAX = 512;
+/** Each range read completes the rows again, whereas a whole table is fetched once. */
+const COMPLETED_ROWS_MAX = 1024;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
   open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
@@ -166,7 +170,8 @@ export class ShardTable implements TableAccess {
     const [state, name] = [this.#state, this.#name];
     const buffer = this.#fittingBuffer();
     const { definition, keyColumn } = this.table;
-    if (this.#written === undefined && definition !== undefined) {
+    const isUnchanged = this.#written === undefined || this.#written.intent.kind === "ensure";
+    if (isUnchanged && definition !== undefined) {
       const found = this.#operation.awaited("count", () => state.tables.range(name, keyColumn, query, true));
       if (found !== undefined) {
         state.reads.rows.addQuery(name, keyColumn, encodeQuery(query));
@@ -301,7 +306,27 @@ export class ShardTable implements TableAccess {
 
   #fittingBuffer(): ClientRows | undefined {
     const { buffer, table } = this;
-    return buffer === undefined || doRowsFit(table.schema, buffer.schema) ? buffer : buffer.copyFor(table);
+    const fitting =
+      buffer === undefined || doRowsFit(table.schema, buffer.schema) ? buffer : buffer.copyFor(table);
+    return fitting?.isPartial === true ? this.#completed(fitting) : fitting;
+  }
+
+  /** A copy whose rows have the cells that their row types lack, if that spares a read of the whole table. */
+  #completed(buffer: ClientRows): ClientRows {
+    const [state, name, { table }] = [this.#state, this.#name, this];
+    const { definition, keyColumn, schema } = table;
+    // Under read committed, the rows and the range may be of different versions.
+    if (state.isolation === "read-committed" || definition === undefined) return buffer;
+    if (!isByRow(this.#written!.intent, keyColumn) || state.reads.getWhole(name) !== undefined) return buffer;
+    if (buffer.rows.length > COMPLETED_ROWS_MAX || buffer.rows.some(({ key }) => key === null)) return buffer;
+    const complete = async (row: PendingRow): Promise<PendingRow> =>
+      row.cells?.includes(undefined)
+        ? row.copyWith({ cells: (await findRow(state, name, keyColumn, schema, row.key!, true))!.cells })
+        : row;
+    const rows = this.#operation.awaited("completed", () => Promise.all(buffer.rows.map(complete)));
+    const copy = new ClientRows(table, keyColumn);
+    copy.fill(rows);
+    return copy;
   }
 
   /** The table below the buffer. All of it counts as read. */
@@ -315,6 +340,19 @@ export class ShardTable implements TableAccess {
   #expect(schema: Schema): void {
     if (!doRowsFit(this.table.schema, schema)) this.#operation.restartWith(schema);
   }
+}
+
+/** The number of rows after the transaction's own writes. @param head the result of `ownHead` */
+export async function ownRowCount(
+  state: ClusterState,
+  key: string,
+  head: TableMetadata | undefined,
+): Promise<number | undefined> {
+  const hasRanges = head?.definition !== undefined && isByRow(state.writes.get(key)?.intent, head.keyColumn!);
+  if (!hasRanges || state.isolation === "read-committed") return (await state.value(key, true))?.numRows;
+  return new TableOperation(state).finish((operation) =>
+    new ShardTable(operation, key, head.keyColumn!, head.schema).count(0, WHOLE_TABLE),
+  );
 }
 
 /**
