@@ -209,3 +209,13 @@ test("a new client names the column of a refused write", () =>
     );
     expect(traffic.bytes).toBeLessThan(1000);
   }));
+
+test("a long loop of partial rows and ranges fetches the table, instead of completing them each time", () =>
+  withTable(async ({ client, traffic }) => {
+    await using tx = client.begin();
+    for (let id = 0; id < 300; id++) {
+      tx.table("t", OnlyKey).upsert({ id });
+      expect((await tx.table("t", Item).page({ from: [id], limit: 1 })).rows).toEqual([{ id, code: id }]);
+    }
+    expect(traffic.requests.length).toBeLessThan(200);
+  }));

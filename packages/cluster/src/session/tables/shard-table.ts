@@ -42,8 +42,8 @@ const COUNTED_BY_FETCH_MAX = 64;
 const ROWS_PER_LOOKUP = 4;
 /** A node accepts 1,024 keys in a request, which other reads may share. */
 const LOOKUP_KEYS_MAX = 512;
-/** Each range read completes the rows again, whereas a whole table is fetched once. */
-const COMPLETED_ROWS_MAX = 1024;
+/** For a whole transaction: each range read completes the rows again, whereas a table is fetched once. */
+const COMPLETED_ROWS_MAX = 4096;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
   open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
@@ -318,12 +318,18 @@ export class ShardTable implements TableAccess {
     // Under read committed, the rows and the range may be of different versions.
     if (state.isolation === "read-committed" || definition === undefined) return buffer;
     if (!isByRow(this.#written!.intent, keyColumn) || state.reads.getWhole(name) !== undefined) return buffer;
-    if (buffer.rows.length > COMPLETED_ROWS_MAX || buffer.rows.some(({ key }) => key === null)) return buffer;
+    if (buffer.rows.some(({ key }) => key === null)) return buffer;
     const complete = async (row: PendingRow): Promise<PendingRow> =>
       row.cells?.includes(undefined)
         ? row.copyWith({ cells: (await findRow(state, name, keyColumn, schema, row.key!, true))!.cells })
         : row;
-    const rows = this.#operation.awaited("completed", () => Promise.all(buffer.rows.map(complete)));
+    const rows = this.#operation.awaited("completed", () => {
+      state.tables.completedRows += buffer.rows.length;
+      return state.tables.completedRows > COMPLETED_ROWS_MAX
+        ? undefined
+        : Promise.all(buffer.rows.map(complete));
+    });
+    if (rows === undefined) return buffer;
     const copy = new ClientRows(table, keyColumn);
     copy.fill(rows);
     return copy;

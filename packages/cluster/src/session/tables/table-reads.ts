@@ -54,6 +54,8 @@ interface ReadingState {
 const ATTEMPTS_MAX = 8;
 
 export class TableReads {
+  /** How many buffered rows were completed with committed cells, summed over all range reads. */
+  completedRows = 0;
   readonly #state: ReadingState;
   /** Undefined: the table is absent. */
   readonly #heads = new Map<string, TableMetadata | undefined>();
