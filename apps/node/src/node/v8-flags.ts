@@ -17,11 +17,6 @@ const PERCENT = { least: 5, most: 200 };
 /** After 2 GiB of new buffers V8 stops the process for a full collection. */
 const GROWTH_BYTES_MAX = 2 ** 30;
 /**
- * With V8's default of 3,000, its background threads compete with a new node for the CPU in the first seconds
- * of traffic. Maglev optimizes the code in the meantime.
- */
-const CALLS_BEFORE_TURBOFAN = 30_000;
-/**
  * Roughly the bytes of code that a function of WebAssembly executes before it is optimized. With V8's default
  * of 13 million, a load spends more CPU time on optimizing the Parquet decoder than that saves.
  */
@@ -41,7 +36,6 @@ export function setV8Flags(): void {
   setFlagsFromString("--external-memory-accounted-in-global-limit");
   // Requests in flight survive the first small collections, and V8 would then allocate all later ones as old.
   setFlagsFromString("--no-allocation-site-pretenuring");
-  setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_TURBOFAN}`);
   setFlagsFromString(`--wasm-tiering-budget=${WASM_TIERING_BUDGET}`);
   setFlagsFromString(`--semi-space-growth-factor=${YOUNG_GROWTH_FACTOR}`);
   const limitBytes = memoryLimit();
