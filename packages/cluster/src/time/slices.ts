@@ -7,12 +7,13 @@ import { pause } from "./pause.ts";
 const SLICE_MS = 5;
 
 /** The first step runs in a later turn of the event loop. */
-export async function inSlices(runtime: Runtime, steps: Steps<void>): Promise<void> {
+export async function inSlices<T>(runtime: Runtime, steps: Steps<T>): Promise<T> {
   for (;;) {
     await pause(runtime, 0);
     const sliceEnd = runtime.now() + SLICE_MS;
     do {
-      if (steps.next().done === true) return;
+      const step = steps.next();
+      if (step.done === true) return step.value;
     } while (runtime.now() < sliceEnd);
   }
 }

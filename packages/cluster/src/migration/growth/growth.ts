@@ -12,7 +12,7 @@ import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { Span } from "../../ports/key-layout.ts";
 import { BackgroundTimer } from "../../time/background-timer.ts";
 import { ConditionTimer } from "../../time/lasting.ts";
-import { pause } from "../../time/pause.ts";
+import { inSlices } from "../../time/slices.ts";
 import type { ShardChange } from "../plan-migration.ts";
 import { busyCut, splitPoint } from "./split-point.ts";
 import { mayTrigger, type Situation, type Trigger, triggersOf } from "./triggers.ts";
@@ -218,7 +218,7 @@ export class Growth {
     const { node, runtime } = this.#options;
     const keys = keysOf(state);
     const { versions } = node.replicaOf(shard)!.log.machine;
-    const spans = await splitPoint(versions, keys, keys.spansOf(shard), () => pause(runtime, 0));
+    const spans = await inSlices(runtime, splitPoint(versions, keys, keys.spansOf(shard)));
     if (spans === undefined) this.#indivisible.set(shard, bytes);
     else this.#indivisible.delete(shard);
     return spans;

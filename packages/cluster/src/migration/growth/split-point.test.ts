@@ -1,4 +1,5 @@
 /** Tests where a shard is split, for any keys and value sizes. */
+import { finish } from "@khonsu/core/tables";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { KeyMap } from "../../placement/key-map.ts";
@@ -6,7 +7,6 @@ import { isWithin } from "../../placement/span-table.ts";
 import { splitPoint } from "./split-point.ts";
 
 const ALL = [{ from: 0, to: 2 ** 32 }];
-const pause = async (): Promise<void> => {};
 
 function versionsOf(sizes: ReadonlyMap<string, number>): Parameters<typeof splitPoint>[0] {
   return {
@@ -17,13 +17,13 @@ function versionsOf(sizes: ReadonlyMap<string, number>): Parameters<typeof split
   };
 }
 
-test("each side gets at least a fifth of the data, or there is no split", async () => {
+test("each side gets at least a fifth of the data, or there is no split", () => {
   const sizes = fc.dictionary(fc.string({ minLength: 1 }), fc.nat(10_000), { minKeys: 1, maxKeys: 60 });
-  await fc.assert(
-    fc.asyncProperty(sizes, async (found) => {
+  fc.assert(
+    fc.property(sizes, (found) => {
       const map = new Map(Object.entries(found));
       const keys = new KeyMap({ shardCount: 1 });
-      const spans = await splitPoint(versionsOf(map), keys, ALL, pause);
+      const spans = finish(splitPoint(versionsOf(map), keys, ALL));
       const entries = [...map].map(([key, size]) => [keys.hashOf(key), size + 100] as const);
       const total = entries.reduce((sum, [, size]) => sum + size, 0);
       if (spans === undefined) {
@@ -37,8 +37,8 @@ test("each side gets at least a fifth of the data, or there is no split", async 
   );
 });
 
-test("keys of one placement prefix stay together", async () => {
+test("keys of one placement prefix stay together", () => {
   const map = new Map(Array.from({ length: 100 }, (_, index) => [`one/${index}`, 100]));
   const keys = new KeyMap({ shardCount: 1, delimiter: "/" });
-  expect(await splitPoint(versionsOf(map), keys, ALL, pause)).toBeUndefined();
+  expect(finish(splitPoint(versionsOf(map), keys, ALL))).toBeUndefined();
 });

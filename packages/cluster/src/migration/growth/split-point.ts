@@ -1,5 +1,6 @@
 /** Finds the hash range that holds about half of a shard's data or requests, so that it can be split off. */
 
+import type { Steps } from "@khonsu/core/tables";
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
 import type { KeyMap } from "../../placement/key-map.ts";
 import { isWithin } from "../../placement/span-table.ts";
@@ -12,7 +13,6 @@ const STEPS = 2 ** 16;
 const STEP = TOKEN_COUNT / STEPS;
 /** The minimum share of each side. */
 const SHARE_MIN = 0.2;
-const KEYS_PER_SLICE = 2000;
 /** The cost of a key in addition to its value. */
 const KEY_BYTES = 100;
 /**
@@ -22,26 +22,21 @@ const KEY_BYTES = 100;
 const ACROSS_MAX = 0.1;
 
 /**
- * @param pause yields to the event loop
  * @returns the upper part of `spans`; undefined if one bucket has most of the data, as when nearly all keys
  * have one placement prefix
  */
-export async function splitPoint(
+export function* splitPoint(
   versions: Pick<Versions, "allKeys" | "newest">,
   keys: KeyMap,
   spans: readonly Span[],
-  pause: () => Promise<void>,
-): Promise<readonly Span[] | undefined> {
+): Steps<readonly Span[] | undefined> {
   const bytes = new Float64Array(STEPS);
-  let left = KEYS_PER_SLICE;
   for (const key of versions.allKeys()) {
     const size = KEY_BYTES + (versions.newest(key)?.value?.byteLength ?? 0);
     const hash = keys.hashOf(key);
     // Keys that were migrated away remain until the replica has time to remove them.
     if (isWithin(spans, hash)) bytes[Math.floor(hash / STEP)]! += size;
-    if (--left > 0) continue;
-    left = KEYS_PER_SLICE;
-    await pause();
+    yield;
   }
   return upperHalf(bytes, spans);
 }
