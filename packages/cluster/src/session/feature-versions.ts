@@ -101,11 +101,19 @@ export async function versionOfShard(
   return version;
 }
 
-/** Asks without making the shard switch, which keeps older nodes from rejoining. Undefined: it failed. */
-export function callPassively(shards: ShardAccess, shard: number): Promise<ServedResponse | undefined> {
-  return shards
-    .ask(shard, { kind: "featureVersion", isOfNode: false, isPassive: true })
-    .catch(() => undefined);
+/**
+ * Asks for the version without raising it, because older nodes cannot rejoin a shard whose version was
+ * raised. Undefined: the request failed.
+ */
+export async function callPassively(shards: ShardAccess, shard: number): Promise<ServedResponse | undefined> {
+  const request = { kind: "featureVersion", isOfNode: false, isPassive: true } as const;
+  const response = await shards.ask(shard, request).catch(() => undefined);
+  // An earlier version is not recorded, or else nothing might ever ask the shard to raise it.
+  if (response?.kind === "featureVersion" && response.version >= LATEST_VERSION) {
+    const version = Promise.resolve(LATEST_VERSION);
+    knownOf(shards).set(shard, { version, epoch: 0, until: 0, reported: LATEST_VERSION });
+  }
+  return response;
 }
 
 /**
@@ -118,12 +126,7 @@ export function probeVersion({ runtime, shards }: ShardClient, shard: number): P
   if (last !== undefined && runtime.now() < last.nextAt) return last.first;
   const probe: Probe = { nextAt: runtime.now() + PROBE_INTERVAL_MS, first: undefined };
   probesOf(shards).set(shard, probe);
-  const learned = callPassively(shards, shard).then((response) => {
-    // An earlier version is not recorded, or else nothing might ever ask the shard to switch.
-    if (response?.kind !== "featureVersion" || response.version < LATEST_VERSION) return;
-    const version = Promise.resolve(LATEST_VERSION);
-    knownOf(shards).set(shard, { version, epoch: 0, until: 0, reported: LATEST_VERSION });
-  });
+  const learned = callPassively(shards, shard).then(() => {});
   if (last === undefined)
     probe.first = within(runtime, PROBE_MS, learned, () => {}).finally(() => (probe.first = undefined));
   return probe.first;

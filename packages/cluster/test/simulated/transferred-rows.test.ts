@@ -117,6 +117,15 @@ test("a small value comes with its version", () =>
     expect(traffic.requests.map(({ kind }) => kind)).toEqual(["featureVersion", "read"]);
   }));
 
+test("a client that only lists tables asks for the shard's version once", () =>
+  withTable(async ({ client, traffic }) => {
+    const list = () => client.transact((tx) => tx.listTables(), { readOnly: true });
+    const first = await list();
+    traffic.requests = [];
+    expect(await list()).toEqual(first);
+    expect(traffic.requests.map(({ kind }) => kind)).toEqual(["read"]);
+  }));
+
 test("a shard of an earlier version is probed once a minute, and gets the reads that it knows", () =>
   withTable(async ({ client, runtime, traffic }) => {
     for (let i = 0; i < 2; i++)
