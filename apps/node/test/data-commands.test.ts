@@ -193,6 +193,18 @@ scan txn/
     expect((await khonsu("get", "undo/a")).status).toBe(1);
   });
 
+  test.each([
+    ["expect seen/a exists\nexpect seen/none absent", 0, "nothing was written"],
+    ["expect seen/a absent", 1, "it exists"],
+    ["expect seen/none exists", 1, "it is absent"],
+    ["delete seen/a\nexpect seen/a exists", 1, "it is absent"],
+    ['put seen/none {"n": 1}\nexpect seen/none absent', 1, "it exists"],
+  ])("%j exits with %i", async (script, status, message) => {
+    await khonsuWithInput('put seen/a {"n": 1}', "txn", "-");
+    const result = await khonsuWithInput(script, "txn", "-");
+    expect(result).toMatchObject({ status, stderr: expect.stringContaining(message) });
+  });
+
   test("an invalid line is rejected before anything runs", async () => {
     const { status, stdout, stderr } = await khonsuWithInput('put refused/a {"n": 1}\nfetch a\n', "txn", "-");
     expect(stderr).toBe(

@@ -4,6 +4,7 @@ import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mu
 
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
+const transferTrial = (name: string) => testTrial("cluster", "test/simulated/transferred-rows.test.ts", name);
 
 const mutants: readonly Mutant[] = [
   {
@@ -178,6 +179,39 @@ const mutants: readonly Mutant[] = [
     description: "The first change of an undeclared table indexes its key in one step.",
     file: cluster("replica/key-indexes.ts"),
     search: "yield* indexingKeys(rows, keyColumn);",
+    replace: "",
+  },
+  {
+    name: "tb-8-count-is-no-read",
+    trial: transferTrial("a count after a change"),
+    description: "A count after a write does not record its range as read.",
+    file: cluster("session/tables/shard-table.ts"),
+    search: "state.reads.rows.addQuery(key, keyColumn, encodeQuery(query));",
+    replace: "",
+  },
+  {
+    name: "tb-8-count-subtracts-all",
+    trial: transferTrial("a count after 6 changes"),
+    description: "A count after a write also subtracts the changed rows outside its range.",
+    file: cluster("session/tables/shard-table.ts"),
+    search: "layout.isInRange(query, cells)",
+    replace: "true",
+  },
+  {
+    name: "tx-22-omitted-value-covers-all",
+    trial: transferTrial("TX-22"),
+    description:
+      "A strict reader is not validated if its first read omitted a value, whatever else it reads.",
+    file: cluster("session/commit.ts"),
+    search: " && reads.areAllOf(tx.freshKey)",
+    replace: "",
+  },
+  {
+    name: "tx-22-omitted-value-is-absent",
+    trial: transferTrial("leaves the rows to later reads"),
+    description: "A read after `has` returns the omitted value as absent.",
+    file: cluster("session/cluster-state.ts"),
+    search: " && !(needsValue && known.isOmitted)",
     replace: "",
   },
 ];
