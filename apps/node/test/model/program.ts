@@ -58,18 +58,23 @@ export type Step = { readonly table: TableName } & (
   | { readonly kind: "pages"; readonly range: Range; readonly reverse: boolean; readonly limit: number }
   | { readonly kind: "count" | "deleteRange"; readonly range: Range }
   | { readonly kind: BatchMode; readonly rows: readonly WholeRow[] }
-  | { readonly kind: "read" | "savepoint" | "rollback" }
+  /** `describe` and `list` give the number of rows. */
+  | { readonly kind: "read" | "has" | "describe" | "list" | "savepoint" | "rollback" }
   /** A nested transaction, which a violated constraint also aborts. */
   | { readonly kind: "nested"; readonly steps: readonly Step[]; readonly isAborted: boolean }
 );
 
 export type BatchStep = Extract<Step, { kind: BatchMode }>;
 
+const ISOLATIONS = ["serializable", "repeatable-read", "read-committed"] as const;
+
+type Isolation = (typeof ISOLATIONS)[number];
+
 export type Action =
   | {
       readonly kind: "transaction";
       readonly steps: readonly Step[];
-      readonly isolation: "serializable" | "repeatable-read" | "read-committed";
+      readonly isolation: Isolation;
       readonly isAborted: boolean;
     }
   /** Takes a snapshot now, runs the steps on it after some more actions, and then rolls back. */
@@ -194,6 +199,7 @@ export function generateProgram(
       () => ({ table, kind: random.chance(4) ? "deleteRange" : "count", range: range(table) }),
       () => batch(table, "upsert"),
       () => batch(table, random.chance(3) ? "write" : "append"),
+      () => ({ table, kind: random.pick(["has", "describe", "list"] as const) }),
       () => ({ table, kind: random.pick(["read", "savepoint", "rollback"] as const) }),
     ])();
   };
@@ -253,7 +259,7 @@ export function generateProgram(
         ...(choice < 14 ? deleteAndAppend(table) : []),
         ...some(7, () => step(random.chance(5) ? random.pick(TABLES) : table)),
       ],
-      isolation: random.pick(["serializable", "repeatable-read", "read-committed"]),
+      isolation: random.pick(ISOLATIONS),
       isAborted: random.chance(12),
     };
   });
@@ -353,5 +359,29 @@ function withManyRows(random: Random, actions: readonly Action[]): Action[] {
   return actions
     .toSpliced(start + MANY.actions, 0, deletion)
     .toSpliced(start + MANY.actions / 2, 0, upsert)
-    .toSpliced(start, 0, ...appends);
+    .toSpliced(start, 0, ...appends, ...ISOLATIONS.map((isolation) => countsAfterChanges(random, isolation)));
+}
+
+/** A cluster's client fetches neither a table nor ranges of this size, but corrects the shard's counts. */
+function countsAfterChanges(random: Random, isolation: Isolation): Action {
+  const table = "t/declared";
+  const steps = Array.from({ length: 12 }, (): Step[] => {
+    // A third of these rows are absent at first.
+    const id = MANY.firstId + MANY.batches * MANY.rows - 6 + random.below(9);
+    const [n, from] = [random.below(NS), random.below(NS)];
+    const change = random.pick<Step>([
+      { table, kind: "put", row: { id, n, u: null } },
+      { table, kind: "update", id, changes: { n } },
+      { table, kind: "delete", id },
+      { table, kind: random.pick(["savepoint", "rollback"] as const) },
+    ]);
+    const range = { index: random.pick(["byN", "byNU"] as const), from, to: from + NS / 2 };
+    return [change, { table, kind: "count", range }, { table, kind: "describe" }];
+  });
+  return {
+    kind: "transaction",
+    steps: [{ table, kind: "has" }, ...steps.flat()],
+    isolation,
+    isAborted: false,
+  };
 }

@@ -98,6 +98,12 @@ export class Steps {
       }
       case "read":
         return values.check((await tx.read(step.table))!);
+      case "has":
+        return tx.has(step.table);
+      case "describe":
+        return (await tx.describeTable(step.table))?.rowCount;
+      case "list":
+        return (await tx.listTables({ prefix: step.table }))[0]?.rows;
       case "savepoint":
         return void tx.savepoint("s");
       case "rollback":

@@ -103,6 +103,11 @@ export class SqliteModel {
         return undefined;
       case "read":
         return this.rows(step.table);
+      case "has":
+        return true;
+      case "describe":
+      case "list":
+        return this.#all(`select id from ${table}`).length;
       case "nested": {
         const results = step.steps.map((each) => this.#step(each));
         if (step.isAborted) throw ABORTED;
