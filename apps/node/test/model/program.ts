@@ -58,8 +58,8 @@ export type Step = { readonly table: TableName } & (
   | { readonly kind: "pages"; readonly range: Range; readonly reverse: boolean; readonly limit: number }
   | { readonly kind: "count" | "deleteRange"; readonly range: Range }
   | { readonly kind: BatchMode; readonly rows: readonly WholeRow[] }
-  /** `describe` and `list` give the number of rows. */
-  | { readonly kind: "read" | "has" | "describe" | "list" | "savepoint" | "rollback" }
+  /** `describe` gives the number of rows. */
+  | { readonly kind: "read" | "has" | "describe" | "savepoint" | "rollback" }
   /** A nested transaction, which a violated constraint also aborts. */
   | { readonly kind: "nested"; readonly steps: readonly Step[]; readonly isAborted: boolean }
 );
@@ -199,7 +199,7 @@ export function generateProgram(
       () => ({ table, kind: random.chance(4) ? "deleteRange" : "count", range: range(table) }),
       () => batch(table, "upsert"),
       () => batch(table, random.chance(3) ? "write" : "append"),
-      () => ({ table, kind: random.pick(["has", "describe", "list"] as const) }),
+      () => ({ table, kind: random.pick(["has", "describe"] as const) }),
       () => ({ table, kind: random.pick(["read", "savepoint", "rollback"] as const) }),
     ])();
   };

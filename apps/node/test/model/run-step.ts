@@ -102,8 +102,6 @@ export class Steps {
         return tx.has(step.table);
       case "describe":
         return (await tx.describeTable(step.table))?.rowCount;
-      case "list":
-        return (await tx.listTables({ prefix: step.table }))[0]?.rows;
       case "savepoint":
         return void tx.savepoint("s");
       case "rollback":

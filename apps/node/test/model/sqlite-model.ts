@@ -106,7 +106,6 @@ export class SqliteModel {
       case "has":
         return true;
       case "describe":
-      case "list":
         return this.#all(`select id from ${table}`).length;
       case "nested": {
         const results = step.steps.map((each) => this.#step(each));
