@@ -214,6 +214,14 @@ const mutants: readonly Mutant[] = [
     search: " && !(needsValue && known.isOmitted)",
     replace: "",
   },
+  {
+    name: "tx-24-scanned-key-is-not-read-again",
+    trial: transferTrial("is read again under read committed"),
+    description: "Under read committed, a read returns the value that an open scan has fetched earlier.",
+    file: cluster("session/cluster-scan.ts"),
+    search: ' && state.isolation !== "read-committed"',
+    replace: "",
+  },
 ];
 
 export const tablesMutants: MutantSuite = {

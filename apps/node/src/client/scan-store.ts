@@ -2,7 +2,7 @@
 
 import type { ScanOptions } from "@khonsu/core";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { batchOfRows, buildColumn, parseSchema } from "@khonsu/files/values";
+import { batchOfRows, buildColumn, type PlainRow, parseSchema } from "@khonsu/files/values";
 import { Field, type RecordBatch, Schema, Utf8 } from "apache-arrow";
 import { readingOptions } from "../commands/flags/consistency-flags.ts";
 import type { ScanFlags } from "../commands/flags/transfer-flags.ts";
@@ -32,11 +32,10 @@ export async function scanRows(store: StoreClient, selection: Selection): Promis
 /** The selected keys, with the number of rows and the last commit of each. */
 export async function scanKeys(store: StoreClient, selection: Selection): Promise<RecordBatch> {
   const rows = await store.transact(async (tx) => {
-    const found: { key: string; rows: number }[] = [];
+    const found: PlainRow[] = [];
     for await (const [key, { numRows }] of tx.scan(toScanOptions(selection)))
-      found.push({ key, rows: numRows });
-    const versions = await Promise.all(found.map(({ key }) => tx.version(key)));
-    return found.map(({ key, rows }, i) => ({ [KEY_COLUMN]: key, rows, version: versions[i] ?? null }));
+      found.push({ [KEY_COLUMN]: key, rows: numRows, version: (await tx.version(key)) ?? null });
+    return found;
   }, readingOptions(selection));
   return batchOfRows(rows, KEYS_SCHEMA);
 }

@@ -4,13 +4,14 @@
  */
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { ScanPlan } from "@khonsu/core/transactions";
-import { type StoredValue, toBatch } from "@khonsu/core/values";
+import { toBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { ScannedKeys } from "../locks/read-ranges.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
 import { holds, type Part, partsOf } from "./parts.ts";
+import type { SeenKey } from "./read-log.ts";
 
 /** The maximum number of keys that a scan fetches from a shard at a time. */
 const PAGE_KEYS = 256;
@@ -53,7 +54,13 @@ export async function* scanCluster(
     if (value === undefined) continue;
     if (count++ === 0 && written === undefined) scanned.first = key;
     scanned.last = key;
-    yield [key, toBatch(value)];
+    if (entry !== undefined && state.isolation !== "read-committed")
+      state.scannedKeys = (state.scannedKeys ?? new Map()).set(key, entry);
+    try {
+      yield [key, toBatch(value)];
+    } finally {
+      state.scannedKeys?.delete(key);
+    }
     check();
   }
 }
@@ -78,9 +85,8 @@ export function ownKeys(state: ClusterState, range: KeyRange, isReverse: boolean
     .sort((a, b) => (isReverse ? byCodeUnits(b, a) : byCodeUnits(a, b)));
 }
 
-interface Found {
+interface Found extends SeenKey {
   readonly key: string;
-  readonly value: StoredValue | undefined;
 }
 
 /** The keys of one part in a range, fetched page by page. */

@@ -126,6 +126,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   isFresh = false;
   /** The key of such a request, if its value was omitted. Later reads of it show the same version (TX-22). */
   freshKey: string | undefined = undefined;
+  /** The current key of each open scan, which can be read without a request. Not under read committed. */
+  scannedKeys: Map<string, SeenKey> | undefined = undefined;
   ignoredKeys: readonly string[] = [];
   /** Set if it has lost to another transaction: one that had committed, or the holder of a lock or claim. */
   refusal: "conflict" | "busy" | undefined = undefined;
@@ -239,6 +241,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
     checkKey(key);
     const known = this.isolation === "read-committed" ? undefined : this.reads.get(key);
     if (known !== undefined && !(needsValue && known.isOmitted)) return known;
+    const scanned = this.scannedKeys?.get(key);
+    if (scanned !== undefined) {
+      if (this.consistency !== "available") this.#noteRead();
+      // The scan has recorded the read as part of a range, which keeps the commit request small.
+      return scanned;
+    }
     const prefetched = this.prefetch?.key(key);
     if (prefetched !== undefined) this.#noteRead();
     const seen = await (prefetched ?? this.fetchKey(key, needsValue));

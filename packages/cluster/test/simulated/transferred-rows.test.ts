@@ -228,3 +228,52 @@ test("a long loop of partial rows and ranges fetches the table, instead of compl
     }
     expect(traffic.requests.length).toBeLessThan(200);
   }));
+
+describe("the current key of a scan", () => {
+  test.each([true, false])(
+    "is read without a request, and adds no key to the commit; readOnly: %s",
+    (readOnly) =>
+      withTable(async ({ client, traffic }) => {
+        const version = await client.transact((tx) => tx.version("small"));
+        await using tx = client.begin({ readOnly });
+        const found = [];
+        for await (const [key] of tx.scan({ prefix: "s" })) {
+          traffic.requests.length = 0;
+          found.push(await tx.has(key), await tx.version(key), (await tx.read(key))!.numRows);
+        }
+        expect([found, traffic.requests]).toEqual([[true, version, 3], []]);
+        await tx.has("absent");
+        await tx.commit();
+        expect(traffic.requests.at(-1)).toMatchObject({ validation: { reads: [{ key: "absent" }] } });
+      }),
+  );
+
+  test("is read again under read committed", () =>
+    withTable(async ({ change, client }) => {
+      await using tx = client.begin({ isolation: "read-committed" });
+      await tx.scan({ prefix: "t" }).next();
+      await change(5);
+      expect(Item.rows((await tx.read("t"))!)[5]).toEqual({ id: 5, code: -1 });
+    }));
+
+  test("is not kept after the scan", () =>
+    withTable(async ({ client, traffic }) => {
+      await using tx = client.begin();
+      for await (const _ of tx.scan()) break;
+      traffic.requests.length = 0;
+      await tx.read("small");
+      expect(traffic.requests).toHaveLength(1);
+    }));
+
+  test.each(["fail", "replace", "ignore", "append", () => BATCH] as const)(
+    "conflicts with a concurrent change, with the policy %s",
+    (onConflict) =>
+      withTable(async ({ change, client }) => {
+        await using tx = client.begin();
+        for await (const [key] of tx.scan({ prefix: "t" }))
+          tx.write(key, (await tx.read(key))!.slice(0, 2), { onConflict });
+        await change(5);
+        await expect(tx.commit()).rejects.toMatchObject({ retryable: true });
+      }),
+  );
+});
