@@ -8,8 +8,9 @@ import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { SqlStatement } from "./statement.ts";
 import { inCallback, inOrder } from "./statement-order.ts";
-import { listTables } from "./tables/catalog.ts";
+import { listTables, primaryKeyOf } from "./tables/catalog.ts";
 import { withCatalog } from "./tables/listing.ts";
+import { mapInTurns } from "./tables/many-keys.ts";
 import { nameOf } from "./tables/names.ts";
 import { SqlTransaction } from "./transaction.ts";
 import type { SqlCall, Work } from "./work.ts";
@@ -116,12 +117,14 @@ export class SqlSession {
     columns = false,
     ...call
   }: SqlCall & { readonly columns?: boolean } = {}): Promise<readonly SqlTable[]> {
-    return this.#work.read(call, async (snapshot) =>
-      (await withCatalog(snapshot, listTables)).map(({ key, schema, primaryKey }) => ({
-        ...nameOf(key),
-        ...(columns && { columns: schema }),
-        primaryKey,
-      })),
+    return this.#work.read(call, (snapshot) =>
+      withCatalog(snapshot, async (tx) =>
+        mapInTurns(await listTables(tx), async (table) => ({
+          ...nameOf(table.key),
+          ...(columns && { columns: table.schema }),
+          primaryKey: await primaryKeyOf(tx, table),
+        })),
+      ),
     );
   }
 

@@ -2,6 +2,7 @@
  * The tables of the cluster as flights: each key is one, and so is each prefix whose keys have the same
  * columns. The ticket of a flight is its name.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { holdsText } from "@khonsu/core/internal";
 import { orEmpty } from "@khonsu/core/tables";
@@ -70,7 +71,7 @@ export class StoredFlights implements FlightSource {
   /** @param criteria a key prefix */
   async *list(criteria: Uint8Array): AsyncGenerator<Flight, void, undefined> {
     using tx = await this.#snapshot();
-    for await (const [key, batch] of tx.scan({ prefix: textOf(criteria) }))
+    for await (const [key, batch] of scanInTurns(tx, textOf(criteria)))
       yield flightOf(key, new Table([batch]));
   }
 
@@ -136,10 +137,21 @@ async function* batchesBelow(
 ): AsyncGenerator<RecordBatch, void, undefined> {
   using tx = transaction;
   let first: RecordBatch | undefined;
-  for await (const [key, batch] of tx.scan({ prefix })) {
+  for await (const [key, batch] of scanInTurns(tx, prefix)) {
     first ??= batch;
     assertSchemaFits(first.schema, batch.schema, key);
     yield batch;
+  }
+}
+
+const KEYS_PER_TURN = 256;
+
+/** Thousands of small messages fit into a stream's window, and the node has to send heartbeats meanwhile. */
+async function* scanInTurns(tx: ClusterTransaction, prefix: string): ReturnType<ClusterTransaction["scan"]> {
+  let count = 0;
+  for await (const entry of tx.scan({ prefix })) {
+    yield entry;
+    if (++count % KEYS_PER_TURN === 0) await nextTurn();
   }
 }
 

@@ -2,6 +2,7 @@
  * Runs INSERT, UPDATE and DELETE. The engine runs the statement on a scratch table with rows of the target,
  * and reports the changed rows through RETURNING. These become a write of the transaction.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBatches } from "@khonsu/core";
 import { batchTableOf, HEAP_BYTES, type Overwritten, plainKeyName } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
@@ -14,9 +15,11 @@ import { fetchByKey } from "../query/key-access.ts";
 import { type Plan, type PlannedTarget, positionsOf, withAllColumns } from "../query/plan.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
+import { KEY_COLUMN } from "../tables/combine-keys.ts";
+import { KEYS_PER_TURN } from "../tables/many-keys.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
-import { KEY_COLUMN, type TableValue } from "../tables/table-value.ts";
+import type { TableValue } from "../tables/table-value.ts";
 import { batchFromColumns, columnsAt, fittedFrom } from "./fitted.ts";
 import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
 import { takeRows } from "./merge-rows.ts";
@@ -118,7 +121,7 @@ async function attempt(
     rows = (some && (await runDirect(plan, shape, some, parameters, signal))) ?? (await run(value));
     ownStart = 1 + positionsOf(table.columns, target.assigned).length;
     if (signal?.aborted) throw aborted(signal);
-    if (rows.numRows > 0) await writeChanged(snapshot, target, shape, value, some === undefined, rows);
+    if (rows.numRows > 0) await writeChanged(context, target, shape, value, some === undefined, rows);
   }
   if (target.returning === undefined) return { count: rows.numRows };
   const own = [...rows.schema.fields.keys()].slice(ownStart);
@@ -190,7 +193,7 @@ function unsupported(message: string): SqlError {
 
 /** @param isWhole whether `value` has all rows of the table */
 async function writeChanged(
-  snapshot: ChangeSnapshot,
+  { snapshot, signal }: ChangeContext,
   { kind, table, assigned }: PlannedTarget,
   shape: TableShape,
   value: TableValue,
@@ -198,12 +201,7 @@ async function writeChanged(
   rows: RecordBatch,
 ): Promise<void> {
   // The keys of a prefix are in one store, so any of them has its heap.
-  const someKey =
-    table.ref.key ??
-    value.batches
-      .find(({ numRows }) => numRows > 0)!
-      .getChildAt(0)!
-      .get(0);
+  const someKey = table.ref.key ?? value.keys![0]!.key;
   batchTableOf(snapshot.tx, someKey)?.heap?.checkHeap(rows.numRows * HEAP_BYTES.orderedPosition);
   const changedAt = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
   const valuesFor = (schema: Schema, skipped: number) => {
@@ -214,7 +212,7 @@ async function writeChanged(
     const writer = new TableWriter(snapshot, table.ref.key, shape);
     return writer.change(value.batches, isWhole, changedAt, valuesFor(value.schema, 0)(rows));
   }
-  // Each batch of a prefix is one key. All are checked before any is written, so no call comes in between.
+  // All keys of a prefix are checked before any is written, so no call comes in between.
   const writes = new Map<Overwritten, () => unknown>();
   const collecting: ChangeSnapshot = {
     ...snapshot,
@@ -223,26 +221,22 @@ async function writeChanged(
   };
   const order = [...changedAt.keys()].sort((a, b) => changedAt[a]! - changedAt[b]!);
   let [start, next] = [0, 0];
-  for (const batch of value.batches) {
+  for (const [i, { key, batch }] of value.keys!.entries()) {
+    if ((i + 1) % KEYS_PER_TURN === 0) await nextTurn();
     const first = next;
     while (next < order.length && changedAt[order[next]!]! < start + batch.numRows) next++;
     const own = order.slice(first, next);
     if (own.length > 0) {
-      const key = batch.getChildAt(0)!.get(0) as string;
       const keyShape = planned(await readShape(snapshot, { key }));
       const { schemaOfRows: schema } = keyShape;
-      const current = batchFromColumns(
-        schema.fields,
-        batch.data.children.slice(1),
-        batch.numRows,
-        schema.metadata,
-      );
+      const current = batchFromColumns(schema.fields, batch.data.children, batch.numRows, schema.metadata);
       const values = valuesFor(schema, 1)(takeRows([rows], own));
-      const positions = own.map((i) => changedAt[i]! - start);
+      const positions = own.map((row) => changedAt[row]! - start);
       await new TableWriter(collecting, key, keyShape).change([current], true, positions, values);
     }
     start += batch.numRows;
   }
+  if (signal?.aborted) throw aborted(signal);
   await snapshot.write([...writes.keys()], () => atomically(snapshot.tx, [...writes.values()]));
   for (const { key } of writes.keys()) snapshot.written.add(key);
 }

@@ -8,6 +8,7 @@ import { SqlError } from "../sql-error.ts";
 import { quotedText } from "../text/quote.ts";
 import { columnsOf } from "./columns.ts";
 import { summariesOf } from "./listing.ts";
+import { mapInTurns } from "./many-keys.ts";
 import { MAIN, nameOf } from "./names.ts";
 
 /** Schema metadata of a table that CREATE TABLE made without a key. No key is inferred for it. */
@@ -17,28 +18,33 @@ export interface ListedTable {
   readonly key: string;
   readonly schema: Schema;
   readonly rows: number;
-  /** The declared or working key, or else the store's key column if the table has it. */
-  readonly primaryKey: readonly string[];
   /** Those of a declared table, with the key first. */
   readonly indexes: readonly IndexDefinition[];
 }
 
 /** All tables in the order of their keys. */
 export async function listTables(tx: TransactionContext): Promise<readonly ListedTable[]> {
-  const tables: ListedTable[] = [];
-  for (const summary of await summariesOf(tx)) {
-    const each = { key: summary.key, schema: ownSchema(summary.schema), rows: summary.rows };
-    const table = batchTableOf(tx, each.key);
-    const { keyColumn, definition } = (await table?.head()) ?? {};
-    const { fields, metadata } = each.schema;
-    const inferred = metadata.has(NO_KEY)
-      ? []
-      : fields.filter(({ name }) => name === (table?.defaultKey ?? "id"));
-    const key = keyColumn === undefined ? undefined : keyIndexOf(keyColumn);
-    const indexes = definition === undefined ? [] : [key!, ...definition.indexes];
-    tables.push({ ...each, primaryKey: key?.on ?? inferred.map(({ name }) => name), indexes });
-  }
-  return tables;
+  return mapInTurns(await summariesOf(tx), ({ key, schema, rows, definition }) => ({
+    key,
+    schema: ownSchema(schema),
+    rows,
+    indexes: definition ? [{ name: "", on: definition.key, unique: true }, ...definition.indexes] : [],
+  }));
+}
+
+/** The declared or working key, or else the store's key column if the table has it. */
+export async function primaryKeyOf(
+  tx: TransactionContext,
+  { indexes, key, schema }: ListedTable,
+): Promise<readonly string[]> {
+  if (indexes.length > 0) return indexes[0]!.on;
+  const table = batchTableOf(tx, key);
+  const keyColumn = (await table?.head())?.keyColumn;
+  if (keyColumn !== undefined) return keyIndexOf(keyColumn).on;
+  const inferred = table?.defaultKey ?? "id";
+  return !schema.metadata.has(NO_KEY) && schema.fields.some(({ name }) => name === inferred)
+    ? [inferred]
+    : [];
 }
 
 interface View {

@@ -7,7 +7,7 @@ import { type TableSummary, transferOf } from "@khonsu/core/tables";
 import type { SqlStore } from "../store.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-type Summary = Pick<TableSummary, "key" | "schema" | "rows">;
+type Summary = Omit<TableSummary, "bytes">;
 type Body<R> = (tx: TransactionContext) => Promise<R>;
 
 /** The keys of all tables. They can include some that the transaction has dropped, or does not see yet. */
@@ -21,7 +21,8 @@ export async function tableKeys({ tx, written, store, reads }: Snapshot): Promis
 export async function summariesOf(tx: TransactionContext): Promise<readonly Summary[]> {
   if ("listTables" in tx) return transferOf(tx).listTables();
   const found: Summary[] = [];
-  for await (const [key, { schema, numRows }] of tx.scan()) found.push({ key, schema, rows: numRows });
+  for await (const [key, { schema, numRows }] of tx.scan())
+    found.push({ key, schema, rows: numRows, definition: undefined });
   return found;
 }
 
