@@ -45,6 +45,9 @@ import { headRead, TableReads } from "./tables/table-reads.ts";
 import type { UploadHost } from "./uploads/uploader.ts";
 import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";
 
+/** Each recorded key enlarges the commit request, whose size is limited. */
+const LOCKED_SCANNED_KEYS_MAX = 1024;
+
 /**
  * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction
  * began, and is validated after its last read. "snapshot" shows a consistent earlier state, no older than
@@ -244,7 +247,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const scanned = this.scannedKeys?.get(key);
     if (scanned !== undefined) {
       if (this.consistency !== "available") this.#noteRead();
-      // The scan has recorded the read as part of a range, which keeps the commit request small.
+      // The range of the scan certifies the read. Only the advisory locks of a retry need the key (TX-33).
+      if (!this.isReadOnly && this.reads.keyCount < LOCKED_SCANNED_KEYS_MAX) this.reads.addKey(key, scanned);
       return scanned;
     }
     const prefetched = this.prefetch?.key(key);

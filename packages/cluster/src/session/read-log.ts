@@ -85,6 +85,10 @@ export class ReadLog {
     return this.#keys.keys();
   }
 
+  get keyCount(): number {
+    return this.#keys.size;
+  }
+
   /** Whether nothing but this key and its rows were read. */
   areAllOf(key: string): boolean {
     return this.#ranges.size === 0 && [...this.keys(), ...this.rows.keys()].every((each) => each === key);

@@ -231,7 +231,7 @@ test("a long loop of partial rows and ranges fetches the table, instead of compl
 
 describe("the current key of a scan", () => {
   test.each([true, false])(
-    "is read without a request, and adds no key to the commit; readOnly: %s",
+    "is read without a request, and recorded only for the locks of a writer; readOnly: %s",
     (readOnly) =>
       withTable(async ({ client, traffic }) => {
         const version = await client.transact((tx) => tx.version("small"));
@@ -244,7 +244,8 @@ describe("the current key of a scan", () => {
         expect([found, traffic.requests]).toEqual([[true, version, 3], []]);
         await tx.has("absent");
         await tx.commit();
-        expect(traffic.requests.at(-1)).toMatchObject({ validation: { reads: [{ key: "absent" }] } });
+        const reads = (readOnly ? ["absent"] : ["absent", "small"]).map((key) => ({ key }));
+        expect(traffic.requests.at(-1)).toMatchObject({ validation: { reads } });
       }),
   );
 
@@ -254,6 +255,18 @@ describe("the current key of a scan", () => {
       await tx.scan({ prefix: "t" }).next();
       await change(5);
       expect(Item.rows((await tx.read("t"))!)[5]).toEqual({ id: 5, code: -1 });
+    }));
+
+  test("is certified by its range once 1,024 keys are recorded", () =>
+    withTable(async ({ change, client, traffic }) => {
+      await client.transact((tx) => {
+        for (let i = 0; i < 1100; i++) tx.write(`k/${i}`, Item.toBatch([]));
+      });
+      await using tx = client.begin();
+      for await (const [key] of tx.scan()) await tx.read(key);
+      await change(5);
+      await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
+      expect(traffic.requests.at(-1)).toHaveProperty("validation.reads.length", 1024);
     }));
 
   test("is not kept after the scan", () =>
