@@ -6,7 +6,7 @@ import { fixture, rows } from "./fixture.ts";
 
 const { db } = await fixture();
 await db.transact((tx) => {
-  for (let n = 0; n < 2000; n++) tx.write(`k/${n}`, rows("n: int32", { n }));
+  for (let n = 0; n < 2000; n++) tx.write(`k/${n}`, rows("tag: dictionary<utf8>", { tag: `${n}` }));
 });
 
 test("small keys are combined into few batches", async () => {
@@ -16,13 +16,25 @@ test("small keys are combined into few batches", async () => {
   expect(batches.reduce((sum, { numRows }) => sum + numRows, 0)).toBe(2000);
 });
 
-test("the event loop runs before all keys are read", async () => {
-  using tx = db.begin();
+test.for([
+  ["an embedded store is read in one turn of the event loop", {}, 2000],
+  ["a transaction like that of a cluster is read in many turns", { snapshot: 1 }, 256],
+] as const)("%s", async ([, members, reads]) => {
+  using tx = Object.assign(db.begin(), members);
   const read = vi.spyOn(tx, "read");
   const readsInFirstTurn = new Promise((resolve) => setImmediate(() => resolve(read.mock.calls.length)));
   await readValue({ tx, written: new Set() }, { prefix: "k/" });
   expect(read).toHaveBeenCalledTimes(2000);
-  expect(await readsInFirstTurn).toBeLessThan(500);
+  expect(await readsInFirstTurn).toBe(reads);
+});
+
+test("keys that the transaction writes between two turns all have their new rows", async () => {
+  using tx = Object.assign(db.begin(), { snapshot: 1 });
+  setImmediate(() => {
+    for (const key of ["k/0", "k/999"]) tx.write(key, rows("tag: dictionary<utf8>"));
+  });
+  const { keys } = (await readValue({ tx, written: new Set() }, { prefix: "k/" }))!;
+  expect(keys!.filter(({ batch }) => batch.numRows === 0).map(({ key }) => key)).toEqual(["k/0", "k/999"]);
 });
 
 test("a listing opens no table, which would take a request to a cluster", async () => {

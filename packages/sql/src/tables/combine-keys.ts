@@ -1,6 +1,7 @@
 /** Makes one table of the rows of several keys. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { uncheckedBatch } from "@khonsu/core/internal";
+import { areInterchangeable } from "@khonsu/core/tables";
 import { concatWidening, sameSchema } from "@khonsu/core/values";
 import {
   type Data,
@@ -42,22 +43,21 @@ export async function combineKeys(
   const batches: RecordBatch[] = [];
   for (let start = 0; start < keys.length; start += KEYS_PER_TURN) {
     if (start > 0) await nextTurn();
-    for (const group of groupsOf(keys.slice(start, start + KEYS_PER_TURN))) {
-      checkColumns(prefix, keys[0]!, group[0]!);
-      batches.push(batchOf(group));
-    }
+    const some = keys.slice(start, start + KEYS_PER_TURN);
+    for (const each of some) checkColumns(prefix, keys[0]!, each);
+    batches.push(...groupsOf(some).map(batchOf));
   }
   return { schema: commonSchema(batches), batches };
 }
 
-/** Groups consecutive small values that have the same schema. */
+/** Groups consecutive small values that have the same Arrow types. */
 function groupsOf(keys: readonly KeyRows[]): KeyRows[][] {
   const groups: KeyRows[][] = [];
   let open: Schema | undefined;
   for (const each of keys) {
     const { data, schema } = each.batch;
     const isSmall = data.byteLength + dictionaryBytes(data) <= COPIED_BYTES_MAX;
-    if (isSmall && open !== undefined && sameSchema(open, schema)) groups.at(-1)!.push(each);
+    if (isSmall && open !== undefined && areInterchangeable(open, schema)) groups.at(-1)!.push(each);
     else groups.push([each]);
     open = isSmall ? schema : undefined;
   }

@@ -2,28 +2,15 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { MaybePromise } from "@khonsu/core";
 
-/** A local store or replica answers without I/O, so awaiting it does not let a node send its heartbeats. */
+/** A local replica answers without I/O, so awaiting it does not let a node send its heartbeats. */
 export const KEYS_PER_TURN = 256;
 
-/**
- * Maps the items in order, up to `KEYS_PER_TURN` of them concurrently.
- *
- * @param isSerial whether an item has to be mapped before the next one is taken
- */
-export async function mapInTurns<T, R>(
-  items: Iterable<T> | AsyncIterable<T>,
-  map: (item: T) => MaybePromise<R>,
-  isSerial: () => boolean = () => false,
-): Promise<R[]> {
+/** Maps the items in order, up to `KEYS_PER_TURN` of them concurrently. */
+export async function mapInTurns<T, R>(items: readonly T[], map: (item: T) => MaybePromise<R>): Promise<R[]> {
   const results: R[] = [];
-  const pending: T[] = [];
-  const flush = async () => results.push(...(await Promise.all(pending.splice(0).map(map))));
-  for await (const item of items) {
-    pending.push(item);
-    const endsTurn = (results.length + pending.length) % KEYS_PER_TURN === 0;
-    if (endsTurn || isSerial()) await flush();
-    if (endsTurn) await nextTurn();
+  for (let start = 0; start < items.length; start += KEYS_PER_TURN) {
+    if (start > 0) await nextTurn();
+    results.push(...(await Promise.all(items.slice(start, start + KEYS_PER_TURN).map(map))));
   }
-  await flush();
   return results;
 }

@@ -1,5 +1,6 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { CommitTimestamp, MaybePromise } from "@khonsu/core";
 import { batchTableOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
@@ -7,7 +8,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { readCatalog } from "./catalog.ts";
 import { combineKeys, type KeyRows } from "./combine-keys.ts";
 import { withCatalog } from "./listing.ts";
-import { mapInTurns } from "./many-keys.ts";
+import { KEYS_PER_TURN } from "./many-keys.ts";
 import type { TableRef } from "./names.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -64,16 +65,34 @@ async function readKey(snapshot: Snapshot, key: string): Promise<TableValue | un
 }
 
 async function readPrefix(snapshot: Snapshot, prefix: string): Promise<TableValue | undefined> {
-  const { tx } = snapshot;
-  const read = async ([key]: readonly [string, unknown]) => {
-    const [batch, version] = await versioned(snapshot, key, () => tx.read(key));
-    return batch && { key, batch: toRecordBatch(batch), version };
-  };
-  // A cluster transaction with a snapshot needs no request for the current key of its scan.
-  const isSerial = () => "snapshot" in tx && tx.snapshot !== undefined;
-  const found = (await mapInTurns(tx.scan({ prefix }), read, isSerial)).filter((each) => each !== undefined);
+  const found = await readKeys(snapshot, prefix);
   if (found.length === 0) return undefined;
   const isCommitted = found.every(({ version }) => version !== undefined);
   const identity = isCommitted ? JSON.stringify(found.map(({ key, version }) => [key, version])) : undefined;
   return { ...(await combineKeys(prefix, found)), identity, keys: found };
+}
+
+interface KeyVersion extends KeyRows {
+  readonly version: CommitTimestamp | undefined;
+}
+
+async function readKeys(snapshot: Snapshot, prefix: string): Promise<KeyVersion[]> {
+  const { tx } = snapshot;
+  const values = new Map<string, KeyVersion | undefined>();
+  const read = async (key: string) => {
+    const [batch, version] = await versioned(snapshot, key, () => tx.read(key));
+    values.set(key, batch && { key, batch: toRecordBatch(batch), version });
+  };
+  for await (const [key] of tx.scan({ prefix })) {
+    values.set(key, undefined);
+    // A cluster transaction with a snapshot needs no request for the current key of its scan.
+    if (!("snapshot" in tx) || tx.snapshot === undefined) continue;
+    await read(key);
+    if (values.size % KEYS_PER_TURN === 0) await nextTurn();
+  }
+  // Keys that may change between turns are read together: all without a snapshot, and else the written ones.
+  const isPending = (key: string) =>
+    values.get(key)?.version === undefined || batchTableOf(tx, key)?.isWritten;
+  await Promise.all([...values.keys()].filter(isPending).map(read));
+  return [...values.values()].filter((each) => each !== undefined);
 }
