@@ -8,8 +8,6 @@ export interface HeapGuard {
 
 /** The bytes for each item, rounded up from measurements. @internal */
 export const HEAP_BYTES = {
-  /** A position in a list that grows. */
-  listedPosition: 20,
   /** The position of a changed row, in the lists and sets that order them. */
   orderedPosition: 80,
   /** A cell that was read, and then its value in an object. */

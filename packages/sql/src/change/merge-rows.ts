@@ -1,37 +1,14 @@
 /** Puts the rows that a change returns into the rows of its table. */
-import { concatBatches } from "@khonsu/core";
 import { batchOfColumns } from "@khonsu/core/tables";
-import { concatWidening, narrowed } from "@khonsu/core/values";
+import { narrowed } from "@khonsu/core/values";
 import { type RecordBatch, Schema } from "apache-arrow";
-
-/** A slice takes more than a kilobyte of heap, so scattered rows are combined after this many. */
-const SLICES_MAX = 1024;
+import { RowCollector } from "./row-collector.ts";
 
 /** The rows at these positions, in this order. */
 export function takeRows(batches: readonly RecordBatch[], positions: readonly number[]): RecordBatch {
-  const isAll = batches.length === 1 && batches[0]!.numRows === positions.length;
-  if (isAll && positions.every((position, i) => position === i)) return batches[0]!;
-  const combined: RecordBatch[] = [];
-  const parts: RecordBatch[] = [];
-  for (let i = 0; i < positions.length; ) {
-    if (parts.length >= SLICES_MAX) combined.push(concatBatches(parts.splice(0)));
-    let end = i + 1;
-    while (end < positions.length && positions[end] === positions[end - 1]! + 1) end++;
-    parts.push(...slices(batches, positions[i]!, positions[end - 1]! + 1));
-    i = end;
-  }
-  return parts.length === 0 ? batches[0]!.slice(0, 0) : concatBatches([...combined, ...parts]);
-}
-
-function* slices(batches: readonly RecordBatch[], from: number, to: number): Generator<RecordBatch> {
-  let start = 0;
-  for (const batch of batches) {
-    const end = start + batch.numRows;
-    if (end > from && start < to)
-      yield batch.slice(Math.max(from - start, 0), Math.min(to - start, batch.numRows));
-    if (end >= to) return;
-    start = end;
-  }
+  const taken = new RowCollector(batches);
+  for (const position of positions) taken.add(position, position + 1);
+  return taken.finish();
 }
 
 /** Rows as they are after a change, each once, with their positions in the table. */
@@ -72,28 +49,28 @@ export function replaceRows(
   current: RecordBatch,
   { positions, rows }: Omit<ChangedRows, "old">,
 ): RecordBatch {
-  const combined: RecordBatch[] = [];
-  const parts: RecordBatch[] = [];
+  const { numRows } = current;
+  const merged = new RowCollector([current, rows]);
   let done = 0;
-  for (let i = 0; i < positions.length; ) {
-    if (parts.length >= SLICES_MAX) combined.push(concatWidening(parts.splice(0)));
-    const start = positions[i]!;
-    let end = i + 1;
-    while (positions[end] === start + end - i) end++;
-    if (start > done) parts.push(current.slice(done, start));
-    parts.push(rows.slice(i, end));
-    done = start + end - i;
-    i = end;
+  for (const [i, position] of positions.entries()) {
+    merged.add(done, position);
+    merged.add(numRows + i, numRows + i + 1);
+    done = position + 1;
   }
-  if (done < current.numRows) parts.push(current.slice(done, current.numRows));
-  return parts.length === 0 ? current : narrowed(concatWidening([...combined, ...parts]));
+  merged.add(done, numRows);
+  return narrowed(merged.finish());
 }
 
+/** @param positions ascending */
 export function removeRows(current: RecordBatch, positions: readonly number[]): RecordBatch {
-  const removed = new Set(positions);
-  const rest: number[] = [];
-  for (let row = 0; row < current.numRows; row++) if (!removed.has(row)) rest.push(row);
-  return narrowed(takeRows([current], rest));
+  const rest = new RowCollector([current]);
+  let done = 0;
+  for (const position of positions) {
+    rest.add(done, position);
+    done = position + 1;
+  }
+  rest.add(done, current.numRows);
+  return narrowed(rest.finish());
 }
 
 /** The batch with the columns of `changed` in place of those with the same names. */

@@ -137,7 +137,6 @@ export class TableWriter {
       (constraints.length > 0 || !movesKeys) &&
       !keysIn(old, keyColumn, this.#key).includes(null);
     if (isByRow) return this.replace(old, changed?.rows ?? old.slice(0, 0), keyColumn);
-    if (changed === undefined) this.#table?.heap?.checkHeap(total * HEAP_BYTES.listedPosition);
     const all = concatBatches(batches);
     return this.#write(changed === undefined ? removeRows(all, positions) : replaceRows(all, changed));
   }
