@@ -15,6 +15,7 @@ const PARTIAL_COMMITS = inCluster("test/simulated/rescue.test.ts", "every partia
 const REPORT = inCluster("src/session/rescue-report.test.ts");
 const PROGRESS = inCluster("src/replica/progress.test.ts");
 const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
+const CERTIFIED = inCluster("test/simulated/certified-snapshot.test.ts");
 const SLOW = "test/simulated/slow-transactions.long.test.ts";
 const STARVATION = "test/simulated/starvation.long.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
@@ -36,6 +37,30 @@ const mutants: readonly Mutant[] = [
     description: "The rows of a lock are used although the session has seen a later commit.",
     file: cluster("session/cluster-state.ts"),
     search: "if (at < this.#time().timestamp) return false;",
+    replace: "",
+  },
+  {
+    name: "tx-21-certified-in-any-shard",
+    trial: CERTIFIED,
+    description: "A certified snapshot also covers reads in other shards.",
+    file: cluster("session/certified-snapshot.ts"),
+    search: "certified.shards.includes(shard)",
+    replace: "true",
+  },
+  {
+    name: "tx-21-certified-above-range",
+    trial: CERTIFIED,
+    description: "A certified snapshot also covers keys above its range.",
+    file: cluster("session/certified-snapshot.ts"),
+    search: " && endsWithin(each, certified.range)",
+    replace: "",
+  },
+  {
+    name: "tx-21-snapshot-not-certified",
+    trial: CERTIFIED,
+    description: "The snapshot of a slow reader is taken without locks on its range.",
+    file: cluster("session/certified-snapshot.ts"),
+    search: "for (const part of parts) state.reads.addRange(part, range);",
     replace: "",
   },
   {

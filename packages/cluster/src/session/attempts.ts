@@ -13,6 +13,7 @@ import { footprintOf } from "../locks/lock-names.ts";
 import { type LockResponse, WATCH_TIMEOUT_MS } from "../ports/messages.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import { backoff, jittered, pause } from "../time/pause.ts";
+import { certifySnapshot } from "./certified-snapshot.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { commitReadOnly } from "./commit.ts";
@@ -36,6 +37,8 @@ const YIELDING_RETRIES_MIN = 10;
  * change continues, because it may wait for days.
  */
 const OUTAGE_MAX_MS = 30_000;
+/** A reader that has spent this long on outdated attempts gets a certified snapshot, in milliseconds. */
+const OUTDATED_MAX_MS = 1000;
 const YIELDED = "Cannot commit: other transactions hold an advisory lock on the same keys";
 
 export class ClusterAttempts
@@ -55,6 +58,8 @@ export class ClusterAttempts
   #last: ClusterState | undefined = undefined;
   /** Like `#begunAt`, after the wait for a lock. */
   #bodyBegunAt = 0;
+  /** The time that a read-only transaction has spent on attempts that writers have outdated. */
+  #outdatedMs = 0;
   #lock: AdvisoryLockClient | undefined = undefined;
   #claim: ClaimClient | undefined = undefined;
 
@@ -76,6 +81,7 @@ export class ClusterAttempts
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     try {
+      if (this.#outdatedMs >= OUTDATED_MAX_MS) return this.#beginCertified(options, abort);
       return this.#last?.refusal === undefined ? this.#begin(options) : this.#beginWithLock(options, abort);
     } catch (error) {
       return Promise.reject(error);
@@ -85,6 +91,19 @@ export class ClusterAttempts
   #begin(options: ClusterTransactOptions): ClusterState {
     this.#last = this.host.begin(options, true, { wasTooOld: this.#wasTooOld, restarts: this.#restarts });
     return this.#last;
+  }
+
+  async #beginCertified(
+    options: ClusterTransactOptions,
+    abort: AbortScope | undefined,
+  ): Promise<ClusterState> {
+    this.end();
+    const certifying = certifySnapshot(this.host, this.#last!);
+    const certified = await (abort === undefined ? certifying : abort.race(certifying));
+    const state = this.#begin(options);
+    state.certifiedSnapshot = certified;
+    state.snapshot = certified?.timestamp;
+    return state;
   }
 
   /** Prefetches the keys and rows of the last attempt concurrently. */
@@ -178,6 +197,9 @@ export class ClusterAttempts
     }
     // An idle shard has an old clock, and its snapshot may be too old for a busy shard.
     if (error.code === "KHONSU_SNAPSHOT_TOO_OLD") this.#wasTooOld = true;
+    const isOutdated = error.code === "KHONSU_SERIALIZATION_FAILURE" || this.#last!.refusal !== undefined;
+    if (isOutdated && this.#last!.isReadOnly && this.#last!.isolation === "serializable")
+      this.#outdatedMs += this.runtime.now() - this.#begunAt;
     return true;
   }
 
@@ -231,6 +253,7 @@ export class ClusterAttempts
     this.end();
     // The wait is no starvation.
     this.#claim = undefined;
+    this.#outdatedMs = 0;
     if (state.reads.shards().length === 0) {
       throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
     }

@@ -30,6 +30,7 @@ import {
 } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
+import type { CertifiedSnapshot } from "./certified-snapshot.ts";
 import { probeVersion, reportedVersion, versionOfOwner } from "./feature-versions.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
@@ -131,6 +132,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   freshKey: string | undefined = undefined;
   /** The current key of each open scan, which can be read without a request. Not under read committed. */
   scannedKeys: Map<string, SeenKey> | undefined = undefined;
+  /** Set if the snapshot was certified before the transaction began. */
+  certifiedSnapshot: CertifiedSnapshot | undefined = undefined;
   ignoredKeys: readonly string[] = [];
   /** Set if it has lost to another transaction: one that had committed, or the holder of a lock or claim. */
   refusal: "conflict" | "busy" | undefined = undefined;

@@ -25,6 +25,7 @@ import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
+import { isWithinCertified } from "./certified-snapshot.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
@@ -54,7 +55,7 @@ export interface CommitAttempt {
 /** Validates the reads of a transaction without writes, after a read index at every shard that it read. */
 export async function commitReadOnly(tx: ClusterState): Promise<void> {
   const { reads } = tx;
-  if (tx.consistency !== "strict") return;
+  if (tx.consistency !== "strict" || isWithinCertified(tx)) return;
   if (reads.peeked !== undefined && reads.requests + reads.peeked.size > 1) return validateReads(tx);
   tx.followKeys();
   const isExempt = reads.requests <= 1 && (tx.isFresh || reads.requests === 0);

@@ -12,6 +12,7 @@ import type { ReadTime } from "../ports/messages.ts";
 import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
 import { ESTIMATED_BYTES_MIN, type MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
+import { isWithinCertified } from "./certified-snapshot.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
 import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";
@@ -182,7 +183,7 @@ export class SessionHost implements ClusterHost {
 
   async #certify(state: ClusterState, attempt: CommitAttempt): Promise<CommitTimestamp> {
     try {
-      if (state.writes.entries.length === 0 && !state.isCertified) {
+      if (state.writes.entries.length === 0 && (!state.isCertified || isWithinCertified(state))) {
         await commitReadOnly(state);
         return state.snapshot ?? state.observed;
       }

@@ -1,0 +1,86 @@
+// Tests that a slow read-only transaction ends beside writers, stays strict, and barely delays them (TX-21).
+
+import type { ClusterTransaction } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { expect, test, vi } from "vitest";
+import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+
+const SLOW_MS = 1500;
+const Counter = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
+const set = (tx: ClusterTransaction, key: string, n: number) => tx.table(key, Counter).upsert({ id: 1, n });
+
+const READS = {
+  rows: async (tx: ClusterTransaction, key: string) => (await tx.table(key, Counter).get(1))?.n,
+  keys: async (tx: ClusterTransaction, key: string) => (await tx.read(key))?.get(0)?.n,
+  ranges: async (tx: ClusterTransaction, prefix: string) =>
+    (await tx.scan({ prefix }).next()).value?.[1].get(0)?.n,
+};
+
+test.each(Object.entries(READS))(
+  "a slow reader of %s in two shards ends with its second attempt",
+  (_, read) =>
+    inCluster({ isOnTime: true }, async (cluster) => {
+      const { runtime } = cluster;
+      let [acknowledged, longestMs, isOver] = [0, 0, false];
+      const writing = (async () => {
+        const session = cluster.node(2).session();
+        for (let n = 1; !isOver; n++) {
+          const begun = runtime.now();
+          await session.transact((tx) => [EVEN, ODD].map((key) => set(tx, key, n)));
+          if (n > 1) longestMs = Math.max(longestMs, runtime.now() - begun);
+          acknowledged = n;
+        }
+      })();
+      await runtime.settle(runtime.sleep(1000));
+      const atEnds: number[] = [];
+      const body = async (tx: ClusterTransaction) => {
+        const first = await read(tx, EVEN);
+        await runtime.sleep(SLOW_MS);
+        atEnds.push(acknowledged);
+        return [first, await read(tx, ODD)];
+      };
+      const reading = cluster.node(1).session().transact(body, { readOnly: true, maxRetries: 1 });
+      const [even, odd] = await runtime.settle(reading, 60_000).finally(() => (isOver = true));
+      await runtime.settle(writing);
+      expect(even).toBe(odd);
+      expect(even).toBeGreaterThanOrEqual(atEnds[0]!);
+      expect(even).toBeLessThan(atEnds[1]!);
+      expect(longestMs).toBeLessThan(SLOW_MS / 5);
+    }),
+);
+
+test.for([
+  ["within the range", "m", 0, 2],
+  ["below the range", "a", 0, 3],
+  ["above the range", "z", 0, 3],
+  ["in another shard", "m", 1, 3],
+] as const)(
+  "a retry that also reads a key %s is validated only if that was not certified",
+  ([, name, shard, wanted]) =>
+    inCluster({ isOnTime: true }, async (cluster) => {
+      const { runtime } = cluster;
+      const { placement } = cluster.node(1).router;
+      const keyIn = (own: number, prefix: string) =>
+        Array.from({ length: 99 }, (_, i) => `${prefix}${i}`).find((key) => placement.shardOf(key) === own)!;
+      const [low, high, further] = [keyIn(0, "f"), keyIn(0, "s"), keyIn(shard, name)];
+      const commit = vi.spyOn(cluster.node(1).coordinators, "commit");
+      let attempts = 0;
+      const body = async (tx: ClusterTransaction) => {
+        const changed = ++attempts === 1 ? low : further;
+        for (const key of [low, high, changed]) await tx.read(key);
+        await cluster
+          .node(2)
+          .session()
+          .transact((other) => set(other, changed, attempts));
+        await runtime.sleep(SLOW_MS);
+      };
+      await runtime.settle(
+        cluster.node(1).session().transact(body, { readOnly: true, maxRetries: 3 }),
+        60_000,
+      );
+      expect(attempts).toBe(wanted);
+      const ranges = commit.mock.calls.flatMap(([, requests]) => requests.get(0)?.ranges ?? []);
+      expect(ranges[0]).toEqual({ low, high, isHighIncluded: true });
+    }),
+);
