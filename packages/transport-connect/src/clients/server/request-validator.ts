@@ -193,7 +193,8 @@ export class RequestValidator {
     for (const keys of lists) {
       for (const each of keys) this.#checkKey(shard, typeof each === "string" ? each : each.key);
     }
-    for (const range of ranges) this.#checkRange(shard, range);
+    // After a split, clients of all releases send a range to both halves. One may have none of its keys.
+    if (epoch === 0) for (const range of ranges) this.#checkRange(shard, range);
   }
 
   #checkKey(shard: number, key: string): void {
