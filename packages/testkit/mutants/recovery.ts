@@ -52,7 +52,7 @@ const mutants: readonly Mutant[] = [
     trial: CERTIFIED,
     description: "A certified snapshot also covers keys above its range.",
     file: cluster("session/certified-snapshot.ts"),
-    search: " && endsWithin(each, certified.range)",
+    search: " && endsWithin(read, range)",
     replace: "",
   },
   {
@@ -60,8 +60,8 @@ const mutants: readonly Mutant[] = [
     trial: CERTIFIED,
     description: "The snapshot of a slow reader is taken without locks on its range.",
     file: cluster("session/certified-snapshot.ts"),
-    search: "for (const part of parts) state.reads.addRange(part, range);",
-    replace: "",
+    search: "owners.includes(part.shard)",
+    replace: "false",
   },
   {
     name: "tx-57-no-snapshot",

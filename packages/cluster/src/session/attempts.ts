@@ -39,6 +39,8 @@ const YIELDING_RETRIES_MIN = 10;
 const OUTAGE_MAX_MS = 30_000;
 /** A reader that has spent this long on outdated attempts gets a certified snapshot, in milliseconds. */
 const OUTDATED_MAX_MS = 1000;
+/** Certifying a snapshot ends the holds that ordinary attempts have earned (TX-50), so it is this rare. */
+const RESTARTS_PER_CERTIFICATION = 10;
 const YIELDED = "Cannot commit: other transactions hold an advisory lock on the same keys";
 
 export class ClusterAttempts
@@ -60,6 +62,7 @@ export class ClusterAttempts
   #bodyBegunAt = 0;
   /** The time that a read-only transaction has spent on attempts that writers have outdated. */
   #outdatedMs = 0;
+  #certification: { readonly nextAt: number; readonly hasSucceeded: boolean } | undefined = undefined;
   #lock: AdvisoryLockClient | undefined = undefined;
   #claim: ClaimClient | undefined = undefined;
 
@@ -81,7 +84,8 @@ export class ClusterAttempts
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     try {
-      if (this.#outdatedMs >= OUTDATED_MAX_MS) return this.#beginCertified(options, abort);
+      if (this.#outdatedMs >= OUTDATED_MAX_MS && this.#restarts >= (this.#certification?.nextAt ?? 0))
+        return this.#beginCertified(options, abort);
       return this.#last?.refusal === undefined ? this.#begin(options) : this.#beginWithLock(options, abort);
     } catch (error) {
       return Promise.reject(error);
@@ -98,8 +102,12 @@ export class ClusterAttempts
     abort: AbortScope | undefined,
   ): Promise<ClusterState> {
     this.end();
-    const certifying = certifySnapshot(this.host, this.#last!);
+    // If a certified snapshot did not help, each attempt reads other keys.
+    const reads = this.#certification?.hasSucceeded === true ? undefined : this.#last!.reads;
+    const certifying = certifySnapshot(this.host, reads, abort);
     const certified = await (abort === undefined ? certifying : abort.race(certifying));
+    const nextAt = this.#restarts + RESTARTS_PER_CERTIFICATION;
+    this.#certification = { nextAt, hasSucceeded: certified !== undefined };
     const state = this.#begin(options);
     state.certifiedSnapshot = certified;
     state.snapshot = certified?.timestamp;
@@ -254,6 +262,7 @@ export class ClusterAttempts
     // The wait is no starvation.
     this.#claim = undefined;
     this.#outdatedMs = 0;
+    this.#certification = undefined;
     if (state.reads.shards().length === 0) {
       throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
     }

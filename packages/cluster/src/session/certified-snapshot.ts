@@ -1,39 +1,53 @@
 /**
  * A snapshot for a strict reader that is too slow to validate its reads beside writers (TX-21). A short
- * transaction commits a read of a key range without fetching it. While it holds its locks, the range is the
- * newest in all its shards, and its commit timestamp shows that state. Writers wait only for that transaction
+ * transaction commits a read of key ranges without fetching them. While it holds its locks, they are the
+ * newest in all shards, and its commit timestamp shows that state. Writers wait only for that transaction
  * (TX-50), not for the reader.
  */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import type { AbortScope } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
 import type { KeyTable } from "../ports/placement.ts";
+import { byCodeUnits } from "../shard/transaction.ts";
 import { backoff, pause } from "../time/pause.ts";
 import { type ClusterState, KeysMoved } from "./cluster-state.ts";
-import { partOf } from "./parts.ts";
+import { partOf, shardsWithKeys } from "./parts.ts";
 import type { ReadLog } from "./read-log.ts";
 import type { SessionHost } from "./session-host.ts";
 
 /** Each shard holds back its writers only after two refusals. */
 const ATTEMPTS_MAX = 16;
 const BACKOFF_CAP_MS = 10;
+/** Writers are held back range by range, so more ranges than this become one around all of them. */
+const RANGES_MAX = 4;
+const ALL_KEYS: KeyRange = { low: "", high: undefined, isHighIncluded: false };
 
 export interface CertifiedSnapshot {
   readonly timestamp: CommitTimestamp;
-  readonly range: KeyRange;
+  readonly ranges: readonly KeyRange[];
   readonly shards: readonly number[];
   /** The key map to which `shards` refer. */
   readonly keys: KeyTable | undefined;
 }
 
-/** Certifies a range around all reads of the former attempt. Undefined if that fails. */
+/**
+ * Undefined if the certification fails.
+ *
+ * @param reads those of the last attempt; undefined to certify all keys
+ */
 export async function certifySnapshot(
   host: SessionHost,
-  former: ClusterState,
+  reads: ReadLog | undefined,
+  abort: AbortScope | undefined,
 ): Promise<CertifiedSnapshot | undefined> {
-  const keys = former.followKeys();
-  const [range, shards] = [rangeAround(former.reads), former.reads.shards()];
+  const { placement } = host.shards;
+  const { keys } = placement;
+  reads?.follow(keys);
+  const [ranges, shards] = reads
+    ? [rangesAround(reads), reads.shards()]
+    : [[ALL_KEYS], shardsWithKeys(placement)];
   const parts = shards.map((shard) => partOf(keys, shard, undefined));
-  for (let attempt = 1; range !== undefined && attempt <= ATTEMPTS_MAX; attempt++) {
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX && abort?.error === undefined; attempt++) {
     const state = host.begin({ readOnly: true }, true, {
       wasTooOld: true,
       restarts: Number.POSITIVE_INFINITY,
@@ -41,8 +55,11 @@ export async function certifySnapshot(
     try {
       await Promise.all(parts.map((part) => state.fetch(part, { keys: [], ranges: [] })));
       state.followKeys();
-      for (const part of parts) state.reads.addRange(part, range);
-      return { timestamp: await host.commit(state), range, shards, keys };
+      for (const range of ranges) {
+        const owners = (keys ?? placement).shardsOf(range);
+        for (const part of parts) if (owners.includes(part.shard)) state.reads.addRange(part, range);
+      }
+      return { timestamp: await host.commit(state), ranges, shards, keys };
     } catch (error) {
       if (!(error instanceof ClusterError || error instanceof KeysMoved)) throw error;
       // The reader's own attempt reports an outage, and follows moved keys.
@@ -59,18 +76,21 @@ export function isWithinCertified(state: ClusterState): boolean {
   if (certified === undefined || reads.peeked !== undefined || state.followKeys() !== certified.keys)
     return false;
   const isInShards = reads.shards().every((shard) => certified.shards.includes(shard));
-  return (
-    isInShards &&
-    rangesOf(reads).every((each) => each.low >= certified.range.low && endsWithin(each, certified.range))
-  );
+  const isCovered = (read: KeyRange) =>
+    certified.ranges.some((range) => read.low >= range.low && endsWithin(read, range));
+  return isInShards && rangesOf(reads).every(isCovered);
 }
 
-function rangeAround(reads: ReadLog): KeyRange | undefined {
-  const ranges = rangesOf(reads);
-  if (ranges.length === 0) return undefined;
-  const first = ranges.reduce((a, b) => (b.low < a.low ? b : a));
-  const last = ranges.reduce((a, b) => (endsWithin(b, a) ? a : b));
-  return { ...last, low: first.low };
+/** The pages of a scan become one range, because they may end at other keys in the next attempt. */
+function rangesAround(reads: ReadLog): KeyRange[] {
+  const merged: KeyRange[] = [];
+  for (const range of rangesOf(reads).sort((a, b) => byCodeUnits(a.low, b.low))) {
+    const last = merged.at(-1);
+    if (last === undefined || (last.high !== undefined && range.low > `${last.high}\u0000`))
+      merged.push(range);
+    else if (!endsWithin(range, last)) merged[merged.length - 1] = { ...range, low: last.low };
+  }
+  return merged.length <= RANGES_MAX ? merged : [{ ...merged.at(-1)!, low: merged[0]!.low }];
 }
 
 /** A read of rows counts as one of the whole table. */

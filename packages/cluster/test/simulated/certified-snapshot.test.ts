@@ -50,37 +50,34 @@ test.each(Object.entries(READS))(
     }),
 );
 
+// The second attempt has the keys of the first certified, and the twelfth all keys.
 test.for([
-  ["within the range", "m", 0, 2],
-  ["below the range", "a", 0, 3],
-  ["above the range", "z", 0, 3],
-  ["in another shard", "m", 1, 3],
+  ["between many keys", "fghis", "m", 0, 2],
+  ["between few keys", "fs", "m", 0, 12],
+  ["below the others", "fghis", "a", 0, 12],
+  ["above the others", "fghis", "z", 0, 12],
+  ["in another shard", "fghis", "m", 1, 12],
 ] as const)(
-  "a retry that also reads a key %s is validated only if that was not certified",
-  ([, name, shard, wanted]) =>
+  "a retry that also reads a key %s is validated unless that was certified",
+  ([, names, name, shard, wanted]) =>
     inCluster({ isOnTime: true }, async (cluster) => {
       const { runtime } = cluster;
       const { placement } = cluster.node(1).router;
       const keyIn = (own: number, prefix: string) =>
         Array.from({ length: 99 }, (_, i) => `${prefix}${i}`).find((key) => placement.shardOf(key) === own)!;
-      const [low, high, further] = [keyIn(0, "f"), keyIn(0, "s"), keyIn(shard, name)];
+      const keys = Array.from(names, (each) => keyIn(0, each));
+      const [reader, writer] = [cluster.node(1).session(), cluster.node(2).session()];
       const commit = vi.spyOn(cluster.node(1).coordinators, "commit");
       let attempts = 0;
       const body = async (tx: ClusterTransaction) => {
-        const changed = ++attempts === 1 ? low : further;
-        for (const key of [low, high, changed]) await tx.read(key);
-        await cluster
-          .node(2)
-          .session()
-          .transact((other) => set(other, changed, attempts));
+        const changed = ++attempts === 1 ? keys[0]! : keyIn(shard, name);
+        for (const key of [...keys, changed]) await tx.read(key);
+        await writer.transact((other) => set(other, changed, attempts));
         await runtime.sleep(SLOW_MS);
       };
-      await runtime.settle(
-        cluster.node(1).session().transact(body, { readOnly: true, maxRetries: 3 }),
-        60_000,
-      );
+      await runtime.settle(reader.transact(body, { readOnly: true, maxRetries: 12 }), 60_000);
       expect(attempts).toBe(wanted);
       const ranges = commit.mock.calls.flatMap(([, requests]) => requests.get(0)?.ranges ?? []);
-      expect(ranges[0]).toEqual({ low, high, isHighIncluded: true });
+      expect(ranges[0]).toMatchObject({ low: keys[0] });
     }),
 );
