@@ -14,8 +14,7 @@ interface ReadMessage extends ReadRequest, Pick<Read, "kind" | "isFresh" | "epoc
   readonly timestamp: CommitTimestamp;
 }
 
-/** `Required`, here and below, makes the compiler report a new field that is not copied. */
-export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): Required<ReadMessage> {
+export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): ReadMessage {
   const { keys, ranges, rows, assumed, keptOf, omitsLargeValues } = request;
   const { kind: timeKind, timestamp } = time;
   return {
@@ -34,13 +33,15 @@ export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): 
 }
 
 export function toReadRequest(message: ReadMessage): Read {
-  const { kind, time, timestamp, isFresh, keys, ranges, epoch, rows, assumed, keptOf, omitsLargeValues } =
-    message;
+  const { kind, time, timestamp, isFresh, keys, ranges, epoch, rows, assumed, keptOf } = message;
   if (assumed !== undefined && (time !== "exact" || rows !== undefined))
     throw malformed("only keys and ranges at an exact timestamp can be read with assumed outcomes");
   if (keptOf !== undefined && (time !== "exact" || isFresh))
     throw malformed("the keys of a migration can be read only at an exact timestamp, without a read index");
-  const request: Required<ReadRequest> = { keys, ranges, rows, assumed, keptOf, omitsLargeValues };
+  const plain = rows === undefined ? { keys, ranges } : { keys, ranges, rows };
+  const own = assumed === undefined ? plain : { keys, ranges, assumed };
+  const whole = keptOf === undefined ? own : { ...plain, keptOf };
+  const request = message.omitsLargeValues ? { ...whole, omitsLargeValues: true } : whole;
   const read = { kind, time: { kind: time, timestamp }, isFresh, request };
   return epoch === undefined ? read : { ...read, epoch };
 }
