@@ -10,7 +10,7 @@ import { SqlStatement } from "./statement.ts";
 import { inCallback, inOrder } from "./statement-order.ts";
 import { listTables, primaryKeyOf } from "./tables/catalog.ts";
 import { withCatalog } from "./tables/listing.ts";
-import { mapInTurns } from "./tables/many-keys.ts";
+import { mapInSlices } from "./tables/many-keys.ts";
 import { nameOf } from "./tables/names.ts";
 import { SqlTransaction } from "./transaction.ts";
 import type { SqlCall, Work } from "./work.ts";
@@ -119,7 +119,7 @@ export class SqlSession {
   }: SqlCall & { readonly columns?: boolean } = {}): Promise<readonly SqlTable[]> {
     return this.#work.read(call, (snapshot) =>
       withCatalog(snapshot, async (tx) =>
-        mapInTurns(await listTables(tx), async (table) => ({
+        mapInSlices(await listTables(tx), async (table) => ({
           ...nameOf(table.key),
           ...(columns && { columns: table.schema }),
           primaryKey: await primaryKeyOf(tx, table),

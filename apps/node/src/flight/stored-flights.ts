@@ -71,7 +71,7 @@ export class StoredFlights implements FlightSource {
   /** @param criteria a key prefix */
   async *list(criteria: Uint8Array): AsyncGenerator<Flight, void, undefined> {
     using tx = await this.#snapshot();
-    for await (const [key, batch] of scanInTurns(tx, textOf(criteria)))
+    for await (const [key, batch] of scanInSlices(tx, textOf(criteria)))
       yield flightOf(key, new Table([batch]));
   }
 
@@ -137,21 +137,21 @@ async function* batchesBelow(
 ): AsyncGenerator<RecordBatch, void, undefined> {
   using tx = transaction;
   let first: RecordBatch | undefined;
-  for await (const [key, batch] of scanInTurns(tx, prefix)) {
+  for await (const [key, batch] of scanInSlices(tx, prefix)) {
     first ??= batch;
     assertSchemaFits(first.schema, batch.schema, key);
     yield batch;
   }
 }
 
-const KEYS_PER_TURN = 256;
+const KEYS_PER_SLICE = 256;
 
 /** Thousands of small messages fit into a stream's window, and the node has to send heartbeats meanwhile. */
-async function* scanInTurns(tx: ClusterTransaction, prefix: string): ReturnType<ClusterTransaction["scan"]> {
+async function* scanInSlices(tx: ClusterTransaction, prefix: string): ReturnType<ClusterTransaction["scan"]> {
   let count = 0;
   for await (const entry of tx.scan({ prefix })) {
     yield entry;
-    if (++count % KEYS_PER_TURN === 0) await nextTurn();
+    if (++count % KEYS_PER_SLICE === 0) await nextTurn();
   }
 }
 

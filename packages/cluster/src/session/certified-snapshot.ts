@@ -4,13 +4,13 @@
  * newest in all shards, and its commit timestamp shows that state. Writers wait only for that transaction
  * (TX-50), not for the reader.
  */
-import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import type { KeyRange } from "@khonsu/core/isolation";
 import type { AbortScope } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
-import type { KeyTable } from "../ports/placement.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
 import { backoff, pause } from "../time/pause.ts";
-import { type ClusterState, KeysMoved } from "./cluster-state.ts";
+import { endsWithin, rangesOf } from "./certified-reads.ts";
+import { type CertifiedSnapshot, KeysMoved } from "./cluster-state.ts";
 import { partOf, shardsWithKeys } from "./parts.ts";
 import type { ReadLog } from "./read-log.ts";
 import type { SessionHost } from "./session-host.ts";
@@ -21,14 +21,6 @@ const BACKOFF_CAP_MS = 10;
 /** Writers are held back range by range, so more ranges than this become one around all of them. */
 const RANGES_MAX = 4;
 const ALL_KEYS: KeyRange = { low: "", high: undefined, isHighIncluded: false };
-
-export interface CertifiedSnapshot {
-  readonly timestamp: CommitTimestamp;
-  readonly ranges: readonly KeyRange[];
-  readonly shards: readonly number[];
-  /** The key map to which `shards` refer. */
-  readonly keys: KeyTable | undefined;
-}
 
 /**
  * Undefined if the certification fails.
@@ -70,17 +62,6 @@ export async function certifySnapshot(
   return undefined;
 }
 
-/** Whether the transaction has read only what was certified for its snapshot. */
-export function isWithinCertified(state: ClusterState): boolean {
-  const { certifiedSnapshot: certified, reads } = state;
-  if (certified === undefined || reads.peeked !== undefined || state.followKeys() !== certified.keys)
-    return false;
-  const isInShards = reads.shards().every((shard) => certified.shards.includes(shard));
-  const isCovered = (read: KeyRange) =>
-    certified.ranges.some((range) => read.low >= range.low && endsWithin(read, range));
-  return isInShards && rangesOf(reads).every(isCovered);
-}
-
 /** The pages of a scan become one range, because they may end at other keys in the next attempt. */
 function rangesAround(reads: ReadLog): KeyRange[] {
   const merged: KeyRange[] = [];
@@ -91,19 +72,4 @@ function rangesAround(reads: ReadLog): KeyRange[] {
     else if (!endsWithin(range, last)) merged[merged.length - 1] = { ...range, low: last.low };
   }
   return merged.length <= RANGES_MAX ? merged : [{ ...merged.at(-1)!, low: merged[0]!.low }];
-}
-
-/** A read of rows counts as one of the whole table. */
-function rangesOf(reads: ReadLog): KeyRange[] {
-  const points = [...reads.keys(), ...reads.rows.keys()].map((key) => ({
-    low: key,
-    high: key,
-    isHighIncluded: true,
-  }));
-  return [...points, ...reads.shards().flatMap((shard) => reads.rangesOf(shard))];
-}
-
-function endsWithin(inner: KeyRange, { high, isHighIncluded }: KeyRange): boolean {
-  if (high === undefined || inner.high === undefined) return high === undefined;
-  return inner.high === high ? isHighIncluded || !inner.isHighIncluded : inner.high < high;
 }

@@ -7,7 +7,7 @@
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise } from "@khonsu/core";
 import type { Baselines } from "@khonsu/core/internal";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
-import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tables";
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
@@ -30,7 +30,6 @@ import {
 } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import type { CertifiedSnapshot } from "./certified-snapshot.ts";
 import { probeVersion, reportedVersion, versionOfOwner } from "./feature-versions.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { RENEWED_FROM_MS, renewLease } from "./lease-renewal.ts";
@@ -48,6 +47,14 @@ import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteInte
 
 /** Each recorded key enlarges the commit request, whose size is limited. */
 const LOCKED_SCANNED_KEYS_MAX = 1024;
+
+export interface CertifiedSnapshot {
+  readonly timestamp: CommitTimestamp;
+  readonly ranges: readonly KeyRange[];
+  readonly shards: readonly number[];
+  /** The key map to which `shards` refer. */
+  readonly keys: KeyTable | undefined;
+}
 
 /**
  * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction

@@ -25,7 +25,7 @@ import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
-import { isWithinCertified } from "./certified-snapshot.ts";
+import { isWithinCertified } from "./certified-reads.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";

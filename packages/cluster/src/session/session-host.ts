@@ -12,7 +12,7 @@ import type { ReadTime } from "../ports/messages.ts";
 import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
 import { ESTIMATED_BYTES_MIN, type MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { isWithinCertified } from "./certified-snapshot.ts";
+import { isWithinCertified } from "./certified-reads.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
 import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";

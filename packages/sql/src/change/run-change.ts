@@ -16,7 +16,7 @@ import { type Plan, type PlannedTarget, positionsOf, withAllColumns } from "../q
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
 import { KEY_COLUMN } from "../tables/combine-keys.ts";
-import { KEYS_PER_TURN } from "../tables/many-keys.ts";
+import { KEYS_PER_SLICE } from "../tables/many-keys.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";
@@ -222,7 +222,7 @@ async function writeChanged(
   const order = [...changedAt.keys()].sort((a, b) => changedAt[a]! - changedAt[b]!);
   let [start, next] = [0, 0];
   for (const [i, { key, batch }] of value.keys!.entries()) {
-    if ((i + 1) % KEYS_PER_TURN === 0) await nextTurn();
+    if ((i + 1) % KEYS_PER_SLICE === 0) await nextTurn();
     const first = next;
     while (next < order.length && changedAt[order[next]!]! < start + batch.numRows) next++;
     const own = order.slice(first, next);

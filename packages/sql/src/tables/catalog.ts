@@ -8,7 +8,7 @@ import { SqlError } from "../sql-error.ts";
 import { quotedText } from "../text/quote.ts";
 import { columnsOf } from "./columns.ts";
 import { summariesOf } from "./listing.ts";
-import { mapInTurns } from "./many-keys.ts";
+import { mapInSlices } from "./many-keys.ts";
 import { MAIN, nameOf } from "./names.ts";
 
 /** Schema metadata of a table that CREATE TABLE made without a key. No key is inferred for it. */
@@ -24,7 +24,7 @@ export interface ListedTable {
 
 /** All tables in the order of their keys. */
 export async function listTables(tx: TransactionContext): Promise<readonly ListedTable[]> {
-  return mapInTurns(await summariesOf(tx), ({ key, schema, rows, definition }) => ({
+  return mapInSlices(await summariesOf(tx), ({ key, schema, rows, definition }) => ({
     key,
     schema: ownSchema(schema),
     rows,

@@ -20,7 +20,7 @@ import {
 } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { columnsOf, sameSqlColumns } from "./columns.ts";
-import { KEYS_PER_TURN } from "./many-keys.ts";
+import { KEYS_PER_SLICE } from "./many-keys.ts";
 
 /** The column that holds the key of each row. */
 export const KEY_COLUMN = "_key";
@@ -41,9 +41,9 @@ export async function combineKeys(
   keys: readonly KeyRows[],
 ): Promise<{ schema: Schema; batches: RecordBatch[] }> {
   const batches: RecordBatch[] = [];
-  for (let start = 0; start < keys.length; start += KEYS_PER_TURN) {
+  for (let start = 0; start < keys.length; start += KEYS_PER_SLICE) {
     if (start > 0) await nextTurn();
-    const some = keys.slice(start, start + KEYS_PER_TURN);
+    const some = keys.slice(start, start + KEYS_PER_SLICE);
     for (const each of some) checkColumns(prefix, keys[0]!, each);
     batches.push(...groupsOf(some).map(batchOf));
   }

@@ -8,7 +8,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { readCatalog } from "./catalog.ts";
 import { combineKeys, type KeyRows } from "./combine-keys.ts";
 import { withCatalog } from "./listing.ts";
-import { KEYS_PER_TURN } from "./many-keys.ts";
+import { KEYS_PER_SLICE } from "./many-keys.ts";
 import type { TableRef } from "./names.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -88,7 +88,7 @@ async function readKeys(snapshot: Snapshot, prefix: string): Promise<KeyVersion[
     // A cluster transaction with a snapshot needs no request for the current key of its scan.
     if (!("snapshot" in tx) || tx.snapshot === undefined) continue;
     await read(key);
-    if (values.size % KEYS_PER_TURN === 0) await nextTurn();
+    if (values.size % KEYS_PER_SLICE === 0) await nextTurn();
   }
   // Keys that may change between turns are read together: all without a snapshot, and else the written ones.
   const isPending = (key: string) =>
