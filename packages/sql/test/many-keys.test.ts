@@ -18,7 +18,7 @@ test("small keys are combined into few batches", async () => {
 
 test.for([
   ["an embedded store is read in one turn of the event loop", {}, 2000],
-  ["a transaction like that of a cluster is read in many turns", { snapshot: 1 }, 256],
+  ["a cluster without a snapshot is read in many turns", { snapshot: undefined }, 256],
 ] as const)("%s", async ([, members, reads]) => {
   using tx = Object.assign(db.begin(), members);
   const read = vi.spyOn(tx, "read");
@@ -29,7 +29,7 @@ test.for([
 });
 
 test("keys that the transaction writes between two turns all have their new rows", async () => {
-  using tx = Object.assign(db.begin(), { snapshot: 1 });
+  using tx = Object.assign(db.begin(), { snapshot: undefined });
   setImmediate(() => {
     for (const key of ["k/0", "k/999"]) tx.write(key, rows("tag: dictionary<utf8>"));
   });

@@ -2,7 +2,6 @@
  * The tables of the cluster as flights: each key is one, and so is each prefix whose keys have the same
  * columns. The ticket of a flight is its name.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { holdsText } from "@khonsu/core/internal";
 import { orEmpty } from "@khonsu/core/tables";
@@ -71,7 +70,7 @@ export class StoredFlights implements FlightSource {
   /** @param criteria a key prefix */
   async *list(criteria: Uint8Array): AsyncGenerator<Flight, void, undefined> {
     using tx = await this.#snapshot();
-    for await (const [key, batch] of scanInSlices(tx, textOf(criteria)))
+    for await (const [key, batch] of tx.scan({ prefix: textOf(criteria) }))
       yield flightOf(key, new Table([batch]));
   }
 
@@ -137,21 +136,10 @@ async function* batchesBelow(
 ): AsyncGenerator<RecordBatch, void, undefined> {
   using tx = transaction;
   let first: RecordBatch | undefined;
-  for await (const [key, batch] of scanInSlices(tx, prefix)) {
+  for await (const [key, batch] of tx.scan({ prefix })) {
     first ??= batch;
     assertSchemaFits(first.schema, batch.schema, key);
     yield batch;
-  }
-}
-
-const KEYS_PER_SLICE = 256;
-
-/** Thousands of small messages fit into a stream's window, and the node has to send heartbeats meanwhile. */
-async function* scanInSlices(tx: ClusterTransaction, prefix: string): ReturnType<ClusterTransaction["scan"]> {
-  let count = 0;
-  for await (const entry of tx.scan({ prefix })) {
-    yield entry;
-    if (++count % KEYS_PER_SLICE === 0) await nextTurn();
   }
 }
 

@@ -9,6 +9,7 @@ import type { RecordBatch } from "apache-arrow";
 import { ScannedKeys } from "../locks/read-ranges.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
+import { pause } from "../time/pause.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
 import { holds, type Part, partsOf } from "./parts.ts";
 import type { SeenKey } from "./read-log.ts";
@@ -85,6 +86,11 @@ export function ownKeys(state: ClusterState, range: KeyRange, isReverse: boolean
     .sort((a, b) => (isReverse ? byCodeUnits(b, a) : byCodeUnits(a, b)));
 }
 
+/** A replica in this process answers without I/O, and its node has to send heartbeats meanwhile. */
+export function betweenPages({ host }: ClusterState): Promise<void> | undefined {
+  return host.shards.readLocally && pause(host.runtime, 0);
+}
+
 interface Found extends SeenKey {
   readonly key: string;
 }
@@ -98,6 +104,7 @@ class ShardCursor {
   #rest: KeyRange | undefined;
   #entries: Found[] = [];
   #taken = 0;
+  #hasFetched = false;
 
   constructor(
     state: ClusterState,
@@ -128,7 +135,10 @@ class ShardCursor {
    */
   async peek(): Promise<readonly ShardCursor[]> {
     try {
-      while (this.head === undefined && this.#rest !== undefined) await this.#fetch(this.#rest);
+      while (this.head === undefined && this.#rest !== undefined) {
+        if (this.#hasFetched) await betweenPages(this.#state);
+        await this.#fetch(this.#rest);
+      }
       return [this];
     } catch (error) {
       if (!(error instanceof KeysMoved)) throw error;
@@ -155,6 +165,7 @@ class ShardCursor {
       .map((entry) => ({ key: entry.key, ...toSeen(this.#part.shard, entry) }));
     this.#entries = seen;
     this.#taken = 0;
+    this.#hasFetched = true;
     this.#state.followKeys();
     for (const { key } of seen) this.#state.noteOwnRead(key);
     reads.addRange(this.#part, covered);

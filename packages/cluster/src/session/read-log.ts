@@ -120,7 +120,19 @@ export class ReadLog {
     for (const { shard } of parts) {
       const ranges = this.#ranges.get(shard);
       if (ranges === undefined) this.#ranges.set(shard, [range]);
-      else ranges.push(range);
+      else this.#append(ranges, range);
+    }
+  }
+
+  /** The pages of a scan become one range, because a request may have only a limited number. */
+  #append(ranges: KeyRange[], range: KeyRange): void {
+    const last = ranges.at(-1)!;
+    const isListed = this.#listed?.has(range);
+    const both = isListed === this.#listed?.has(last) && (joined(last, range) ?? joined(range, last));
+    if (!both) ranges.push(range);
+    else {
+      ranges[ranges.length - 1] = both;
+      if (isListed) this.#listed!.add(both);
     }
   }
 
@@ -157,4 +169,13 @@ export class ReadLog {
   #shardOf(key: string): number {
     return (this.#table ?? this.#placement).shardOf(key);
   }
+}
+
+/** One range for two, if the upper one begins with the first key after the lower one. */
+function joined(lower: KeyRange, upper: KeyRange): KeyRange | undefined {
+  if (lower.high === undefined || upper.low !== (lower.isHighIncluded ? `${lower.high}\u0000` : lower.high))
+    return undefined;
+  // The bounds of an empty range may be in any order.
+  const areOrdered = lower.low <= lower.high && (upper.high === undefined || upper.low <= upper.high);
+  return areOrdered ? { ...upper, low: lower.low } : undefined;
 }

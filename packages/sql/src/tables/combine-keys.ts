@@ -1,5 +1,4 @@
 /** Makes one table of the rows of several keys. */
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { areInterchangeable } from "@khonsu/core/tables";
 import { concatWidening, sameSchema } from "@khonsu/core/values";
@@ -20,7 +19,7 @@ import {
 } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { columnsOf, sameSqlColumns } from "./columns.ts";
-import { KEYS_PER_SLICE } from "./many-keys.ts";
+import { slicesOf } from "./many-keys.ts";
 
 /** The column that holds the key of each row. */
 export const KEY_COLUMN = "_key";
@@ -41,9 +40,7 @@ export async function combineKeys(
   keys: readonly KeyRows[],
 ): Promise<{ schema: Schema; batches: RecordBatch[] }> {
   const batches: RecordBatch[] = [];
-  for (let start = 0; start < keys.length; start += KEYS_PER_SLICE) {
-    if (start > 0) await nextTurn();
-    const some = keys.slice(start, start + KEYS_PER_SLICE);
+  for await (const some of slicesOf(keys)) {
     for (const each of some) checkColumns(prefix, keys[0]!, each);
     batches.push(...groupsOf(some).map(batchOf));
   }

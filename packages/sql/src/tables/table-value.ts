@@ -1,6 +1,5 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
 
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { CommitTimestamp, MaybePromise } from "@khonsu/core";
 import { batchTableOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
@@ -8,7 +7,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { readCatalog } from "./catalog.ts";
 import { combineKeys, type KeyRows } from "./combine-keys.ts";
 import { withCatalog } from "./listing.ts";
-import { KEYS_PER_SLICE } from "./many-keys.ts";
+import { mapInSlices } from "./many-keys.ts";
 import type { TableRef } from "./names.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -83,14 +82,14 @@ async function readKeys(snapshot: Snapshot, prefix: string): Promise<KeyVersion[
     const [batch, version] = await versioned(snapshot, key, () => tx.read(key));
     values.set(key, batch && { key, batch: toRecordBatch(batch), version });
   };
+  const isInCluster = "snapshot" in tx;
   for await (const [key] of tx.scan({ prefix })) {
     values.set(key, undefined);
-    // A cluster transaction with a snapshot needs no request for the current key of its scan.
-    if (!("snapshot" in tx) || tx.snapshot === undefined) continue;
-    await read(key);
-    if (values.size % KEYS_PER_SLICE === 0) await nextTurn();
+    // With a snapshot, the current key of a scan needs no request.
+    if (isInCluster && tx.snapshot !== undefined) await read(key);
   }
-  // Keys that may change between turns are read together: all without a snapshot, and else the written ones.
+  if (isInCluster && tx.snapshot === undefined) await mapInSlices([...values.keys()], read);
+  // An embedded store is read in one turn of the event loop, and so are the keys that the transaction writes.
   const isPending = (key: string) =>
     values.get(key)?.version === undefined || batchTableOf(tx, key)?.isWritten;
   await Promise.all([...values.keys()].filter(isPending).map(read));

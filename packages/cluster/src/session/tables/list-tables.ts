@@ -14,8 +14,7 @@ import { Schema } from "apache-arrow";
 import type { RangeResult } from "../../shard/read.ts";
 import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
-import { pause } from "../../time/pause.ts";
-import { ownKeys } from "../cluster-scan.ts";
+import { betweenPages, ownKeys } from "../cluster-scan.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
 import { callPassively, reportedVersion, versionOfShard } from "../feature-versions.ts";
 import { holds, type Part, partsOf } from "../parts.ts";
@@ -74,8 +73,7 @@ async function committedTables(
           definition: definition === undefined ? undefined : decodeDefinition(definition),
         });
       }
-      // A local replica answers without I/O, and its node has to send heartbeats meanwhile.
-      if (isCut) await pause(state.host.runtime, 0);
+      if (isCut) await betweenPages(state);
     } catch (error) {
       if (!(error instanceof KeysMoved)) throw error;
       for (const heir of state.partsReplacing(part)) pending.push({ part: heir, range });

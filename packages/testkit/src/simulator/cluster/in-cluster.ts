@@ -1,7 +1,8 @@
 // Provides a test with a cluster of three nodes and two shards, and with values to write.
 
-import { ClusterSession } from "@khonsu/cluster";
+import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { LiveKeyMap, migrationsOf, type ShardChange } from "@khonsu/cluster/internal";
+import type { ScanOptions } from "@khonsu/core";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { isSettled } from "./check-members.ts";
 import { TestCluster, type TestClusterOptions } from "./test-cluster.ts";
@@ -14,6 +15,12 @@ export const batch = (value: number): RecordBatch =>
   tableFromArrays({ id: Int32Array.of(1), value: Int32Array.of(value) }).batches[0]!;
 
 export const numberIn = (found: RecordBatch | undefined): number => Number(found?.getChild("value")?.get(0));
+
+export async function scanKeys(tx: ClusterTransaction, options?: ScanOptions): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const [key] of tx.scan(options)) keys.push(key);
+  return keys;
+}
 
 export async function inCluster(
   options: Partial<TestClusterOptions>,
