@@ -3,7 +3,7 @@
  * each log entry, and must not scan all keys for that.
  */
 import { firstFailing } from "@khonsu/core/internal";
-import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
+import type { CommitTimestamp, Version, VersionChain } from "@khonsu/core/isolation";
 import type { ShardValue } from "./values/shard-value.ts";
 import { commitAt } from "./values/table-version.ts";
 
@@ -78,6 +78,16 @@ export class RecentChanges {
     if (timestamp < this.#since) return undefined;
     const first = this.#position(timestamp);
     return commitsAt(this.#versions.slice(first), this.#timestamps.slice(first));
+  }
+
+  /** The number of commits above `timestamp`; undefined if some of them are not here. */
+  countAfter(timestamp: CommitTimestamp): number | undefined {
+    return timestamp < this.#since ? undefined : this.#versions.length - this.#position(timestamp);
+  }
+
+  /** The key of each commit that `countAfter` counts. */
+  chainsAfter(timestamp: CommitTimestamp): VersionChain<ShardValue>[] {
+    return this.#versions.slice(this.#position(timestamp)).map(({ chain }) => chain);
   }
 
   commits(): RecentCommits {

@@ -54,6 +54,8 @@ export class Versions {
   #hasOthers = false;
   #byteLength = 0;
   #lastInstalled = BEFORE_ANY;
+  /** The highest timestamp of a restored or received version. The recent changes may lack those. */
+  #lastArrived = BEFORE_ANY;
   /** Whether the rows of a table may stand for its chunks (TX-49, TX-55). */
   freesChunks = false;
   readonly #arrivedTables = new Set<string>();
@@ -169,10 +171,27 @@ export class Versions {
     }
   }
 
-  /** The first key in `range` with a version newer than `timestamp`. */
+  /**
+   * The first key in `range` with a version newer than `timestamp`. It searches the range or the recent
+   * changes, whichever is shorter. Replicas differ in that, so both must give the same key (TX-2).
+   */
   newerIn(range: KeyRange, timestamp: CommitTimestamp): VersionChain<ShardValue> | undefined {
-    for (const chain of this.chainsIn(range)) if (chain.newest.timestamp > timestamp) return chain;
+    const recent = timestamp < this.#lastArrived ? undefined : this.#recent.countAfter(timestamp);
+    let examined = 0;
+    for (const chain of this.#allIn(range, false)) {
+      if (examined++ === recent) return this.#firstChangedIn(range, timestamp);
+      if (chain.newest.timestamp > timestamp && this.#isOwn(chain)) return chain;
+    }
     return undefined;
+  }
+
+  #firstChangedIn(range: KeyRange, timestamp: CommitTimestamp): VersionChain<ShardValue> | undefined {
+    let first: VersionChain<ShardValue> | undefined;
+    for (const chain of this.#recent.chainsAfter(timestamp)) {
+      const isLower = first === undefined || chain.key < first.key;
+      if (isLower && contains(range, chain.key) && this.#isOwn(chain)) first = chain;
+    }
+    return first;
   }
 
   /**
@@ -257,7 +276,8 @@ export class Versions {
     return keys;
   }
 
-  #arrived({ key, value }: Version<ShardValue>): void {
+  #arrived({ key, timestamp, value }: Version<ShardValue>): void {
+    if (timestamp > this.#lastArrived) this.#lastArrived = timestamp;
     if (value?.isTable === true) this.#arrivedTables.add(key);
   }
 
